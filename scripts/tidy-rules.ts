@@ -25,6 +25,9 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   'src/node/storage': {
     mayImport: ['src/kernel'],
     builtins: {
+      'blob-engine/blob-files.ts': 'all',
+      'blob-engine/blob-records.ts': ['node:zlib'],
+      'files.ts': 'all',
       'level-files/info-log.ts': 'all',
       'level-files/inspection.ts': 'all',
       'open-storage.ts': 'all',
@@ -273,7 +276,12 @@ export const BANNED_WORDS: readonly BannedWord[] = [
     pattern:
       /\b(?:access|appendFile|chmod|close|copyFile|cp|exec|execFile|exists|fsync|lstat|mkdir|mkdtemp|open|read|readdir|readFile|realpath|rename|rm|rmdir|spawn|stat|truncate|unlink|write|writeFile)Sync\b/,
     instead: 'the promise form, outside the turn',
-    allowedIn: [...COMMAND_LINE, 'src/node/config/config.ts'],
+    // A value is read in the turn, from a blob file as from LevelDB.
+    allowedIn: [
+      ...COMMAND_LINE,
+      'src/node/config/config.ts',
+      'src/node/storage/blob-engine/blob-files.ts',
+    ],
   },
   {
     what: 'what differs between machines or runs',

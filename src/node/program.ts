@@ -19,7 +19,6 @@ import { startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
 import { serverLimits } from './server/limits.ts';
 import type { MetricsText } from './server/routes/health-routes.ts';
-import { tuningFor } from './storage/level-engine.ts';
 import { openStorage } from './storage/open-storage.ts';
 import { NodeTransport } from './transport/node-transport.ts';
 import { TcpWire } from './transport/tcp-wire.ts';
@@ -55,12 +54,18 @@ export async function runNode(
   const ballast = new BallastFile({ path: join(config.dataDirectory, 'ballast'), random });
   const thresholds = config.diskThresholds;
   await makeRoomToOpen({ diskSpace, thresholds, ballast, observer });
-  const tuning = tuningFor((await diskSpace()).capacityBytes);
+  const { capacityBytes } = await diskSpace();
   const onFatal = (error: unknown): void => {
     observer.log.error({ error }, 'The node cannot go on');
     host.die(error);
   };
-  const engine = await openStorage({ directory, clock, observer, tuning, onFailure: onFatal });
+  const engine = await openStorage({
+    directory,
+    clock,
+    observer,
+    capacityBytes,
+    onFailure: onFatal,
+  });
   host.hasOpened();
   const limits = serverLimits(config);
   let node: Node | undefined;

@@ -9,7 +9,9 @@
 import { assert, must } from '../../src/kernel/assert.ts';
 import { EMPTY, equalBytes, toHex } from '../../src/kernel/bytes.ts';
 import { between, chance, fork, type Random } from '../../src/kernel/random.ts';
-import type { Engine, WriteOperation } from '../../src/node/storage/engine.ts';
+import { BlobEngine } from '../../src/node/storage/blob-engine/blob-engine.ts';
+import { decodePointer } from '../../src/node/storage/blob-engine/blob-records.ts';
+import type { Engine, EngineEntry, WriteOperation } from '../../src/node/storage/engine.ts';
 import { tallyKey } from '../../src/node/storage/keys.ts';
 import { readPosition } from '../../src/node/storage/logged-engine/log-position.ts';
 import { LoggedEngine } from '../../src/node/storage/logged-engine/logged-engine.ts';
@@ -18,6 +20,7 @@ import { readPages } from '../../src/node/storage/read-pages.ts';
 import { SortedMap } from '../../src/node/storage/sorted-map.ts';
 import { type DiskSpace, DiskTroubles } from './disk-troubles.ts';
 import { kindOfRecord, type RecordKind } from './record-kinds.ts';
+import { bytesAt, bytesIn, SimulatedBlobFiles } from './simulated-blob-files.ts';
 import type { SimulatedClock } from './simulated-clock.ts';
 import { type FileContents, type LateWrite, SimulatedFiles } from './simulated-files.ts';
 import { unreadableEngine } from './unreadable-engine.ts';
@@ -46,6 +49,9 @@ const SLOW_FACTOR = 100;
 const SEGMENT_BYTES = 16 * 1024;
 /** One of them for each process: state reaches the database at once, often, or once a second. */
 const CHECKPOINTS_BYTES = [1, 2_000, 2 ** 20];
+/** The same: all values go to blob files, all but the shortest, or large ones only. */
+const BLOBS_BYTES_MIN = [1, 18, 2_048];
+const BLOB_LIMITS = { fileBytes: 1_024, garbageBytes: 2_048 };
 
 /** How often a stalled write looks whether the stall is over. */
 const STALL_STEP_MS = 100;
@@ -56,20 +62,29 @@ export class DiskContent {
   readonly files: FileContents;
   /** What a process finds that starts now. */
   readonly found: SortedMap;
+  readonly blobs: FileContents;
 
   constructor(
     database = new MemoryState(),
     files: FileContents = new Map(),
     found = new SortedMap(),
+    blobs: FileContents = new Map(),
   ) {
+    this.blobs = blobs;
     this.database = database;
     this.files = files;
     this.found = found;
   }
 
   clone(): DiskContent {
-    const files = new Map([...this.files].map(([file, bytes]) => [file, Buffer.from(bytes)]));
-    return new DiskContent(this.database.clone(), files, this.found.copy());
+    const { database, files, found, blobs } = this;
+    return new DiskContent(database.clone(), copyFiles(files), found.copy(), copyFiles(blobs));
+  }
+
+  /** Where the value of a record of the database lies, if that is a pointer. */
+  blobOf({ key, value }: EngineEntry): Uint8Array | undefined {
+    const extent = decodePointer(key, value);
+    return extent && bytesAt(this.blobs, extent);
   }
 }
 
@@ -132,7 +147,8 @@ export class SimulatedDisk {
       },
     });
     const engine = await LoggedEngine.open({
-      ...{ name: 'simulated disk', database, files, clock, random: fork(random) },
+      ...{ name: 'simulated disk', files, clock, random: fork(random) },
+      database: await this.#withBlobs(database, clock),
       onFailure,
       segmentBytes: SEGMENT_BYTES,
       checkpointBytes: CHECKPOINTS_BYTES[random.below(CHECKPOINTS_BYTES.length)] ?? 0,
@@ -152,6 +168,21 @@ export class SimulatedDisk {
       close: () => engine.close(),
     };
     return unreadableEngine(watched, () => this.troubles.readFailure());
+  }
+
+  #withBlobs(database: Engine, clock: SimulatedClock): Promise<Engine> {
+    const { random } = this.#options;
+    const valueBytesMin = BLOBS_BYTES_MIN[random.below(BLOBS_BYTES_MIN.length)] ?? 0;
+    const commit = (write: LateWrite): Promise<void> => this.#commit(write, clock);
+    return BlobEngine.open({
+      ...{ name: 'simulated disk', database, clock, limits: { ...BLOB_LIMITS, valueBytesMin } },
+      files: new SimulatedBlobFiles({ contents: this.#content.blobs, random, commit }),
+      onLoss: async (reason) => assert(false, reason),
+    });
+  }
+
+  get #usedBytes(): number {
+    return (this.#database?.stats().bytes ?? 0) + bytesIn(this.#content.blobs);
   }
 
   /** The same content on a disk of its own. */
@@ -187,7 +218,7 @@ export class SimulatedDisk {
   }
 
   space(): DiskSpace {
-    return this.troubles.space(this.#database?.stats().bytes ?? 0);
+    return this.troubles.space(this.#usedBytes);
   }
 
   /** The process has died. Says what became of the writes in flight, when there were any. */
@@ -249,19 +280,25 @@ export class SimulatedDisk {
   }): string | undefined {
     const { random } = this.#options;
     const { database, found } = this.#content;
-    const records = [...database.records()].filter(
-      ({ key, value }) => options.mayHarm(key) && equalBytes(found.get(key) ?? EMPTY, value),
-    );
+    const records = [...database.records()]
+      .map((record) => {
+        const blob = this.#content.blobOf(record);
+        return { key: record.key, value: blob ?? record.value, blob };
+      })
+      .filter(
+        ({ key, value }) => options.mayHarm(key) && equalBytes(found.get(key) ?? EMPTY, value),
+      );
     const kinds = Map.groupBy(records, ({ key }) => kindOfRecord(key));
     const names = [...kinds.keys()].filter((kind) => options.kinds?.includes(kind) ?? true);
     if (names.length === 0) return undefined;
     const kind = must(names[random.below(names.length)], 'The index is in range');
     const those = kinds.get(kind) ?? [];
-    const { key, value } = must(those[random.below(those.length)], 'The index is in range');
+    const { key, value, blob } = must(those[random.below(those.length)], 'The index is in range');
     const damaged = Uint8Array.from(value);
     const at = random.below(8 * damaged.length);
     damaged[at >>> 3] = (damaged[at >>> 3] ?? 0) ^ (1 << (at & 7));
-    database.decay(key, damaged);
+    if (blob === undefined) database.decay(key, damaged);
+    else blob.set(damaged);
     found.set(key, damaged);
     this.#isDamaged = true;
     return `bit ${at} of ${kind} ${toHex(key)}`;
@@ -304,7 +341,7 @@ export class SimulatedDisk {
     readonly resolve: () => void;
     readonly reject: (error: Error) => void;
   }): void {
-    const failure = this.troubles.takeWriteFailure(this.#database?.stats().bytes ?? 0);
+    const failure = this.troubles.takeWriteFailure(this.#usedBytes);
     if (failure?.isWritten !== false) write.apply();
     if (failure === undefined) {
       write.resolve();
@@ -320,6 +357,10 @@ export class SimulatedDisk {
     const drawnMs = between(random, speed.writeMicrosMin, speed.writeMicrosMax) / 1000;
     return drawnMs * Math.max(factor, this.troubles.slowness());
   }
+}
+
+function copyFiles(contents: FileContents): FileContents {
+  return new Map([...contents].map(([file, bytes]) => [file, Buffer.from(bytes)]));
 }
 
 function change(found: SortedMap, operations: readonly WriteOperation[]): void {

@@ -104,22 +104,6 @@ async function liveThrough(seed: number): Promise<void> {
         .map((inState) => contentAfter(before, those, inState)),
     );
     const isPossible = possible.some((content) => isDeepStrictEqual(content, found));
-    if (!isPossible) {
-      console.log(writes.length, survived, found);
-      for (const w of writes)
-        console.log(
-          w
-            .map((o) =>
-              [
-                o.type,
-                nameOf(o.key),
-                o.inLog,
-                o.type === 'put' ? Buffer.from(o.value).toString().slice(0, 6) : '',
-              ].join(' '),
-            )
-            .join('; '),
-        );
-    }
     assert.ok(isPossible, `Seed ${seed}, life ${life}: what is there is of no moment`);
     before = found;
     writes = [];

@@ -31,10 +31,10 @@ export interface IdentOwner {
 }
 
 /**
- * Of the whole data directory. Since format 2 a log lies beside the database: who does not know of
- * it would find old states, and must refuse.
+ * Of the whole data directory. Since format 2 a log lies beside the database, since format 3 large
+ * values do: who does not know of them would find old states and pointers, and must refuse.
  */
-const FORMAT = 2;
+const FORMAT = 3;
 const NONCE_BYTES = 16;
 
 /**

@@ -20,6 +20,8 @@
 //   0x05 | shard                          header of a snapshot that is being received
 //   0x05 | shard | chunk (u32)            its chunks
 //   0x06 | shard                          why the replica of this shard is out of service
+//   0x07 | file                           how much of a blob file is still needed
+//   0x08 | file | offset (u32)            the keys of the values that lie there
 //   0x10 | user key                       user data, not prefixed by shard: a split moves nothing
 //   0x20 | kind (u8) | id ...             what Prophet knows
 
@@ -35,6 +37,8 @@ const META = 0x03;
 const GARBAGE = 0x04;
 const STAGING = 0x05;
 const QUARANTINE = 0x06;
+const BLOB_USAGE = 0x07;
+const BLOB_LIST = 0x08;
 const DATA = 0x10;
 const PROPHET = 0x20;
 
@@ -190,6 +194,31 @@ export function quarantinesRange(): KeyRange {
 
 export function shardIdOfQuarantineKey(key: Uint8Array): ShardId {
   return numberOf(QUARANTINE, key);
+}
+
+export function blobUsageKey(file: number): Uint8Array {
+  return numbered(BLOB_USAGE, file);
+}
+
+/** Every blob file, in order of their numbers. */
+export function blobUsageRange(): KeyRange {
+  return everything(BLOB_USAGE);
+}
+
+export function fileOfBlobUsageKey(key: Uint8Array): number {
+  return numberOf(BLOB_USAGE, key);
+}
+
+export function blobListKey(place: { readonly file: number; readonly offset: number }): Uint8Array {
+  const key = numbered(BLOB_LIST, place.file, CHUNK_KEY_BYTES);
+  key.writeUInt32BE(place.offset, NUMBERED_BYTES);
+  return key;
+}
+
+/** True for the records about blob files, which nobody sees but their engine. */
+export function isBlobKey(key: Uint8Array): boolean {
+  if (key[0] === BLOB_USAGE) return key.length === NUMBERED_BYTES;
+  return key[0] === BLOB_LIST && key.length === CHUNK_KEY_BYTES;
 }
 
 /** True for what a shard has of Raft: its log and its hard state. */

@@ -23,6 +23,7 @@ import { EngineGate } from './engine-gate.ts';
 import { keepInfoLogs } from './level-files/info-log.ts';
 import { inspectFiles } from './level-files/inspection.ts';
 import { PageBuilder } from './page-builder.ts';
+import { SnapshotGate } from './snapshot-gate.ts';
 
 export interface LevelEngineOptions {
   readonly directory: string;
@@ -127,7 +128,7 @@ export class LevelEngine implements Engine {
 
   snapshot(): EngineSnapshot {
     this.#gate.requireOpen();
-    return new LevelSnapshot(this.#database.snapshot());
+    return new SnapshotGate(this.#database.snapshot());
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
@@ -179,7 +180,7 @@ export class LevelEngine implements Engine {
   #scan(options: ScanOptions): Promise<ScanPage> {
     const { snapshot } = options;
     if (snapshot === undefined) return this.#page(options, {});
-    assert(snapshot instanceof LevelSnapshot, 'The snapshot of another engine');
+    assert(snapshot instanceof SnapshotGate, 'The snapshot of another engine');
     return snapshot.read((native) => this.#page(options, { snapshot: native }));
   }
 
@@ -207,32 +208,6 @@ export class LevelEngine implements Engine {
     } finally {
       await iterator.close();
     }
-  }
-}
-
-class LevelSnapshot implements EngineSnapshot {
-  readonly #native: NativeSnapshot;
-  readonly #reading = new Set<Promise<ScanPage>>();
-  #closing: Promise<void> | undefined;
-
-  constructor(native: NativeSnapshot) {
-    this.#native = native;
-  }
-
-  async read(scan: (native: NativeSnapshot) => Promise<ScanPage>): Promise<ScanPage> {
-    assert(this.#closing === undefined, 'A snapshot was read after its close');
-    const reading = scan(this.#native);
-    this.#reading.add(reading);
-    try {
-      return await reading;
-    } finally {
-      this.#reading.delete(reading);
-    }
-  }
-
-  close(): Promise<void> {
-    this.#closing ??= Promise.allSettled(this.#reading).then(() => this.#native.close());
-    return this.#closing;
   }
 }
 

@@ -1,4 +1,5 @@
-// Opens what a node keeps on its disk: LevelDB, and beside it the tally of its writes.
+// Opens what a node keeps on its disk: LevelDB, and beside it the blob files, the log, and the
+// tally of its writes.
 
 import { open, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,15 +8,18 @@ import { DamageError } from '../../kernel/damage.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { SystemRandom } from '../../kernel/random.ts';
+import { BlobEngine, blobLimitsFor } from './blob-engine/blob-engine.ts';
+import { DiskBlobFiles } from './blob-engine/blob-files.ts';
 import { collectBuffersEarly } from './buffer-garbage.ts';
 import { openRecord } from './checksum.ts';
 import type { Engine } from './engine.ts';
 import { openFailure } from './engine-errors.ts';
+import { isMissing, syncDirectory } from './files.ts';
 import { identKey } from './keys.ts';
-import { LevelEngine, type LevelEngineOptions } from './level-engine.ts';
+import { LevelEngine, type LevelEngineOptions, tuningFor } from './level-engine.ts';
 import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
-import { openLogFiles, syncDirectory } from './segment-log/log-files.ts';
+import { openLogFiles } from './segment-log/log-files.ts';
 import { TallyFile } from './tally.ts';
 
 /**
@@ -27,6 +31,8 @@ const LOSS_NOTE = 'LOSS';
 
 export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss'> {
   readonly clock: Clock;
+  /** Of the volume: on a small one all files are small. */
+  readonly capacityBytes?: number;
   /** What was written lately cannot reach the database: the process must end. */
   readonly onFailure?: (error: MatrixError) => void;
 }
@@ -38,13 +44,19 @@ export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss'> {
  * (`loss-record.ts`).
  */
 export async function openStorage(options: StorageOptions): Promise<Engine> {
-  const { directory, clock, onFailure, tuning = {} } = options;
-  // On a small volume all files are small.
+  const { directory, clock, onFailure, capacityBytes = 0 } = options;
+  const { tuning = tuningFor(capacityBytes) } = options;
   const { fileBytes: segmentBytes, fileBytes: checkpointBytes } = tuning;
   const onLoss = (reason: string): Promise<void> => writeLossNote(directory, reason);
-  const database = await LevelEngine.open({ ...options, onLoss });
-  const opened: { close(): Promise<void> }[] = [database];
+  const level = await LevelEngine.open({ ...options, tuning, onLoss });
+  const opened: { close(): Promise<void> }[] = [level];
   try {
+    const database = await BlobEngine.open({
+      ...{ name: directory, database: level, clock, onLoss },
+      files: new DiskBlobFiles(directory, clock),
+      limits: blobLimitsFor(capacityBytes),
+    });
+    opened.unshift(database);
     const tally = await TallyFile.open(directory, clock);
     opened.unshift(tally);
     const files = await openLogFiles(directory);
@@ -101,7 +113,7 @@ async function readLossNote(directory: string): Promise<string | undefined> {
   try {
     return await readFile(join(directory, LOSS_NOTE), 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (isMissing(error)) return undefined;
     throw error;
   }
 }

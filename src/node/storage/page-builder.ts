@@ -18,10 +18,10 @@ export class PageBuilder {
   }
 
   /** Adds the next entry, or answers false when it belongs to the next page. */
-  add(entry: EngineEntry): boolean {
+  add(entry: EngineEntry, valueBytes = entry.value.length): boolean {
     if (this.isFull) return false;
     this.#entries.push(entry);
-    this.#bytes += entry.key.length + entry.value.length;
+    this.#bytes += entry.key.length + valueBytes;
     return true;
   }
 
@@ -37,6 +37,13 @@ export class PageBuilder {
   /** How many more entries the page takes at most. */
   get room(): number {
     return this.isFull ? 0 : this.#limit - this.#entries.length;
+  }
+
+  /** How many more it takes if they are as large as those so far. */
+  get likelyRoom(): number {
+    if (this.#bytes === 0 || this.isFull) return this.room;
+    const entryBytes = this.#bytes / this.#entries.length;
+    return Math.min(this.room, Math.ceil((this.#bytesMax - this.#bytes) / entryBytes));
   }
 
   finish(hasMore: boolean): ScanPage {

@@ -1,4 +1,4 @@
-// Bugs around the log beside the database, and around what a crash leaves of both.
+// Bugs around the log and the blob files beside the database, and what a crash leaves of them.
 
 import type { Mutant } from './mutant.ts';
 
@@ -50,6 +50,58 @@ export const DISKS: readonly Mutant[] = [
         file: 'node/store/turn-loop.ts',
         replace: "collected.survives = 'everything';",
         by: '',
+      },
+    ],
+    ambush: 'blackouts',
+    runsMax: 10,
+  },
+  {
+    name: 'blob-not-awaited',
+    text: 'A pointer is written before its value is durable',
+    edits: [
+      {
+        file: 'node/storage/blob-engine/blob-engine.ts',
+        replace: 'await batch.appendTo(files);',
+        by: 'void batch.appendTo(files).catch(() => {});',
+      },
+    ],
+    ambush: 'blackouts',
+    runsMax: 10,
+  },
+  {
+    name: 'blob-removed-early',
+    text: 'A blob file goes before the values that were moved out of it are durable',
+    edits: [
+      {
+        file: 'node/storage/blob-engine/blob-engine.ts',
+        replace: 'await batch.appendTo(files);',
+        by: 'for (const { usage } of emptied) await files.remove(usage.file); await batch.appendTo(files);',
+      },
+    ],
+    ambush: 'blackouts',
+    runsMax: 10,
+  },
+  {
+    name: 'blob-moved-over-newer',
+    text: 'A value that is moved takes the place of a newer one of its key',
+    edits: [
+      {
+        file: 'node/storage/blob-engine/blob-engine.ts',
+        replace: '[...moved, ...given]',
+        by: '[...given, ...moved]',
+      },
+    ],
+    ambush: 'blackouts',
+    runsMax: 10,
+  },
+  {
+    name: 'blob-garbage-revived',
+    text: 'A value counts as needed because its key points into the same file',
+    edits: [
+      {
+        file: 'node/storage/blob-engine/blob-collector.ts',
+        replace: 'pointer?.file === file && pointer.offset === offset',
+        by: 'pointer?.file === file',
       },
     ],
     ambush: 'blackouts',

@@ -3,13 +3,11 @@
 // to make nothing durable but the bytes themselves.
 
 import { constants } from 'node:fs';
-import { type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { listNumbered, type NumberedFile, syncDirectory, writeAll } from '../files.ts';
 
-export interface LogFile {
-  readonly number: number;
-  readonly bytes: number;
-}
+export type LogFile = NumberedFile;
 
 /** The port to the disk; a simulated one loses power at any moment. */
 export interface LogFiles {
@@ -30,7 +28,6 @@ export interface LogFiles {
 
 /** LevelDB, which may have the same directory, does not know such names and leaves them alone. */
 const PREFIX = 'RAFTLOG-';
-const NAME = /^RAFTLOG-\d+$/;
 const FILL_BYTES = 256 * 1024;
 
 /** Creates the directory when there is none. */
@@ -45,16 +42,7 @@ export async function openLogFiles(directory: string): Promise<LogFiles> {
     return handle;
   };
   return {
-    list: async () => {
-      const names = (await readdir(directory)).filter((name) => NAME.test(name));
-      const numbers = names.map((name) => Number(name.replace(PREFIX, '')));
-      return Promise.all(
-        numbers.map(async (number) => {
-          const { size } = await stat(pathOf(directory, number));
-          return { number, bytes: size };
-        }),
-      );
-    },
+    list: () => listNumbered(directory, PREFIX),
     create: async ({ number, bytes }) => {
       const path = pathOf(directory, number);
       try {
@@ -71,16 +59,7 @@ export async function openLogFiles(directory: string): Promise<LogFiles> {
       const { bytesRead } = await (await handleOf(file)).read(buffer, 0, bytes, 0);
       return buffer.subarray(0, bytesRead);
     },
-    write: async (file, at, parts) => {
-      const handle = await handleOf(file);
-      let position = at;
-      let left = parts;
-      while (left.length > 0) {
-        const { bytesWritten } = await handle.writev(left, position);
-        position += bytesWritten;
-        left = behind(left, bytesWritten);
-      }
-    },
+    write: async (file, at, parts) => writeAll(await handleOf(file), at, parts),
     remove: async (file) => {
       await handles.get(file)?.close();
       handles.delete(file);
@@ -109,27 +88,4 @@ async function fill(path: string, bytes: number): Promise<void> {
   } finally {
     await handle.close();
   }
-}
-
-/** What was made or removed there survives the loss of power. */
-export async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
-/** What is left of the parts when so many bytes are written: usually nothing. */
-function behind(parts: readonly Uint8Array[], written: number): readonly Uint8Array[] {
-  let skipped = written;
-  let first = 0;
-  for (const part of parts) {
-    if (skipped < part.length) break;
-    skipped -= part.length;
-    first += 1;
-  }
-  const [cut, ...rest] = parts.slice(first);
-  return cut === undefined ? [] : [cut.subarray(skipped), ...rest];
 }

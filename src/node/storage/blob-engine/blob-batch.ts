@@ -1,0 +1,59 @@
+// One write in its two halves: the large values for the blob files, and the batch for the database
+// with their pointers, their key lists and everything else.
+
+import type { EngineEntry, WriteOperation } from '../engine.ts';
+import type { BlobFiles } from './blob-files.ts';
+import { encodePointer, type ListedValue, putKeyList } from './blob-records.ts';
+import type { BlobTable } from './blob-table.ts';
+
+/** What lies one behind the other from this place on. */
+interface Stretch<Value> {
+  readonly file: number;
+  readonly offset: number;
+  readonly values: Value[];
+}
+
+/** A list is the least that the collector goes through in one step. */
+const LISTS_PER_FILE = 32;
+
+export class BlobBatch {
+  readonly #table: BlobTable;
+  readonly #fileBytes: number;
+  readonly #operations: WriteOperation[] = [];
+  readonly #appends: Stretch<Uint8Array>[] = [];
+  readonly #lists: Stretch<ListedValue>[] = [];
+
+  constructor(table: BlobTable, fileBytes: number) {
+    this.#table = table;
+    this.#fileBytes = fileBytes;
+  }
+
+  add(operation: WriteOperation): void {
+    this.#operations.push(operation);
+  }
+
+  addBlob({ key, value }: EngineEntry): void {
+    const { file, offset, length } = this.#table.allocate(value.length, this.#fileBytes);
+    const listed = { key, file, offset, length };
+    this.add({ type: 'put', key, value: encodePointer(listed) });
+
+    const append = this.#appends.at(-1);
+    if (append?.file === file) append.values.push(value);
+    else this.#appends.push({ file, offset, values: [value] });
+
+    const list = this.#lists.at(-1);
+    const hasRoom = list?.file === file && offset - list.offset < this.#fileBytes / LISTS_PER_FILE;
+    if (hasRoom) list.values.push(listed);
+    else this.#lists.push({ file, offset, values: [listed] });
+  }
+
+  async appendTo(files: BlobFiles): Promise<void> {
+    for (const { file, offset, values } of this.#appends) await files.append(file, offset, values);
+  }
+
+  /** For the database, once the files have their part. */
+  finish(): WriteOperation[] {
+    const lists = this.#lists.map((list) => putKeyList(list, list.values));
+    return [...this.#operations, ...lists, ...this.#table.takeChanges()];
+  }
+}

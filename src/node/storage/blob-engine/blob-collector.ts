@@ -1,0 +1,118 @@
+// Finds what is still needed in the blob files with the most garbage, so that it can be written
+// anew and they can go. It works in steps, each of which is a part of a write: so nobody changes a
+// key between the look at its pointer and the move of its value.
+
+import { CorruptRecordError } from '../checksum.ts';
+import type { Engine } from '../engine.ts';
+import { blobListKey } from '../keys.ts';
+import { decodePointer, type FileUsage, type ListedValue, readKeyList } from './blob-records.ts';
+import type { BlobTable } from './blob-table.ts';
+
+export interface Collection {
+  /** To be written anew. */
+  readonly live: ListedValue[];
+  /** Files that nobody needs after that. */
+  readonly emptied: Victim[];
+}
+
+export interface CollectionGoal {
+  /** The step ends when it has found so much garbage. */
+  readonly bytes: number;
+  /** Garbage that may stay, as long as there is no more of it than of data. */
+  readonly garbageBytes: number;
+}
+
+interface Victim {
+  readonly usage: Readonly<FileUsage>;
+  /** What lies before was looked at. */
+  offset: number;
+  readonly listKeys: Uint8Array[];
+}
+
+/** Of the data, what may always stay as garbage: to free a byte of it moves up to eight. */
+const GARBAGE_SHARE_MIN = 1 / 8;
+/** Bounds the memory of a step. */
+const MOVED_BYTES_MAX = 32 * 1024 * 1024;
+
+export class BlobCollector {
+  readonly #database: Pick<Engine, 'get'>;
+  readonly #table: BlobTable;
+  /** Files with a damaged key list: nobody can tell what is needed of them, so that they stay. */
+  readonly #unlisted = new Set<number>();
+  #victim: Victim | undefined;
+
+  constructor(database: Pick<Engine, 'get'>, table: BlobTable) {
+    this.#database = database;
+    this.#table = table;
+  }
+
+  /** Undefined when there is nothing to do. What it finds must be written before the next step. */
+  step(goal: CollectionGoal): Collection | undefined {
+    const found: Collection = { live: [], emptied: [] };
+    let freed = 0;
+    let moved = 0;
+    while (
+      freed < goal.bytes &&
+      moved < Math.min(goal.bytes / GARBAGE_SHARE_MIN, MOVED_BYTES_MAX)
+    ) {
+      this.#victim ??= this.#choose(goal);
+      if (this.#victim === undefined) break;
+      for (const value of this.#nextValues(this.#victim, found)) {
+        if (this.#isLive(value)) {
+          found.live.push(value);
+          moved += value.length;
+        } else freed += value.length;
+      }
+    }
+    return freed + moved + found.emptied.length === 0 ? undefined : found;
+  }
+
+  /** A file without data costs nothing to collect; any other waits until there is much garbage. */
+  #choose({ garbageBytes }: CollectionGoal): Victim | undefined {
+    let emptiest: Readonly<FileUsage> | undefined;
+    let live = 0;
+    let garbage = 0;
+    for (const usage of this.#table.usages) {
+      if (this.#unlisted.has(usage.file)) continue;
+      live += usage.liveBytes;
+      garbage += usage.bytes - usage.liveBytes;
+      if (emptiest === undefined || liveShare(usage) < liveShare(emptiest)) emptiest = usage;
+    }
+    const tolerated = Math.max(live * GARBAGE_SHARE_MIN, Math.min(live, garbageBytes));
+    if (emptiest === undefined || (emptiest.liveBytes > 0 && garbage <= tolerated))
+      return undefined;
+    this.#table.seal(emptiest.file);
+    return { usage: emptiest, offset: 0, listKeys: [] };
+  }
+
+  /** Those of one key list. Behind the last one the file is through. */
+  #nextValues(victim: Victim, found: Collection): readonly ListedValue[] {
+    const { file, bytes } = victim.usage;
+    const place = { file, offset: victim.offset };
+    try {
+      const values = readKeyList(this.#database, place);
+      victim.listKeys.push(blobListKey(place));
+      for (const { length } of values) victim.offset += length;
+      if (victim.offset >= bytes) {
+        this.#table.drop(file);
+        found.emptied.push(victim);
+        this.#victim = undefined;
+      }
+      return values;
+    } catch (error) {
+      if (!(error instanceof CorruptRecordError)) throw error;
+      this.#unlisted.add(file);
+      this.#victim = undefined;
+      return [];
+    }
+  }
+
+  #isLive({ key, file, offset }: ListedValue): boolean {
+    const pointer = decodePointer(key, this.#database.get(key));
+    return pointer?.file === file && pointer.offset === offset;
+  }
+}
+
+function liveShare({ bytes, liveBytes }: FileUsage): number {
+  return liveBytes / Math.max(bytes, 1);
+}

@@ -1,0 +1,103 @@
+// What the database holds about blob files.
+//
+//   pointer   CRC-32 | 0xff | file (u64) | offset (u32) | length (u32), under the key of the value
+//   usage     of one file: its bytes, and how many of them a pointer leads to
+//   key list  key and length of each value in a stretch of one file
+//
+// A pointer has 0xff where a sealed record has its version (`checksum.ts`), and its checksum is no
+// seal. So one that is damaged passes neither for a pointer nor for a record: its reader finds
+// damage.
+
+import { crc32 } from 'node:zlib';
+import { ByteWriter, readU64, writeU64 } from '../../../kernel/byte-codec.ts';
+import { view } from '../../../kernel/bytes.ts';
+import { CorruptRecordError, readRecord, sealRecord } from '../checksum.ts';
+import type { Engine, EngineEntry, WriteOperation } from '../engine.ts';
+import { blobListKey, blobUsageKey } from '../keys.ts';
+import type { Extent } from './blob-files.ts';
+
+export interface FileUsage {
+  readonly file: number;
+  bytes: number;
+  liveBytes: number;
+  /** The file is shorter than that, and the loss was reported. */
+  isCut: boolean;
+}
+
+export interface ListedValue extends Extent {
+  readonly key: Uint8Array;
+}
+
+const RECORD_VERSION = 1;
+const POINTER_MARK = 0xff;
+const MARK_AT = 4;
+const FILE_AT = 5;
+const OFFSET_AT = 13;
+const LENGTH_AT = 17;
+const POINTER_BYTES = 21;
+
+export function encodePointer({ key, file, offset, length }: ListedValue): Uint8Array {
+  const pointer = Buffer.allocUnsafe(POINTER_BYTES);
+  pointer[MARK_AT] = POINTER_MARK;
+  writeU64(pointer, file, FILE_AT);
+  pointer.writeUInt32BE(offset, OFFSET_AT);
+  pointer.writeUInt32BE(length, LENGTH_AT);
+  pointer.writeUInt32BE(pointerChecksum(key, pointer), 0);
+  return pointer;
+}
+
+/** Undefined for all but a sound pointer of this key. */
+export function decodePointer(key: Uint8Array, stored: Uint8Array | undefined): Extent | undefined {
+  if (stored?.length !== POINTER_BYTES || stored[MARK_AT] !== POINTER_MARK) return undefined;
+  const pointer = view(stored);
+  if (pointer.readUInt32BE(0) !== pointerChecksum(key, pointer)) return undefined;
+  return {
+    file: readU64(pointer, FILE_AT),
+    offset: pointer.readUInt32BE(OFFSET_AT),
+    length: pointer.readUInt32BE(LENGTH_AT),
+  };
+}
+
+/** The seal of a record, with every bit turned over. */
+function pointerChecksum(key: Uint8Array, pointer: Buffer): number {
+  return ~crc32(pointer.subarray(MARK_AT), crc32(key)) >>> 0;
+}
+
+export function putUsage({ file, bytes, liveBytes, isCut }: FileUsage): WriteOperation {
+  const key = blobUsageKey(file);
+  const payload = new ByteWriter().u64(bytes).u64(liveBytes).bool(isCut).finish();
+  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, payload) };
+}
+
+/** Throws CorruptRecordError. */
+export function decodeUsage(file: number, { key, value }: EngineEntry): FileUsage {
+  return readRecord(key, value, (reader) => {
+    return { file, bytes: reader.u64(), liveBytes: reader.u64(), isCut: reader.bool() };
+  });
+}
+
+type Place = Pick<Extent, 'file' | 'offset'>;
+
+/** Of values that lie one behind the other from this place on. */
+export function putKeyList(place: Place, values: readonly ListedValue[]): WriteOperation {
+  const key = blobListKey(place);
+  const writer = new ByteWriter();
+  for (const value of values) writer.bytes(value.key).u32(value.length);
+  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, writer.finish()) };
+}
+
+/** The next list begins where the last of these ends. Throws CorruptRecordError. */
+export function readKeyList(database: Pick<Engine, 'get'>, place: Place): ListedValue[] {
+  const key = blobListKey(place);
+  const record = database.get(key);
+  if (record === undefined) throw new CorruptRecordError(key, 'it is missing');
+  return readRecord(key, record, (reader) => {
+    const values: ListedValue[] = [];
+    for (let { file, offset } = place; reader.remaining() > 0; ) {
+      const value = { key: reader.bytes(), file, offset, length: reader.u32() };
+      values.push(value);
+      offset += value.length;
+    }
+    return values;
+  });
+}

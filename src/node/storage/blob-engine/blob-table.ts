@@ -1,0 +1,113 @@
+// Which blob files there are, how much of each is still needed, and where the next value goes.
+// Its records change in the same batch as the pointers. The counts only steer the collector: no
+// file goes because of them.
+
+import { CorruptRecordError } from '../checksum.ts';
+import type { Engine, EngineEntry, WriteOperation } from '../engine.ts';
+import { blobUsageKey, blobUsageRange, fileOfBlobUsageKey, isBlobKey } from '../keys.ts';
+import { readPages } from '../read-pages.ts';
+import type { BlobFiles, Extent } from './blob-files.ts';
+import { decodeUsage, type FileUsage, putUsage } from './blob-records.ts';
+
+export interface BlobTableOptions {
+  readonly database: Engine;
+  readonly files: BlobFiles;
+  /** A file is missing or cut. Called once, before the traces of that are removed. */
+  readonly onLoss: (reason: string) => Promise<void>;
+}
+
+const PAGE = { limit: 1000, bytesMax: 1024 * 1024 };
+
+export class BlobTable {
+  readonly #usages = new Map<number, FileUsage>();
+  readonly #changed = new Set<number>();
+  /** Never one of an earlier process: a crash may have left anything behind its last value. */
+  #active: FileUsage | undefined;
+  #highest = 0;
+
+  /** Holds the records against the files, and removes the files that a crash has left over. */
+  static async open({ database, files, onLoss }: BlobTableOptions): Promise<BlobTable> {
+    const table = new BlobTable();
+    const lengths = new Map((await files.list()).map(({ number, bytes }) => [number, bytes]));
+    for await (const page of readPages(database, { ...blobUsageRange(), ...PAGE })) {
+      for (const record of page.filter(({ key }) => isBlobKey(key))) {
+        const file = fileOfBlobUsageKey(record.key);
+        const length = lengths.get(file) ?? 0;
+        const usage = usageIn(record, { file, length });
+        table.#usages.set(file, usage);
+        table.#highest = file;
+        if (length >= usage.bytes || usage.isCut) continue;
+        await onLoss(`blob file ${file} has ${length} of ${usage.bytes} bytes`);
+        usage.isCut = true;
+        table.#changed.add(file);
+      }
+    }
+    for (const file of lengths.keys()) if (!table.#usages.has(file)) await files.remove(file);
+    return table;
+  }
+
+  get isEmpty(): boolean {
+    return this.#usages.size === 0;
+  }
+
+  /** Of all files. */
+  get bytes(): number {
+    return this.usages.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  get usages(): readonly Readonly<FileUsage>[] {
+    return [...this.#usages.values()];
+  }
+
+  /** Room for a value: in a new file when the last one has so many bytes. */
+  allocate(length: number, fileBytes: number): Extent {
+    if (this.#active === undefined || this.#active.bytes >= fileBytes) {
+      this.#highest += 1;
+      this.#active = { file: this.#highest, bytes: 0, liveBytes: 0, isCut: false };
+      this.#usages.set(this.#highest, this.#active);
+    }
+    const { file, bytes: offset } = this.#active;
+    this.#active.bytes += length;
+    this.#active.liveBytes += length;
+    this.#changed.add(file);
+    return { file, offset, length };
+  }
+
+  /** No pointer leads there any more. */
+  release({ file, length }: Extent): void {
+    const usage = this.#usages.get(file);
+    if (usage === undefined) return;
+    usage.liveBytes = Math.max(0, usage.liveBytes - length);
+    this.#changed.add(file);
+  }
+
+  /** Nothing is added to this file any more. */
+  seal(file: number): void {
+    if (this.#active?.file === file) this.#active = undefined;
+  }
+
+  drop(file: number): void {
+    this.#usages.delete(file);
+    this.#changed.add(file);
+  }
+
+  /** The records that have changed since the last call. */
+  takeChanges(): WriteOperation[] {
+    const changes = [...this.#changed].map((file): WriteOperation => {
+      const usage = this.#usages.get(file);
+      return usage === undefined ? { type: 'delete', key: blobUsageKey(file) } : putUsage(usage);
+    });
+    this.#changed.clear();
+    return changes;
+  }
+}
+
+/** Where the record is damaged the file counts as garbage: the collector finds out what is true. */
+function usageIn(record: EngineEntry, { file, length }: Omit<Extent, 'offset'>): FileUsage {
+  try {
+    return decodeUsage(file, record);
+  } catch (error) {
+    if (!(error instanceof CorruptRecordError)) throw error;
+    return { file, bytes: length, liveBytes: 0, isCut: false };
+  }
+}

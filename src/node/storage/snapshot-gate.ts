@@ -1,0 +1,35 @@
+// A snapshot that is closed while it is read serves those reads to their end.
+
+import { assert } from '../../kernel/assert.ts';
+import type { EngineSnapshot, ScanPage } from './engine.ts';
+
+export class SnapshotGate<Inner extends EngineSnapshot> implements EngineSnapshot {
+  readonly #inner: Inner;
+  readonly #onClosed: (() => void) | undefined;
+  readonly #reading = new Set<Promise<ScanPage>>();
+  #closing: Promise<void> | undefined;
+
+  constructor(inner: Inner, onClosed?: () => void) {
+    this.#inner = inner;
+    this.#onClosed = onClosed;
+  }
+
+  async read(scan: (inner: Inner) => Promise<ScanPage>): Promise<ScanPage> {
+    assert(this.#closing === undefined, 'A snapshot was read after its close');
+    const reading = scan(this.#inner);
+    this.#reading.add(reading);
+    try {
+      return await reading;
+    } finally {
+      this.#reading.delete(reading);
+    }
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= Promise.allSettled(this.#reading).then(() => {
+      this.#onClosed?.();
+      return this.#inner.close();
+    });
+    return this.#closing;
+  }
+}
