@@ -46,8 +46,6 @@ export interface LoggedEngineOptions extends RecoveryOptions {
 const MIB = 1024 * 1024;
 const CHECKPOINT_BYTES = 4 * MIB;
 const CHECKPOINT_MS = 1_000;
-/** Segments whose entries are kept out of the database: most are compacted by the time they go. */
-const SEGMENTS_KEPT = 4;
 const HIDDEN = tallyKey();
 
 export class LoggedEngine implements Engine {
@@ -229,7 +227,7 @@ export class LoggedEngine implements Engine {
   }
 
   async #writeCheckpoint(leaving: SortedMap): Promise<void> {
-    const outgrown = this.#raft.outgrown(SEGMENTS_KEPT);
+    const outgrown = this.#raft.outgrown(this.#log.segmentBytes);
     const { last } = this.#log;
     const { from, lost } = this.#position;
     const position = { writes: this.#number, from: outgrown?.next ?? from, last, lost };

@@ -13,6 +13,13 @@ interface Layer {
   readonly records: SortedMap;
 }
 
+/** Segments whose entries are kept out of the database in any case. */
+const SEGMENTS_MIN = 4;
+/** With many busy shards it takes longer until each has compacted its log. */
+const SEGMENTS_MAX = 16;
+/** In between, a segment goes when no more than this is left of it. */
+const LEFT_SHARE_MAX = 1 / 8;
+
 /** Whatever is here is newer than what the database has of the same key. */
 export class RaftLayers {
   /** Oldest first. */
@@ -58,11 +65,15 @@ export class RaftLayers {
   }
 
   /**
-   * All but the newest `kept` layers: what the database has to take from them before they go, and
-   * the first record that is needed afterwards.
+   * The layers that are to go: what the database has to take from them before, and the
+   * first record that is needed afterwards.
    */
-  outgrown(kept: number): Outgrown | undefined {
-    const count = this.#layers.length - kept;
+  outgrown(segmentBytes: number): Outgrown | undefined {
+    const count = this.#layers.findIndex(({ records }, at) => {
+      const kept = this.#layers.length - at;
+      const isInUse = records.bytes > segmentBytes * LEFT_SHARE_MAX;
+      return kept <= (isInUse ? SEGMENTS_MAX : SEGMENTS_MIN);
+    });
     const next = this.#layers[count]?.first;
     if (count <= 0 || next === undefined) return undefined;
     return { records: this.#oldest(count), count, next };

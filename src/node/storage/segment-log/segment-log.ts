@@ -54,10 +54,11 @@ interface Segment extends SegmentHeader, LogFile {}
 /** Making one takes a disk a moment, and all of it is read at a start. */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 /** Kept to be written over: making a new file takes longer than anybody should wait. */
-const SPARE_FILES = 2;
+const SPARE_FILES = 4;
 const SALTS = 2 ** 32;
 
 export class SegmentLog {
+  readonly segmentBytes: number;
   readonly #options: SegmentLogOptions;
   readonly #gate: EngineGate;
   /** Oldest first; the last one is written. */
@@ -72,6 +73,7 @@ export class SegmentLog {
   #newestRecord: { readonly at: number; readonly bytes: Uint8Array } | undefined;
 
   private constructor(options: SegmentLogOptions) {
+    this.segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#options = options;
     this.#gate = new EngineGate(options.name);
     this.#last = options.from - 1;
@@ -105,11 +107,11 @@ export class SegmentLog {
   /** The records before this one are not needed any more. */
   async release(from: number): Promise<void> {
     assert(from <= this.#last + 1, () => `Record ${from} is not written yet`);
-    const { files, segmentBytes = SEGMENT_BYTES } = this.#options;
+    const { files } = this.#options;
     while ((this.#segments[1]?.firstSequence ?? Number.POSITIVE_INFINITY) <= from) {
       const [segment] = this.#segments.splice(0, 1);
       if (segment === undefined) return;
-      const isOfUse = this.#spare.length < SPARE_FILES && segment.bytes >= segmentBytes;
+      const isOfUse = this.#spare.length < SPARE_FILES && segment.bytes >= this.segmentBytes;
       if (isOfUse) this.#spare.push(segment);
       else await files.remove(segment.number);
     }
@@ -132,9 +134,9 @@ export class SegmentLog {
 
   /** The next segment, with room for a record of this size. */
   async #begin(firstSequence: number, recordBytes: number): Promise<Segment> {
-    const { files, random, segmentBytes = SEGMENT_BYTES } = this.#options;
+    const { files, random } = this.#options;
     await this.#discardEmpty(firstSequence);
-    const wanted = Math.max(segmentBytes, RECORDS_AT + recordBytes);
+    const wanted = Math.max(this.segmentBytes, RECORDS_AT + recordBytes);
     const at = this.#spare.findIndex(({ bytes }) => bytes >= wanted);
     const [spare] = at === -1 ? [] : this.#spare.splice(at, 1);
     const file = spare ?? (await this.#create(wanted));
@@ -187,7 +189,7 @@ export class SegmentLog {
 
   /** Those that hold what is needed. The others are kept to be written over, or removed. */
   async #findSegments(): Promise<readonly Segment[]> {
-    const { files, from, segmentBytes = SEGMENT_BYTES } = this.#options;
+    const { files, from } = this.#options;
     const found: Segment[] = [];
     const free: LogFile[] = [];
     for (const file of await files.list()) {
@@ -200,7 +202,7 @@ export class SegmentLog {
     const needed = found.filter((_, at) => (found[at + 1]?.firstSequence ?? from + 1) > from);
     free.push(...found.filter((segment) => !needed.includes(segment)));
     for (const file of free) {
-      const isOfUse = this.#spare.length < SPARE_FILES && file.bytes >= segmentBytes;
+      const isOfUse = this.#spare.length < SPARE_FILES && file.bytes >= this.segmentBytes;
       if (isOfUse) this.#spare.push(file);
       else await files.remove(file.number);
     }
