@@ -168,7 +168,7 @@ export class ScanCache {
 
   #add(gap: KeyRange, known: readonly ScanItem[]): void {
     const last = gap.end.length === 0 ? known.length : lowerBound(known, gap.end);
-    const items = known.slice(lowerBound(known, gap.start), last);
+    const items = known.slice(lowerBound(known, gap.start), last).map(withOwnValue);
     const bytes = STRETCH_BYTES + gap.start.length + gap.end.length + bytesOf(items);
     // The bounds may be views of a large message.
     const range = { start: copyOf(gap.start), end: copyOf(gap.end) };
@@ -195,6 +195,13 @@ export class ScanCache {
 function itemOf(key: Uint8Array, record: Uint8Array): ScanItem {
   const { value, version } = decodeValue(key, record);
   return { key: copyOf(userKeyOf(key)), value: copyOf(value), version };
+}
+
+/** The large values of a page share their memory: one of them would keep it all. */
+function withOwnValue(item: ScanItem): ScanItem {
+  const { key, value, version } = item;
+  const isShared = value.buffer.byteLength > value.length + ITEM_BYTES;
+  return isShared ? { key, value: copyOf(value), version } : item;
 }
 
 function copyOf(bytes: Uint8Array): Uint8Array {
