@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -97,6 +98,25 @@ static void wait_for_disk(void) {
     struct timespec slice = {0, left};
     nanosleep(&slice, NULL);
   }
+}
+
+// The log has no sync of its own: each write to its files is one.
+static void wait_if_synced(int file) {
+  if (control->sync_delay > 0 && (fcntl(file, F_GETFL) & O_DSYNC) != 0) wait_for_disk();
+}
+
+ssize_t pwrite64(int file, const void *bytes, size_t length, off64_t at) {
+  wait_if_synced(file);
+  return syscall(SYS_pwrite64, file, bytes, length, at);
+}
+
+ssize_t pwritev64(int file, const struct iovec *parts, int count, off64_t at) {
+  wait_if_synced(file);
+  return syscall(SYS_pwritev, file, parts, count, at, 0L);
+}
+
+ssize_t pwritev(int file, const struct iovec *parts, int count, off_t at) {
+  return pwritev64(file, parts, count, at);
 }
 
 int fsync(int file) {

@@ -10,13 +10,16 @@ import { Preload, type PreloadOrReason } from './preload.ts';
 const WITHIN_MS = 10_000;
 /** Prints what its clocks say, and syncs a file, all the time. */
 const PROGRAM = `
-  const { openSync, fdatasyncSync, writeSync } = require('node:fs');
+  const { constants, openSync, fdatasyncSync, writeSync, writevSync } = require('node:fs');
   const file = openSync(process.argv[1], 'w');
+  const log = openSync(process.argv[1], constants.O_WRONLY | constants.O_DSYNC);
   setInterval(() => {
+    const before = performance.now();
+    writevSync(log, [Buffer.from('x'), Buffer.from('y')], 0);
     const start = performance.now();
     writeSync(file, 'x');
     fdatasyncSync(file);
-    console.log(JSON.stringify({ wall: Date.now(), monotonic: start, sync: performance.now() - start }));
+    console.log(JSON.stringify({ wall: Date.now(), monotonic: start, sync: performance.now() - start, append: start - before }));
   }, 10);
 `;
 
@@ -24,6 +27,7 @@ interface Line {
   readonly wall: number;
   readonly monotonic: number;
   readonly sync: number;
+  readonly append: number;
 }
 
 describe('a preloaded library', () => {
@@ -97,7 +101,8 @@ describe('a preloaded library', () => {
     try {
       await program.newest();
       await preload.slowSyncs(1, 150);
-      assert.ok((await program.newest()).sync >= 150);
+      const { sync, append } = await program.newest();
+      assert.ok(sync >= 150 && append >= 150, `${sync} ms and ${append} ms`);
       await preload.slowSyncs(1, 3_600_000);
       const hanging = program.newest();
       const calm = performance.now() + 300;
