@@ -55,7 +55,7 @@ class TestLink {
         return world.start;
       },
       nonce: utf8('disk'),
-      write: () => world.probe(),
+      probeDisk: () => world.probe(),
     };
   }
 

@@ -47,7 +47,7 @@ export interface LinkIdentity {
   /** Kept in the data directory from its creation on. */
   readonly nonce: Uint8Array;
   /** Resolves when something new was written durably, rejects when the disk fails. */
-  write(): Promise<void>;
+  probeDisk(): Promise<void>;
 }
 
 export interface ProphetLinkOptions {
@@ -223,7 +223,7 @@ export class ProphetLink {
    */
   async #proveDisk(): Promise<StoreMeasures> {
     try {
-      await this.#options.identity.write();
+      await this.#options.identity.probeDisk();
       return await this.#options.measure();
     } catch (error) {
       throw error instanceof AssertionError ? error : MatrixError.from(error);

@@ -10,7 +10,7 @@ import type { StoreId } from '../../kernel/ids.ts';
 import { nextStart, type Start } from '../../kernel/incarnation.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { WriteOperation } from '../storage/engine.ts';
-import { identKey } from '../storage/keys.ts';
+import { identKey, probeKey } from '../storage/keys.ts';
 import type { Transport } from '../transport/transport.ts';
 import { encodeIdent, type Ident } from './ident.ts';
 
@@ -96,7 +96,11 @@ export class OwnIdentity {
     await Promise.race([this.write().catch(() => {}), sleep(clock, WITHDRAWAL_MS_MAX)]);
   }
 
-  /** Also proves that the disk takes writes. */
+  /** Proves that the disk takes writes. In the log: a checkpoint would hold up all shards. */
+  probeDisk(): Promise<void> {
+    return this.#options.write([{ type: 'delete', key: probeKey(), inLog: true }]);
+  }
+
   write(): Promise<void> {
     return this.#options.write([
       { type: 'put', key: identKey(), value: encodeIdent(this.#latest) },

@@ -5,6 +5,7 @@
 //   0x01 'ident'                          which cluster and store this disk belongs to
 //   0x01 'tally'                          how far the log beside this database has come
 //   0x01 'loss'                           that this disk has lost synced writes
+//   0x01 'probe'                          never there: deleted to see that the disk takes writes
 //   0x01 'recovery'                       what was decided when the cluster was recovered
 //   0x01 'member' | name                  the disk with which another member of Prophet first voted
 //   0x02 | shard | 0x01 | index           one log entry
@@ -66,6 +67,10 @@ export function tallyKey(): Uint8Array {
 
 export function lossKey(): Uint8Array {
   return Buffer.concat([Uint8Array.of(NODE), utf8('loss')]);
+}
+
+export function probeKey(): Uint8Array {
+  return Buffer.concat([Uint8Array.of(NODE), utf8('probe')]);
 }
 
 export function recoveryKey(): Uint8Array {

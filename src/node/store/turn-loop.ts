@@ -222,7 +222,7 @@ export class TurnLoop {
     for (const submission of submissions) operations.push(...submission.operations);
     if (operations.length === 0) return;
     const started = clock.now();
-    const needed = submissions.length === 0 ? survives : 'everything';
+    const needed = submissions.every(isForLog) ? survives : 'everything';
     await engine.write(operations, needed);
     written(operations);
     observer.metrics.observe('matrixkv_store_write_seconds', (clock.now() - started) / 1000);
@@ -291,6 +291,10 @@ function begin(stored: OverlayReader): Collected {
 
 function isFull({ bytes, size }: OverlayBatch): boolean {
   return bytes >= TURN_BYTES_MAX || size >= TURN_OPERATIONS_MAX;
+}
+
+function isForLog({ operations }: Submission): boolean {
+  return operations.length > 0 && operations.every(({ inLog }) => inLog === true);
 }
 
 function isSubmission(entry: Replica | Submission): entry is Submission {
