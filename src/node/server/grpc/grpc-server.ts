@@ -161,7 +161,8 @@ async function perform<Request>({ service, rpc, call }: Performed<Request>): Pro
   // gRPC has read the message already; it counts until it is answered.
   const ticket = admission.enter(call.request.length);
   const abort = new AbortController();
-  call.on('cancelled', () => abort.abort());
+  const giveUp = (): void => abort.abort();
+  call.on('cancelled', giveUp);
   try {
     const request = rpc.method.request.decode(call.request);
     const timeoutMs = timeoutOf(service, call.getDeadline());
@@ -170,9 +171,11 @@ async function perform<Request>({ service, rpc, call }: Performed<Request>): Pro
       clock,
       timeoutMs,
       outcome: rpc.isWrite ? 'unknown' : 'not-applied',
-      giveUp: () => abort.abort(),
+      giveUp,
     });
   } finally {
+    // gRPC says so at the end of every call, and each abort makes an error with its stack.
+    call.off('cancelled', giveUp);
     ticket.release();
   }
 }
