@@ -72,6 +72,11 @@ export function toBytes(bytes: Bytes): Uint8Array {
   throw invalid(`${describe(bytes)} is no key and no value: use a string or a Uint8Array`);
 }
 
+/** The same for what is never handed back: memory of its own costs more than the copy. */
+function toValue(bytes: Bytes): Uint8Array {
+  return bytes instanceof Uint8Array ? Buffer.from(bytes) : toBytes(bytes);
+}
+
 /** Throws INVALID_ARGUMENT for what is no number: any comparison with it would come out somehow. */
 export function toNumber(name: string, value: number): number {
   if (typeof value === 'number' && !Number.isNaN(value)) return value;
@@ -89,7 +94,7 @@ export function toKeyWrite(write: Write): KeyWrite {
   const condition = onlyIf === undefined ? {} : { precondition: toPrecondition(onlyIf) };
   const fields = { key: toBytes(key), ...condition };
   return write.type === 'put'
-    ? { type: 'put', value: toBytes(write.value), ...fields }
+    ? { type: 'put', value: toValue(write.value), ...fields }
     : { type: 'delete', ...fields };
 }
 
