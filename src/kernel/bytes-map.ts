@@ -23,6 +23,7 @@ export class BytesMap<Value> {
   }
 
   get(key: Uint8Array): Value | undefined {
+    if (this.size === 0) return undefined;
     const entry = this.#byHash.get(hashOf(key));
     if (entry !== undefined && equalBytes(entry.key, key)) return entry.value;
     return this.#others.size === 0 ? undefined : this.#others.get(toMapKey(key));
@@ -38,6 +39,7 @@ export class BytesMap<Value> {
   }
 
   delete(key: Uint8Array): void {
+    if (this.size === 0) return;
     const hash = hashOf(key);
     const entry = this.#byHash.get(hash);
     if (entry !== undefined && equalBytes(entry.key, key)) this.#byHash.delete(hash);

@@ -70,7 +70,10 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 
 /** The smallest byte string greater than `key`: the key with a zero byte behind it. */
 export function keyAfter(key: Uint8Array): Uint8Array {
-  return concatBytes(key, Uint8Array.of(0));
+  const after = Buffer.allocUnsafe(key.length + 1);
+  after.set(key);
+  after[key.length] = 0;
+  return after;
 }
 
 /** A half-open range of keys. An empty `start` is the lowest key; an empty `end` means no end. */

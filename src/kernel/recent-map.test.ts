@@ -1,31 +1,48 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from './bytes.ts';
+import { drawBytes, SeededRandom } from './random.ts';
 import { RecentMap } from './recent-map.ts';
 
+const filled = (number: number): Buffer => Buffer.alloc(200, `${number} `);
+
 test('RecentMap keeps what is used, and forgets the rest within its budget', () => {
-  const map = new RecentMap<number>(10_000);
-  map.set(utf8('used'), -1, 100);
+  const map = new RecentMap(10_000);
+  map.set(utf8('used'), filled(-1));
   for (let number = 0; number < 1000; number += 1) {
-    map.set(utf8(`new ${number}`), number, 100);
-    assert.equal(map.get(utf8('used')), -1, `after ${number}`);
+    map.set(utf8(`new ${number}`), filled(number));
+    assert.deepEqual(map.get(utf8('used')), filled(-1), `after ${number}`);
   }
   const kept = Array.from({ length: 1000 }, (_, number) => map.get(utf8(`new ${number}`)));
   assert.equal(kept[0], undefined);
-  assert.equal(kept[999], 999);
-  assert.ok(kept.filter((number) => number !== undefined).length < 100);
+  assert.deepEqual(kept[999], filled(999));
+  assert.ok(kept.filter((value) => value !== undefined).length < 100);
 });
 
-test('RecentMap finds nothing of what was deleted or cleared, of whichever generation', () => {
-  const map = new RecentMap<string>(500);
-  map.set(utf8('old'), 'old', 1);
-  map.set(utf8('large'), 'large', 500);
-  map.set(utf8('young'), 'young', 1);
-  for (const name of ['old', 'young']) {
-    assert.equal(map.get(utf8(name)), name);
-    map.delete(utf8(name));
-    assert.equal(map.get(utf8(name)), undefined);
+test('RecentMap finds what was set last or nothing, and what it gave stays as it is', () => {
+  const random = new SeededRandom(1);
+  const map = new RecentMap(3_000);
+  const expected = new Map<string, Buffer>();
+  const given: [Buffer, Buffer | undefined][] = [];
+  // The first two have one hash. Short entries use up the slots before the memory.
+  const draw = (): string => ['k4uzx', 'kf2ad', ''][random.below(20)] ?? `${random.below(300)}`;
+  for (let step = 1; step <= 50_000; step += 1) {
+    const name = draw();
+    if (step % 9_000 === 0) {
+      map.clear();
+      expected.clear();
+    } else if (random.below(5) === 0) {
+      map.delete(utf8(name));
+      expected.delete(name);
+    } else {
+      const value = Buffer.from(drawBytes(random, step % 2_000 === 1 ? 4_000 : random.below(3)));
+      map.set(utf8(name), value);
+      expected.set(name, value);
+    }
+    const asked = draw();
+    const found = map.get(utf8(asked));
+    if (found !== undefined) given.push([found, expected.get(asked)]);
   }
-  map.clear();
-  assert.equal(map.get(utf8('large')), undefined);
+  assert.ok(given.length > 10_000, `Only ${given.length} were found`);
+  for (const [found, value] of given) assert.deepEqual(found, value);
 });

@@ -78,7 +78,7 @@ test('what is used stays, what is not used is forgotten', async () => {
   const [used, unused] = keys;
   assert.ok(used && unused);
   for (const key of keys) {
-    await engine.write([{ type: 'put', key, value: utf8('x') }]);
+    await engine.write([{ type: 'put', key, value: new Uint8Array(100) }]);
     engine.get(key);
     engine.get(used);
   }

@@ -17,16 +17,15 @@ const RECORD_BYTES_MAX = 4096;
  * resolved, or before that where the cache holds nothing.
  */
 export function cachedEngine(engine: Engine, bytesMax = BYTES_MAX): Engine {
-  const cache = new RecentMap<Uint8Array>(bytesMax);
-  /** The record has memory of its own. */
+  const cache = new RecentMap(bytesMax);
   const keep = (key: Uint8Array, record: Uint8Array): void => {
     if (record.length > RECORD_BYTES_MAX) cache.delete(key);
-    else cache.set(key, record, record.length);
+    else cache.set(key, record);
   };
   /** What nobody has read for long is followed no more. */
   const follow = (operation: WriteOperation): void => {
     const { type, key } = operation;
-    if (type === 'put' && cache.isYoung(key)) keep(key, new Uint8Array(operation.value));
+    if (type === 'put' && cache.isYoung(key)) keep(key, operation.value);
     else cache.delete(key);
   };
   return {

@@ -6,6 +6,7 @@
 // here, as they write. Whatever else changes the state, such as a snapshot, ends with a machine
 // that is loaded: then all is forgotten.
 
+import { readU64, writeU64 } from '../../../kernel/byte-codec.ts';
 import { RecentMap } from '../../../kernel/recent-map.ts';
 
 export interface ValueHead {
@@ -13,22 +14,25 @@ export interface ValueHead {
   readonly valueBytes: number;
 }
 
-/** Of one generation; about 30,000 keys. */
-const BYTES_MAX = 8 * 1024 * 1024;
-/** The object of a head, and that of its key. */
-const HEAD_BYTES = 150;
+/** Of one generation; about 40,000 keys. */
+const BYTES_MAX = 2 * 1024 * 1024;
+const LENGTH_AT = 8;
 
 export class ValueHeads {
-  readonly #heads = new RecentMap<ValueHead>(BYTES_MAX);
+  readonly #heads = new RecentMap(BYTES_MAX);
+  readonly #scratch = Buffer.alloc(LENGTH_AT + 4);
 
   /** Undefined when nothing is known of this key: it may have a value all the same. */
   get(key: Uint8Array): ValueHead | undefined {
-    return this.#heads.get(key);
+    const head = this.#heads.get(key);
+    return head && { version: readU64(head, 0), valueBytes: head.readUInt32BE(LENGTH_AT) };
   }
 
   /** This value is written now. */
   put(key: Uint8Array, head: ValueHead): void {
-    this.#heads.set(key, head, HEAD_BYTES);
+    writeU64(this.#scratch, head.version, 0);
+    this.#scratch.writeUInt32BE(head.valueBytes, LENGTH_AT);
+    this.#heads.set(key, this.#scratch);
   }
 
   /** The key is deleted. */
