@@ -47,7 +47,7 @@ export const OPTIONS = {
   'max-replicas': { value: 'N', default: '3', help: 'replicas of each shard' },
   'bootstrap-expect': {
     value: 'N',
-    help: 'stores that must be there before the first shard is made; default: --max-replicas',
+    help: 'stores that must register before the first shard is made; default: --max-replicas',
   },
   'shard-capacity': { value: 'SIZE', default: '64MiB', help: 'a shard larger than this is split' },
   'log-entries-max': {

@@ -40,7 +40,7 @@ export interface Config {
   /** Ascending by name: every node derives the same replica ids from it. */
   readonly prophetMembers: readonly ProphetMember[];
   readonly maxReplicas: number;
-  /** How many stores must be there before the first shards are made. */
+  /** How many stores must register before the first shards are made. */
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;
   readonly replicaLimits: {

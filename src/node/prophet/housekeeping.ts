@@ -17,6 +17,7 @@ import type { Command } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
 import type { StoreRecord } from './state/records.ts';
 import { successorOf } from './state/succession.ts';
+import type { StoreInfo } from './view/cluster-view.ts';
 
 export interface HousekeepingOptions {
   readonly clock: Clock;
@@ -67,16 +68,30 @@ export class Housekeeping {
    * many zones and on as many hosts as these stores are.
    */
   #bootstrap(leadership: Leadership): void {
-    const { machine, config, clock } = this.#options;
+    const { machine, config } = this.#options;
     const { cluster } = machine.state;
     if (cluster.isBootstrapped || cluster.maxReplicas === 0) return;
-    const { stores } = leadership.cluster(clock.now());
-    const up = [...stores.values()].filter(isServing).sort((a, b) => a.id - b.id);
-    if (up.length < config.bootstrapExpect) return;
-    const storeIds = farApart(up, cluster.maxReplicas)
-      .map((store) => store.id)
-      .sort((a, b) => a - b);
+    const candidates = this.#firstStores(leadership);
+    if (candidates.length < config.bootstrapExpect) return;
+    const chosen = farApart(candidates, cluster.maxReplicas);
+    // A shard that cannot elect cannot be moved to stores that come later, either.
+    if (2 * chosen.filter(isServing).length <= chosen.length) return;
+    const storeIds = chosen.map((store) => store.id).sort((a, b) => a - b);
     this.#propose({ type: 'bootstrap', storeIds, splitKeys: config.initialSplitKeys });
+  }
+
+  /**
+   * Those that are up and, if they are too few, behind them those that registered and are silent.
+   * Their nodes have said that they are ready: to wait for one that has died since would let a
+   * minority keep the cluster from ever serving.
+   */
+  #firstStores(leadership: Leadership): readonly StoreInfo[] {
+    const { config, clock } = this.#options;
+    const stores = [...leadership.cluster(clock.now()).stores.values()].sort((a, b) => a.id - b.id);
+    const up = stores.filter(isServing);
+    if (up.length >= config.bootstrapExpect) return up;
+    const registered = stores.filter(({ state, isReplaced }) => state === 'serving' && !isReplaced);
+    return [...up, ...registered.filter((store) => !isServing(store))];
   }
 
   #keepIds(leadership: Leadership): void {

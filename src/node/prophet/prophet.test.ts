@@ -70,6 +70,45 @@ describe('bootstrap', () => {
     assert.deepEqual(stores, [1, 3, 4]);
   });
 
+  test('a new leader makes the first shard once it hears most of its stores', async () => {
+    const setting = new Setting();
+    for (const name of ['n1', 'n2', 'n3']) await setting.register(name);
+    setting.group.term += 1;
+    await setting.heartbeat(2);
+    await setting.tick();
+    assert.equal(setting.machine.state.cluster.isBootstrapped, false);
+    await setting.heartbeat(3);
+    await setting.tick();
+    const stores = setting.onlyShard().replicas.map((replica) => replica.storeId);
+    assert.deepEqual(stores, [1, 2, 3]);
+  });
+
+  test('a silent store is chosen for its zone only while too few are heard', async () => {
+    for (const { bootstrapExpect, expected } of [
+      { bootstrapExpect: 3, expected: [2, 3, 4] },
+      { bootstrapExpect: 4, expected: [1, 2, 4] },
+    ]) {
+      const setting = new Setting({ bootstrapExpect });
+      for (const [at, zone] of ['a', 'b', 'b', 'c'].entries()) {
+        await setting.register(`n${at + 1}`, { labels: { zone } });
+      }
+      setting.group.term += 1;
+      for (const storeId of [2, 3, 4]) await setting.heartbeat(storeId);
+      await setting.tick();
+      const stores = setting.onlyShard().replicas.map((replica) => replica.storeId);
+      assert.deepEqual(stores, expected);
+    }
+  });
+
+  test('a disk that was replaced is not one of the expected stores', async () => {
+    const setting = new Setting();
+    for (const name of ['n1', 'n2']) await setting.register(name);
+    setting.clock.pass(3_000);
+    await setting.register('n2', { disk: 'a new disk' });
+    await setting.tick();
+    assert.equal(setting.machine.state.cluster.isBootstrapped, false);
+  });
+
   test('a lone store is enough when one is expected, and others join later', async () => {
     const setting = new Setting({ bootstrapExpect: 1 });
     await setting.register('n1');
