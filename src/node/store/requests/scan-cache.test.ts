@@ -56,7 +56,7 @@ test('what is written again and again without being read is not followed for eve
 
 test('large pages are not kept, nor those that a write has overtaken', () => {
   const cache = new ScanCache();
-  keep(cache, item('large', 'x'.repeat(200_000)));
+  keep(cache, item('large', 'x'.repeat(300_000)));
   assert.ok(!isKnown(cache, 'large'));
   const changes = cache.watch();
   cache.written([put('a', 'new')]);

@@ -44,7 +44,7 @@ const ITEM_BYTES = 400;
 /** The same for a stretch: many have nothing in them. */
 const STRETCH_BYTES = 400;
 /** Larger pages are read by those who go through everything, once. */
-const PAGE_BYTES_MAX = 128 * 1024;
+const PAGE_BYTES_MAX = 256 * 1024;
 const STRETCH_ITEMS_MAX = 2048;
 const CREDIT_WHEN_NEW = 128;
 const CREDIT_WHEN_READ = 256;
