@@ -81,3 +81,20 @@ test('what can be no frame is refused by its head', () => {
     assert.throws(() => readAll(new FrameReader(), head), DecodeError);
   }
 });
+
+test('no frame needs a chunk that is said to be spent, however they are cut', () => {
+  const bodies = [3, 40, 0, 7, 100, 1].map((length) => Buffer.alloc(length, length));
+  for (let size = 1; size <= 50; size += 1) {
+    const bytes = Buffer.concat(bodies.map((body) => smallFrame(FRAME_KINDS.message, body)));
+    let spent = 0;
+    const reader = new FrameReader((chunk) => {
+      spent += chunk.fill(0xff).length;
+    });
+    for (let at = 0; at < bytes.length; at += size) reader.push(bytes.subarray(at, at + size));
+    assert.deepEqual(
+      bodies.map(() => reader.next()?.body),
+      bodies,
+    );
+    assert.ok(spent > 0, `Chunks of ${size} bytes`);
+  }
+});

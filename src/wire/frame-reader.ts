@@ -72,6 +72,12 @@ export class FrameReader {
   /** So much of the first chunk was handed out. */
   #offset = 0;
   #begun: Begun | undefined;
+  readonly #onSpent: ((chunk: Buffer) => void) | undefined;
+
+  /** `onSpent` is told of chunks that were copied as a whole: no frame is a view of them. */
+  constructor(onSpent?: (chunk: Buffer) => void) {
+    this.#onSpent = onSpent;
+  }
 
   /** Nothing has come that was not handed out, whole frames or parts of one. */
   get isEmpty(): boolean {
@@ -126,7 +132,9 @@ export class FrameReader {
       const end = Math.min(chunk.length, this.#offset + begun.length - begun.filled);
       makeRoom(begun, end - this.#offset);
       begun.filled += chunk.copy(begun.body, begun.filled, this.#offset, end);
+      const isSpent = this.#offset === 0 && end === chunk.length;
       this.#skipTo(end, chunk);
+      if (isSpent) this.#onSpent?.(chunk);
       if (begun.filled < begun.length) continue;
       this.#begun = undefined;
       return { kind: begun.kind, body: begun.body };

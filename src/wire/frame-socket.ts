@@ -34,7 +34,7 @@ export class FrameSocket {
   readonly #socket: Socket;
   readonly #clock: Clock;
   #events: FrameSocketEvents | undefined;
-  readonly #reader = new FrameReader();
+  readonly #reader = new FrameReader(free);
   readonly #beat: Timer;
   #linger: Timer | undefined;
   #silentBeats = 0;
@@ -143,4 +143,12 @@ export class FrameSocket {
     this.#handOut();
     this.#events?.onClose(this.#reason);
   }
+}
+
+/**
+ * Gives the memory of a chunk back at once, if it is its own: V8 would go through all of the heap
+ * for every 64 MiB of them. Node 20 has no way to do that.
+ */
+function free({ buffer, length }: Buffer): void {
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer?.(0);
 }
