@@ -4,10 +4,9 @@
 const FLAGS = {
   /**
    * Room for young objects, in MiB. With little of it, what a busy node has in flight is copied
-   * again and again: with 4 in place of 32, it gives two thirds of the answers a second. An idle
-   * node takes 15 MB more for it.
+   * again and again: 8 cost a tenth of the puts. A busy node takes three times this of memory.
    */
-  'max-semi-space-size': 32,
+  'max-semi-space-size': 16,
   /**
    * So much may be added to what is alive before everything is looked through again. V8 by itself
    * allows 30 to 300 %, and the less the busier a node is: under large values it looked through all
