@@ -274,6 +274,21 @@ describe('ProphetLink', () => {
     assert.equal(world.addressBook.addressOf(7), 'store7');
   });
 
+  test('heartbeats follow each other faster for a while after a step', async () => {
+    const world = new TestLink();
+    const { epoch } = world.cluster.addShard({ id: 1 }, 1).meta;
+    world.answer = {
+      steps: [{ shardId: 1, epoch, step: { type: 'transfer-leader', replicaId: 12 } }],
+    };
+    world.link.start(world.store);
+    await world.cluster.pass(60);
+    world.answer = {};
+    await world.cluster.pass(2440);
+    assert.ok(world.heartbeats.splice(0).length > 10);
+    await world.cluster.pass(3000);
+    assert.equal(world.heartbeats.length, 3);
+  });
+
   test('a fenced store ends the process with a clear sentence and says nothing more', async () => {
     const world = new TestLink();
     world.link.start(world.store);

@@ -69,6 +69,12 @@ export interface ProphetLinkOptions {
 const HEARTBEAT_MS = 1000;
 /** News of so long go into one heartbeat. */
 const NEWS_MS = 50;
+/**
+ * Replicas are moved in series, and each step comes with the answer to a heartbeat: after one was
+ * taken heartbeats follow each other faster, for so long.
+ */
+const BUSY_HEARTBEAT_MS = 150;
+const BUSY_MS = 2000;
 const COMPLETE_EVERY_MS = 10_000;
 const CALL_TIMEOUT_MS = 3000;
 /** What one heartbeat says of damaged replicas; the others come forward as these are replaced. */
@@ -83,6 +89,8 @@ export class ProphetLink {
   #store: LocalStore | undefined;
   #timer: Timer | undefined;
   #soon: Timer | undefined;
+  #busy: Timer | undefined;
+  #busyUntil = Number.NEGATIVE_INFINITY;
   #isBeating = false;
   /** Something changed while a heartbeat was on its way. */
   #hasNews = false;
@@ -169,6 +177,7 @@ export class ProphetLink {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#soon?.cancel();
+    this.#busy?.cancel();
   }
 
   /** One heartbeat at a time; never rejects. A disk that hangs holds back all later ones. */
@@ -178,6 +187,7 @@ export class ProphetLink {
       return;
     }
     this.#isBeating = true;
+    this.#busy?.cancel();
     this.#hasNews = false;
     try {
       await this.#beatOnce(store);
@@ -188,7 +198,11 @@ export class ProphetLink {
     } finally {
       this.#isBeating = false;
     }
+    const { clock } = this.#options;
     if (this.#hasNews) this.onShardChanged();
+    else if (clock.now() < this.#busyUntil && !this.#isClosed) {
+      this.#busy = clock.after(BUSY_HEARTBEAT_MS, () => void this.#beat(store));
+    }
   }
 
   async #beatOnce(store: LocalStore): Promise<void> {
@@ -257,7 +271,10 @@ export class ProphetLink {
 
   #takeStep(store: LocalStore, step: ShardStep): void {
     const taken = store.takeStep(toStoreStep(step));
-    if (taken.type === 'taken') return;
+    if (taken.type === 'taken') {
+      this.#busyUntil = this.#options.clock.now() + BUSY_MS;
+      return;
+    }
     const { shardId } = step;
     const fields = { shardId, step: step.step.type, error: taken.error };
     this.#options.observer.log.debug(fields, 'A step of Prophet was refused');
