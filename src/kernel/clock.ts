@@ -50,6 +50,11 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
+/** Between the pieces of long work. */
+export function letOthersGoOn(clock: Clock): Promise<void> {
+  return new Promise((resolve) => clock.soon(resolve));
+}
+
 /** Calls `tick` every `intervalMs` until cancelled. A late tick is never made up for: no bursts. */
 export function every(clock: Clock, intervalMs: number, tick: () => void): Timer {
   let isCancelled = false;

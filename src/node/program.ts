@@ -48,7 +48,6 @@ export async function runNode(
   const clock = new SystemClock();
   const random = new SystemRandom();
   const { observer } = observed;
-  const directory = join(config.dataDirectory, 'db');
   await makeDirectory(config.dataDirectory);
   const diskSpace = diskSpaceOf(config.dataDirectory);
   const ballast = new BallastFile({ path: join(config.dataDirectory, 'ballast'), random });
@@ -59,13 +58,8 @@ export async function runNode(
     observer.log.error({ error }, 'The node cannot go on');
     host.die(error);
   };
-  const engine = await openStorage({
-    directory,
-    clock,
-    observer,
-    capacityBytes,
-    onFailure: onFatal,
-  });
+  const volume = { directory: join(config.dataDirectory, 'db'), capacityBytes };
+  const engine = await openStorage({ ...volume, clock, observer, onFailure: onFatal });
   host.hasOpened();
   const limits = serverLimits(config);
   let node: Node | undefined;

@@ -1,5 +1,5 @@
-// Blob files on a simulated disk. Of an append that a crash cuts off any beginning may be there, and
-// may be noise. A file that is being removed may stay.
+// Blob files on a simulated disk. Of an append that a crash cuts off any beginning may be there,
+// and may be noise. A file that is being removed may stay.
 
 import { assert } from '../../src/kernel/assert.ts';
 import { EMPTY } from '../../src/kernel/bytes.ts';

@@ -86,6 +86,18 @@ async function fill(engine: Engine, count: number, text = 'x'): Promise<void> {
   await engine.write(Array.from({ length: count }, (_, number) => put(number, text)));
 }
 
+async function compact(engine: BlobEngine, isSpaceShort = false): Promise<void> {
+  await engine.compact({ ...ALL, isSpaceShort });
+  await engine.collected();
+}
+
+function deleteEvery(step: number, count: number): WriteOperation[] {
+  return Array.from({ length: count / step }, (_, at) => ({
+    type: 'delete',
+    key: keyOf(at * step),
+  }));
+}
+
 engineSuite('BlobEngine', async () => {
   const disk = new Disk();
   let engine = await disk.open();
@@ -136,7 +148,7 @@ test('after the loss of power every write is there, and the last one whole or no
           last = draw(disk.random, 40);
           await engine.write(last);
           await plain.write(last);
-          if (chance(disk.random, 1, 10)) await engine.compact(ALL);
+          if (chance(disk.random, 1, 10)) await compact(engine);
         }
       }, /Power is lost/);
       await engine.close();
@@ -169,11 +181,58 @@ test('nothing is left of what is deleted and compacted, once no snapshot reads i
   const snapshot = engine.snapshot();
   const before = await engine.scan(ALL);
   await engine.write(before.entries.map(({ key }) => ({ type: 'delete', key })));
-  await engine.compact(ALL);
+  await compact(engine);
   assert.deepEqual(await engine.scan({ ...ALL, snapshot }), before);
   await snapshot.close();
   await engine.close();
   assert.deepEqual([...disk.contents.keys(), ...disk.state.records()], []);
+});
+
+test('lesson 16: on a full disk a few deletes free space, and snapshots cost none', async () => {
+  const disk = new Disk();
+  const engine = await disk.open({ ...LIMITS, garbageBytes: 5_000 });
+  await fill(engine, 1_000);
+  await engine.write(deleteEvery(10, 1_000));
+  const snapshot = engine.snapshot();
+  await compact(engine, true);
+  assert.ok(bytesIn(disk.contents) <= 100_000 + 2 * LIMITS.fileBytes);
+  await snapshot.close();
+  await engine.collected();
+  await engine.close();
+  assert.ok(bytesIn(disk.contents) <= 91_000, `${bytesIn(disk.contents)} bytes`);
+});
+
+test('a snapshot keeps no file that came after it', async () => {
+  const disk = new Disk();
+  const engine = await disk.open();
+  await fill(engine, 20);
+  engine.snapshot();
+  for (let round = 0; round < 20; round += 1) await fill(engine, 20);
+  await engine.close();
+  assert.deepEqual([...disk.contents.keys()], [1, 20, 21]);
+});
+
+test('garbage goes though nobody writes on, and a close does not wait for that', async () => {
+  const disk = new Disk();
+  const first = await disk.open();
+  await fill(first, 1_000);
+  await first.write(deleteEvery(1, 1_000));
+  await first.close();
+  assert.ok(disk.contents.size > 40);
+  const second = await disk.open();
+  await second.write([{ type: 'delete', key: identKey() }]);
+  await second.collected();
+  await second.close();
+  assert.equal(disk.contents.size, 0);
+});
+
+test('a file whose usage has vanished costs no value', async () => {
+  const disk = new Disk();
+  await fill(await disk.open(), 20);
+  await new MemoryEngine({ state: disk.state }).write([{ type: 'delete', key: blobUsageKey(1) }]);
+  const engine = await disk.open();
+  await compact(engine);
+  assert.deepEqual(engine.get(keyOf(0)), put(0).value);
 });
 
 test('a value that is a pointer is a value', async () => {
@@ -211,7 +270,7 @@ for (const [what, key] of [
     disk.state.decay(key, disk.stored(key).toReversed());
     const engine = await disk.open();
     await engine.write(Array.from({ length: 19 }, (_, at) => put(at + 1, 'new')));
-    await engine.compact(ALL);
+    await compact(engine);
     assert.deepEqual(engine.get(keyOf(0)), put(0).value);
     assert.equal(disk.contents.has(1), what === 'key list');
   });

@@ -47,6 +47,11 @@ export interface EngineSnapshot {
   close(): Promise<void>;
 }
 
+export interface Compaction extends KeyRange {
+  /** Little space is worth much work. */
+  readonly isSpaceShort?: boolean;
+}
+
 export interface Engine {
   /**
    * The newest value, read synchronously: warm reads take microseconds. Nobody changes the bytes.
@@ -74,7 +79,7 @@ export interface Engine {
   scan(options: ScanOptions): Promise<ScanPage>;
 
   /** Gives space of deleted ranges back to the operating system. */
-  compact(range: KeyRange): Promise<void>;
+  compact(range: Compaction): Promise<void>;
 
   /** Numbers about the disk for metrics and heartbeats. */
   stats(): EngineStats;

@@ -8,7 +8,7 @@ import { ClassicLevel } from 'classic-level';
 import { assert } from '../../kernel/assert.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { EMPTY, type KeyRange } from '../../kernel/bytes.ts';
-import type { Clock } from '../../kernel/clock.ts';
+import { type Clock, letOthersGoOn } from '../../kernel/clock.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type {
   Engine,
@@ -161,7 +161,7 @@ export class LevelEngine implements Engine {
     const batch = this.#database.batch();
     try {
       for (const [at, operation] of operations.entries()) {
-        if (at > 0 && at % PIECE_OPERATIONS === 0) await this.#letOthersGoOn();
+        if (at > 0 && at % PIECE_OPERATIONS === 0 && this.#clock) await letOthersGoOn(this.#clock);
         if (operation.type === 'put') batch.put(operation.key, operation.value);
         else batch.del(operation.key);
       }
@@ -170,11 +170,6 @@ export class LevelEngine implements Engine {
       throw error;
     }
     await batch.write({ sync: true });
-  }
-
-  #letOthersGoOn(): Promise<void> | undefined {
-    const clock = this.#clock;
-    return clock && new Promise((resolve) => clock.soon(resolve));
   }
 
   #scan(options: ScanOptions): Promise<ScanPage> {

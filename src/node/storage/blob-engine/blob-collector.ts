@@ -2,6 +2,7 @@
 // anew and they can go. It works in steps, each of which is a part of a write: so nobody changes a
 // key between the look at its pointer and the move of its value.
 
+import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
 import { CorruptRecordError } from '../checksum.ts';
 import type { Engine } from '../engine.ts';
 import { blobListKey } from '../keys.ts';
@@ -15,11 +16,20 @@ export interface Collection {
   readonly emptied: Victim[];
 }
 
+/** How much garbage may stay. The more does, the less has to be moved to free a byte. */
+export interface Tolerance {
+  /** Of the data, in any case. */
+  readonly share: number;
+  /** So much as well, as long as there is no more garbage than data. */
+  readonly bytes: number;
+  /** A file with no more data than this goes, however little garbage the others have. */
+  readonly liveShare: number;
+}
+
 export interface CollectionGoal {
   /** The step ends when it has found so much garbage. */
   readonly bytes: number;
-  /** Garbage that may stay, as long as there is no more of it than of data. */
-  readonly garbageBytes: number;
+  readonly tolerance: Tolerance;
 }
 
 interface Victim {
@@ -29,34 +39,37 @@ interface Victim {
   readonly listKeys: Uint8Array[];
 }
 
-/** Of the data, what may always stay as garbage: to free a byte of it moves up to eight. */
-const GARBAGE_SHARE_MIN = 1 / 8;
+/** A step ends early when it has moved so many times the garbage that it was to find. */
+const MOVED_TIMES_MAX = 8;
 /** Bounds the memory of a step. */
 const MOVED_BYTES_MAX = 32 * 1024 * 1024;
 
 export class BlobCollector {
   readonly #database: Pick<Engine, 'get'>;
+  readonly #clock: Clock;
   readonly #table: BlobTable;
   /** Files with a damaged key list: nobody can tell what is needed of them, so that they stay. */
   readonly #unlisted = new Set<number>();
   #victim: Victim | undefined;
 
-  constructor(database: Pick<Engine, 'get'>, table: BlobTable) {
+  constructor(
+    { database, clock }: { readonly database: Engine; readonly clock: Clock },
+    table: BlobTable,
+  ) {
+    this.#clock = clock;
     this.#database = database;
     this.#table = table;
   }
 
   /** Undefined when there is nothing to do. What it finds must be written before the next step. */
-  step(goal: CollectionGoal): Collection | undefined {
+  async step({ bytes, tolerance }: CollectionGoal): Promise<Collection | undefined> {
     const found: Collection = { live: [], emptied: [] };
     let freed = 0;
     let moved = 0;
-    while (
-      freed < goal.bytes &&
-      moved < Math.min(goal.bytes / GARBAGE_SHARE_MIN, MOVED_BYTES_MAX)
-    ) {
-      this.#victim ??= this.#choose(goal);
+    while (freed < bytes && moved < Math.min(bytes * MOVED_TIMES_MAX, MOVED_BYTES_MAX)) {
+      this.#victim ??= this.#choose(tolerance);
       if (this.#victim === undefined) break;
+      await letOthersGoOn(this.#clock);
       for (const value of this.#nextValues(this.#victim, found)) {
         if (this.#isLive(value)) {
           found.live.push(value);
@@ -67,8 +80,7 @@ export class BlobCollector {
     return freed + moved + found.emptied.length === 0 ? undefined : found;
   }
 
-  /** A file without data costs nothing to collect; any other waits until there is much garbage. */
-  #choose({ garbageBytes }: CollectionGoal): Victim | undefined {
+  #choose(tolerance: Tolerance): Victim | undefined {
     let emptiest: Readonly<FileUsage> | undefined;
     let live = 0;
     let garbage = 0;
@@ -78,9 +90,9 @@ export class BlobCollector {
       garbage += usage.bytes - usage.liveBytes;
       if (emptiest === undefined || liveShare(usage) < liveShare(emptiest)) emptiest = usage;
     }
-    const tolerated = Math.max(live * GARBAGE_SHARE_MIN, Math.min(live, garbageBytes));
-    if (emptiest === undefined || (emptiest.liveBytes > 0 && garbage <= tolerated))
-      return undefined;
+    if (emptiest === undefined) return undefined;
+    const tolerated = Math.max(live * tolerance.share, Math.min(live, tolerance.bytes));
+    if (liveShare(emptiest) > tolerance.liveShare && garbage <= tolerated) return undefined;
     this.#table.seal(emptiest.file);
     return { usage: emptiest, offset: 0, listKeys: [] };
   }

@@ -8,10 +8,11 @@
 //   older snapshot is open.
 
 import { assert, must } from '../../../kernel/assert.ts';
-import { EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
+import { EMPTY, rangesOverlap } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
-import type { Clock } from '../../../kernel/clock.ts';
+import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
 import type {
+  Compaction,
   Engine,
   EngineSnapshot,
   EngineStats,
@@ -24,7 +25,7 @@ import { EngineGate } from '../engine-gate.ts';
 import { dataRange, isDataKey } from '../keys.ts';
 import { SnapshotGate } from '../snapshot-gate.ts';
 import { BlobBatch } from './blob-batch.ts';
-import { BlobCollector, type Collection } from './blob-collector.ts';
+import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
 import { decodePointer } from './blob-records.ts';
 import { scanWithBlobs } from './blob-scan.ts';
 import { BlobSnapshots } from './blob-snapshots.ts';
@@ -52,6 +53,12 @@ const MIB = 1024 * 1024;
 const PIECE_OPERATIONS = 500;
 /** A file is collected in so many steps, or in fewer where much is written. */
 const STEPS_PER_FILE = 32;
+const AFTER_DELETES: Tolerance = { share: 1 / 8, bytes: 0, liveShare: 1 / 2 };
+/** Less than it takes to leave the level `full` (ADR 0012). */
+const ON_FULL_DISK: Tolerance = { ...AFTER_DELETES, share: 1 / 100 };
+const NOTHING_MOVES: Tolerance = { share: Number.MAX_SAFE_INTEGER, bytes: 0, liveShare: 0 };
+/** Of what the volume can spare, for files that only snapshots keep. */
+const KEPT_SHARE = 1 / 4;
 
 /**
  * For a volume of this size, 0 when it is not known. To collect a file takes room for what is
@@ -70,20 +77,30 @@ export class BlobEngine implements Engine {
   readonly #table: BlobTable;
   readonly #collector: BlobCollector;
   readonly #snapshots: BlobSnapshots;
-  /** Writes and the steps of a compaction take turns. When one has failed, so do all behind it. */
+  /** Writes and steps in the background take turns. When one has failed, so do all behind it. */
   #lastWrite: Promise<unknown> = Promise.resolve();
+  /** What a compaction has asked of the next pass. */
+  #wanted: Tolerance | undefined;
+  #collecting = Promise.resolve();
+  #isPassDue = false;
+  #isClosed = false;
 
   private constructor(options: BlobEngineOptions, table: BlobTable) {
     this.#options = options;
     this.#database = options.database;
     this.#gate = new EngineGate(options.name);
     this.#table = table;
-    this.#collector = new BlobCollector(options.database, table);
-    this.#snapshots = new BlobSnapshots(options.files);
+    this.#collector = new BlobCollector(options, table);
+    this.#snapshots = new BlobSnapshots(options.files, () => this.#collectInBackground());
   }
 
   static async open(options: BlobEngineOptions): Promise<BlobEngine> {
     return new BlobEngine(options, await BlobTable.open(options));
+  }
+
+  /** Resolves when the passes in the background are over that are due by now. */
+  async collected(): Promise<void> {
+    await this.#collecting;
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
@@ -99,22 +116,21 @@ export class BlobEngine implements Engine {
 
   /** Collects as much garbage as it may make, and a bit more: so writers cannot outrun that. */
   write(operations: readonly WriteOperation[]): Promise<void> {
-    const { fileBytes, garbageBytes } = this.#options.limits;
     let added = 0;
-    for (const operation of operations)
-      if (this.#isBlob(operation)) added += operation.value.length;
-    const goal = { bytes: added + fileBytes / STEPS_PER_FILE, garbageBytes };
+    for (const one of operations) if (this.#isBlob(one)) added += one.value.length;
     return this.#gate.write(() =>
-      this.#inTurn(() => {
-        if (added === 0 && this.#table.isEmpty) return this.#database.write(operations);
-        return this.#write(operations, this.#collector.step(goal));
+      this.#inTurn(async () => {
+        if (added > 0) return this.#write(operations, await this.#collect(added));
+        if (this.#table.isEmpty) return this.#database.write(operations);
+        await this.#write(operations, undefined);
+        this.#collectInBackground();
       }),
     );
   }
 
   snapshot(): EngineSnapshot {
     this.#gate.requireOpen();
-    return this.#snapshots.open(this.#database.snapshot());
+    return this.#snapshots.open(this.#database.snapshot(), this.#table.highest);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
@@ -131,11 +147,14 @@ export class BlobEngine implements Engine {
     });
   }
 
-  /** Files know no ranges: all of them are collected, as far as that is worth it at all. */
-  compact(range: KeyRange): Promise<void> {
-    return this.#gate.run(async () => {
-      if (rangesOverlap(range, ALL_DATA)) await this.#collectAll();
-      await this.#database.compact(range);
+  /** Files know no ranges. To go through all of them may take long: nobody waits for that. */
+  compact(range: Compaction): Promise<void> {
+    return this.#gate.run(() => {
+      if (rangesOverlap(range, ALL_DATA)) {
+        this.#wanted = range.isSpaceShort === true ? ON_FULL_DISK : AFTER_DELETES;
+        this.#collectInBackground();
+      }
+      return this.#database.compact(range);
     });
   }
 
@@ -145,25 +164,49 @@ export class BlobEngine implements Engine {
   }
 
   close(): Promise<void> {
+    this.#isClosed = true;
     return this.#gate.close(async () => {
+      await this.#collecting;
       await this.#snapshots.close();
       this.#options.files.close();
       await this.#database.close();
     });
   }
 
-  /** No more than there is now, however much is written meanwhile. */
-  async #collectAll(): Promise<void> {
-    const goal = { bytes: this.#options.limits.fileBytes / STEPS_PER_FILE, garbageBytes: 0 };
-    for (let left = this.#table.bytes; left > 0; left -= goal.bytes) {
-      const isDone = await this.#inTurn(async () => {
-        const collection = this.#collector.step(goal);
-        if (collection !== undefined) await this.#write([], collection);
-        return collection === undefined;
-      });
-      if (isDone) break;
-    }
-    await this.#snapshots.removed;
+  /** A pass that is under way may have judged already: one more follows it. */
+  #collectInBackground(): void {
+    if (this.#isPassDue) return;
+    this.#isPassDue = true;
+    // The next write fails with the same error.
+    this.#collecting = this.#collecting.then(() => this.#pass()).catch(() => {});
+  }
+
+  /** Through all files once at most, however much garbage writers make meanwhile. */
+  async #pass(): Promise<void> {
+    const wanted = this.#wanted;
+    this.#wanted = undefined;
+    this.#isPassDue = false;
+    const step = async (): Promise<boolean> => {
+      if (!this.#mayMove) this.#wanted ??= wanted;
+      const collection = this.#isClosed ? undefined : await this.#collect(0, wanted);
+      if (collection !== undefined) await this.#write([], collection);
+      return collection !== undefined;
+    };
+    let steps = this.#table.usages.length * STEPS_PER_FILE;
+    while (steps > 0 && (await this.#inTurn(step))) steps -= 1;
+  }
+
+  #collect(addedBytes: number, wanted?: Tolerance): Promise<Collection | undefined> {
+    const { fileBytes, garbageBytes } = this.#options.limits;
+    const usual = { ...AFTER_DELETES, bytes: garbageBytes, liveShare: 0 };
+    const tolerance = this.#mayMove ? (wanted ?? usual) : NOTHING_MOVES;
+    return this.#collector.step({ bytes: addedBytes + fileBytes / STEPS_PER_FILE, tolerance });
+  }
+
+  /** While snapshots keep the old files, to move values takes space and frees none. */
+  get #mayMove(): boolean {
+    const { fileBytes, garbageBytes } = this.#options.limits;
+    return this.#snapshots.keptFiles * fileBytes <= garbageBytes * KEPT_SHARE;
   }
 
   #inTurn<Result>(write: () => Promise<Result>): Promise<Result> {
@@ -184,7 +227,7 @@ export class BlobEngine implements Engine {
     });
     const batch = new BlobBatch(this.#table, limits.fileBytes);
     for (const [at, operation] of lastOfEachKey([...moved, ...given]).entries()) {
-      if (at > 0 && at % PIECE_OPERATIONS === 0) await new Promise<void>((go) => clock.soon(go));
+      if (at > 0 && at % PIECE_OPERATIONS === 0) await letOthersGoOn(clock);
       this.#release(operation.key);
       if (this.#isBlob(operation)) batch.addBlob(operation);
       else batch.add(operation);

@@ -7,46 +7,55 @@ import type { BlobFiles } from './blob-files.ts';
 
 export class BlobSnapshots {
   readonly #files: Pick<BlobFiles, 'remove'>;
-  /** Open snapshots and numbers of obsolete files, in the order in which they came. */
-  readonly #queue = new Set<EngineSnapshot | number>();
+  readonly #onReleased: () => void;
+  /** Each with the highest file that it may point into. */
+  readonly #open = new Map<EngineSnapshot, number>();
+  /** Obsolete files, each with the snapshots that keep it. */
+  readonly #kept = new Map<number, Set<EngineSnapshot>>();
   #removing = Promise.resolve();
 
-  constructor(files: Pick<BlobFiles, 'remove'>) {
+  /** `onReleased`: a file that was kept is not any more. */
+  constructor(files: Pick<BlobFiles, 'remove'>, onReleased: () => void) {
     this.#files = files;
+    this.#onReleased = onReleased;
   }
 
-  /** Resolves when the files that nobody needs by now are gone. */
-  get removed(): Promise<void> {
-    return this.#removing;
+  get keptFiles(): number {
+    return this.#kept.size;
   }
 
-  open(database: EngineSnapshot): SnapshotGate<EngineSnapshot> {
-    const snapshot = new SnapshotGate(database, () => {
-      this.#queue.delete(snapshot);
-      this.#removeUnread();
-    });
-    this.#queue.add(snapshot);
+  open(database: EngineSnapshot, highestFile: number): EngineSnapshot {
+    const snapshot: EngineSnapshot = new SnapshotGate(database, () => this.#closed(snapshot));
+    this.#open.set(snapshot, highestFile);
     return snapshot;
   }
 
   /** The newest state has no pointer into this file any more, also after a crash. */
   obsolete(file: number): void {
-    this.#queue.add(file);
-    this.#removeUnread();
+    const readers = [...this.#open].filter(([, highest]) => highest >= file);
+    if (readers.length === 0) this.#remove(file);
+    else this.#kept.set(file, new Set(readers.map(([snapshot]) => snapshot)));
   }
 
-  /** What still waits is left to the next start. */
+  /** What is still kept is left to the next start. */
   close(): Promise<void> {
-    this.#queue.clear();
+    this.#kept.clear();
     return this.#removing;
   }
 
-  #removeUnread(): void {
-    for (const first of this.#queue) {
-      if (typeof first !== 'number') return;
-      this.#queue.delete(first);
-      // The next start removes a file that stays now.
-      this.#removing = this.#removing.then(() => this.#files.remove(first)).catch(() => {});
+  #closed(snapshot: EngineSnapshot): void {
+    this.#open.delete(snapshot);
+    for (const [file, readers] of this.#kept) {
+      readers.delete(snapshot);
+      if (readers.size > 0) continue;
+      this.#kept.delete(file);
+      this.#remove(file);
+      this.#onReleased();
     }
+  }
+
+  #remove(file: number): void {
+    // The next start removes a file that stays now.
+    this.#removing = this.#removing.then(() => this.#files.remove(file)).catch(() => {});
   }
 }

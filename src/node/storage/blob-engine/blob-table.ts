@@ -4,7 +4,13 @@
 
 import { CorruptRecordError } from '../checksum.ts';
 import type { Engine, EngineEntry, WriteOperation } from '../engine.ts';
-import { blobUsageKey, blobUsageRange, fileOfBlobUsageKey, isBlobKey } from '../keys.ts';
+import {
+  blobListKey,
+  blobUsageKey,
+  blobUsageRange,
+  fileOfBlobUsageKey,
+  isBlobKey,
+} from '../keys.ts';
 import { readPages } from '../read-pages.ts';
 import type { BlobFiles, Extent } from './blob-files.ts';
 import { decodeUsage, type FileUsage, putUsage } from './blob-records.ts';
@@ -42,8 +48,18 @@ export class BlobTable {
         table.#changed.add(file);
       }
     }
-    for (const file of lengths.keys()) if (!table.#usages.has(file)) await files.remove(file);
+    for (const [file, length] of lengths) {
+      if (table.#usages.has(file)) continue;
+      // A key list without a usage: the database has lost a record, and the file may be needed.
+      if (database.get(blobListKey({ file, offset: 0 })) === undefined) await files.remove(file);
+      else table.#usages.set(file, unknownUsage({ file, length }));
+      table.#highest = Math.max(table.#highest, file);
+    }
     return table;
+  }
+
+  get highest(): number {
+    return this.#highest;
   }
 
   get isEmpty(): boolean {
@@ -102,12 +118,16 @@ export class BlobTable {
   }
 }
 
-/** Where the record is damaged the file counts as garbage: the collector finds out what is true. */
 function usageIn(record: EngineEntry, { file, length }: Omit<Extent, 'offset'>): FileUsage {
   try {
     return decodeUsage(file, record);
   } catch (error) {
     if (!(error instanceof CorruptRecordError)) throw error;
-    return { file, bytes: length, liveBytes: 0, isCut: false };
+    return unknownUsage({ file, length });
   }
+}
+
+/** The file counts as garbage: the collector finds out what is true. */
+function unknownUsage({ file, length }: Omit<Extent, 'offset'>): FileUsage {
+  return { file, bytes: length, liveBytes: 0, isCut: false };
 }

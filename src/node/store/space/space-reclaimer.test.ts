@@ -49,10 +49,11 @@ test('where space is short, less is worth a compaction, also what was deleted be
   reclaimer.deleted(rangeOf(1), 10);
   reclaimer.deleted(rangeOf(2), 9);
   reclaimer.spaceIsShort(true);
-  assert.deepEqual(engine.ranges, [rangeOf(1)]);
+  const urgent = [1, 2].map((shardId) => ({ ...rangeOf(shardId), isSpaceShort: true }));
+  assert.deepEqual(engine.ranges, urgent.slice(0, 1));
   await engine.finish();
   reclaimer.deleted(rangeOf(2), 1);
-  assert.deepEqual(engine.ranges, [rangeOf(1), rangeOf(2)]);
+  assert.deepEqual(engine.ranges, urgent);
   await engine.finish();
   reclaimer.spaceIsShort(false);
   reclaimer.deleted(rangeOf(1), 639);

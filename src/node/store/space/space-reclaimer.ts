@@ -79,7 +79,9 @@ export class SpaceReclaimer {
       if (this.#isStopped) break;
       this.#waiting.delete(name);
       try {
-        await this.#options.engine.compact(range);
+        await this.#options.engine.compact(
+          this.#isSpaceShort ? { ...range, isSpaceShort: true } : range,
+        );
       } catch (error) {
         this.#options.observer.log.warn({ from: name, error }, 'Deleted space was not given back');
       }
