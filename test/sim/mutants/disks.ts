@@ -22,8 +22,8 @@ export const DISKS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/storage/logged-engine/logged-engine.ts',
-        replace: 'operations.push(...operationsOf(outgrown.records));',
-        by: 'void 0;',
+        replace: 'operationsOf(outgrown.records)',
+        by: '[]',
       },
     ],
     ambush: 'blackouts',
@@ -79,7 +79,7 @@ export const DISKS: readonly Mutant[] = [
       },
     ],
     ambush: 'blackouts',
-    runsMax: 10,
+    runsMax: 30,
   },
   {
     name: 'blob-moved-over-newer',

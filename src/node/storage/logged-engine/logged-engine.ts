@@ -11,10 +11,10 @@
 // - A segment of the log is written over only when the database has all that is needed of it.
 
 import { assert } from '../../../kernel/assert.ts';
-import type { KeyRange } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
 import type {
+  Compaction,
   Engine,
   EngineSnapshot,
   EngineStats,
@@ -130,7 +130,7 @@ export class LoggedEngine implements Engine {
   }
 
   /** What was deleted lately is there for the database only after a checkpoint. */
-  compact(range: KeyRange): Promise<void> {
+  compact(range: Compaction): Promise<void> {
     return this.#gate.run(async () => {
       await this.#checkpointNow();
       await this.#database.compact(range);
@@ -231,10 +231,8 @@ export class LoggedEngine implements Engine {
     const { last } = this.#log;
     const { from, lost } = this.#position;
     const position = { writes: this.#number, from: outgrown?.next ?? from, last, lost };
-    const operations = operationsOf(leaving);
-    if (outgrown !== undefined) operations.push(...operationsOf(outgrown.records));
-    operations.push(putPosition(position));
-    await this.#database.write(operations);
+    const entries = outgrown === undefined ? [] : operationsOf(outgrown.records);
+    await this.#database.write([...operationsOf(leaving), ...entries, putPosition(position)]);
     this.#position = position;
     this.#options.tally?.note(position.writes);
     if (outgrown === undefined) return;

@@ -17,7 +17,7 @@ interface Layer {
 const SEGMENTS_MIN = 4;
 /** With many busy shards it takes longer until each has compacted its log. */
 const SEGMENTS_MAX = 16;
-/** In between, a segment goes when no more than this is left of it. */
+/** In between, segments go of which together no more than this share of one is left. */
 const LEFT_SHARE_MAX = 1 / 8;
 
 /** Whatever is here is newer than what the database has of the same key. */
@@ -69,9 +69,11 @@ export class RaftLayers {
    * first record that is needed afterwards.
    */
   outgrown(segmentBytes: number): Outgrown | undefined {
+    let leftBytes = 0;
     const count = this.#layers.findIndex(({ records }, at) => {
       const kept = this.#layers.length - at;
-      const isInUse = records.bytes > segmentBytes * LEFT_SHARE_MAX;
+      leftBytes += records.bytes;
+      const isInUse = leftBytes > segmentBytes * LEFT_SHARE_MAX;
       return kept <= (isInUse ? SEGMENTS_MAX : SEGMENTS_MIN);
     });
     const next = this.#layers[count]?.first;

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { logKey } from '../keys.ts';
+import { RaftLayers } from './raft-layers.ts';
+
+const SEGMENT_BYTES = 8_000;
+
+/** How many segments go, when so many bytes are left of each. */
+function going(left: readonly number[]): number {
+  const layers = new RaftLayers();
+  for (const [segment, bytes] of left.entries()) {
+    const entry = { type: 'put', key: logKey(1, segment), value: new Uint8Array(bytes) } as const;
+    layers.apply({ number: 0, inDatabase: 0, operations: [entry] }, { segment, isInState: true });
+  }
+  return layers.outgrown(SEGMENT_BYTES)?.count ?? 0;
+}
+
+test('four segments stay in any case, and sixteen that are in use', () => {
+  assert.equal(going(Array(10).fill(0)), 6);
+  assert.equal(going(Array(16).fill(5_000)), 0);
+  assert.equal(going(Array(18).fill(5_000)), 2);
+});
+
+test('segments that have waited behind one in use do not go all at once', () => {
+  assert.equal(going([5_000, ...Array(16).fill(900)]), 1);
+  assert.equal(going(Array(16).fill(900)), 1);
+});
