@@ -28,7 +28,7 @@ async function startOn(cluster: LocalCluster, archive: string): Promise<void> {
   });
 }
 
-for (const format of [1, 2]) {
+for (const format of [1, 2, 3]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {

@@ -20,6 +20,7 @@ const NAMES = must(
   {
     1: { tombstone: 'buryReplica', staging: 'node/store/staging.ts' },
     2: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    3: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -33,7 +34,9 @@ async function ask(url: string, init: RequestInit = {}): Promise<Response> {
 async function write(cluster: LocalCluster, round: number): Promise<void> {
   for (let at = 0; at < KEYS; at += 1) {
     const url = `${cluster.url(at % 3)}/v1/kv/key-${String(at).padStart(2, '0')}`;
-    const value = `round ${round}, ${'x'.repeat((at * 7) % 90)}`;
+    // Since format 3 the large ones lie in blob files, between those that they have replaced.
+    const length = at % 20 === 7 ? 3_000 : (at * 7) % 90;
+    const value = `round ${round}, ${'x'.repeat(length)}`;
     await ask(url, at % 9 === round ? { method: 'DELETE' } : { method: 'PUT', body: value });
   }
   const writes = ['bytes', 'text'].map((name) => ({
