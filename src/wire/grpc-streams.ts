@@ -34,8 +34,6 @@ export const STREAM_OPTIONS: ChannelOptions = {
   'grpc.keepalive_permit_without_calls': 1,
   // Clients heed it; for servers see there.
   'grpc-node.flow_control_window': WINDOW_BYTES,
-  // Nobody is served these counts, which every call would pay for.
-  'grpc.enable_channelz': 0,
 };
 
 const DIAL_OPTIONS: ChannelOptions = {
