@@ -2,7 +2,13 @@
 // whatever an older use or a dying process has left.
 
 import { utf8 } from '../../../src/kernel/bytes.ts';
-import { hardStateKey, logKey } from '../../../src/node/storage/keys.ts';
+import {
+  decodePointer,
+  decodeUsage,
+  encodePointer,
+} from '../../../src/node/storage/blob-engine/blob-records.ts';
+import { sealRecord } from '../../../src/node/storage/checksum.ts';
+import { blobUsageKey, hardStateKey, logKey } from '../../../src/node/storage/keys.ts';
 import {
   decodeWrite,
   encodeWrite,
@@ -16,7 +22,7 @@ import {
   RECORDS_AT,
   recordAt,
 } from '../../../src/node/storage/segment-log/segment-codec.ts';
-import { bytesDecoder, isDecodeError } from '../decoder.ts';
+import { bytesDecoder, isDamage, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 
 const SALT = 77;
@@ -58,6 +64,19 @@ function readSegment(bytes: Uint8Array): unknown {
 }
 
 export const LOG_FILES: readonly Target[] = [
+  bytesDecoder('blob-pointer', {
+    samples: [encodePointer({ key: utf8('key'), file: 3, offset: 4096, length: 2048 })],
+    decode: (bytes) => ({ extent: decodePointer(utf8('key'), bytes) }),
+    isRefusal: () => false,
+  }),
+  bytesDecoder('blob-usage', {
+    samples: [new Uint8Array(17)],
+    decode: (payload) => {
+      const key = blobUsageKey(3);
+      return decodeUsage(3, { key, value: sealRecord(1, key, payload) });
+    },
+    isRefusal: isDamage,
+  }),
   bytesDecoder('logged-write', {
     samples: [encodeWhole(write)],
     decode: decodeWrite,
