@@ -33,8 +33,8 @@ const V8: BufferMemory = {
 };
 
 /**
- * Wants to be told of all bytes that are written to the log. What reads leave behind goes with the
- * young objects, and needs none of this.
+ * Wants to be told of all bytes that are written to the log, and of pages of large values. What
+ * other reads leave behind goes with the young objects, and needs none of this.
  */
 export function collectBuffersEarly(memory = V8): (writtenBytes: number) => void {
   let lowest = memory.bytes();

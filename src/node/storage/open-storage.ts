@@ -46,14 +46,16 @@ export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss'> {
 export async function openStorage(options: StorageOptions): Promise<Engine> {
   const { directory, clock, onFailure, capacityBytes = 0 } = options;
   const { tuning = tuningFor(capacityBytes) } = options;
-  const { fileBytes: segmentBytes, fileBytes: checkpointBytes } = tuning;
+  const { fileBytes: segmentBytes } = tuning;
+  const checkpointBytes = segmentBytes && segmentBytes / 2;
+  const onBuffers = collectBuffersEarly();
   const onLoss = (reason: string): Promise<void> => writeLossNote(directory, reason);
   const level = await LevelEngine.open({ ...options, tuning, onLoss });
   const opened: { close(): Promise<void> }[] = [level];
   try {
     const database = await BlobEngine.open({
       ...{ name: directory, database: level, clock, onLoss },
-      files: new DiskBlobFiles(directory, clock),
+      files: new DiskBlobFiles(directory, clock, onBuffers),
       limits: blobLimitsFor(capacityBytes),
     });
     opened.unshift(database);
@@ -63,7 +65,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     opened.unshift(files);
     const engine = await LoggedEngine.open({
       ...{ name: directory, database, files, tally, clock, random: new SystemRandom(), onLoss },
-      onLogged: collectBuffersEarly(),
+      onLogged: onBuffers,
       ...(onFailure !== undefined && { onFailure }),
       ...(segmentBytes !== undefined && { segmentBytes }),
       ...(checkpointBytes !== undefined && { checkpointBytes }),

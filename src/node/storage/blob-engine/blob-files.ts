@@ -43,7 +43,11 @@ export class DiskBlobFiles implements BlobFiles {
   /** Oldest first. For blocking reads only, so that none is closed under a reader. */
   readonly #descriptors = new Map<number, number>();
 
-  constructor(directory: string, clock: Pick<Clock, 'now'>) {
+  readonly #onRead: ((bytes: number) => void) | undefined;
+
+  /** `onRead` is told of the memory that each page takes. */
+  constructor(directory: string, clock: Pick<Clock, 'now'>, onRead?: (bytes: number) => void) {
+    this.#onRead = onRead;
     this.#directory = directory;
     this.#clock = clock;
   }
@@ -70,6 +74,7 @@ export class DiskBlobFiles implements BlobFiles {
 
   async readMany(extents: readonly Extent[]): Promise<Uint8Array[]> {
     const memory = Buffer.allocUnsafeSlow(extents.reduce((sum, { length }) => sum + length, 0));
+    this.#onRead?.(memory.length);
     let blockingUntil = this.#clock.now() + BLOCKING_MS_MAX;
     let filled = 0;
     for (const run of joinAdjacent(extents)) {
