@@ -26,7 +26,6 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     mayImport: ['src/kernel'],
     builtins: {
       'blob-engine/blob-files.ts': 'all',
-      'blob-engine/blob-records.ts': ['node:zlib'],
       'files.ts': 'all',
       'level-files/info-log.ts': 'all',
       'level-files/inspection.ts': 'all',

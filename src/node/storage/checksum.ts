@@ -93,6 +93,6 @@ export function readRecord<Value>(
 }
 
 /** The key goes first, as the seed, so that neither part has to be copied next to the other. */
-function recordChecksum(key: Uint8Array, record: Buffer): number {
+export function recordChecksum(key: Uint8Array, record: Buffer): number {
   return crc32(record.subarray(VERSION_AT), crc32(key));
 }

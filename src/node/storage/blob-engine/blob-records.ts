@@ -8,10 +8,9 @@
 // seal. So one that is damaged passes neither for a pointer nor for a record: its reader finds
 // damage.
 
-import { crc32 } from 'node:zlib';
 import { ByteWriter, readU64, writeU64 } from '../../../kernel/byte-codec.ts';
 import { view } from '../../../kernel/bytes.ts';
-import { CorruptRecordError, readRecord, sealRecord } from '../checksum.ts';
+import { CorruptRecordError, readRecord, recordChecksum, sealRecord } from '../checksum.ts';
 import type { Engine, EngineEntry, WriteOperation } from '../engine.ts';
 import { blobListKey, blobUsageKey } from '../keys.ts';
 import type { Extent } from './blob-files.ts';
@@ -60,7 +59,7 @@ export function decodePointer(key: Uint8Array, stored: Uint8Array | undefined): 
 
 /** The seal of a record, with every bit turned over. */
 function pointerChecksum(key: Uint8Array, pointer: Buffer): number {
-  return ~crc32(pointer.subarray(MARK_AT), crc32(key)) >>> 0;
+  return ~recordChecksum(key, pointer) >>> 0;
 }
 
 export function putUsage({ file, bytes, liveBytes, isCut }: FileUsage): WriteOperation {

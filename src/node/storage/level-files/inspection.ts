@@ -4,6 +4,7 @@
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
+import { isMissing } from '../files.ts';
 import { readLogRecords } from './log-records.ts';
 import { type Manifest, readManifest } from './manifest.ts';
 import { checkTable, PIECE_BYTES, type TableFile } from './table-check.ts';
@@ -154,8 +155,4 @@ async function namesIn(directory: string): Promise<readonly string[]> {
     if (isMissing(error)) return [];
     throw error;
   }
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
 }
