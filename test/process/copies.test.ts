@@ -60,11 +60,14 @@ describe('copied data directories', { timeout: 240_000 }, () => {
   test('a copy beside the original changes nothing there, and ends nobody', async () => {
     const original = await startCluster(4, PATIENT);
     await writeAll(original.url(0), 'original');
-    // Some shards have a replica on each node, so that every copy has to do with all of them.
-    await until({ what: 'several shards', withinMs: PATIENCE_MS }, async () => {
+    // The node that will be away must stay a member, or nobody calls its address. A replica whose
+    // move is half done does not stay: a new leader of Prophet takes it away again.
+    await until({ what: 'each node has a replica to stay', withinMs: PATIENCE_MS }, async () => {
       const shards = await readShards(original.url(0));
-      const storeIds = new Set(shards.flatMap(({ replicas }) => replicas.map((r) => r.storeId)));
-      return shards.length >= 4 && storeIds.size === 4 ? '' : `${shards.length} shards`;
+      const replicas = shards.flatMap((shard) => shard.replicas);
+      const isAtRest = shards.length >= 4 && replicas.length === 3 * shards.length;
+      const storeIds = new Set(replicas.map(({ storeId }) => storeId));
+      return isAtRest && storeIds.size === 4 ? '' : JSON.stringify(shards);
     });
     await original.killAll();
     // One node of the original is away, and one of the copy stands at its address.
