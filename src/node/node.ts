@@ -105,6 +105,7 @@ export interface NodeConfig {
 const TIMING = {
   ...{ tickMs: 50, heartbeatTicks: 3, electionTicks: 20, quietTicks: 60 },
   skipsCommitBroadcast: true,
+  hasThriftyReads: true,
 };
 /** How long a stopping node waits for the leaderships that it hands over. */
 const HANDOVER_MS = 1500;

@@ -35,6 +35,11 @@ export interface RaftOptions {
    * left out it is broadcast at once.
    */
   readonly skipsCommitBroadcast?: boolean;
+  /**
+   * A read round goes only to the quorum that confirmed the last one first ("thrifty", in the words
+   * of Paxos). If that does not answer, all are asked at the next tick.
+   */
+  readonly hasThriftyReads?: boolean;
   readonly limits: RaftLimits;
 }
 

@@ -34,6 +34,7 @@ export class GoldenGroup {
   #isQuiet = false;
   #quietTicks = Number.POSITIVE_INFINITY;
   #skipsCommitBroadcast = false;
+  #hasThriftyReads = false;
   /** The last said role of each replica, so that changes are told once. */
   readonly #roles = new Map<ReplicaId, string>();
 
@@ -112,6 +113,7 @@ export class GoldenGroup {
     const ids = only === undefined ? [...conf.voters, ...conf.learners] : toIds(only);
     this.#quietTicks = Number(options.get('quiet') ?? Number.POSITIVE_INFINITY);
     this.#skipsCommitBroadcast = options.get('commit') === 'lazy';
+    this.#hasThriftyReads = options.get('reads') === 'thrifty';
     const state = { hardState, conf, truncated, entries: [], applied: truncated.index };
     for (const id of ids) this.#add(id, state, limits);
   }
@@ -124,6 +126,7 @@ export class GoldenGroup {
       heartbeatTicks: HEARTBEAT_TICKS,
       quietTicks: this.#quietTicks,
       skipsCommitBroadcast: this.#skipsCommitBroadcast,
+      hasThriftyReads: this.#hasThriftyReads,
       limits,
     };
     this.#replicas.set(id, new DiskReplica(options, state));

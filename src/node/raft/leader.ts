@@ -32,6 +32,8 @@ export class Leader {
   #uncommittedBytes: number;
   #isHeartbeatDue = false;
   #heartbeatTicks = 0;
+  /** The last read round went to a quorum only. */
+  #hasAskedFew = false;
   /** Since followers were last counted (check quorum). */
   #checkTicks = 0;
   /** Who is to lead next, or NO_ID: meanwhile no proposals are taken. */
@@ -157,7 +159,8 @@ export class Leader {
     this.replication.broadcastCommit(this.#core.log.commit);
     this.#hibernation.tick(this.#activity());
     this.#heartbeatTicks += 1;
-    if (this.#heartbeatTicks >= heartbeatTicks) {
+    const isReadLate = this.#hasAskedFew && !this.#reads.isIdle;
+    if (this.#heartbeatTicks >= heartbeatTicks || isReadLate) {
       this.#heartbeatTicks = 0;
       this.#isHeartbeatDue = true;
     }
@@ -176,18 +179,23 @@ export class Leader {
 
   /** Writes all messages that are due into the outbox. */
   flush(): void {
-    if (this.#isHeartbeatDue || this.#reads.isOpen) {
-      this.#isHeartbeatDue = false;
-      // Whatever the heartbeats are sent for, the next are due as long after them.
-      this.#heartbeatTicks = 0;
-      this.#reads.begin(this.#core.log.commit);
-      const maySleep = this.#isQuiet;
-      const readSequence = this.#reads.newest;
-      this.replication.sendHeartbeats({ readSequence, ...(maySleep && { maySleep }) });
-      // A lone voter needs nobody's word.
-      this.#confirmReads();
-    }
+    if (this.#isHeartbeatDue || this.#reads.isOpen) this.#sendHeartbeats();
     this.replication.flush();
+  }
+
+  #sendHeartbeats(): void {
+    const isThrifty = this.#core.options.hasThriftyReads === true && !this.#isHeartbeatDue;
+    const to = isThrifty ? this.#reads.quorum : undefined;
+    this.#isHeartbeatDue = false;
+    // Whatever heartbeats to all are sent for, the next are due as long after them.
+    if (to === undefined) this.#heartbeatTicks = 0;
+    this.#hasAskedFew = to !== undefined;
+    this.#reads.begin(this.#core.log.commit);
+    const maySleep = this.#isQuiet;
+    const readSequence = this.#reads.newest;
+    this.replication.sendHeartbeats({ readSequence, ...(maySleep && { maySleep }) }, to);
+    // A lone voter needs nobody's word.
+    this.#confirmReads();
   }
 
   persisted(): void {

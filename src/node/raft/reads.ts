@@ -16,6 +16,7 @@ export class Reads {
   /** Rounds on their way, oldest first. */
   readonly #waiting: ReadState[] = [];
   readonly #answered = new Map<ReplicaId, number>();
+  #quorum: readonly ReplicaId[] | undefined;
 
   constructor(sequence: number) {
     this.#sequence = sequence;
@@ -39,6 +40,11 @@ export class Reads {
   /** What a heartbeat carries: the newest round on its way, 0 when none waits. */
   get newest(): number {
     return this.#waiting.at(-1)?.sequence ?? 0;
+  }
+
+  /** The followers whose answers confirmed the last round; undefined where all must be asked. */
+  get quorum(): readonly ReplicaId[] | undefined {
+    return this.#quorum;
   }
 
   /** Joins the open round or begins one. Undefined when too many wait. */
@@ -70,7 +76,11 @@ export class Reads {
       id === self ? this.#sequence : (this.#answered.get(id) ?? 0),
     );
     const later = this.#waiting.findIndex((round) => round.sequence > confirmed);
-    return this.#waiting.splice(0, later < 0 ? this.#waiting.length : later);
+    const rounds = this.#waiting.splice(0, later < 0 ? this.#waiting.length : later);
+    if (rounds.length > 0) {
+      this.#quorum = voters.filter((id) => (this.#answered.get(id) ?? -1) >= confirmed);
+    }
+    return rounds;
   }
 
   /** The leadership ends: what was not confirmed never will be. */
@@ -83,6 +93,7 @@ export class Reads {
 
   /** Forgets members that left. */
   keepOnly(members: ReadonlySet<ReplicaId>): void {
+    this.#quorum = undefined;
     for (const id of this.#answered.keys()) if (!members.has(id)) this.#answered.delete(id);
   }
 }

@@ -102,8 +102,11 @@ export class Replication {
     return false;
   }
 
-  sendHeartbeats(message: { readonly readSequence: number; readonly maySleep?: boolean }): void {
-    for (const id of this.#core.peers()) {
+  sendHeartbeats(
+    message: { readonly readSequence: number; readonly maySleep?: boolean },
+    to: readonly ReplicaId[] = this.#core.peers(),
+  ): void {
+    for (const id of to) {
       // A follower that is probed may have come back with an older disk, and something else at
       // these places.
       const isCertain = this.#followers.get(id)?.state !== 'probe';

@@ -41,6 +41,7 @@ export interface ReplicaTiming {
   readonly heartbeatTicks: number;
   readonly quietTicks?: number;
   readonly skipsCommitBroadcast?: boolean;
+  readonly hasThriftyReads?: boolean;
 }
 
 export interface ReplicaOptions {
