@@ -18,15 +18,19 @@ export interface Running {
   readonly addBytesMax: number;
 }
 
-/** Of what a store reports to be on its way, nobody knows the size: it is taken to be large. */
+/** Of a snapshot that no operator asked for nobody knows the size: it is taken to be large. */
 const REPORTED_COPY_BYTES = LIMITS.copyBytesPerStore / 2;
 
 export class Ledger {
   readonly #replicas = new Map<StoreId, number>();
   readonly #leaders = new Map<StoreId, number>();
-  /** Bytes on their way to and from each store, and given within the last minute. */
+  /** Bytes on their way to and from each store. */
   readonly #receiving = new Map<StoreId, number>();
   readonly #sending = new Map<StoreId, number>();
+  /** How many copies these are. */
+  readonly #copiesTo = new Map<StoreId, number>();
+  readonly #copiesFrom = new Map<StoreId, number>();
+  /** Bytes given within the last minute. */
   readonly #adds: Map<StoreId, number>;
   readonly #addBytesMax: number;
   #balancing = 0;
@@ -45,9 +49,9 @@ export class Ledger {
       this.#enter(plan, shard, { isAdded: added !== undefined, isVoter: added?.role === 'voter' });
     }
     // What the stores report covers snapshots that no operator of this leader asked for.
-    for (const store of cluster.stores.values()) {
-      raise(this.#receiving, store.id, store.snapshotsReceiving * REPORTED_COPY_BYTES);
-      raise(this.#sending, store.id, store.snapshotsSending * REPORTED_COPY_BYTES);
+    for (const { id, snapshotsReceiving, snapshotsSending } of cluster.stores.values()) {
+      change(this.#receiving, id, unplannedBytes(snapshotsReceiving, this.#copiesTo.get(id)));
+      change(this.#sending, id, unplannedBytes(snapshotsSending, this.#copiesFrom.get(id)));
     }
   }
 
@@ -88,7 +92,9 @@ export class Ledger {
     if (target !== undefined && !seen.isAdded) change(this.#replicas, target, 1);
     if (target !== undefined && !seen.isVoter) {
       change(this.#receiving, target, copyBytes(shard));
+      change(this.#copiesTo, target, 1);
       if (shard.leader !== undefined) {
+        change(this.#copiesFrom, shard.leader.storeId, 1);
         change(this.#sending, shard.leader.storeId, copyBytes(shard));
       }
     }
@@ -116,6 +122,6 @@ function change(counts: Map<StoreId, number>, storeId: StoreId, by: number): voi
   counts.set(storeId, (counts.get(storeId) ?? 0) + by);
 }
 
-function raise(counts: Map<StoreId, number>, storeId: StoreId, atLeast: number): void {
-  counts.set(storeId, Math.max(counts.get(storeId) ?? 0, atLeast));
+function unplannedBytes(reported: number, planned = 0): number {
+  return Math.max(0, reported - planned) * REPORTED_COPY_BYTES;
 }

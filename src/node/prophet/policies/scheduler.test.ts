@@ -391,6 +391,22 @@ describe('placement', () => {
     assert.deepEqual(planned(world), ['replace to 4', 'replace to 4']);
   });
 
+  test('a snapshot that was planned counts with its size, any other as a large one', () => {
+    const world = worldOf(4, [
+      [1, 2, 3],
+      [1, 2, 3],
+    ]);
+    world.sizeBytes = 32 * 2 ** 20;
+    world.setStore(3, { liveness: 'down' });
+    world.round();
+    for (const id of [11, 12, 13]) world.addShard(id, [1, 2, 3]);
+    world.setStore(1, { snapshotsSending: 2 });
+    world.setStore(4, { snapshotsReceiving: 2 });
+    assert.deepEqual(planned(world), ['replace to 4', 'replace to 4']);
+    world.setStore(4, { snapshotsReceiving: 3 });
+    assert.deepEqual(planned(world), []);
+  });
+
   test('small shards are copied in numbers, up to the same bytes', () => {
     const world = worldOf(
       4,
