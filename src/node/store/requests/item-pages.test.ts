@@ -114,3 +114,25 @@ test('what is scanned again and again comes from memory', async () => {
   assert.equal(describe(await rig.read({ limit: 2 })), 'a=1@1 aa=4@2 ...');
   assert.equal(rig.scans, 4);
 });
+
+test('few pages are read at a time, and those that wait are of the moment they were asked for', async () => {
+  const rig = new Rig();
+  await rig.write(['a', 'old']);
+  const pages = Array.from({ length: 50 }, () => rig.read());
+  assert.equal(rig.scans, 4);
+  await rig.write(['a', 'new']);
+  assert.ok(rig.scans < pages.length);
+  for (const page of pages) assert.equal(describe(await page), 'a=old@1');
+  assert.equal(describe(await rig.read()), 'a=new@2');
+});
+
+test('a page that cannot be read makes room for the next', async () => {
+  const pages = new ItemPages({
+    snapshot: () => new MemoryEngine().snapshot(),
+    scan: () => Promise.reject(new Error('Unreadable')),
+  });
+  const fail = () =>
+    assert.rejects(pages.read({ ...ALL, limit: 1, reverse: false }, decodeValue), /Unreadable/);
+  await Promise.all(Array.from({ length: 10 }, fail));
+  await fail();
+});

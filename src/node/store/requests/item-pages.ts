@@ -4,7 +4,7 @@
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import type { ScanItem } from '../../../kernel/kv-types.ts';
 import type { StoredValue } from '../../shard/kv/record.ts';
-import type { Engine, ScanPage, WriteOperation } from '../../storage/engine.ts';
+import type { Engine, ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataRange, userKeyOf } from '../../storage/keys.ts';
 import { type KnownRange, ScanCache } from './scan-cache.ts';
 
@@ -19,11 +19,19 @@ type DecodeRecord = (key: Uint8Array, record: Uint8Array) => StoredValue;
 const PAGE_BYTES_MAX = 1024 * 1024;
 /** One page in so many is kept: where everything is read once, keeping it would only cost. */
 const PAGES_PER_KEPT = 4;
+/**
+ * As many as the thread pool reads at once. More would only hold memory, all end late, and keep the
+ * writes of the log waiting behind them.
+ */
+const SCANS_MAX = 4;
 
 export class ItemPages {
   readonly #engine: Pick<Engine, 'scan' | 'snapshot'>;
   readonly #cache = new ScanCache();
   #fetched = 0;
+  #scans = 0;
+  /** Oldest first; no more than the node admits requests. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(engine: Pick<Engine, 'scan' | 'snapshot'>) {
     this.#engine = engine;
@@ -51,7 +59,7 @@ export class ItemPages {
     const changes = isKept ? this.#cache.watch() : undefined;
     let found: KnownRange | undefined;
     try {
-      const { entries, hasMore } = await this.#engine.scan({
+      const { entries, hasMore } = await this.#scanInTurn({
         ...dataRange(wanted),
         // With the first item of the next page the cache can tell that there is one.
         limit: limit + 1,
@@ -71,6 +79,18 @@ export class ItemPages {
     } finally {
       if (changes !== undefined) this.#cache.keep(found, changes);
       await snapshot.close();
+    }
+  }
+
+  async #scanInTurn(options: ScanOptions): Promise<ScanPage> {
+    if (this.#scans < SCANS_MAX) this.#scans += 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      return await this.#engine.scan(options);
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#scans -= 1;
+      else next();
     }
   }
 }
