@@ -68,6 +68,7 @@ const observed = createObserver({ level, format, fields: { node: config.name } }
 const host = {
   die,
   openFilesMax: readOpenFilesMax(),
+  v8Version: process.versions.v8,
   hasOpened: () => {
     hasOpened = true;
   },

@@ -27,6 +27,7 @@ import { TcpWire } from './transport/tcp-wire.ts';
 export interface Host {
   /** How many files it may have open, connections among them; Infinity where nobody counts. */
   readonly openFilesMax: number;
+  readonly v8Version?: string;
   /** Ends the process and says why. */
   readonly die: (error: unknown) => never;
   /** Until this is called, whoever wants the node to stop may end the process. */
@@ -59,7 +60,8 @@ export async function runNode(
     host.die(error);
   };
   const volume = { directory: join(config.dataDirectory, 'db'), capacityBytes };
-  const engine = await openStorage({ ...volume, clock, observer, onFailure: onFatal });
+  const { v8Version } = host;
+  const engine = await openStorage({ ...volume, clock, observer, v8Version, onFailure: onFatal });
   host.hasOpened();
   const limits = serverLimits(config);
   let node: Node | undefined;

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
+import { RUNTIME_FLAGS } from '../../kernel/runtime-flags.ts';
 import { collectBuffersEarly } from './buffer-garbage.ts';
 
 const MIB = 1024 * 1024;
@@ -42,4 +44,24 @@ test('V8 counts buffers, and is told without memory being taken for it', () => {
   const kept = Array.from({ length: 28 }, () => new ArrayBuffer(MIB));
   written(MIB);
   assert.ok(process.memoryUsage().external < before + 2 * kept.length * MIB);
+});
+
+test('with memory to spare V8 takes the flag without a word, and still collects buffers', () => {
+  const program = `
+    import { paceBufferCollection } from '${new URL('./buffer-garbage.ts', import.meta.url)}';
+    const written = paceBufferCollection(process.versions.v8);
+    const window = [];
+    let largest = 0;
+    for (let count = 0; count < 4096; count += 1) {
+      window[count % 64] = Buffer.allocUnsafeSlow(${MIB});
+      written(${MIB});
+      largest = Math.max(largest, process.memoryUsage().external);
+      await new Promise(setImmediate);
+    }
+    process.stdout.write(String(largest));`;
+  const flags = [...RUNTIME_FLAGS, '--max-old-space-size=4096', '--input-type=module'];
+  const { stdout, stderr } = spawnSync(process.execPath, [...flags, '--eval', program]);
+  assert.equal(String(stderr), '');
+  const largest = Number(String(stdout));
+  assert.ok(largest >= 64 * MIB && largest < 1024 * MIB, `${largest} bytes`);
 });

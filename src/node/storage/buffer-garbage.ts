@@ -1,12 +1,15 @@
-// Keys and values are buffers outside of the JavaScript heap. V8 begins to look for those that
-// nobody needs any more when 64 MiB were added to what was left the last time. By then a node that
-// is written large values takes 80 to 95 MB for them, of which it needs 20. This lets V8 begin
-// earlier: that makes 50 to 65 MB, and no more collections than before, as they find more at once.
+// Keys and values are buffers outside of the JavaScript heap. V8 goes through all of the heap for
+// every 64 MiB of them, however large that heap may become: too late for a node that is given
+// little memory, and far too often for one that has plenty. Each gets what suits it.
 
-import { getHeapStatistics } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 const MIB = 1024 * 1024;
-/** What may be added in place of that. */
+/** V8 allows so much by itself on machines and in containers from 2 GiB on. */
+const ROOMY_HEAP_BYTES = 1024 * MIB;
+/** The version that has the flag below. Others would complain of it. */
+const V8_WITH_GLOBAL_LIMIT = '14.';
+/** What may be added to the buffers that are alive where memory is short. */
 const GROWTH_BYTES_MAX = 20 * MIB;
 /** So many written bytes leave several times as much behind. */
 const LOOK_BYTES = MIB;
@@ -31,6 +34,19 @@ const V8: BufferMemory = {
     }
   },
 };
+
+/**
+ * With memory to spare buffers count as part of the heap, and are collected when both together have
+ * grown. Otherwise they are collected early, by what is returned.
+ */
+export function paceBufferCollection(v8Version: string): (writtenBytes: number) => void {
+  const isRoomy = getHeapStatistics().heap_size_limit >= ROOMY_HEAP_BYTES;
+  if (!isRoomy || !v8Version.startsWith(V8_WITH_GLOBAL_LIMIT)) {
+    return collectBuffersEarly();
+  }
+  setFlagsFromString('--external-memory-accounted-in-global-limit');
+  return () => {};
+}
 
 /**
  * Wants to be told of all bytes that are written to the log, and of pages of large values. What

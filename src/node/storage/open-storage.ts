@@ -10,7 +10,7 @@ import { NO_ID } from '../../kernel/ids.ts';
 import { SystemRandom } from '../../kernel/random.ts';
 import { BlobEngine, blobLimitsFor } from './blob-engine/blob-engine.ts';
 import { DiskBlobFiles } from './blob-engine/blob-files.ts';
-import { collectBuffersEarly } from './buffer-garbage.ts';
+import { paceBufferCollection } from './buffer-garbage.ts';
 import { openRecord } from './checksum.ts';
 import type { Engine } from './engine.ts';
 import { openFailure } from './engine-errors.ts';
@@ -33,6 +33,8 @@ export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss'> {
   readonly clock: Clock;
   /** Of the volume: on a small one all files are small. */
   readonly capacityBytes?: number;
+  /** Given by who owns the process: then V8 may be told how to collect buffers. */
+  readonly v8Version?: string | undefined;
   /** What was written lately cannot reach the database: the process must end. */
   readonly onFailure?: (error: MatrixError) => void;
 }
@@ -48,7 +50,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
   const { tuning = tuningFor(capacityBytes) } = options;
   const { fileBytes: segmentBytes } = tuning;
   const checkpointBytes = segmentBytes && segmentBytes / 2;
-  const onBuffers = collectBuffersEarly();
+  const onBuffers = paceBufferCollection(options.v8Version ?? '');
   const onLoss = (reason: string): Promise<void> => writeLossNote(directory, reason);
   const level = await LevelEngine.open({ ...options, tuning, onLoss });
   const opened: { close(): Promise<void> }[] = [level];
