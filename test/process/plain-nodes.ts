@@ -107,10 +107,15 @@ export class PlainNodes {
    * waited for.
    */
   async start(index: number, ...flags: readonly string[]): Promise<Started> {
+    return this.startRelease(NODE_PROGRAM, index, flags);
+  }
+
+  /** The same with the `src/node/main.ts` of any release. */
+  startRelease(main: string, index: number, flags: readonly string[] = []): Started {
     assert(!this.isRunning(index), `node${index} runs already`);
     mkdirSync(this.dataDirectory(index), { recursive: true });
     const options = this.#place(index).start ?? {};
-    const program = [...RUNTIME_FLAGS, NODE_PROGRAM];
+    const program = [...RUNTIME_FLAGS, main];
     const started = startProgram([...program, ...this.#flagsOf(index), ...flags], options);
     this.#running[index] = started;
     return started;

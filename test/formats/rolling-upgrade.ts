@@ -1,0 +1,94 @@
+// Upgrades a cluster of an earlier release to this one, node by node, while programs with the
+// client libraries of both write and read. No call may fail, and every value has to be there in the
+// end. Needs a checkout of that release with its packages (docs/compatibility.md names commits):
+//
+//   node test/formats/rolling-upgrade.ts CHECKOUT
+
+import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { type Client, connect } from '../../src/client/connect.ts';
+import { must } from '../../src/kernel/assert.ts';
+import { readShards } from '../process/cluster-views.ts';
+import { PlainNodes } from '../process/plain-nodes.ts';
+import { until } from '../process/until.ts';
+
+const NODES = [0, 1, 2];
+const PATIENCE_MS = 120_000;
+const WRITERS_PER_CLIENT = 8;
+const KEYS_PER_WRITER = 100;
+const VALUE_BYTES = [20, 1_000, 5_000];
+const WRITES_PER_STAGE = 5_000;
+
+/** Writers with keys of their own, who read each key before they write it again. */
+class Load {
+  readonly values = new Map<string, string>();
+  readonly failures: string[] = [];
+  writes = 0;
+  readonly #writers: Promise<void>[] = [];
+  #isStopped = false;
+
+  add(client: Client): void {
+    for (let count = 0; count < WRITERS_PER_CLIENT; count += 1) {
+      const writer = this.#write(client, `writer-${this.#writers.length}`);
+      this.#writers.push(writer.catch((error: unknown) => void this.failures.push(String(error))));
+    }
+  }
+
+  /** Goes on for a while, with the nodes as they are. */
+  async pass(stage: string): Promise<void> {
+    const goal = this.writes + WRITES_PER_STAGE;
+    await until({ what: stage, withinMs: PATIENCE_MS }, () =>
+      this.writes >= goal || this.failures.length > 0 ? '' : `${goal - this.writes} writes`,
+    );
+    assert.deepEqual(this.failures, []);
+    console.log(`${stage}: ${this.writes} writes and as many reads, none failed`);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#writers);
+  }
+
+  async #write(client: Client, name: string): Promise<void> {
+    for (let number = 0; !this.#isStopped; number += 1) {
+      const key = `${name}/${number % KEYS_PER_WRITER}`;
+      assert.equal((await client.get(key))?.text, this.values.get(key), key);
+      const value = `${number} `.padEnd(VALUE_BYTES[number % VALUE_BYTES.length] ?? 0, '.');
+      await client.put(key, value);
+      this.values.set(key, value);
+      this.writes += 1;
+    }
+  }
+}
+
+const checkout = must(process.argv[2], 'The checkout of an earlier release is named');
+const earlier: { connect: typeof connect } = await import(
+  pathToFileURL(resolve(checkout, 'src/client/connect.ts')).href
+);
+const flags = ['--shard-capacity', '512KiB'];
+const nodes = await PlainNodes.prepare({ nodes: NODES.length, flags });
+const load = new Load();
+try {
+  for (const index of NODES) nodes.startRelease(resolve(checkout, 'src/node/main.ts'), index);
+  await nodes.untilReady(NODES, PATIENCE_MS);
+  const endpoints = NODES.map((index) => nodes.peerAddress(index));
+  const clients = [await connect({ endpoints }), await earlier.connect({ endpoints })] as const;
+  for (const client of clients) load.add(client);
+  await load.pass('Before the upgrade');
+  for (const index of NODES) {
+    await nodes.stop(index);
+    await nodes.start(index);
+    await nodes.untilReady(NODES, PATIENCE_MS);
+    await load.pass(`node${index} is upgraded`);
+  }
+  await load.stop();
+  assert.deepEqual(load.failures, []);
+  for (const [key, value] of load.values) assert.equal((await clients[0].get(key))?.text, value);
+  const shards = await readShards(nodes.url(0));
+  console.log(`All ${load.values.size} keys in ${shards.length} shards have their last value.`);
+  await Promise.all(clients.map((client) => client.close()));
+} finally {
+  await load.stop();
+  await nodes.close();
+}
