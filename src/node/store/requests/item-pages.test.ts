@@ -136,3 +136,15 @@ test('a page that cannot be read makes room for the next', async () => {
   await Promise.all(Array.from({ length: 10 }, fail));
   await fail();
 });
+
+test('lesson 18: pages that wait are bounded, and not read when their time is over', async () => {
+  const rig = new Rig();
+  const read = () =>
+    rig.read({ isLate: () => true }).then(
+      () => 'read',
+      (error) => error.code,
+    );
+  const ends = await Promise.all(Array.from({ length: 4 + 4096 + 1 }, read));
+  assert.deepEqual(ends, [...Array(4).fill('read'), ...Array(4096).fill('TIMEOUT'), 'OVERLOADED']);
+  assert.equal(rig.scans, 4);
+});

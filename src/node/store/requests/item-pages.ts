@@ -2,6 +2,7 @@
 // there, else from a snapshot of the moment in which they are asked for.
 
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
 import type { ScanItem } from '../../../kernel/kv-types.ts';
 import type { StoredValue } from '../../shard/kv/record.ts';
 import type { Engine, ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';
@@ -11,6 +12,8 @@ import { type KnownRange, ScanCache } from './scan-cache.ts';
 export interface WantedPage extends KeyRange {
   readonly limit: number;
   readonly reverse: boolean;
+  /** Asked of a page that had to wait: it is not read for a caller whose time is over. */
+  readonly isLate?: () => boolean;
 }
 
 type DecodeRecord = (key: Uint8Array, record: Uint8Array) => StoredValue;
@@ -24,13 +27,15 @@ const PAGES_PER_KEPT = 4;
  * writes of the log waiting behind them.
  */
 const SCANS_MAX = 4;
+/** Each holds a snapshot; further ones are refused (lesson 18). */
+const WAITING_MAX = 4096;
 
 export class ItemPages {
   readonly #engine: Pick<Engine, 'scan' | 'snapshot'>;
   readonly #cache = new ScanCache();
   #fetched = 0;
   #scans = 0;
-  /** Oldest first; no more than the node admits requests. */
+  /** Oldest first. */
   readonly #waiting: (() => void)[] = [];
 
   constructor(engine: Pick<Engine, 'scan' | 'snapshot'>) {
@@ -59,7 +64,7 @@ export class ItemPages {
     const changes = isKept ? this.#cache.watch() : undefined;
     let found: KnownRange | undefined;
     try {
-      const { entries, hasMore } = await this.#scanInTurn({
+      const { entries, hasMore } = await this.#scanInTurn(wanted, {
         ...dataRange(wanted),
         // With the first item of the next page the cache can tell that there is one.
         limit: limit + 1,
@@ -82,10 +87,18 @@ export class ItemPages {
     }
   }
 
-  async #scanInTurn(options: ScanOptions): Promise<ScanPage> {
-    if (this.#scans < SCANS_MAX) this.#scans += 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  async #scanInTurn({ isLate }: WantedPage, options: ScanOptions): Promise<ScanPage> {
+    if (this.#waiting.length >= WAITING_MAX) {
+      throw new MatrixError('OVERLOADED', `${WAITING_MAX} scans wait for the disk`);
+    }
+    const mustWait = this.#scans >= SCANS_MAX;
+    if (mustWait) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    else this.#scans += 1;
     try {
+      if (mustWait && isLate?.() === true) {
+        const text = 'Scan was not begun before its deadline';
+        throw new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
+      }
       return await this.#engine.scan(options);
     } finally {
       const next = this.#waiting.shift();

@@ -148,7 +148,8 @@ export class Requests {
     const address = { shardId, generation, range, isReverse: scan.reverse };
     return this.#whenReadable(address, { deadline, wantsEngine: true }, async ({ meta }) => {
       const { limit, reverse } = scan;
-      const wanted = { ...intersectRanges(meta, scan), limit, reverse };
+      const isLate = (): boolean => this.#options.clock.now() >= deadline;
+      const wanted = { ...intersectRanges(meta, scan), limit, reverse, isLate };
       const decode = this.#decode.bind(this, shardId);
       const { entries, hasMore } = await this.#pages.read(wanted, decode);
       const items = scan.keysOnly ? entries.map(withoutValue) : entries;
