@@ -122,6 +122,7 @@ function change(counts: Map<StoreId, number>, storeId: StoreId, by: number): voi
   counts.set(storeId, (counts.get(storeId) ?? 0) + by);
 }
 
+/** At least: a plan may still wait for its snapshot. Tokens of the stores are the hard bound. */
 function unplannedBytes(reported: number, planned = 0): number {
   return Math.max(0, reported - planned) * REPORTED_COPY_BYTES;
 }
