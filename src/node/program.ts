@@ -52,16 +52,15 @@ export async function runNode(
   await makeDirectory(config.dataDirectory);
   const diskSpace = diskSpaceOf(config.dataDirectory);
   const ballast = new BallastFile({ path: join(config.dataDirectory, 'ballast'), random });
-  const thresholds = config.diskThresholds;
-  await makeRoomToOpen({ diskSpace, thresholds, ballast, observer });
+  await makeRoomToOpen({ diskSpace, thresholds: config.diskThresholds, ballast, observer });
   const { capacityBytes } = await diskSpace();
   const onFatal = (error: unknown): void => {
     observer.log.error({ error }, 'The node cannot go on');
     host.die(error);
   };
-  const volume = { directory: join(config.dataDirectory, 'db'), capacityBytes };
-  const { v8Version } = host;
-  const engine = await openStorage({ ...volume, clock, observer, v8Version, onFailure: onFatal });
+  const directory = join(config.dataDirectory, 'db');
+  const storage = { directory, capacityBytes, v8Version: host.v8Version };
+  const engine = await openStorage({ ...storage, clock, observer, onFailure: onFatal });
   host.hasOpened();
   const limits = serverLimits(config);
   let node: Node | undefined;
