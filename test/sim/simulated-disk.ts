@@ -148,7 +148,7 @@ export class SimulatedDisk {
     });
     const engine = await LoggedEngine.open({
       ...{ name: 'simulated disk', files, clock, random: fork(random) },
-      database: await this.#withBlobs(database, clock),
+      database: await this.#withBlobs(database, clock, onFailure),
       onFailure,
       segmentBytes: SEGMENT_BYTES,
       checkpointBytes: CHECKPOINTS_BYTES[random.below(CHECKPOINTS_BYTES.length)] ?? 0,
@@ -170,7 +170,11 @@ export class SimulatedDisk {
     return unreadableEngine(watched, () => this.troubles.readFailure());
   }
 
-  #withBlobs(database: Engine, clock: SimulatedClock): Promise<Engine> {
+  #withBlobs(
+    database: Engine,
+    clock: SimulatedClock,
+    onFailure: (error: unknown) => void,
+  ): Promise<Engine> {
     const { random } = this.#options;
     const valueBytesMin = BLOBS_BYTES_MIN[random.below(BLOBS_BYTES_MIN.length)] ?? 0;
     const commit = (write: LateWrite): Promise<void> => this.#commit(write, clock);
@@ -178,6 +182,7 @@ export class SimulatedDisk {
       ...{ name: 'simulated disk', database, clock, limits: { ...BLOB_LIMITS, valueBytesMin } },
       files: new SimulatedBlobFiles({ contents: this.#content.blobs, random, commit }),
       onLoss: async (reason) => assert(false, reason),
+      onFailure,
     });
   }
 

@@ -21,6 +21,7 @@ class Disk {
   readonly state = new MemoryState();
   readonly contents: FileContents = new Map();
   readonly losses: string[] = [];
+  readonly failures: string[] = [];
   readonly random: Random;
   /** After so many writes power is lost, in the middle of the next one. */
   writesLeft = Number.POSITIVE_INFINITY;
@@ -49,6 +50,7 @@ class Disk {
       database: new MemoryEngine({ state, commit: commitBatch }),
       files: new SimulatedBlobFiles({ contents, random, commit }),
       onLoss: async (reason) => void this.losses.push(reason),
+      onFailure: ({ text }) => this.failures.push(text),
     });
   }
 
@@ -284,4 +286,23 @@ test('a file that is missing is told of once, and its values are damaged', async
   const record = must((await disk.open()).get(keyOf(0)), 'It is not absent');
   assert.throws(() => openRecord(keyOf(0), record), CorruptRecordError);
   assert.deepEqual(disk.losses, ['blob file 1 has 0 of 1000 bytes']);
+});
+
+test('whichever write fails in the background, the owner hears of it without another', async () => {
+  for (let writes = 0; ; writes += 1) {
+    const disk = new Disk();
+    const engine = await disk.open();
+    await fill(engine, 60);
+    await engine.write(deleteEvery(3, 60));
+    await engine.collected();
+    disk.writesLeft = writes;
+    await compact(engine, true);
+    await engine.close();
+    if (disk.writesLeft >= 0) {
+      assert.ok(!disk.contents.has(1), 'Values were moved, and their file removed');
+      assert.deepEqual(disk.failures, []);
+      return;
+    }
+    assert.match(disk.failures[0] ?? '', /must stop: .*Power is lost/, `After ${writes} writes`);
+  }
 });

@@ -56,7 +56,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
   const opened: { close(): Promise<void> }[] = [level];
   try {
     const database = await BlobEngine.open({
-      ...{ name: directory, database: level, clock, onLoss },
+      ...{ name: directory, database: level, clock, onLoss, onFailure },
       files: new DiskBlobFiles(directory, clock, onBuffers),
       limits: blobLimitsFor(capacityBytes),
     });

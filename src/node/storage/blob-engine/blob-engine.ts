@@ -11,6 +11,7 @@ import { assert, must } from '../../../kernel/assert.ts';
 import { EMPTY, rangesOverlap } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
+import type { MatrixError } from '../../../kernel/errors.ts';
 import type {
   Compaction,
   Engine,
@@ -20,7 +21,7 @@ import type {
   ScanPage,
   WriteOperation,
 } from '../engine.ts';
-import { readFailure } from '../engine-errors.ts';
+import { readFailure, writeFailure } from '../engine-errors.ts';
 import { EngineGate } from '../engine-gate.ts';
 import { dataRange, isDataKey } from '../keys.ts';
 import { SnapshotGate } from '../snapshot-gate.ts';
@@ -36,6 +37,8 @@ export interface BlobEngineOptions extends BlobTableOptions {
   readonly name: string;
   readonly clock: Clock;
   readonly limits: BlobLimits;
+  /** The disk has failed work in the background, for which nobody waits. */
+  readonly onFailure?: ((error: MatrixError) => void) | undefined;
 }
 
 export interface BlobLimits {
@@ -91,7 +94,11 @@ export class BlobEngine implements Engine {
     this.#gate = new EngineGate(options.name);
     this.#table = table;
     this.#collector = new BlobCollector(options, table);
-    this.#snapshots = new BlobSnapshots(options.files, () => this.#collectInBackground());
+    this.#snapshots = new BlobSnapshots(
+      options.files,
+      () => this.#collectInBackground(),
+      this.#fail,
+    );
   }
 
   static async open(options: BlobEngineOptions): Promise<BlobEngine> {
@@ -177,9 +184,12 @@ export class BlobEngine implements Engine {
   #collectInBackground(): void {
     if (this.#isPassDue) return;
     this.#isPassDue = true;
-    // The next write fails with the same error.
-    this.#collecting = this.#collecting.then(() => this.#pass()).catch(() => {});
+    this.#collecting = this.#collecting.then(() => this.#pass()).catch(this.#fail);
   }
+
+  readonly #fail = (cause: unknown): void => {
+    this.#options.onFailure?.(writeFailure(this.#options.name, cause));
+  };
 
   /** Through all files once at most, however much garbage writers make meanwhile. */
   async #pass(): Promise<void> {

@@ -8,6 +8,7 @@ import type { BlobFiles } from './blob-files.ts';
 export class BlobSnapshots {
   readonly #files: Pick<BlobFiles, 'remove'>;
   readonly #onReleased: () => void;
+  readonly #onFailure: (cause: unknown) => void;
   /** Each with the highest file that it may point into. */
   readonly #open = new Map<EngineSnapshot, number>();
   /** Obsolete files, each with the snapshots that keep it. */
@@ -15,9 +16,14 @@ export class BlobSnapshots {
   #removing = Promise.resolve();
 
   /** `onReleased`: a file that was kept is not any more. */
-  constructor(files: Pick<BlobFiles, 'remove'>, onReleased: () => void) {
+  constructor(
+    files: Pick<BlobFiles, 'remove'>,
+    onReleased: () => void,
+    onFailure: (cause: unknown) => void,
+  ) {
     this.#files = files;
     this.#onReleased = onReleased;
+    this.#onFailure = onFailure;
   }
 
   get keptFiles(): number {
@@ -56,6 +62,6 @@ export class BlobSnapshots {
 
   #remove(file: number): void {
     // The next start removes a file that stays now.
-    this.#removing = this.#removing.then(() => this.#files.remove(file)).catch(() => {});
+    this.#removing = this.#removing.then(() => this.#files.remove(file)).catch(this.#onFailure);
   }
 }
