@@ -105,6 +105,28 @@ const AMBUSHES = {
     ],
     gapMsMax: 3_000,
   },
+  /** One node is away, so that each commit needs the leader's own disk, which is the slower. */
+  'bare-majorities': {
+    scene: { keys: 2, clients: 12, pauseMsMax: 60, faultsMs: 8_000 },
+    strikes: [
+      [
+        { type: 'isolate', node: 'three', forMs: 3_000 },
+        { type: 'slow-disk', node: BUSIEST, factor: 5, forMs: 1_000 },
+      ],
+    ],
+    fromMs: 2_500,
+    gapMsMax: 2_000,
+  },
+  /** Many wait for each new leader, whose first entry is often lost or late. */
+  'new-leaders': {
+    scene: {
+      ...{ keys: 6, clients: 16, pauseMsMax: 100, oneByOne: true, faultsMs: 10_000 },
+      lossiness: { lostPerMille: 100, repeatedPerMille: 0, delayedPerMille: 300, delayMsMax: 100 },
+    },
+    strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
+    fromMs: 2_000,
+    gapMsMax: 1_500,
+  },
   /** Shards that split under scans, while whoever splits one stands still or ends. */
   splits: {
     scene: {

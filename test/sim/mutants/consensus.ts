@@ -34,7 +34,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: "const isLater = this.#role.role === 'leader' && (this.isOdd = !this.isOdd);\nconst entries = isLater ? [] : log.takeUnstable();",
       },
     ],
-    ambush: 'elections',
+    ambush: 'bare-majorities',
     runsMax: 12,
   },
   {
@@ -154,7 +154,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: 'return this.#reads.join();',
       },
     ],
-    ambush: 'losses',
+    ambush: 'new-leaders',
     runsMax: 40,
   },
 ];
