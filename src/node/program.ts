@@ -15,7 +15,7 @@ import { makeRoomToOpen } from './disk/disk-watch.ts';
 import { build, type Node } from './node.ts';
 import type { NodeObserver } from './observer.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
-import { startHttpServer } from './server/http/http-server.ts';
+import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
 import { serverLimits } from './server/limits.ts';
 import type { MetricsText } from './server/routes/health-routes.ts';
@@ -103,14 +103,25 @@ export async function runNode(
   observer.log.info({ http: config.httpAdvertise, peers: config.advertise }, 'Node has started');
   await host.stopWanted;
   observer.log.info({}, 'Node is stopping');
-  // First the leaderships, then the requests in flight: clients notice as little as possible.
-  await node.leave();
-  await Promise.all([http.close(), grpc?.close()]);
-  await node.stop();
+  await stopServing({ node, http, grpc });
   await engine.close();
   openConnections.close();
   observed.close();
   observer.log.info({}, 'Node has stopped');
+}
+
+interface Serving {
+  readonly node: Node;
+  readonly http: HttpServer;
+  readonly grpc: KvServiceHandle | undefined;
+}
+
+/** Kept connections, leaderships, then requests in flight: clients notice as little as can be. */
+async function stopServing({ node, http, grpc }: Serving): Promise<void> {
+  await http.drain();
+  await node.leave();
+  await Promise.all([http.close(), grpc?.close()]);
+  await node.stop();
 }
 
 async function metricsOf(observed: NodeObserver): Promise<MetricsText> {

@@ -50,6 +50,11 @@ export interface HttpServerOptions extends RouteOptions {
 export interface HttpServer {
   readonly port: number;
   /**
+   * Comes before `close`, which may cut an idle connection just as a request sets out on it: for a
+   * bounded time, connections are ended by their next answer instead.
+   */
+  drain(): Promise<void>;
+  /**
    * Stops listening, waits a bounded time for requests in flight, then closes every connection but
    * those that speak HTTP/2.
    */
@@ -63,6 +68,8 @@ export interface HttpServer {
 const HEADER_BYTES_MAX = 64 * 1024;
 /** A client that sends its request slower than this is cut off. */
 const REQUEST_TIMEOUT_MS = 60_000;
+/** A connection that is silent for longer is unlikely to be used in the moment of its closing. */
+const DRAIN_MS = 1_000;
 
 const LISTEN_REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'another program uses this port',
@@ -124,6 +131,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   let closing: Promise<void> | undefined;
   return {
     port: actualPort,
+    drain: () => drainApp(clock, { app, plain, sharedPort }),
     close: () => {
       closing ??= closeApp(options, { app, plain, sharedPort });
       return closing;
@@ -146,6 +154,14 @@ interface Listening {
   readonly app: FastifyInstance;
   readonly plain: PlainConnections;
   readonly sharedPort: SharedPort | undefined;
+}
+
+async function drainApp(clock: Clock, { app, plain }: Listening): Promise<void> {
+  app.isClosing = true;
+  const timeout = Promise.withResolvers<void>();
+  const timer = clock.after(DRAIN_MS, timeout.resolve);
+  await Promise.race([plain.drain(), timeout.promise]);
+  timer.cancel();
 }
 
 async function closeApp(

@@ -239,3 +239,28 @@ test('a node that stops still takes what was coming in, as long as it waits for 
   await closed;
   await assert.rejects(endless.next());
 });
+
+test('a node that drains ends connections with an answer, never between two requests', async () => {
+  const node = await start({ httpClock: new ManualClock() });
+  const [plain, ofNode] = [open(node), open(node)];
+  const put = request('PUT /v1/kv/a', { body: 'value' });
+  await plain.ask(put);
+  await ofNode.ask(request('GET /no-such-route'));
+  assert.ok(leftToNode.includes('/no-such-route'));
+  const closed = node.http.drain().then(() => node.http.close());
+  for (const { ask } of [plain, ofNode]) {
+    await pass(node);
+    assert.match(await ask(put), /^HTTP\/1\.1 200 .*\r\nconnection: close\r\n/is);
+  }
+  await closed;
+});
+
+test('a connection that is not used holds up a drain for a second only', async () => {
+  const clock = new ManualClock();
+  const node = await start({ httpClock: clock });
+  await open(node).ask(request('GET /livez'));
+  const drained = node.http.drain().then(() => 'drained');
+  assert.equal(await Promise.race([drained, pass(node)]), undefined);
+  clock.advance(1_000);
+  assert.equal(await drained, 'drained');
+});

@@ -34,6 +34,8 @@ export class PlainConnections implements PlainService, ClosesIdle {
   /** By method and path. */
   readonly #routes: ReadonlyMap<string, Route>;
   readonly #connections = new Set<PlainConnection>();
+  /** Those that were handed over to Node, too. */
+  readonly #sockets = new Set<Socket>();
   readonly #watch: Timer;
   #isClosing = false;
   #second = 0;
@@ -63,6 +65,13 @@ export class PlainConnections implements PlainService, ClosesIdle {
       return true;
     }
     return false;
+  }
+
+  /** From now on each answer is the last. Resolves when all that are open now have closed. */
+  async drain(): Promise<void> {
+    this.#isClosing = true;
+    const closeOf = (socket: Socket) => new Promise((resolve) => socket.once('close', resolve));
+    await Promise.all([...this.#sockets].map(closeOf));
   }
 
   /** Who waits for an answer, or is still sending a request, is left with the answer. */
@@ -102,7 +111,11 @@ export class PlainConnections implements PlainService, ClosesIdle {
   #take(socket: Socket): void {
     const connection = new PlainConnection(socket, this);
     this.#connections.add(connection);
-    socket.once('close', () => this.#connections.delete(connection));
+    this.#sockets.add(socket);
+    socket.once('close', () => {
+      this.#connections.delete(connection);
+      this.#sockets.delete(socket);
+    });
   }
 
   /**
