@@ -119,6 +119,7 @@ export class Housekeeping {
     if (!leadership.heartbeats.isComplete()) return;
     for (const store of state.stores.values()) {
       if (store.state !== 'serving' || successorOf(state, store) === undefined) continue;
+      if (leadership.registrations.isAdmittedLast(store)) continue;
       const others = storesLeft(state, store.id).length;
       if (describeTooFew(store.id, state.cluster.maxReplicas, others) !== '') continue;
       if (!this.#isEmpty(store, leadership)) continue;

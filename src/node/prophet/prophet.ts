@@ -27,7 +27,7 @@ import { checkIdentity } from './state/command-checks.ts';
 import type { Command } from './state/commands.ts';
 import { answeredValue, encodeCommand } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
-import { checkSuccession, isGivenUp } from './state/succession.ts';
+import { checkSuccession, replacedStoreOf } from './state/succession.ts';
 import { describeCluster, describeStores, descriptorOf } from './status.ts';
 
 /** A store that lives is heard of once a second. */
@@ -107,19 +107,30 @@ export class Prophet {
     const { state } = this.#options.machine;
     const { registrations, heartbeats } = this.#lead();
     const now = this.#options.clock.now();
-    let wasGivenUp = false;
     const storeId = await registrations.admit(state, request, {
       isAlive: (id) => heartbeats.isHeard(id) && heartbeats.silentMs(id, now) < ALIVE_MS,
-      propose: () => {
-        wasGivenUp = isGivenUp(state, request.nonce);
+      propose: async () => {
+        const replaced = replacedStoreOf(state, request.nonce);
+        if (replaced !== undefined) await this.#reinstate(replaced.id, deadline);
         return this.#propose({ type: 'register-store', ...request }, deadline);
       },
     });
-    // Nobody asked to drain it: it would stay like that, and take no replica any more.
-    if (wasGivenUp) await this.drain({ storeId, cancel: true }, deadline);
     const leadership = this.#lead();
     leadership.heartbeats.noteStore(storeId, this.#options.clock.now());
     return { storeId, initialShards: leadership.initialShardsFor(storeId) };
+  }
+
+  /**
+   * Cancels the drain of a replaced store, also one that is still in the log. This comes before the
+   * registration, as nothing tells that drain from one that a person asked for afterwards.
+   */
+  async #reinstate(storeId: StoreId, deadline: number): Promise<void> {
+    try {
+      await this.drain({ storeId, cancel: true }, deadline);
+    } catch (error) {
+      // It was removed meanwhile, which the registration will say.
+      if (!(error instanceof MatrixError) || error.code !== 'PRECONDITION_FAILED') throw error;
+    }
   }
 
   /** Takes a store's word and answers what its leaders should do. Refused: the store must end. */

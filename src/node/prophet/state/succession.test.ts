@@ -39,6 +39,57 @@ test('a registration whose answer came too late can be repeated', async () => {
   assert.equal(await setting.register('n1'), 1);
 });
 
+describe('a disk that comes back to an empty store', () => {
+  /** Nothing keeps Prophet from giving the store up at its next tick. */
+  async function replacedEmpty() {
+    const setting = await Setting.running(4);
+    setting.clock.pass(3_000);
+    await setting.register('n4', { disk: 'a new disk' });
+    setting.clock.pass(3_000);
+    const comeBack = () => setting.register('n4', { incarnation: 2 });
+    const stateOf = () => setting.machine.state.stores.get(4)?.state;
+    return { setting, comeBack, stateOf, propose: setting.group.propose.bind(setting.group) };
+  }
+
+  test('serves, although an answer was lost and it asks again', async () => {
+    const { setting, comeBack, stateOf, propose } = await replacedEmpty();
+    setting.prophet.tick();
+    assert.equal(stateOf(), 'draining');
+    setting.group.propose = async (command) => {
+      setting.group.propose = propose;
+      await propose(command);
+      throw new MatrixError('TIMEOUT', 'There was no answer in time');
+    };
+    await assert.rejects(comeBack(), refusedWith('TIMEOUT'));
+    assert.equal(await comeBack(), 4);
+    assert.equal(stateOf(), 'serving');
+  });
+
+  test('is not given up while it is being registered', async () => {
+    const { setting, comeBack, stateOf, propose } = await replacedEmpty();
+    setting.group.propose = (command) => settled().then(() => propose(command));
+    await Promise.all([comeBack(), setting.tick()]);
+    assert.equal(stateOf(), 'serving');
+  });
+
+  test('serves, although the command that gives it up was in the log', async () => {
+    const { setting, comeBack, stateOf, propose } = await replacedEmpty();
+    setting.group.propose = (command) => settled().then(() => propose(command));
+    setting.prophet.tick();
+    await comeBack();
+    assert.equal(stateOf(), 'serving');
+  });
+
+  test('is told STORE_REMOVED when the removal overtakes it', async () => {
+    const { setting, comeBack, propose } = await replacedEmpty();
+    setting.prophet.tick();
+    await settled();
+    setting.group.propose = (command) => settled().then(() => propose(command));
+    setting.prophet.tick();
+    await assert.rejects(comeBack(), refusedWith('STORE_REMOVED'));
+  });
+});
+
 describe('a store whose name has come back with another disk', () => {
   test('is made up for as soon as its leader misses it, even on the new store', async () => {
     const { setting, successor } = await replaced();

@@ -6,7 +6,7 @@
 // Decided by Prophet's leader before it proposes anything, and not while a command is applied:
 // members of two releases must come to the same state.
 
-import { equalBytes } from '../../../kernel/bytes.ts';
+import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
 import { copiedStore, goesOnFrom } from '../../../kernel/incarnation.ts';
@@ -31,13 +31,11 @@ export function successorOf(state: ProphetState, store: StoreRecord): StoreRecor
   return undefined;
 }
 
-/**
- * True for the store of this disk while it is being removed because another disk has its name, as
- * `Housekeeping` does by itself.
- */
-export function isGivenUp(state: ProphetState, nonce: Uint8Array): boolean {
+/** The store of this disk, if another disk has its name: `Housekeeping` may be giving it up. */
+export function replacedStoreOf(state: ProphetState, nonce: Uint8Array): StoreRecord | undefined {
   const store = storeByNonce(state, nonce);
-  return store?.state === 'draining' && successorOf(state, store) !== undefined;
+  if (store === undefined || store.state === 'removed') return undefined;
+  return successorOf(state, store) === undefined ? undefined : store;
 }
 
 /**
@@ -112,6 +110,13 @@ export interface Registrar {
 export class Registrations {
   /** By name, the new disk that may be in the log, but is not known to be applied. */
   readonly #newcomers = new Map<string, Uint8Array>();
+  /** By name, the disk that was let in last, whatever became of its command. */
+  readonly #admitted = new Map<string, Uint8Array>();
+
+  /** True for a replaced store whose disk is coming back: it must not be given up behind that. */
+  isAdmittedLast({ name, nonce }: StoreRecord): boolean {
+    return equalBytes(this.#admitted.get(name) ?? EMPTY, nonce);
+  }
 
   /**
    * Throws LEFT_BEHIND for a copy, and UNAVAILABLE while another disk, or another process, has the
@@ -144,6 +149,7 @@ export class Registrations {
       else if (newcomer !== undefined) {
         throw new MatrixError('UNAVAILABLE', `Another disk of node ${name} is being registered`);
       }
+      this.#admitted.set(name, nonce);
     }
     return propose();
   }
@@ -153,6 +159,7 @@ export class Registrations {
     propose: () => Promise<number>,
   ): Promise<number> {
     this.#newcomers.set(name, nonce);
+    this.#admitted.set(name, nonce);
     try {
       const storeId = await propose();
       this.#newcomers.delete(name);
