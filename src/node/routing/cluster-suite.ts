@@ -184,7 +184,7 @@ export class TestCluster {
     const groups = this.prophetRoutes()
       .filter(({ meta }) => rangesOverlap(meta, request))
       .sort((a, b) => compareBytes(a.meta.start, b.meta.start));
-    return { routes: groups.slice(0, request.limit).map(routeOf) };
+    return { routes: groups.slice(0, request.limit || undefined).map(routeOf) };
   }
 
   wait(delayMs: number): Promise<void> {

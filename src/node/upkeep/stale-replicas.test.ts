@@ -74,6 +74,19 @@ describe('StaleReplicas', () => {
     assert.deepEqual(proofsOf(cluster), [3]);
   });
 
+  test('the shard is found behind however many were split off it', async () => {
+    const { cluster, group, stale } = sleptThrough();
+    const parts = Array.from({ length: 100 }, (_, at) =>
+      cluster.addShard({ id: 2 + at, start: Uint8Array.of(at), end: Uint8Array.of(at + 1) }, 1),
+    );
+    const replicas = [{ replicaId: 14, storeId: 4, role: 'voter' }] as const;
+    group.meta = { ...group.meta, start: Uint8Array.of(100), replicas };
+    cluster.prophetRoutes = () => [...parts, group];
+    stale.suspect(1);
+    await cluster.pass(5000);
+    assert.deepEqual(proofsOf(cluster), [3]);
+  });
+
   test('only members of the very shard are asked, and only their word on it counts', async () => {
     const { cluster, group, stale } = sleptThrough();
     group.meta = { ...group.meta, start: Uint8Array.of(9) };

@@ -30,8 +30,6 @@ type Suspect = Pick<QuarantinedShard, 'meta' | 'replicaId'>;
 const LEADERLESS_MS = 5000;
 const PATROL_MS = 5000;
 const CALL_TIMEOUT_MS = 1000;
-/** A range that was split since is many routes; a few are enough to find the shard itself. */
-const ROUTES_MAX = 64;
 /** Shards that wait to be asked about; beyond, the next patrol finds them again. */
 const WAITING_MAX = 1000;
 
@@ -99,7 +97,8 @@ export class StaleReplicas {
     const { prophet, clock } = this.#options;
     const stores = new Set(meta.replicas.map(({ storeId }) => storeId));
     try {
-      const request = { start: meta.start, end: meta.end, limit: ROUTES_MAX };
+      // All of them: of a range that was split since, the shard itself is the last route.
+      const request = { start: meta.start, end: meta.end, limit: 0 };
       const { routes } = await prophet.routes(request, clock.now() + CALL_TIMEOUT_MS);
       for (const { shard } of routes) {
         if (shard.id !== meta.id) continue;
