@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { utf8 } from '../../../kernel/bytes.ts';
+import { isEmptyRange, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
 import { SILENT } from '../../../kernel/observer.ts';
 import { WHOLE_SHARD } from '../../shard/kv/machine-suite.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
@@ -9,11 +9,15 @@ import type { WriteOperation } from '../../storage/engine.ts';
 import { metaCopyKey, metaKey, quarantineKey } from '../../storage/keys.ts';
 import { MemoryEngine } from '../../storage/memory-engine.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
-import { Quarantine, storedReplica } from './quarantine.ts';
+import { NOWHERE, Quarantine, storedReplica } from './quarantine.ts';
 import { ReplicaHost } from './replica-host.ts';
 
 const WIDE: ShardMeta = { ...WHOLE_SHARD, id: 9, start: utf8('b'), end: utf8('x') };
 const NARROW: ShardMeta = { ...WIDE, start: utf8('m') };
+
+function range(start: string, end: string): KeyRange {
+  return { start: utf8(start), end: utf8(end) };
+}
 
 async function put(engine: MemoryEngine, key: Uint8Array, value: string): Promise<void> {
   await engine.write([{ type: 'put', key, value: utf8(value) }]);
@@ -75,4 +79,23 @@ test('a damaged record of the quarantine itself still keeps its shard out of ser
     const elsewhere = { start: utf8('y'), end: utf8('z') };
     assert.equal(host.conflict(1, elsewhere) !== undefined, !known);
   }
+});
+
+test('a replica whose range is lost keeps all that it may hold, whoever names it', async () => {
+  const heldAfter = async (named: ShardMeta, neighbour: KeyRange): Promise<string> => {
+    const engine = new MemoryEngine();
+    const { quarantine, host } = quarantineOn(engine);
+    host.filling(1, neighbour);
+    host.filling(2, range('x', ''));
+    host.claim(3, 'quarantine', range('', 'a'));
+    quarantine.add(storedReplica(engine, 9, 'a flipped bit'));
+    await new Promise(setImmediate);
+    quarantine.identify(9, { meta: named, replicaId: 7 });
+    const held = quarantine.get(9)?.meta ?? assert.fail('It stays out of service');
+    return isEmptyRange(held) ? 'nothing' : `${Buffer.from(held.start)}-${Buffer.from(held.end)}`;
+  };
+  assert.equal(await heldAfter(NARROW, range('a', 'b')), 'b-x', 'The sender has seen more splits');
+  assert.equal(await heldAfter(WIDE, range('b', 'm')), 'm-x', 'The sender has seen fewer');
+  assert.equal(await heldAfter(NARROW, NOWHERE), 'a-x');
+  assert.equal(await heldAfter(WIDE, WIDE), 'nothing');
 });

@@ -80,13 +80,22 @@ export class Quarantine {
     if (known === undefined || as.replicaId <= known.replicaId) return true;
     const { reason } = known;
     if (storedReplica(this.#options.engine, shardId, reason).replicaId !== NO_ID) return false;
-    // A sender that is behind may count to this shard what another one here has by now. Whoever
-    // deletes the damaged replica must leave that alone.
-    const isOthers = this.#options.host.isHeldByOthers(shardId, as.meta);
-    const replica = { ...as, meta: { ...as.meta, ...(isOthers && NOWHERE) }, reason };
+    const replica = { ...as, meta: { ...as.meta, ...this.#mayHold(as.meta) }, reason };
     this.#take(replica);
     this.#record(replica);
     return true;
+  }
+
+  /**
+   * What is deleted with a replica whose own range is lost. Splits move the start of a shard, and
+   * the sender may have seen more or fewer of them: it is all before the end that nobody else has.
+   */
+  #mayHold(told: ShardMeta): KeyRange {
+    const { host } = this.#options;
+    const free = host.freeBefore(told.id, told.end);
+    if (free !== undefined) return free;
+    // Another damaged replica may claim all keys, for the same reason.
+    return host.isHeldByOthers(told.id, told) ? NOWHERE : told;
   }
 
   /** Nothing is left of the replica on disk. */

@@ -4,6 +4,8 @@
 import { assert } from '../../../kernel/assert.ts';
 import {
   compareBytes,
+  EMPTY,
+  isEmptyRange,
   type KeyRange,
   rangeContains,
   rangesOverlap,
@@ -181,6 +183,22 @@ export class ReplicaHost {
   /** A part of the range is served, or about to be, by another shard here. */
   isHeldByOthers(shardId: ShardId, range: KeyRange): boolean {
     return this.#holder(shardId, range) !== undefined;
+  }
+
+  /** The widest range with this end of which no other shard here holds or claims a key. */
+  freeBefore(shardId: ShardId, end: Uint8Array): KeyRange | undefined {
+    const claimed = [...this.#claims, ...this.#fillings].map(([id, { range }]) => ({
+      ...range,
+      id,
+    }));
+    let free: KeyRange = { start: EMPTY, end };
+    for (const other of [...this.overlapping(free), ...claimed]) {
+      if (other.id === shardId || other.id === PROPHET_SHARD) continue;
+      if (!rangesOverlap(other, free)) continue;
+      if (other.end.length === 0) return undefined;
+      free = { start: other.end, end };
+    }
+    return isEmptyRange(free) ? undefined : free;
   }
 
   #holder(shardId: ShardId, range: KeyRange): string | undefined {
