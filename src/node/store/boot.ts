@@ -3,7 +3,7 @@
 // nothing about any replica, and ends the start.
 
 import { DamageError } from '../../kernel/damage.ts';
-import type { ShardId } from '../../kernel/ids.ts';
+import { PROPHET_SHARD, type ShardId } from '../../kernel/ids.ts';
 import { readLog } from '../shard/log-store.ts';
 import { type MetaRecord, metaDamage, putMeta, readMeta } from '../shard/shard-records.ts';
 import {
@@ -90,9 +90,12 @@ async function clearStagings(options: BootOptions): Promise<void> {
   }
 }
 
-/** What an installation could not finish stays with all else of its damaged replica. */
+/**
+ * What an installation could not finish stays with all else of its damaged replica, until that is
+ * replaced. A member of Prophet never is.
+ */
 function isLeftOfReplica({ engine, quarantine }: BootOptions, shardId: ShardId): boolean {
-  if (quarantine.get(shardId) === undefined) return false;
+  if (shardId === PROPHET_SHARD || quarantine.get(shardId) === undefined) return false;
   try {
     return readMeta(engine, shardId)?.state === 'applying';
   } catch (error) {

@@ -6,7 +6,13 @@
 import { assert } from '../../../kernel/assert.ts';
 import { DamageError } from '../../../kernel/damage.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { NO_ID, type ReplicaId, type ShardId, type StoreId } from '../../../kernel/ids.ts';
+import {
+  NO_ID,
+  PROPHET_SHARD,
+  type ReplicaId,
+  type ShardId,
+  type StoreId,
+} from '../../../kernel/ids.ts';
 import { readLog } from '../../shard/log-store.ts';
 import {
   type ReplicaDescriptor,
@@ -26,6 +32,7 @@ import type { GarbageCollector } from './garbage-collector.ts';
 import { type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
 import type { ReplicaFactory } from './replica-factory.ts';
 import { installStaged } from './snapshot-install.ts';
+import { clearStaging } from './staging.ts';
 
 export interface LifecycleOptions extends StoreContext {
   readonly factory: ReplicaFactory;
@@ -272,9 +279,11 @@ export class Lifecycle {
 
   /** The old state is gone and the new one is not whole. */
   #installFailed(replica: Replica, error: DamageError): void {
-    const { engine } = this.#options;
+    const { engine, failed } = this.#options;
     const { meta } = storedReplica(engine, replica.shardId, error.message);
     this.quarantine(replica, { before: meta, error });
+    // The snapshot of any other replica is deleted with it, but a member of Prophet stays for good.
+    if (meta.id === PROPHET_SHARD) clearStaging(this.#options, meta.id).catch(failed);
   }
 
   #drop(replica: Replica, what: string): void {
