@@ -7,6 +7,7 @@ import type { LoadPlan, LoadResult } from './load-plan.ts';
 
 export class MeasuredTime {
   readonly #latencies = new LatencyCounts();
+  readonly #firstEnd = Promise.withResolvers<void>();
   #isNow = false;
   #hasBegun = false;
   #failures = 0;
@@ -24,18 +25,24 @@ export class MeasuredTime {
 
   succeeded(milliseconds: number): void {
     this.#latencies.add(milliseconds);
+    this.#firstEnd.resolve();
   }
 
   failed(sample: string): void {
     this.#failures += 1;
     this.#failureSample = sample;
+    this.#firstEnd.resolve();
   }
 
   /** Begins after the warm-up, which is told to who started this process. */
   async pass(plan: LoadPlan): Promise<LoadResult> {
     await pause(plan.warmupMs);
     console.log('measuring');
-    return await this.during(() => pause(plan.measureMs));
+    return await this.during(async () => {
+      await pause(plan.measureMs);
+      // Operations that are slower than the plan is long still have a rate.
+      await this.#firstEnd.promise;
+    });
   }
 
   /** As long as this work takes. */
