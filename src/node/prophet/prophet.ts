@@ -27,7 +27,7 @@ import { checkIdentity } from './state/command-checks.ts';
 import type { Command } from './state/commands.ts';
 import { answeredValue, encodeCommand } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
-import { checkSuccession, replacedStoreOf } from './state/succession.ts';
+import { checkSuccession } from './state/succession.ts';
 import { describeCluster, describeStores, descriptorOf } from './status.ts';
 
 /** A store that lives is heard of once a second. */
@@ -109,11 +109,8 @@ export class Prophet {
     const now = this.#options.clock.now();
     const storeId = await registrations.admit(state, request, {
       isAlive: (id) => heartbeats.isHeard(id) && heartbeats.silentMs(id, now) < ALIVE_MS,
-      propose: async () => {
-        const replaced = replacedStoreOf(state, request.nonce);
-        if (replaced !== undefined) await this.#reinstate(replaced.id, deadline);
-        return this.#propose({ type: 'register-store', ...request }, deadline);
-      },
+      propose: () => this.#propose({ type: 'register-store', ...request }, deadline),
+      reinstate: (id) => this.#reinstate(id, deadline),
     });
     const leadership = this.#lead();
     leadership.heartbeats.noteStore(storeId, this.#options.clock.now());

@@ -183,7 +183,7 @@ function describeMalformed({ store, nonce }: CommandOf<'register-store'>): strin
   return isTooLong ? `Description of store ${store.name.slice(0, 64)} is too long` : '';
 }
 
-export function storeByNonce(state: ProphetState, nonce: Uint8Array): StoreRecord | undefined {
+function storeByNonce(state: ProphetState, nonce: Uint8Array): StoreRecord | undefined {
   for (const store of state.stores.values()) if (equalBytes(store.nonce, nonce)) return store;
   return undefined;
 }

@@ -80,6 +80,32 @@ describe('a disk that comes back to an empty store', () => {
     assert.equal(stateOf(), 'serving');
   });
 
+  test('does not get in behind a new disk that asks meanwhile', async () => {
+    const { setting, comeBack, propose } = await replacedEmpty();
+    setting.group.propose = (command) => settled().then(() => propose(command));
+    const refused = assert.rejects(comeBack(), refusedWith('UNAVAILABLE'));
+    const newest = await setting.register('n4', { disk: 'a third disk' });
+    await refused;
+    assert.equal(setting.machine.state.stores.get(newest)?.address, 'n4:1');
+  });
+
+  test('cancels no drain when it is refused', async () => {
+    const { setting, stateOf } = await replacedEmpty();
+    setting.prophet.tick();
+    await assert.rejects(setting.register('n4', { incarnation: 0 }), refusedWith('STORE_MISMATCH'));
+    assert.equal(stateOf(), 'draining');
+  });
+
+  test('and leaves again is given up when its successor next registers', async () => {
+    const { setting, comeBack, stateOf, propose } = await replacedEmpty();
+    setting.group.propose = () => Promise.reject(new MatrixError('TIMEOUT', 'No answer'));
+    await assert.rejects(comeBack(), refusedWith('TIMEOUT'));
+    setting.group.propose = propose;
+    await setting.register('n4', { disk: 'a new disk', incarnation: 2 });
+    await setting.tick();
+    assert.equal(stateOf(), 'removed');
+  });
+
   test('is told STORE_REMOVED when the removal overtakes it', async () => {
     const { setting, comeBack, propose } = await replacedEmpty();
     setting.prophet.tick();

@@ -12,7 +12,7 @@ import type { StoreId } from '../../../kernel/ids.ts';
 import { copiedStore, goesOnFrom } from '../../../kernel/incarnation.ts';
 import type { RegisterStoreRequest } from '../protocol.ts';
 import type { ProphetState } from './command-checks.ts';
-import { checkRegistration, storeByNonce } from './command-checks.ts';
+import { checkRegistration } from './command-checks.ts';
 import type { StoreRecord } from './records.ts';
 
 /**
@@ -29,13 +29,6 @@ export function successorOf(state: ProphetState, store: StoreRecord): StoreRecor
     if (other.id > store.id || other.address !== '') return other;
   }
   return undefined;
-}
-
-/** The store of this disk, if another disk has its name: `Housekeeping` may be giving it up. */
-export function replacedStoreOf(state: ProphetState, nonce: Uint8Array): StoreRecord | undefined {
-  const store = storeByNonce(state, nonce);
-  if (store === undefined || store.state === 'removed') return undefined;
-  return successorOf(state, store) === undefined ? undefined : store;
 }
 
 /**
@@ -96,10 +89,16 @@ function checkReturn(
   throw new MatrixError('UNAVAILABLE', text);
 }
 
+function overtaken(name: string): MatrixError {
+  return new MatrixError('UNAVAILABLE', `Another disk of node ${name} is being registered`);
+}
+
 export interface Registrar {
   /** Whether the process of this store was heard of a moment ago. */
   readonly isAlive: (storeId: StoreId) => boolean;
   readonly propose: () => Promise<number>;
+  /** Undoes what was done to give this replaced store up. */
+  readonly reinstate?: (storeId: StoreId) => Promise<void>;
 }
 
 /**
@@ -114,7 +113,7 @@ export class Registrations {
   readonly #admitted = new Map<string, Uint8Array>();
 
   /** True for a replaced store whose disk is coming back: it must not be given up behind that. */
-  isAdmittedLast({ name, nonce }: StoreRecord): boolean {
+  isAdmittedLast({ name, nonce }: Pick<StoreRecord, 'name' | 'nonce'>): boolean {
     return equalBytes(this.#admitted.get(name) ?? EMPTY, nonce);
   }
 
@@ -125,7 +124,7 @@ export class Registrations {
   async admit(
     state: ProphetState,
     request: RegisterStoreRequest,
-    { isAlive, propose }: Registrar,
+    { isAlive, propose, reinstate }: Registrar,
   ): Promise<number> {
     const { store, nonce } = request;
     const { name, address } = store;
@@ -146,10 +145,12 @@ export class Registrations {
       const newcomer = this.#newcomers.get(name);
       // It is known by now: only the answer had come too late.
       if (newcomer !== undefined && equalBytes(newcomer, nonce)) this.#newcomers.delete(name);
-      else if (newcomer !== undefined) {
-        throw new MatrixError('UNAVAILABLE', `Another disk of node ${name} is being registered`);
-      }
+      else if (newcomer !== undefined) throw overtaken(name);
       this.#admitted.set(name, nonce);
+      if (successorOf(state, checked.known) !== undefined) {
+        await reinstate?.(checked.known.id);
+        if (!this.isAdmittedLast({ name, nonce })) throw overtaken(name);
+      }
     }
     return propose();
   }
