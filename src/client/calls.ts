@@ -8,6 +8,7 @@ import { MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
 import { promised, unlessAborted } from '../kernel/promised.ts';
 import type { Random } from '../kernel/random.ts';
 import { Retry, type RetryPolicy } from '../kernel/retry.ts';
+import { Semaphore } from '../kernel/semaphore.ts';
 import { type SessionStamp, WriteSession } from '../kernel/write-session.ts';
 import { type CallOptions, toNumber } from './item.ts';
 import type { ClientLimits } from './limits.ts';
@@ -40,6 +41,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 export class Calls {
   readonly #context: CallContext;
   readonly #session: WriteSession;
+  /** So a program may begin a million writes at once, and no side holds more than it can carry. */
   readonly #semaphore: Semaphore;
   #closing: Promise<void> | undefined;
 
@@ -164,62 +166,5 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.trouble;
     return new MatrixError('TIMEOUT', `No node carried out the call in time: ${reason}`, options);
-  }
-}
-
-/**
- * Lets so many calls through at one time; the others wait in their order, each until its deadline.
- * So a program may begin a million writes at once, and neither side holds more than it can carry.
- */
-class Semaphore {
-  readonly #clock: Clock;
-  readonly #callsMax: number;
-  /** A call that gave up is skipped: what it left here does nothing and says so. */
-  readonly #waiting = new Set<() => void>();
-  #calls = 0;
-  #onIdle: (() => void) | undefined;
-
-  constructor(options: { readonly clock: Clock; readonly callsMax: number }) {
-    this.#clock = options.clock;
-    this.#callsMax = options.callsMax;
-  }
-
-  /** Undefined when there is room at once: then nobody need wait a turn. */
-  acquire(deadline: number): Promise<void> | undefined {
-    if (this.#calls < this.#callsMax) {
-      this.#calls += 1;
-      return undefined;
-    }
-    return new Promise((resolve, reject) => {
-      const go = (): void => {
-        timer.cancel();
-        resolve();
-      };
-      const timer = this.#clock.after(Math.max(0, deadline - this.#clock.now()), () => {
-        this.#waiting.delete(go);
-        const text = `${this.#calls} calls are on their way, and none ended in time for this one`;
-        reject(new MatrixError('TIMEOUT', text, { outcome: 'not-applied' }));
-      });
-      this.#waiting.add(go);
-    });
-  }
-
-  release(): void {
-    for (const go of this.#waiting) {
-      // The place goes over to the one who waited longest.
-      this.#waiting.delete(go);
-      go();
-      return;
-    }
-    this.#calls -= 1;
-    if (this.#calls === 0) this.#onIdle?.();
-  }
-
-  /** Resolves once no call is on its way. */
-  async idle(): Promise<void> {
-    if (this.#calls === 0) return;
-    await new Promise<void>((resolve) => {
-      this.#onIdle = resolve;
-    });
   }
 }

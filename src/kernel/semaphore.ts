@@ -1,0 +1,60 @@
+// Lets so many calls through at one time; the others wait in their order, each until its deadline.
+
+import type { Clock } from './clock.ts';
+import { MatrixError } from './errors.ts';
+
+export class Semaphore {
+  readonly #clock: Clock;
+  readonly #callsMax: number;
+  readonly #waiting = new Set<() => void>();
+  #calls = 0;
+  #onIdle: (() => void) | undefined;
+
+  constructor(options: { readonly clock: Clock; readonly callsMax: number }) {
+    this.#clock = options.clock;
+    this.#callsMax = options.callsMax;
+  }
+
+  get waiting(): number {
+    return this.#waiting.size;
+  }
+
+  /** Undefined when there is room at once: then nobody need wait a turn. */
+  acquire(deadline: number): Promise<void> | undefined {
+    if (this.#calls < this.#callsMax) {
+      this.#calls += 1;
+      return undefined;
+    }
+    return new Promise((resolve, reject) => {
+      const go = (): void => {
+        timer.cancel();
+        resolve();
+      };
+      const timer = this.#clock.after(Math.max(0, deadline - this.#clock.now()), () => {
+        this.#waiting.delete(go);
+        const text = `${this.#calls} calls are on their way, and none ended in time for this one`;
+        reject(new MatrixError('TIMEOUT', text, { outcome: 'not-applied' }));
+      });
+      this.#waiting.add(go);
+    });
+  }
+
+  release(): void {
+    for (const go of this.#waiting) {
+      // The place goes over to the one who waited longest.
+      this.#waiting.delete(go);
+      go();
+      return;
+    }
+    this.#calls -= 1;
+    if (this.#calls === 0) this.#onIdle?.();
+  }
+
+  /** Resolves once no call is on its way. */
+  async idle(): Promise<void> {
+    if (this.#calls === 0) return;
+    await new Promise<void>((resolve) => {
+      this.#onIdle = resolve;
+    });
+  }
+}
