@@ -175,15 +175,53 @@ test('of two leaders that send a snapshot of one shard at a time the second is r
   assert.equal(node.store.replica(1)?.flushed.index, LAST.index);
 });
 
+function heldSnapshot(node: TestNode, id: number) {
+  const meta = shardMeta(id, ['10@1', '20@4'], { start: `${id}`, end: `${id + 1}` });
+  const { header, chunks } = snapshotOf(meta, 20, []);
+  const held = new HeldChunks(chunks);
+  const received = node.store.receiveSnapshot(header, held);
+  received.catch(() => {});
+  return { held, received };
+}
+
+test('a third and a fourth snapshot wait for a token, and a fifth is refused at once', async () => {
+  const { cluster, node } = await loneStore();
+  const four = [1, 2, 3, 4].map((id) => heldSnapshot(node, id));
+  await assert.rejects(heldSnapshot(node, 5).received, { code: 'UNAVAILABLE' });
+  for (const { held } of four.slice(2)) held.pass(1);
+  await cluster.run(500);
+  assert.equal(node.store.snapshots.receiving, 2);
+  assert.equal(node.store.shards().length, 0);
+  for (const { held } of four.slice(0, 2)) held.pass(1);
+  await cluster.settle(Promise.all(four.map(({ received }) => received)));
+  assert.equal(node.store.shards().length, 4);
+});
+
+test('a snapshot that has waited is judged by what holds then', async () => {
+  const { cluster, node } = await loneStore();
+  const [first, second] = [heldSnapshot(node, 1), heldSnapshot(node, 2)];
+  const [third, twin] = [heldSnapshot(node, 3), heldSnapshot(node, 3)];
+  for (const { held } of [first, second]) held.pass(1);
+  await assert.rejects(cluster.settle(twin.received), /the shard is busy here/);
+  const next = heldSnapshot(node, 4);
+  assert.equal(node.store.snapshots.receiving, 2, 'the refused one has given its token back');
+  for (const { held } of [third, next]) held.pass(1);
+  await cluster.settle(Promise.all([third.received, next.received]));
+});
+
+test('a snapshot that waits does not begin on a store that has stopped', async () => {
+  const { cluster, node } = await loneStore();
+  const two = [heldSnapshot(node, 1), heldSnapshot(node, 2)];
+  const third = heldSnapshot(node, 3);
+  await cluster.run(10);
+  await cluster.settle(node.store.stop());
+  for (const { held } of two) held.pass(1);
+  await assert.rejects(cluster.settle(third.received), /is refused as the store is stopping/);
+});
+
 test('lesson 20: two snapshots come in at a time, and a third is told to wait', async () => {
   const { cluster, node } = await loneStore();
-  const send = (id: number) => {
-    const bounds = { start: `${id}`, end: `${id + 1}` };
-    const meta = shardMeta(id, ['10@1', '20@4'], bounds);
-    const { header, chunks } = snapshotOf(meta, 20, []);
-    const held = new HeldChunks(chunks);
-    return { held, received: node.store.receiveSnapshot(header, held) };
-  };
+  const send = (id: number) => heldSnapshot(node, id);
   const two = [send(1), send(2)];
   await cluster.run(10);
   assert.equal(node.store.snapshots.receiving, 2);

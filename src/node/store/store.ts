@@ -187,6 +187,7 @@ export class Store implements LocalStore {
     this.#garbage.stop();
     this.#reclaimer.stop();
     this.#sender.stop();
+    this.#receiver.stop();
     const error = new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
     for (const replica of this.#host.all()) replica.close(error);
     await Promise.all([this.#hashes.stop(), this.#loop.stop()]);

@@ -10,6 +10,7 @@ import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../kernel/ids.ts';
+import { Semaphore } from '../../../kernel/semaphore.ts';
 import { confStateOf, replicaOn } from '../../shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { minReplicaId } from '../../shard/shard-records.ts';
@@ -26,7 +27,7 @@ import type { StoreContext } from '../store-context.ts';
 
 export interface SnapshotReceiverOptions
   extends SweepOptions,
-    Pick<StoreContext, 'host' | 'storeId' | 'enqueue' | 'nextTurn'> {
+    Pick<StoreContext, 'clock' | 'host' | 'storeId' | 'enqueue' | 'nextTurn'> {
   readonly admission: Pick<WriteAdmission, 'isDiskFull'>;
   readonly lifecycle: Pick<Lifecycle, 'forSnapshot' | 'installed'>;
 }
@@ -38,6 +39,11 @@ interface ReceivedPart {
 
 /** Incoming snapshots of one store at a time (lesson 20). */
 const RECEIVING_MAX = 2;
+/** So many more wait for a token: a refused one leaves the store idle until it comes again. */
+const WAITING_MAX = 2;
+/** Meanwhile the sender keeps a token of its own, which another store may have use for. */
+const WAIT_MS = 2000;
+const NO_TOKEN = 'two others are being received';
 /** Chunks of one snapshot on their way to the disk. */
 const WRITES_MAX = 8;
 
@@ -45,9 +51,12 @@ export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
   /** Each has the staging place of its shard for itself until the last trace of it is gone. */
   readonly #incoming = new Set<ShardId>();
+  readonly #tokens: Semaphore;
+  #isStopped = false;
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options;
+    this.#tokens = new Semaphore({ clock: options.clock, callsMax: RECEIVING_MAX });
   }
 
   get receiving(): number {
@@ -57,6 +66,28 @@ export class SnapshotReceiver {
   /** Resolves when the snapshot is installed, or was not needed. Rejects when it is refused. */
   async receive(headerBytes: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const header = decodeHeader(headerBytes);
+    const waiting = this.#acquireToken(header);
+    if (waiting !== undefined) await waiting;
+    try {
+      await this.#receive(header, chunks);
+    } finally {
+      this.#tokens.release();
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Undefined when one is free at once. */
+  #acquireToken(header: SnapshotHeader): Promise<void> | undefined {
+    if (this.#tokens.waiting >= WAITING_MAX) throw refusal(header, NO_TOKEN);
+    return this.#tokens.acquire(this.#options.clock.now() + WAIT_MS)?.catch(() => {
+      throw refusal(header, NO_TOKEN);
+    });
+  }
+
+  async #receive(header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { host } = this.#options;
     const shardId = header.meta.id;
     this.#admit(header);
@@ -80,7 +111,7 @@ export class SnapshotReceiver {
   #admit(header: SnapshotHeader): void {
     const { host } = this.#options;
     const { id } = header.meta;
-    if (this.receiving >= RECEIVING_MAX) throw refusal(header, 'two others are being received');
+    if (this.#isStopped) throw refusal(header, 'the store is stopping');
     if (this.#incoming.has(id) || host.claimOf(id) !== undefined) {
       throw refusal(header, 'the shard is busy here');
     }

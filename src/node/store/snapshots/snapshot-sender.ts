@@ -36,6 +36,8 @@ const SENDING_MAX = 2;
 const SPLIT_GRACE_MS = 10_000;
 /** Before a declined snapshot is asked for again. */
 const RETRY_MS = 300;
+/** The same for one that only lacks a token: asking is cheap, and a free token is an idle line. */
+const TOKEN_RETRY_MS = 50;
 /**
  * Each page is a visit to the thread pool and back, and holds several chunks. They are made without
  * a pause between them, which takes a few milliseconds.
@@ -62,9 +64,12 @@ export class SnapshotSender {
   send(replica: Replica, to: ReplicaId): void {
     const receiver = replicaById(replica.meta, to);
     const key = `${replica.shardId}/${to}`;
-    const isBusy = this.#sending.size >= SENDING_MAX || this.#sending.has(key);
-    if (receiver === undefined || isBusy || this.#isTooEarly(replica.shardId, to)) {
-      this.#decline(replica, to);
+    if (receiver === undefined || this.#sending.has(key) || this.#isTooEarly(replica.shardId, to)) {
+      this.#decline(replica, to, RETRY_MS);
+      return;
+    }
+    if (this.#sending.size >= SENDING_MAX) {
+      this.#decline(replica, to, TOKEN_RETRY_MS);
       return;
     }
     const abort = new AbortController();
@@ -100,8 +105,8 @@ export class SnapshotSender {
     return splitAt !== undefined && this.#options.clock.now() - splitAt < SPLIT_GRACE_MS;
   }
 
-  #decline(replica: Replica, to: ReplicaId): void {
-    this.#options.clock.after(RETRY_MS, () => {
+  #decline(replica: Replica, to: ReplicaId, retryMs: number): void {
+    this.#options.clock.after(retryMs, () => {
       replica.snapshotEnded(to, false);
       this.#options.enqueue(replica);
     });
