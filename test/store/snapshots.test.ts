@@ -119,6 +119,31 @@ test('lesson 20: the log is held for a live snapshot', async () => {
   await isEqualOn(cluster, [1, 4]);
 });
 
+test('lesson 20: the log stays held when the sender is elected again meanwhile', async () => {
+  const cluster = await clusterOf([1, 2], { limits: { logEntriesMax: 20 } });
+  await cluster.fill(KEYS, 'v');
+  const sender = (await cluster.leaderOf(1)).node;
+  let isHeld = true;
+  cluster.lines.onChunk = async () => {
+    while (isHeld) await new Promise<void>((resolve) => cluster.scheduler.after(20, resolve));
+  };
+  await cluster.add(4);
+  await cluster.changeMembers(1, { type: 'add-learner', replicaId: 20, storeId: 4 });
+  await cluster.until(() => cluster.lines.open === 1, 'the snapshot is on its way');
+  const sent = sender.store.replica(1)?.flushed.index ?? 0;
+  for (const isBack of [false, true]) {
+    cluster.leader(1)?.node.store.transferLeaders();
+    await cluster.run(1500);
+    assert.equal(cluster.leader(1)?.node === sender, isBack);
+  }
+  for (let round = 0; round < 50; round += 1) await cluster.put('key', `round ${round}`);
+  await cluster.flushed();
+  const truncated = sender.store.replica(1)?.status().truncated.index;
+  isHeld = false;
+  assert.ok(truncated !== undefined && truncated <= sent, `cut at ${truncated}, sent ${sent}`);
+  await cluster.until(() => hasCaughtUp(cluster, 4), 'the learner has caught up');
+});
+
 test('a snapshot whose sender dies in the middle comes from the next leader', async () => {
   const cluster = await clusterOf([1, 2, 3]);
   await cluster.fill(KEYS, VALUE);

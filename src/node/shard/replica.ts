@@ -220,6 +220,11 @@ export class Replica {
     this.#snapshotsSending.set(to, this.#flushed.index);
   }
 
+  /** The log stays held for one that is still on its way from an earlier term. */
+  snapshotDeclined(to: ReplicaId): void {
+    this.#raft.reportSnapshot(to, { ok: false });
+  }
+
   snapshotEnded(to: ReplicaId, isDelivered: boolean): void {
     const index = this.#snapshotsSending.get(to) ?? 0;
     this.#snapshotsSending.delete(to);

@@ -107,7 +107,7 @@ export class SnapshotSender {
 
   #decline(replica: Replica, to: ReplicaId, retryMs: number): void {
     this.#options.clock.after(retryMs, () => {
-      replica.snapshotEnded(to, false);
+      replica.snapshotDeclined(to);
       this.#options.enqueue(replica);
     });
   }
