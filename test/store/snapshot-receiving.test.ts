@@ -197,6 +197,12 @@ test('a third and a fourth snapshot wait for a token, and a fifth is refused at 
   assert.equal(node.store.shards().length, 4);
 });
 
+test('a snapshot that would be refused anyway does not wait', async () => {
+  const { cluster, node } = await loneStore();
+  for (const id of [1, 2]) heldSnapshot(node, id);
+  await assert.rejects(cluster.settle(heldSnapshot(node, 1).received), /the shard is busy here/);
+});
+
 test('a snapshot that has waited is judged by what holds then', async () => {
   const { cluster, node } = await loneStore();
   const [first, second] = [heldSnapshot(node, 1), heldSnapshot(node, 2)];

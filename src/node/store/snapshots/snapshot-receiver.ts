@@ -42,7 +42,7 @@ const RECEIVING_MAX = 2;
 /** So many more wait for a token: a refused one leaves the store idle until it comes again. */
 const WAITING_MAX = 2;
 /** Meanwhile the sender keeps a token of its own, which another store may have use for. */
-const WAIT_MS = 2000;
+const WAIT_MS = 1000;
 const NO_TOKEN = 'two others are being received';
 /** Chunks of one snapshot on their way to the disk. */
 const WRITES_MAX = 8;
@@ -66,6 +66,8 @@ export class SnapshotReceiver {
   /** Resolves when the snapshot is installed, or was not needed. Rejects when it is refused. */
   async receive(headerBytes: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const header = decodeHeader(headerBytes);
+    // Asked again with the token. What is refused anyway must not take a place in the queue.
+    this.#admit(header);
     const waiting = this.#acquireToken(header);
     if (waiting !== undefined) await waiting;
     try {
