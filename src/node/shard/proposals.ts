@@ -22,6 +22,8 @@ export interface Proposal {
   readonly waiter: Waiter<Uint8Array>;
   /** It changes the shard itself: followers are to apply it at once. */
   readonly isUrgent?: boolean;
+  /** The same for all attempts of one write: while one is in the log, the others wait for it. */
+  readonly callId?: string | undefined;
 }
 
 export interface ProposalsOptions {
@@ -32,10 +34,17 @@ export interface ProposalsOptions {
   readonly notLeader: () => MatrixError;
 }
 
+interface Writer {
+  readonly waiter: Waiter<Uint8Array>;
+  /** Of its command in the entry. */
+  readonly position: number;
+}
+
 interface ProposedEntry {
   readonly term: Term;
-  /** One for each command of the entry; undefined once it waits no more. */
-  readonly writers: (Waiter<Uint8Array> | undefined)[];
+  readonly callIds: string[];
+  /** Those that still wait. */
+  writers: Writer[];
 }
 
 /** Entries stay well below what one message holds: a lost message does not cost much. */
@@ -47,6 +56,7 @@ export class Proposals {
   #queue: Proposal[] = [];
   #queuedBytes = 0;
   readonly #inLog = new Map<LogIndex, ProposedEntry>();
+  readonly #calls = new Map<string, { readonly entry: ProposedEntry; readonly position: number }>();
   #writersInLog = 0;
 
   constructor(options: ProposalsOptions) {
@@ -65,6 +75,7 @@ export class Proposals {
   /** Queues a command for the next turn. */
   add(proposal: Proposal): void {
     const { shardId, limits } = this.#options;
+    if (this.size < limits.proposalsMax && this.#joinEarlierAttempt(proposal)) return;
     const bytes = this.#queuedBytes + proposal.bytes.length;
     // A turn may last as long as the disk hangs, so the bytes are bounded as well (lesson 18). What
     // is too large on its own goes through alone: a limit is no dead end.
@@ -92,8 +103,7 @@ export class Proposals {
     }
     const { term, index } = result.first;
     entries.forEach((proposals, offset) => {
-      const writers = proposals.map(({ waiter }) => waiter);
-      this.#await({ term, index: index + offset }, writers);
+      this.#await({ term, index: index + offset }, proposals);
       if (proposals[0]?.isUrgent === true) raft.broadcastCommitOf(index + offset);
     });
   }
@@ -102,10 +112,10 @@ export class Proposals {
   settle(id: EntryId, results: readonly Uint8Array[]): void {
     const entry = this.#takeEntry(id.index);
     if (entry === undefined) return;
-    entry.writers.forEach((writer, at) => {
-      if (entry.term !== id.term) writer?.reject(overwritten(id.index));
-      else writer?.resolve(must(results[at], 'Every command of an entry has its answer'));
-    });
+    for (const { waiter, position } of entry.writers) {
+      if (entry.term !== id.term) waiter.reject(overwritten(id.index));
+      else waiter.resolve(must(results[position], 'Every command of an entry has its answer'));
+    }
   }
 
   /**
@@ -113,22 +123,21 @@ export class Proposals {
    * may not.
    */
   abandon(hint: RouteHint): void {
-    for (const index of [...this.#inLog.keys()]) {
-      for (const writer of this.#takeEntry(index)?.writers ?? []) writer?.reject(undecided(hint));
-    }
+    for (const index of [...this.#inLog.keys()]) this.#abandonEntry(index, hint);
   }
 
   expire(now: number): void {
     this.#expireQueue(now);
-    for (const [index, { writers }] of this.#inLog) {
-      writers.forEach((writer, at) => {
-        if (writer === undefined || writer.deadline > now) return;
-        writers[at] = undefined;
-        this.#writersInLog -= 1;
-        const text = 'Write was not committed before its deadline';
-        writer.reject(new MatrixError('TIMEOUT', text, { outcome: 'unknown' }));
-      });
-      if (writers.every((writer) => writer === undefined)) this.#inLog.delete(index);
+    const text = 'Write was not committed before its deadline';
+    for (const [index, entry] of this.#inLog) {
+      const late = entry.writers.filter(({ waiter }) => waiter.deadline <= now);
+      if (late.length === 0) continue;
+      entry.writers = entry.writers.filter(({ waiter }) => waiter.deadline > now);
+      this.#writersInLog -= late.length;
+      if (entry.writers.length + entry.callIds.length === 0) this.#inLog.delete(index);
+      for (const { waiter } of late) {
+        waiter.reject(new MatrixError('TIMEOUT', text, { outcome: 'unknown' }));
+      }
     }
   }
 
@@ -136,6 +145,14 @@ export class Proposals {
   close(error: MatrixError): void {
     for (const { waiter } of this.#takeQueue()) waiter.reject(error);
     this.abandon({});
+  }
+
+  #joinEarlierAttempt({ callId, waiter }: Proposal): boolean {
+    const earlier = callId === undefined ? undefined : this.#calls.get(callId);
+    if (earlier === undefined) return false;
+    earlier.entry.writers.push({ waiter, position: earlier.position });
+    this.#writersInLog += 1;
+    return true;
   }
 
   /** A disk that hangs holds the queue back, but not the word that nothing was done. */
@@ -156,19 +173,31 @@ export class Proposals {
   }
 
   /** In the order of their commands in the entry. */
-  #await(id: EntryId, writers: Waiter<Uint8Array>[]): void {
+  #await(id: EntryId, proposals: readonly Proposal[]): void {
     // An older proposal that waited here is gone from this log, but may live on in another one and
     // be committed by a later leader: only what is applied at its place decides.
-    for (const writer of this.#takeEntry(id.index)?.writers ?? []) writer?.reject(undecided({}));
-    this.#inLog.set(id.index, { term: id.term, writers });
-    this.#writersInLog += writers.length;
+    this.#abandonEntry(id.index, {});
+    const entry: ProposedEntry = { term: id.term, callIds: [], writers: [] };
+    proposals.forEach(({ waiter, callId }, position) => {
+      entry.writers.push({ waiter, position });
+      if (callId === undefined) return;
+      entry.callIds.push(callId);
+      this.#calls.set(callId, { entry, position });
+    });
+    this.#inLog.set(id.index, entry);
+    this.#writersInLog += proposals.length;
+  }
+
+  #abandonEntry(index: LogIndex, hint: RouteHint): void {
+    for (const { waiter } of this.#takeEntry(index)?.writers ?? []) waiter.reject(undecided(hint));
   }
 
   #takeEntry(index: LogIndex): ProposedEntry | undefined {
     const entry = this.#inLog.get(index);
     if (entry === undefined) return undefined;
     this.#inLog.delete(index);
-    this.#writersInLog -= entry.writers.filter((writer) => writer !== undefined).length;
+    this.#writersInLog -= entry.writers.length;
+    for (const callId of entry.callIds) this.#calls.delete(callId);
     return entry;
   }
 

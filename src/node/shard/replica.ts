@@ -155,9 +155,9 @@ export class Replica {
   }
 
   /** Queues a command for the next turn. The waiter gets the encoded result of `apply`. */
-  propose(bytes: Uint8Array, waiter: Waiter<Uint8Array>, isUrgent = false): void {
+  propose(bytes: Uint8Array, waiter: Waiter<Uint8Array>, isUrgent = false, callId?: string): void {
     if (this.#isClosed) waiter.reject(this.notLeader());
-    else this.#proposals.add({ bytes, waiter, isUrgent });
+    else this.#proposals.add({ bytes, waiter, isUrgent, callId });
   }
 
   /** Queues a reader: it is let through once everything committed by now is applied here. */

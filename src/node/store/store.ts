@@ -136,7 +136,7 @@ export class Store implements LocalStore {
     const admission = new WriteAdmission({ ...context, splitter });
     this.#splitter = splitter;
     this.#admission = admission;
-    this.#requests = new Requests({ ...context, admission, loop });
+    this.#requests = new Requests({ ...context, limits, admission, loop });
 
     // What keeps them whole and small.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });

@@ -12,6 +12,7 @@ import { ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
+import type { SessionStamp } from '../../../kernel/write-session.ts';
 import { readRecord, sealRecord } from '../../storage/checksum.ts';
 import { dataKey, machineStateKey, sessionRange } from '../../storage/keys.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
@@ -88,6 +89,11 @@ export class KvMachine implements StateMachine {
   /** What the engine does not have yet. */
   fresh(key: Uint8Array): FreshValue | undefined {
     return this.#fresh.get(key);
+  }
+
+  /** The result of a call that was applied, as far as memory has it. */
+  resultOf({ clientId, sequence }: SessionStamp): Uint8Array | undefined {
+    return this.#sessions.atWork(clientId)?.answers.get(sequence);
   }
 
   /** What was deleted here since this was asked last: a wish to compact, lost by a restart. */

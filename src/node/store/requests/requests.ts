@@ -13,6 +13,7 @@ import {
   keyAfter,
   rangeContains,
   rangesOverlap,
+  toMapKey,
 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
@@ -35,7 +36,9 @@ import {
 import type { FreshValue } from '../../shard/kv/fresh-values.ts';
 import { decodeValue, type StoredValue } from '../../shard/kv/record.ts';
 import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
+import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import type { Waiter } from '../../shard/proposals.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { EngineSnapshot, WriteOperation } from '../../storage/engine.ts';
@@ -53,6 +56,7 @@ export interface RequestsOptions
     'host' | 'engine' | 'clock' | 'observer' | 'enqueue' | 'recordDamaged'
   > {
   readonly loop: Pick<TurnLoop, 'read'>;
+  readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
 }
 
@@ -64,6 +68,9 @@ interface Address {
   /** True when the range is gone through from its end. */
   readonly isReverse?: boolean;
 }
+
+/** A command is large when a message holds no more than so many: from 1 KiB on. */
+const LARGE_PER_MESSAGE = 1024;
 
 export class Requests {
   readonly #options: RequestsOptions;
@@ -105,7 +112,7 @@ export class Requests {
     return new Promise<Answer>((resolve, reject) => {
       const replica = this.#leaderAt(address);
       this.#options.admission.check(replica, command);
-      replica.propose(encodeCommand(command), {
+      this.#propose(replica, command, {
         deadline,
         resolve: (bytes) => {
           this.#count('applied');
@@ -124,6 +131,28 @@ export class Requests {
       });
       this.#options.enqueue(replica);
     });
+  }
+
+  /** A large write is appended once, however often it comes: retries must not feed an overload. */
+  #propose(
+    replica: Replica,
+    command: WriteCommand | BatchCommand,
+    waiter: Waiter<Uint8Array>,
+  ): void {
+    const bytes = encodeCommand(command);
+    if (bytes.length * LARGE_PER_MESSAGE < this.#options.limits.messageBytesMax) {
+      replica.propose(bytes, waiter);
+      return;
+    }
+    const { session, generation } = command;
+    const { machine } = replica;
+    const result = machine.type === 'data' ? machine.machine.resultOf(session) : undefined;
+    if (result !== undefined) {
+      waiter.resolve(result);
+      return;
+    }
+    const callId = `${generation}/${session.sequence}/${toMapKey(session.clientId)}`;
+    replica.propose(bytes, waiter, false, callId);
   }
 
   #count(result: 'applied' | 'refused' | 'unknown'): void {
