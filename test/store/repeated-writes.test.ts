@@ -68,3 +68,26 @@ test('when the leadership is lost, the outcome of every attempt is unknown', asy
   cluster.allow = () => false;
   await cluster.settle(Promise.all([first, second]));
 });
+
+test('writes of two clients with the same sequence are two writes', async () => {
+  const { cluster, large, write } = await slowLeader();
+  const mine = large('a');
+  const theirs = { ...large('b'), session: { ...mine.session, clientId: Buffer.alloc(16, 8) } };
+  const first = write(mine);
+  await cluster.run(100);
+  const second = write(theirs);
+  cluster.allow = () => true;
+  await cluster.settle(Promise.all([first, second]));
+  assert.equal((await cluster.get('b'))?.length, 4096);
+});
+
+test('a write that was refused when applied is judged anew', async () => {
+  const { cluster, appended, large, write } = await slowLeader();
+  cluster.allow = () => true;
+  const command = large('a');
+  const forgotten = { ...command, session: { ...command.session, clientId: Buffer.alloc(16) } };
+  for (const attempt of [1, 2]) {
+    await assert.rejects(cluster.settle(write(forgotten)), { code: 'SESSION_EXPIRED' });
+    assert.equal(appended(), attempt);
+  }
+});
