@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
+import { EMPTY, type KeyRange, rangesOverlap, utf8 } from '../../../kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../kernel/ids.ts';
+import type { Replica } from '../../shard/replica.ts';
 import { type ClaimKind, ReplicaHost } from './replica-host.ts';
 
 function range(start: string, end: string): KeyRange {
@@ -64,4 +65,46 @@ test('a range that is being filled is kept until that ends, whoever takes the cl
   assert.equal(host.conflict(2, range('m', 'z')), undefined);
   host.filled(1);
   assert.equal(host.conflict(2, range('a', 'g')), undefined);
+});
+
+function hostOf(ranges: readonly KeyRange[], onLook = () => {}): ReplicaHost {
+  const host = new ReplicaHost();
+  for (const [at, bounds] of ranges.entries()) {
+    const replica = {
+      shardId: at + 1,
+      isInitialised: true,
+      get meta() {
+        onLook();
+        return { id: at + 1, ...bounds };
+      },
+    };
+    host.add(replica as Replica);
+  }
+  return host;
+}
+
+test('all shards that overlap a range are found, across gaps and to both ends', () => {
+  const bounds = ['', ...'abcdefgh'];
+  const inner = [range('b', 'c'), range('c', 'e')];
+  for (const held of [[], inner, [range('', 'a'), ...inner, range('g', '')]]) {
+    for (const asked of bounds.flatMap((start) => bounds.map((end) => range(start, end)))) {
+      const found = hostOf(held).overlapping(asked);
+      assert.deepEqual(
+        found.map(({ id }) => held[id - 1]),
+        held.filter((one) => rangesOverlap(one, asked)),
+      );
+    }
+  }
+});
+
+test('a conflict among thousands of shards is found by looking at few of them', () => {
+  let looks = 0;
+  const held = Array.from({ length: 4000 }, (_, at) => range(`${1000 + at}`, `${1001 + at}`));
+  const host = hostOf(held, () => {
+    looks += 1;
+  });
+  host.ordered();
+  looks = 0;
+  assert.match(host.conflict(9999, range('3000a', '3000b')) ?? '', /shard 2001 holds/);
+  assert.ok(looks < 40, `${looks} looks`);
 });

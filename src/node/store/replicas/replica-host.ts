@@ -96,6 +96,12 @@ export class ReplicaHost {
 
   /** The shard here whose range holds this key. */
   at(key: Uint8Array): Replica | undefined {
+    const candidate = this.ordered()[this.#startingUpTo(key) - 1];
+    return candidate !== undefined && rangeContains(candidate.meta, key) ? candidate : undefined;
+  }
+
+  /** How many of the ordered shards start at this key or before it. */
+  #startingUpTo(key: Uint8Array): number {
     const ordered = this.ordered();
     let low = 0;
     let high = ordered.length;
@@ -105,8 +111,7 @@ export class ReplicaHost {
       if (replica !== undefined && compareBytes(replica.meta.start, key) <= 0) low = middle + 1;
       else high = middle;
     }
-    const candidate = ordered[low - 1];
-    return candidate !== undefined && rangeContains(candidate.meta, key) ? candidate : undefined;
+    return low;
   }
 
   /** The way to that shard, as its replica here knows it. */
@@ -117,8 +122,12 @@ export class ReplicaHost {
     return { meta, term, isLeader, leaderReplicaId };
   }
 
+  /** By binary search: it is asked for each message to a shard that is not here yet. */
   overlapping(range: KeyRange): readonly ShardMeta[] {
+    const from = Math.max(0, this.#startingUpTo(range.start) - 1);
+    const to = range.end.length === 0 ? undefined : this.#startingUpTo(range.end);
     return this.ordered()
+      .slice(from, to)
       .map((replica) => replica.meta)
       .filter((meta) => rangesOverlap(meta, range));
   }
