@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { SystemClock } from '../../src/kernel/clock.ts';
+import { letOthersGoOn, SystemClock } from '../../src/kernel/clock.ts';
 import { type Random, SeededRandom } from '../../src/kernel/random.ts';
 import type { Survives, WriteOperation } from '../../src/node/storage/engine.ts';
 import { engineSuite } from '../../src/node/storage/engine-suite.ts';
-import { dataKey, logKey } from '../../src/node/storage/keys.ts';
+import { dataKey, logKey, probeKey } from '../../src/node/storage/keys.ts';
 import { LoggedEngine } from '../../src/node/storage/logged-engine/logged-engine.ts';
 import { MemoryEngine, MemoryState } from '../../src/node/storage/memory-engine.ts';
+import { HandClock } from '../operator/hand-clock.ts';
 import { PowerlessFiles } from './powerless-files.ts';
 
 for (const checkpointBytes of [50, 1_000_000]) {
@@ -141,4 +142,31 @@ async function contentOf(engine: LoggedEngine): Promise<Content> {
 
 test('after the loss of power the log is there, with the state of one moment', async () => {
   for (let seed = 1; seed <= 40; seed += 1) await liveThrough(seed);
+});
+
+test('a log that gets nothing but probes of the disk is written over, too', async () => {
+  const random = new SeededRandom(1);
+  const files = new PowerlessFiles(random);
+  const clock = new HandClock();
+  const state = new MemoryState();
+  const open = () =>
+    LoggedEngine.open({
+      ...{ name: 'test', files, random, clock, segmentBytes: 4_096 },
+      database: new MemoryEngine({ state }),
+      onLoss: async (reason) => assert.fail(reason),
+    });
+  const engine = await open();
+  const entry = { type: 'put', key: logKey(SHARD, 1), value: Buffer.from('entry') } as const;
+  await engine.write([{ ...entry, inLog: true }], 'log');
+  for (let second = 0; second < 3_000; second += 1) {
+    await engine.write([{ type: 'delete', key: probeKey(), inLog: true }], 'log');
+    clock.advance(1_000);
+    await letOthersGoOn(clock);
+  }
+  await engine.close();
+  const { length } = await files.list();
+  assert.ok(length <= 5, `${length} files`);
+  const reopened = await open();
+  assert.deepEqual(reopened.get(entry.key), entry.value);
+  await reopened.close();
 });

@@ -76,7 +76,7 @@ export class LoggedEngine implements Engine {
     this.#position = recovered.position;
     this.#number = recovered.number;
     this.#timer = every(options.clock, CHECKPOINT_MS, () => {
-      if (this.#checkpoint === undefined && this.#freshBytes > 0) void this.#beginCheckpoint();
+      if (this.#checkpoint === undefined && this.#isCheckpointDue()) void this.#beginCheckpoint();
     });
   }
 
@@ -196,6 +196,11 @@ export class LoggedEngine implements Engine {
   /** A checkpoint that failed is told to the next who writes: what it had is nowhere else. */
   #requireSound(): void {
     if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /** An idle store writes no state, but its probes of the disk fill the log all the same. */
+  #isCheckpointDue(): boolean {
+    return this.#freshBytes > 0 || this.#raft.outgrown(this.#log.segmentBytes) !== undefined;
   }
 
   /** Resolves when the database has everything that is written by now. */
