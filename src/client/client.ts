@@ -28,6 +28,7 @@ import {
 } from './item.ts';
 import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
 import { deletePages, settleAll, settleWrites } from './many-calls.ts';
+import { refuseMisnamedCondition } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
 import {
@@ -249,7 +250,9 @@ export class Client implements AsyncDisposable {
     };
   }
 
-  #write(write: Write, { onlyIf, ...options }: WriteOptions): Promise<WriteResult> {
+  #write(write: Write, options: WriteOptions): Promise<WriteResult> {
+    refuseMisnamedCondition(options);
+    const { onlyIf } = options;
     return this.#calls.ask(writeQuestion(toKeyWrite({ ...write, onlyIf })), options, true);
   }
 }

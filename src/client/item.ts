@@ -4,6 +4,7 @@ import { inspect } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { KeyWrite, Precondition } from '../kernel/kv-types.ts';
+import { refuseMisnamedBounds, refuseMisnamedCondition } from './misnamed-fields.ts';
 
 export interface CallOptions {
   /** How long the call may take, in milliseconds. */
@@ -90,6 +91,7 @@ export function toKeyWrite(write: Write): KeyWrite {
     const remedy = "use { type: 'put', key, value } or { type: 'delete', key }";
     throw invalid(`${describe(write)} is no write: ${remedy}`);
   }
+  refuseMisnamedCondition(write);
   const { key, onlyIf } = write;
   const condition = onlyIf === undefined ? {} : { precondition: toPrecondition(onlyIf) };
   const fields = { key: toBytes(key), ...condition };
@@ -109,11 +111,16 @@ function toPrecondition(condition: Precondition): Precondition {
   throw invalid(`${describe(condition)} is no condition: ${remedy}`);
 }
 
-/**
- * Throws INVALID_ARGUMENT when both a prefix and a bound are named, which plain JavaScript may do.
- */
-export function toKeyRange({ prefix, start, end }: Range): KeyRange {
-  if (prefix === undefined) return { start: toBytes(start ?? EMPTY), end: toBytes(end ?? EMPTY) };
+/** Throws INVALID_ARGUMENT for what is no range, and must not be taken for all keys. */
+export function toKeyRange(range: Range): KeyRange {
+  if (typeof range !== 'object' || range === null || range instanceof Uint8Array) {
+    throw invalid(`${describe(range)} is no range: use { prefix } or { start, end }`);
+  }
+  const { prefix, start, end } = range;
+  if (prefix === undefined) {
+    refuseMisnamedBounds(range);
+    return { start: toBytes(start ?? EMPTY), end: toBytes(end ?? EMPTY) };
+  }
   if (start !== undefined || end !== undefined) {
     throw invalid('A range has either a prefix or start and end');
   }

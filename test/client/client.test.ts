@@ -272,6 +272,44 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.get('a')))?.text, '1');
   });
 
+  test('refuses a bound or a condition under a wrong name, rather than go without it', async () => {
+    const cluster = await NodeCluster.start(1);
+    const kv = cluster.client('client', ['n1']);
+    await cluster.settle(kv.putMany(['a', 'b', 'c'].map((name) => [name, name] as const)));
+    const absent = { type: 'absent' };
+    const wrong: readonly (readonly [
+      'put' | 'delete' | 'batch' | 'count' | 'deleteRange',
+      ...unknown[],
+    ])[] = [
+      ['deleteRange', { start: 'a', ned: 'b' }],
+      ['deleteRange', { from: 'b', end: 'c' }],
+      ['count', { prefx: 'a' }],
+      ['count', 'a'],
+      ['count', Buffer.from('a')],
+      ['put', 'a', '2', { if: 'absent' }],
+      ['delete', 'a', { onlyif: absent }],
+      ['batch', [{ type: 'put', key: 'a', value: '2', if: 'absent' }]],
+    ];
+    for (const [name, ...handedIn] of wrong) {
+      const answer: Promise<unknown> = Reflect.apply(kv[name], kv, handedIn);
+      await assert.rejects(cluster.settle(answer), { code: 'INVALID_ARGUMENT' }, inspect(handedIn));
+    }
+    assert.throws(() => Reflect.apply(kv.scan, kv, [{ Prefix: 'a' }]), /did you mean "prefix"/);
+    assert.deepEqual(await cluster.settle(collect(kv.scan())), ['a=a', 'b=b', 'c=c']);
+  });
+
+  test('takes objects that have fields of their owner beside its own', async () => {
+    const cluster = await NodeCluster.start(1);
+    const kv = cluster.client('client', ['n1']);
+    const context = { timeoutMs: 5_000, id: 7, version: 1, state: 'open', to: new Date(0) };
+    await cluster.settle(kv.put('a', '1', context));
+    await cluster.settle(Reflect.apply(kv.put, kv, ['a', '1', 'utf8']));
+    await cluster.settle(kv.batch([{ ...context, type: 'put', key: 'b', value: '2' }]));
+    const range = { ...context, prefix: 'a', from: 'somebody' };
+    assert.equal(await cluster.settle(kv.count(range)), 1);
+    assert.equal(await cluster.settle(kv.deleteRange({ ...context, start: 'b' })), 1);
+  });
+
   test('refuses numbers that are none, and takes those without end', async () => {
     const cluster = await NodeCluster.start(1);
     const kv = cluster.client('client', ['n1'], { callsInFlight: 1 });
