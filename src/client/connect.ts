@@ -5,7 +5,7 @@ import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { Client, type ClientOptions } from './client.ts';
-import { toAddress } from './endpoint.ts';
+import { toAddresses } from './endpoint.ts';
 import { dialTcpOn } from './ports.ts';
 
 export type { ErrorCode, Outcome, RetryAdvice } from '../kernel/errors.ts';
@@ -27,7 +27,7 @@ export { MatrixError };
 
 /** Finds a node that answers. Rejects with TIMEOUT when there is none, and says why. */
 export async function connect(options: ClientOptions): Promise<Client> {
-  const endpoints = options.endpoints.map(toAddress);
+  const endpoints = toAddresses(options?.endpoints);
   const clock = new SystemClock();
   const client = new Client(
     { clock, random: new SystemRandom(), dial: dialTcpOn(clock) },

@@ -4,6 +4,15 @@ import { MatrixError } from '../kernel/errors.ts';
 
 const REMEDY = 'use HOST:PORT or http://HOST:PORT, such as 127.0.0.1:8080';
 
+/** Plain JavaScript hands in anything. Throws INVALID_ARGUMENT for what is no list of addresses. */
+export function toAddresses(endpoints: readonly string[]): string[] {
+  if (Array.isArray(endpoints) && endpoints.every((text) => typeof text === 'string')) {
+    return endpoints.map(toAddress);
+  }
+  const text = "Endpoints are no list of addresses: use { endpoints: ['127.0.0.1:8080'] }";
+  throw new MatrixError('INVALID_ARGUMENT', text);
+}
+
 /** `host:port`. Throws INVALID_ARGUMENT, with the remedy, for what is no address of a node. */
 export function toAddress(text: string): string {
   // Parts of a list come with spaces, lines of a file with the end of the line.

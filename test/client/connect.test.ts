@@ -51,6 +51,13 @@ describe('connect()', () => {
     }
   });
 
+  test('refuses what is no list of addresses', async () => {
+    for (const options of [undefined, {}, { endpoints: '127.0.0.1:8080' }, { endpoints: [8080] }]) {
+      const answer: Promise<unknown> = Reflect.apply(connect, undefined, [options]);
+      await assert.rejects(answer, { code: 'INVALID_ARGUMENT', text: /list of addresses/ });
+    }
+  });
+
   test('lets the program end although somebody accepts the connection and never answers', async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
