@@ -58,7 +58,8 @@ export async function openControl(
 export function alreadyRunning(directory: string): CliError {
   return new CliError(
     'failed',
-    `A local cluster runs in ${directory} already: stop it with Ctrl-C where it was started, ` +
+    `A local cluster runs in ${directory} already: \`mkv local start\` brings back its nodes ` +
+      'that are down. Or stop it with Ctrl-C where it was started, ' +
       'or choose another --dir (and --port)',
   );
 }
