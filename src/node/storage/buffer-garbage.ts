@@ -7,7 +7,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 const MIB = 1024 * 1024;
 /** V8 allows so much by itself on machines and in containers from 2 GiB on. */
 const ROOMY_HEAP_BYTES = 1024 * MIB;
-/** The version that has the flag below. Others would complain of it. */
+/** The version that has the flags below. Others would complain of them. */
 const V8_WITH_GLOBAL_LIMIT = '14.';
 /** What may be added to the buffers that are alive where memory is short. */
 const GROWTH_BYTES_MAX = 20 * MIB;
@@ -45,6 +45,8 @@ export function paceBufferCollection(v8Version: string): (writtenBytes: number) 
     return collectBuffersEarly();
   }
   setFlagsFromString('--external-memory-accounted-in-global-limit');
+  // As the heap may (`runtime-flags.ts`). By itself V8 allows buffers 1.3 times what is alive.
+  setFlagsFromString('--external-memory-max-growing-factor=2');
   return () => {};
 }
 
