@@ -1,6 +1,6 @@
 // One stream to one node, for as long as it lasts. It carries every operation in flight, those of
-// one turn in one message; answers come in any order. It takes no call before the node has greeted:
-// nobody should wait for one that may never answer.
+// one turn mostly in one message; answers come in any order. It takes no call before the node has
+// greeted: nobody should wait for one that may never answer.
 
 import { assert } from '../kernel/assert.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
@@ -43,6 +43,13 @@ interface Waiting {
 }
 
 const OPERATION_BYTES = 48;
+/**
+ * Of a program that only reads, so many calls leave before the turn is over: the node works on them
+ * while it makes the next ones. Writes gain more by staying together, as they share a sync.
+ */
+const READS_PER_FRAME = 32;
+/** After so many reads without a write, a program is taken for one that only reads. */
+const READS_IN_ROW_MIN = 256;
 
 export class NodeStream implements LinkEvents<OperateResponse> {
   readonly #options: NodeStreamOptions;
@@ -51,6 +58,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   readonly #queue: FrameQueue<Waiting>;
   /** With a node that should greet, or end. */
   #patience: Timer;
+  #readsInRow = 0;
   #hasGreeted = false;
   #isClosed = false;
 
@@ -97,7 +105,11 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     if (!this.#queue.push(waiting, OPERATION_BYTES + options.bytes)) {
       const text = `${this.#queue.bytes} bytes wait for ${address}`;
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
+      return answer;
     }
+    this.#readsInRow = options.session === undefined ? this.#readsInRow + 1 : 0;
+    const isReading = this.#readsInRow >= READS_IN_ROW_MIN;
+    if (isReading && this.#queue.size >= READS_PER_FRAME) this.#queue.flush();
     return answer;
   }
 

@@ -34,6 +34,10 @@ export class FrameQueue<Item> {
     return this.#bytes;
   }
 
+  get size(): number {
+    return this.#waiting.length;
+  }
+
   get isEmpty(): boolean {
     return this.#waiting.length === 0;
   }
@@ -50,6 +54,13 @@ export class FrameQueue<Item> {
     this.#bytes += bytes;
     this.#flushSoon();
     return true;
+  }
+
+  /** Sends a frame before the turn is over, unless the link is blocked. */
+  flush(): void {
+    if (this.#isHeld || this.isEmpty) return;
+    if (!this.#options.write(this.#takeFrame())) this.#isHeld = true;
+    this.#flushSoon();
   }
 
   hold(): void {
@@ -74,9 +85,7 @@ export class FrameQueue<Item> {
     this.#isFlushComing = true;
     this.#options.clock.soon(() => {
       this.#isFlushComing = false;
-      if (this.#isHeld || this.isEmpty) return;
-      if (!this.#options.write(this.#takeFrame())) this.#isHeld = true;
-      this.#flushSoon();
+      this.flush();
     });
   }
 

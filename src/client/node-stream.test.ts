@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { utf8 } from '../kernel/bytes.ts';
+import { letOthersGoOn, SystemClock } from '../kernel/clock.ts';
+import { CLIENT_LIMITS } from './limits.ts';
+import { NodeStream } from './node-stream.ts';
+import { getQuestion, writeQuestion } from './requests.ts';
+
+const KEY = utf8('key');
+const STAMP = { clientId: new Uint8Array(16), sequence: 1, acknowledgedBelow: 1 };
+
+/** A stream to a node that has greeted. `frames` has the ids of the calls that each has carried. */
+function greetedStream() {
+  const clock = new SystemClock();
+  const frames: (number | undefined)[][] = [];
+  const link = { isFree: true };
+  const stream = new NodeStream({
+    ...{ address: 'node:1', clock, limits: CLIENT_LIMITS, clusterId: '' },
+    ...{ onGreeting() {}, onPlaces() {}, onClose() {} },
+    dial: () => ({
+      ...{ end() {}, destroy() {}, pause() {}, resume() {} },
+      write: ({ operations }) => {
+        if (operations !== undefined) frames.push(operations.map(({ id }) => id));
+        return link.isFree;
+      },
+    }),
+  });
+  stream.onFrame({ clusterId: 'cluster', answers: [], places: [] });
+  const call = (kind: 'read' | 'write', times: number): void => {
+    const isRead = kind === 'read';
+    const { request } = isRead ? getQuestion(KEY) : writeQuestion({ type: 'delete', key: KEY });
+    const options = {
+      deadline: clock.now() + 60_000,
+      bytes: 0,
+      session: isRead ? undefined : STAMP,
+    };
+    // No node answers: they end with the stream.
+    for (let made = 0; made < times; made += 1) stream.call(request, options).catch(() => {});
+  };
+  return {
+    ...{ stream, link, frames, call },
+    sizes: () => frames.map(({ length }) => length),
+    endTurn: () => letOthersGoOn(clock),
+    [Symbol.dispose]: () => stream.onClose(undefined),
+  };
+}
+
+test('calls of a program that only reads leave before the turn is over, once and in order', async () => {
+  using node = greetedStream();
+  node.call('read', 256 + 70);
+  assert.deepEqual(node.sizes(), [256, 32, 32]);
+  await node.endTurn();
+  assert.deepEqual(node.sizes(), [256, 32, 32, 6]);
+  const ids = Array.from({ length: 256 + 70 }, (_, at) => at + 1);
+  assert.deepEqual(node.frames.flat(), ids);
+});
+
+test('writes and the reads between them leave together', async () => {
+  using node = greetedStream();
+  for (let round = 0; round < 5; round += 1) {
+    node.call('write', 40);
+    node.call('read', 100);
+  }
+  await node.endTurn();
+  assert.deepEqual(node.sizes(), [700]);
+});
+
+test('reads wait for a link that is blocked', async () => {
+  using node = greetedStream();
+  node.link.isFree = false;
+  node.call('read', 256 + 70);
+  await node.endTurn();
+  assert.deepEqual(node.sizes(), [256]);
+  node.stream.onDrain();
+  await node.endTurn();
+  assert.deepEqual(node.sizes(), [256, 70]);
+});
