@@ -4,6 +4,7 @@
 import { compareBytes, describeBytes, EMPTY, equalBytes } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
+import type { MetaRecord } from '../../../src/node/shard/shard-records.ts';
 import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
@@ -12,9 +13,10 @@ export class Coverage {
 
   written({ machine, before }: WriteSeen): void {
     let isChanged = false;
-    for (const shardId of before.keys()) {
+    for (const [shardId, old] of before) {
       const record = machine.shards.get(shardId)?.meta;
-      if (shardId === PROPHET_SHARD || record?.state !== 'normal') continue;
+      if (shardId === PROPHET_SHARD || record === undefined) continue;
+      if (record.state !== 'normal' && !isSplitAndRemoved(record, old.meta)) continue;
       const known = this.#newest.get(shardId)?.epoch.generation ?? -1;
       if (record.meta.epoch.generation <= known) continue;
       this.#newest.set(shardId, record.meta);
@@ -22,6 +24,16 @@ export class Coverage {
     }
     if (isChanged) checkCover([...this.#newest.values()]);
   }
+}
+
+/**
+ * One write may hold a split and the removal that follows it. Other tombstones say nothing of
+ * ranges: a replica that is removed by proof keeps its old range beside the newer epoch.
+ */
+function isSplitAndRemoved({ state, meta }: MetaRecord, old: MetaRecord | undefined): boolean {
+  return (
+    state === 'tombstone' && old?.state === 'normal' && !equalBytes(old.meta.start, meta.start)
+  );
 }
 
 /** Throws InvariantViolation. */

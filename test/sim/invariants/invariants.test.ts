@@ -226,6 +226,31 @@ describe('what is watched after every write', () => {
     });
   });
 
+  test('follows a split that reaches a disk first together with the removal of its replica', () => {
+    const left = shardMeta(2, ['20@1'], { end: 'm', generation: 2 });
+    const splitAndRemove = (start: string) => (batch: ApplyBatch) => {
+      const meta = shardMeta(1, ['11@2', '12@3'], { start, generation: 2, confVersion: 2 });
+      writeFirstState(batch, left, 20);
+      putTombstone(batch, { meta, replicaId: 10 });
+    };
+    write('one', splitAndRemove('m'));
+    invariants = new Invariants();
+    write('one', (batch) => writeFirstState(batch, META, 10));
+    refuses(
+      () => write('one', splitAndRemove('n')),
+      /begins at "n", the shards before it end at "m"/,
+    );
+  });
+
+  test('takes no range from the tombstone of a replica that has missed a split', () => {
+    const meta = shardMeta(1, ['11@2', '12@3'], { generation: 2, confVersion: 2 });
+    write('one', (batch) => putTombstone(batch, { meta, replicaId: 10 }));
+    write('two', (batch) => {
+      writeFirstState(batch, shardMeta(2, ['21@2'], { end: 'm', generation: 2 }), 21);
+      writeFirstState(batch, { ...meta, start: utf8('m') }, 11);
+    });
+  });
+
   test('notices a removal without proof', () => {
     const bury = (batch: ApplyBatch): void => putTombstone(batch, { meta: META, replicaId: 12 });
     refuses(() => write('three', bury), /still a member/);
