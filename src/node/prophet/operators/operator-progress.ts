@@ -7,7 +7,7 @@ import { isNewerEpoch, replicaById, sameEpoch } from '../../shard/model/shard-me
 import { LIMITS } from '../prophet-config.ts';
 import type { Step } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
-import { isCaughtUp, isDamaged, isLive, keepsQuorum } from '../view/quorum.ts';
+import { isCaughtUp, isDamaged, isDead, isLive, keepsQuorum } from '../view/quorum.ts';
 import type { Plan } from './plan.ts';
 import { addedTo } from './plan.ts';
 
@@ -96,8 +96,11 @@ function overtakenBy(operator: Operator, shard: ShardInfo, cluster: ClusterInfo)
   const fresh = replicaById(shard.meta, operator.newId);
   if (fresh !== undefined && isDamaged(cluster, shard, fresh)) return 'New replica is damaged';
   const storeId = addedTo(plan);
-  const target = storeId === undefined ? undefined : cluster.stores.get(storeId);
-  if (storeId === undefined) return '';
+  if (storeId === undefined) {
+    // The learner of such a plan was there before it, and can be lost just the same.
+    return fresh !== undefined && isDead(cluster, shard, fresh) ? 'New replica is lost' : '';
+  }
+  const target = cluster.stores.get(storeId);
   const isLost = target === undefined || target.liveness === 'down';
   // A shard that already gave up its dead replica goes on: fewer voters would be worse.
   const isLate = target?.state !== 'serving' && operator.done < 2;

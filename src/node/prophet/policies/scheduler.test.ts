@@ -144,6 +144,20 @@ describe('repair', () => {
     assert.ok(world.storesOf(2).includes(2));
   });
 
+  test('a learner that was there already dies before it is promoted: another store is taken', () => {
+    for (const plan of ['succeed', 'promote']) {
+      const world = worldOf(5, []);
+      world.addShard(1, plan === 'succeed' ? [1, 2, 3] : [1, 2], [4]);
+      world.setStore(3, { liveness: 'down' });
+      world.pending.add(104);
+      world.round();
+      assert.deepEqual(world.log, [plan]);
+      world.setStore(4, { liveness: 'down' });
+      world.settle(20);
+      assert.deepEqual(world.storesOf(1), [1, 2, 5]);
+    }
+  });
+
   test('a learner is promoted where a voter is missing, and removed where none is', () => {
     const world = worldOf(4, []);
     world.addShard(1, [1, 2], [3]);
