@@ -36,6 +36,7 @@ import {
   STREAM_OPTIONS,
 } from '../../wire/grpc-streams.ts';
 import type { Link, LinkEvents } from '../../wire/link.ts';
+import { interceptCalls, type NewCall } from '../../wire/server-ports.ts';
 import { widenWindows } from '../../wire/server-windows.ts';
 import { closeServer, listenOn } from './listen.ts';
 import { OpenLinks } from './open-links.ts';
@@ -45,7 +46,10 @@ const EXCHANGE = toMethodDefinition(Peer, Peer.methods.exchange);
 const INSTALL = toMethodDefinition(Peer, Peer.methods.installSnapshot);
 
 /** What services can be added to. */
-type ServiceHost = Pick<Server, 'addService'>;
+interface ServiceHost extends Pick<Server, 'addService'> {
+  /** Sees each call before grpc-js does. */
+  interceptCalls(intercept: (call: NewCall) => void): void;
+}
 
 export interface GrpcWireOptions {
   /** Adds what else is served, to nodes and users alike: the public API. */
@@ -75,17 +79,20 @@ export class GrpcWire implements Wire {
     const forNodes = new Server(STREAM_OPTIONS);
     const forUsers = new Server(STREAM_OPTIONS);
     this.#servers = [forNodes, forUsers];
+    this.#forNodes = forNodes.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#forUsers = forUsers.createConnectionInjector(ServerCredentials.createInsecure());
+    this.#servers.forEach(widenWindows);
     addPeer(forNodes, acceptor);
     const everywhere: ServiceHost = {
       addService: (service, methods) => {
         for (const server of this.#servers) server.addService(service, methods);
       },
+      interceptCalls: (intercept) => {
+        for (const server of this.#servers) interceptCalls(server, intercept);
+      },
     };
     addOperations(everywhere, acceptor);
     this.#options.addServices?.(everywhere);
-    this.#forNodes = forNodes.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#forUsers = forUsers.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#servers.forEach(widenWindows);
   }
 
   /** Serves a connection that came in at the port for nodes. */
@@ -127,7 +134,7 @@ export class GrpcWire implements Wire {
   }
 }
 
-function addPeer(host: ServiceHost, acceptor: Acceptor): void {
+function addPeer(host: Server, acceptor: Acceptor): void {
   host.addService(toServiceDefinition(Peer), {
     exchange: (call: ServerDuplexStream<ExchangeRequest, ExchangeResponseInit>) =>
       acceptDuplex(call, (link) => acceptor.onExchange(link)),

@@ -8,6 +8,7 @@ import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import type { CallOptions, ServiceError } from '@grpc/grpc-js';
 import {
   Client,
+  compressionAlgorithms,
   credentials,
   makeClientConstructor,
   Server,
@@ -21,6 +22,7 @@ import { SILENT } from '../../../kernel/observer.ts';
 import { decodeError } from '../../../wire/error-codec.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toClientConstructor } from '../../../wire/grpc.ts';
+import { interceptCalls } from '../../../wire/server-ports.ts';
 import { ERROR_TRAILER } from '../../../wire/status.ts';
 import type { ServerLimits } from '../limits.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
@@ -41,23 +43,45 @@ interface Started {
   checkHealth(service: string): Promise<object>;
 }
 
+/** Who reads a call, and how a client brings that about. */
+const READERS = {
+  plain: {},
+  'grpc-js': { 'grpc.default_compression_algorithm': compressionAlgorithms.gzip },
+} as const;
+type Reader = keyof typeof READERS;
+
+function testEachReader(name: string, body: (reader: Reader) => Promise<void>): void {
+  for (const reader of ['plain', 'grpc-js'] as const)
+    test(`${name} (${reader})`, () => body(reader));
+}
+
 async function start(
-  changes: { clock?: Clock; limits?: Partial<ServerLimits> } = {},
+  changes: { clock?: Clock; limits?: Partial<ServerLimits>; reader?: Reader } = {},
 ): Promise<Started> {
   const clock = changes.clock ?? new SystemClock();
   const server = new Server();
   const kv = new MemoryKv(clock);
   const admin = new MemoryAdmin();
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
-  const handle = addKvService(server, { kv, admin, clock, observer: SILENT, limits });
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
       error === null ? resolve(bound) : reject(error),
     );
   });
+  const handle = addKvService(
+    {
+      addService: (service, methods) => server.addService(service, methods),
+      interceptCalls: (intercept) => interceptCalls(server, intercept),
+    },
+    { kv, admin, clock, observer: SILENT, limits },
+  );
   const address = `127.0.0.1:${port}`;
   const insecure = credentials.createInsecure();
-  const client = new (toClientConstructor(KV))(address, insecure);
+  const client = new (toClientConstructor(KV))(
+    address,
+    insecure,
+    READERS[changes.reader ?? 'plain'],
+  );
   const health = new (makeClientConstructor(healthService, 'Health'))(address, insecure);
   after(async () => {
     await handle.close();
@@ -108,25 +132,28 @@ function pick(message: object, ...names: string[]): Record<string, unknown> {
   return Object.fromEntries(names.map((name) => [name, Reflect.get(message, name)]));
 }
 
-test('Put, Get and Delete carry any bytes, versions and whether the key was there', async () => {
-  const { call } = await start();
-  const written = await call('put', { key: KEY, value: bytes(0, 255) });
-  assert.deepEqual(pick(written, 'applied', 'existed', 'version'), {
-    applied: true,
-    existed: false,
-    version: 1,
-  });
-  const found = await call('get', { key: KEY });
-  assert.deepEqual(pick(found, 'found', 'value', 'version'), {
-    found: true,
-    value: bytes(0, 255),
-    version: 1,
-  });
-  const removed = await call('delete', { key: KEY });
-  assert.deepEqual(pick(removed, 'applied', 'existed'), { applied: true, existed: true });
-  const missing = await call('get', { key: KEY });
-  assert.deepEqual(pick(missing, 'found', 'version'), { found: false, version: 0 });
-});
+testEachReader(
+  'Put, Get and Delete carry any bytes, versions and whether the key was there',
+  async (reader) => {
+    const { call } = await start({ reader });
+    const written = await call('put', { key: KEY, value: bytes(0, 255) });
+    assert.deepEqual(pick(written, 'applied', 'existed', 'version'), {
+      applied: true,
+      existed: false,
+      version: 1,
+    });
+    const found = await call('get', { key: KEY });
+    assert.deepEqual(pick(found, 'found', 'value', 'version'), {
+      found: true,
+      value: bytes(0, 255),
+      version: 1,
+    });
+    const removed = await call('delete', { key: KEY });
+    assert.deepEqual(pick(removed, 'applied', 'existed'), { applied: true, existed: true });
+    const missing = await call('get', { key: KEY });
+    assert.deepEqual(pick(missing, 'found', 'version'), { found: false, version: 0 });
+  },
+);
 
 test('a failed precondition is an answer with the current version', async () => {
   const { call, kv } = await start();
@@ -225,30 +252,33 @@ function absentIs(value: boolean): object {
   return { condition: { case: 'absent', value } };
 }
 
-test('a request that is no message, or holds a number beyond 2^53-1, is refused', async () => {
-  const { client, kv } = await start();
-  const version = new BinaryWriter()
-    .tag(3, 0)
-    .uint64(2n ** 60n)
-    .finish();
-  const beyond = new BinaryWriter().tag(2, 2).bytes(version).finish();
-  for (const request of [bytes(0xff), beyond]) {
-    const call = new Promise<object>((resolve, reject) => {
-      const asItIs = (message: Buffer): Buffer => message;
-      const path = '/matrixkv.v1.KV/Delete';
-      client.makeUnaryRequest(path, asItIs, asItIs, Buffer.from(request), (error, answer) =>
-        error === null ? resolve(answer ?? {}) : reject(error),
-      );
-    });
-    const { status, error } = await failureOf(call);
-    assert.equal(error.code, 'INVALID_ARGUMENT');
-    assert.equal(status, STATUS.INVALID_ARGUMENT);
-  }
-  assert.deepEqual(kv.calls, []);
-});
+testEachReader(
+  'a request that is no message, or holds a number beyond 2^53-1, is refused',
+  async (reader) => {
+    const { client, kv } = await start({ reader });
+    const version = new BinaryWriter()
+      .tag(3, 0)
+      .uint64(2n ** 60n)
+      .finish();
+    const beyond = new BinaryWriter().tag(2, 2).bytes(version).finish();
+    for (const request of [bytes(0xff), beyond]) {
+      const call = new Promise<object>((resolve, reject) => {
+        const asItIs = (message: Buffer): Buffer => message;
+        const path = '/matrixkv.v1.KV/Delete';
+        client.makeUnaryRequest(path, asItIs, asItIs, Buffer.from(request), (error, answer) =>
+          error === null ? resolve(answer ?? {}) : reject(error),
+        );
+      });
+      const { status, error } = await failureOf(call);
+      assert.equal(error.code, 'INVALID_ARGUMENT');
+      assert.equal(status, STATUS.INVALID_ARGUMENT);
+    }
+    assert.deepEqual(kv.calls, []);
+  },
+);
 
-test('a failure travels whole in the trailer', async () => {
-  const { call, kv } = await start();
+testEachReader('a failure travels whole in the trailer', async (reader) => {
+  const { call, kv } = await start({ reader });
   kv.failure = new MatrixError('OUTCOME_UNKNOWN', 'The leader went away');
   const { error } = await failureOf(call('put', { key: KEY, value: bytes(1) }));
   assert.deepEqual(
@@ -257,22 +287,25 @@ test('a failure travels whole in the trailer', async () => {
   );
 });
 
-test('a request beyond the bound of requests in flight is told to come back', async () => {
-  const { call, kv } = await start({ limits: { requestsInFlightMax: 1 } });
-  const release = kv.hold();
-  const arrived = kv.nextCall();
-  const first = call('get', { key: KEY });
-  await arrived;
-  const { status, error } = await failureOf(call('get', { key: KEY }));
-  assert.equal(status, STATUS.RESOURCE_EXHAUSTED);
-  assert.equal(error.code, 'OVERLOADED');
-  release();
-  await first;
-  await call('get', { key: KEY });
-});
+testEachReader(
+  'a request beyond the bound of requests in flight is told to come back',
+  async (reader) => {
+    const { call, kv } = await start({ reader, limits: { requestsInFlightMax: 1 } });
+    const release = kv.hold();
+    const arrived = kv.nextCall();
+    const first = call('get', { key: KEY });
+    await arrived;
+    const { status, error } = await failureOf(call('get', { key: KEY }));
+    assert.equal(status, STATUS.RESOURCE_EXHAUSTED);
+    assert.equal(error.code, 'OVERLOADED');
+    release();
+    await first;
+    await call('get', { key: KEY });
+  },
+);
 
-test('the deadline of the client reaches the service, and is bounded', async () => {
-  const { call, kv } = await start();
+testEachReader('the deadline of the client reaches the service, and is bounded', async (reader) => {
+  const { call, kv } = await start({ reader });
   const clock = new SystemClock();
   const { timeoutDefaultMs, timeoutMaxMs } = DEFAULT_SERVER_LIMITS;
   const long = kv.nextCall();
@@ -285,8 +318,8 @@ test('the deadline of the client reaches the service, and is bounded', async () 
   assert.ok((await none).deadline <= clock.now() + timeoutDefaultMs);
 });
 
-test('a cancelled call is aborted in the service', async () => {
-  const { client, kv } = await start();
+testEachReader('a cancelled call is aborted in the service', async (reader) => {
+  const { client, kv } = await start({ reader });
   kv.hold();
   const arrived = kv.nextCall();
   const stub: unknown = Reflect.get(client, 'get');
@@ -364,9 +397,9 @@ async function watchHealth(address: string, service: string): Promise<Watching> 
   return { heard, until };
 }
 
-test('close() waits for calls in flight, for a bounded time', async () => {
+testEachReader('close() waits for calls in flight, for a bounded time', async (reader) => {
   const clock = new ManualClock();
-  const { call, kv, handle } = await start({ clock });
+  const { call, kv, handle } = await start({ reader, clock });
   for (const isInTime of [true, false]) {
     const release = kv.hold();
     const arrived = kv.nextCall();

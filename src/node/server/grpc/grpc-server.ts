@@ -1,7 +1,8 @@
 // The gRPC server: adds the public KV service, the standard health service and server reflection to
-// the grpc-js servers of both ports, the one for users and the one for nodes.
+// the grpc-js servers of both ports, the one for users and the one for nodes. Most calls of the KV
+// service never come to grpc-js: `plain-call.ts` gives them to the `UnaryRunner` at once.
 
-import type { Server, ServerUnaryCall, sendUnaryData } from '@grpc/grpc-js';
+import type { handleUnaryCall, Server } from '@grpc/grpc-js';
 import { Metadata } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
@@ -11,14 +12,15 @@ import type { Observer } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toServiceOfBytes } from '../../../wire/grpc.ts';
 import type { MessageCodec } from '../../../wire/message-codec.ts';
-import { fileDescriptorsOf } from '../../../wire/service.ts';
-import { ERROR_TRAILER, toStatus } from '../../../wire/status.ts';
+import type { NewCall } from '../../../wire/server-ports.ts';
+import { fileDescriptorsOf, type Method } from '../../../wire/service.ts';
+import { ERROR_TRAILER } from '../../../wire/status.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
-import { Admission } from '../admission.ts';
-import { toFailure, withinDeadline } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
 import { GrpcKv } from './grpc-kv.ts';
+import { takeCall } from './plain-call.ts';
+import { type Rpc, UnaryRunner } from './unary-runner.ts';
 
 export interface KvServiceOptions {
   readonly kv: KvService;
@@ -29,7 +31,10 @@ export interface KvServiceOptions {
 }
 
 /** One server, or several that serve the same. */
-type ServiceHost = Pick<Server, 'addService'>;
+interface ServiceHost extends Pick<Server, 'addService'> {
+  /** Without it grpc-js reads every call. */
+  interceptCalls?(intercept: (call: NewCall) => void): void;
+}
 
 export interface KvServiceHandle {
   /**
@@ -45,44 +50,12 @@ const HEALTH_INTERVAL_MS = 1000;
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
   const { clock, limits } = options;
   assertLimits(limits);
-  const kv = new GrpcKv(options);
-  const service: RunningService = {
-    ...options,
-    admission: new Admission(limits),
-    answering: new Set(),
-  };
-  server.addService(toServiceOfBytes(KV), {
-    get: unary(service, {
-      method: KV.methods.get,
-      isWrite: false,
-      run: (request, context) => kv.get(request, context),
-    }),
-    put: unary(service, {
-      method: KV.methods.put,
-      isWrite: true,
-      run: (request, context) => kv.put(request, context),
-    }),
-    delete: unary(service, {
-      method: KV.methods.delete,
-      isWrite: true,
-      run: (request, context) => kv.delete(request, context),
-    }),
-    batch: unary(service, {
-      method: KV.methods.batch,
-      isWrite: true,
-      run: (request, context) => kv.batch(request, context),
-    }),
-    count: unary(service, {
-      method: KV.methods.count,
-      isWrite: false,
-      run: (request, context) => kv.count(request, context),
-    }),
-    scan: unary(service, {
-      method: KV.methods.scan,
-      isWrite: false,
-      run: (request, context) => kv.scan(request, context),
-    }),
-  });
+  const runner = new UnaryRunner(options);
+  const named = Object.entries(rpcsOf(new GrpcKv(options)));
+  const handlers = named.map(([name, rpc]) => [name, unary(rpc, { runner, clock })]);
+  server.addService(toServiceOfBytes(KV), Object.fromEntries(handlers));
+  const rpcs = new Map(named.map(([, rpc]) => [`/${KV.typeName}/${rpc.method.name}`, rpc]));
+  server.interceptCalls?.((call) => takeCall(call, { clock, runner, rpcs }));
   addReflection(server);
   const health = new HealthImplementation();
   health.addToServer(server);
@@ -101,90 +74,63 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
     close: async () => {
       timer.cancel();
       say(false);
-      await settleWithin(limits.closeGraceMs, { clock, work: service.answering });
+      await runner.settle();
     },
   };
 }
 
-interface RunningService extends KvServiceOptions {
-  readonly admission: Admission;
-  /** Calls on their way; none of these promises is ever rejected. */
-  readonly answering: Set<Promise<void>>;
-}
-
-async function settleWithin(
-  timeoutMs: number,
-  { clock, work }: { readonly clock: Clock; readonly work: Iterable<Promise<void>> },
-): Promise<void> {
-  const late = Promise.withResolvers<void>();
-  const timer = clock.after(timeoutMs, late.resolve);
-  await Promise.race([Promise.all(work), late.promise]);
-  timer.cancel();
-}
-
-interface Rpc<Request> {
-  readonly method: { readonly name: string; readonly request: MessageCodec<never, Request> };
-  readonly isWrite: boolean;
-  run(request: Request, context: CallContext): Promise<object>;
-}
-
-type UnaryHandler = (
-  call: ServerUnaryCall<Uint8Array, object>,
-  answer: sendUnaryData<object>,
-) => void;
-
-function unary<Request>(service: RunningService, rpc: Rpc<Request>): UnaryHandler {
-  return (call, answer) => {
-    const fail = (error: unknown): void => {
-      const { clock, observer } = service;
-      const failure = toFailure(error, { clock, observer, route: `gRPC ${rpc.method.name}` });
-      const { code, details, trailer } = toStatus(failure);
-      const metadata = new Metadata();
-      if (trailer !== undefined) metadata.set(ERROR_TRAILER, Buffer.from(trailer));
-      answer({ code, details, metadata });
-    };
-    const answered = perform({ service, rpc, call })
-      .then((response) => answer(null, response), fail)
-      .finally(() => service.answering.delete(answered));
-    service.answering.add(answered);
+function rpcsOf(kv: GrpcKv): Record<keyof typeof KV.methods, Rpc> {
+  const { get, put, delete: remove, batch, count, scan } = KV.methods;
+  return {
+    get: rpcOf(get, 'read', (request, context) => kv.get(request, context)),
+    put: rpcOf(put, 'write', (request, context) => kv.put(request, context)),
+    delete: rpcOf(remove, 'write', (request, context) => kv.delete(request, context)),
+    batch: rpcOf(batch, 'write', (request, context) => kv.batch(request, context)),
+    count: rpcOf(count, 'read', (request, context) => kv.count(request, context)),
+    scan: rpcOf(scan, 'read', (request, context) => kv.scan(request, context)),
   };
 }
 
-interface Performed<Request> {
-  readonly service: RunningService;
-  readonly rpc: Rpc<Request>;
-  readonly call: ServerUnaryCall<Uint8Array, object>;
+function rpcOf<Request>(
+  method: Method & { readonly request: MessageCodec<never, Request> },
+  kind: 'read' | 'write',
+  run: (request: Request, context: CallContext) => Promise<object>,
+): Rpc {
+  const codec: MessageCodec<never, Request> = method.request;
+  return {
+    method,
+    isWrite: kind === 'write',
+    run: (bytes, context) => run(codec.decode(bytes), context),
+  };
 }
 
-async function perform<Request>({ service, rpc, call }: Performed<Request>): Promise<object> {
-  const { clock, admission } = service;
-  // gRPC has read the message already; it counts until it is answered.
-  const ticket = admission.enter(call.request.length);
-  const abort = new AbortController();
-  const giveUp = (): void => abort.abort();
-  call.on('cancelled', giveUp);
-  try {
-    const request = rpc.method.request.decode(call.request);
-    const timeoutMs = timeoutOf(service, call.getDeadline());
-    const context = { deadline: clock.now() + timeoutMs, signal: abort.signal };
-    return await withinDeadline(rpc.run(request, context), {
-      clock,
-      timeoutMs,
-      outcome: rpc.isWrite ? 'unknown' : 'not-applied',
-      giveUp,
+/** For the calls that grpc-js has read. */
+function unary(
+  rpc: Rpc,
+  { runner, clock }: { readonly runner: UnaryRunner; readonly clock: Clock },
+): handleUnaryCall<Uint8Array, object> {
+  return (call, answer) => {
+    const abort = new AbortController();
+    const giveUp = (): void => abort.abort();
+    const end: typeof answer = (error, response) => {
+      // gRPC says so at the end of every call, and each abort makes an error with its stack.
+      call.off('cancelled', giveUp);
+      answer(error, response);
+    };
+    call.on('cancelled', giveUp);
+    runner.run(rpc, {
+      request: call.request,
+      // gRPC gives wall-clock time, or Infinity.
+      timeoutMs: Number(call.getDeadline()) - clock.wallNow(),
+      abort,
+      answer: (response) => end(null, response),
+      fail: ({ code, details, trailer }) => {
+        const metadata = new Metadata();
+        if (trailer !== undefined) metadata.set(ERROR_TRAILER, Buffer.from(trailer));
+        end({ code, details, metadata });
+      },
     });
-  } finally {
-    // gRPC says so at the end of every call, and each abort makes an error with its stack.
-    call.off('cancelled', giveUp);
-    ticket.release();
-  }
-}
-
-/** gRPC gives wall-clock time, or Infinity when the client named no deadline. */
-function timeoutOf({ clock, limits }: RunningService, deadline: Date | number): number {
-  const at = Number(deadline);
-  if (!Number.isFinite(at)) return limits.timeoutDefaultMs;
-  return Math.max(0, Math.min(at - clock.wallNow(), limits.timeoutMaxMs));
+  };
 }
 
 /**

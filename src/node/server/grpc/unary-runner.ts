@@ -1,0 +1,91 @@
+// Runs one unary call of gRPC, whoever has read it: takes room for it, sets its deadline, and turns
+// a failure into a status.
+
+import type { Clock } from '../../../kernel/clock.ts';
+import type { Observer } from '../../../kernel/observer.ts';
+import type { Method } from '../../../wire/service.ts';
+import { type Status, toStatus } from '../../../wire/status.ts';
+import type { CallContext } from '../../routing/services.ts';
+import { Admission, type Ticket } from '../admission.ts';
+import { toFailure, withinDeadline } from '../failure.ts';
+import type { ServerLimits } from '../limits.ts';
+
+export interface UnaryRunnerOptions {
+  readonly clock: Clock;
+  readonly observer: Observer;
+  readonly limits: ServerLimits;
+}
+
+export interface Rpc {
+  readonly method: Method;
+  readonly isWrite: boolean;
+  /** Gets the bytes of the request, so that it can tell a client what is wrong with them. */
+  run(request: Uint8Array, context: CallContext): Promise<object>;
+}
+
+/** A call whose request has come in whole. Either `answer` or `fail` is called, once. */
+export interface UnaryCall {
+  readonly request: Uint8Array;
+  /** What the client has left; Infinity when it named no deadline. */
+  readonly timeoutMs: number;
+  /** Aborted by the server when the client goes away, and here when waiting ends. */
+  readonly abort: AbortController;
+  answer(response: object): void;
+  fail(status: Status): void;
+}
+
+export class UnaryRunner {
+  readonly #options: UnaryRunnerOptions;
+  readonly #admission: Admission;
+  /** Calls on their way; none of these promises is ever rejected. */
+  readonly #running = new Set<Promise<void>>();
+
+  constructor(options: UnaryRunnerOptions) {
+    this.#options = options;
+    this.#admission = new Admission(options.limits);
+  }
+
+  run(rpc: Rpc, call: UnaryCall): void {
+    const running = this.#perform(rpc, call).then(() => {
+      this.#running.delete(running);
+    });
+    this.#running.add(running);
+  }
+
+  /** Waits a bounded time for the calls that are being answered. */
+  async settle(): Promise<void> {
+    const { clock, limits } = this.#options;
+    const late = Promise.withResolvers<void>();
+    const timer = clock.after(limits.closeGraceMs, late.resolve);
+    await Promise.race([Promise.all(this.#running), late.promise]);
+    timer.cancel();
+  }
+
+  async #perform(rpc: Rpc, call: UnaryCall): Promise<void> {
+    const { clock, observer } = this.#options;
+    let ticket: Ticket | undefined;
+    try {
+      // The message was read already; it counts until it is answered.
+      ticket = this.#admission.enter(call.request.length);
+      const timeoutMs = this.#bounded(call.timeoutMs);
+      const context = { deadline: clock.now() + timeoutMs, signal: call.abort.signal };
+      const response = await withinDeadline(rpc.run(call.request, context), {
+        clock,
+        timeoutMs,
+        outcome: rpc.isWrite ? 'unknown' : 'not-applied',
+        giveUp: () => call.abort.abort(),
+      });
+      call.answer(response);
+    } catch (error) {
+      call.fail(toStatus(toFailure(error, { clock, observer, route: `gRPC ${rpc.method.name}` })));
+    } finally {
+      ticket?.release();
+    }
+  }
+
+  #bounded(timeoutMs: number): number {
+    const { timeoutDefaultMs, timeoutMaxMs } = this.#options.limits;
+    if (!Number.isFinite(timeoutMs)) return timeoutDefaultMs;
+    return Math.max(0, Math.min(timeoutMs, timeoutMaxMs));
+  }
+}
