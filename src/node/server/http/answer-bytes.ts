@@ -7,7 +7,7 @@ import type { Answer } from '../routes/route.ts';
 /** `connection` has the lines that say what becomes of the connection, and the date. */
 export function answerBytes({ status, headers, body }: Answer, connection: string): Buffer {
   let head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`;
-  for (const [name, value] of Object.entries(headers)) head += `${name}: ${value}\r\n`;
+  for (const name in headers) head += `${name}: ${headers[name]}\r\n`;
   const bytes = typeof body === 'string' ? Buffer.from(body) : (body ?? EMPTY);
   if (body !== undefined) head += `content-length: ${bytes.length}\r\n`;
   head += `${connection}\r\n`;

@@ -4,6 +4,7 @@
 // before the answer to the last, one that there is no room for. So all of that is decided there.
 
 import type { Socket } from 'node:net';
+import { EMPTY } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { Admission, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
@@ -11,7 +12,7 @@ import type { Answer, Route } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
 import { answerBytes } from './answer-bytes.ts';
 import { endInStages, PROBE_INTERVAL_MS, STILL_THERE } from './http-connection.ts';
-import { type PlainRequest, readPlainRequest } from './plain-request.ts';
+import { LastHeaders, type PlainRequest, readPlainRequest } from './plain-request.ts';
 
 /** What all these connections share. */
 export interface PlainService {
@@ -42,6 +43,7 @@ const PIECE_BYTES_MIN = 1024;
 export class PlainConnection {
   readonly #socket: Socket;
   readonly #service: PlainService;
+  readonly #lastHeaders = new LastHeaders();
   /** What came and was not served yet. */
   #pieces: Buffer[] = [];
   #incoming: Incoming | undefined;
@@ -139,7 +141,7 @@ export class PlainConnection {
 
   /** Undefined for what is not plain. */
   #begin(chunk: Buffer): Incoming | undefined {
-    const request = readPlainRequest(chunk);
+    const request = readPlainRequest(chunk, this.#lastHeaders);
     if (request === undefined) return undefined;
     const route = this.#service.routeOf(request);
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
@@ -157,8 +159,11 @@ export class PlainConnection {
     // Held by the connection until the answer has left, and by the work until it is done.
     ticket?.retain();
     const call = {
-      ...{ rawUrl: request.url, params: {}, headers: request.headers, abort: this.#abort },
-      body: bytes.subarray(request.headBytes),
+      rawUrl: request.url,
+      params: {},
+      headers: request.headers,
+      abort: this.#abort,
+      body: request.bodyBytes === 0 ? EMPTY : bytes.subarray(request.headBytes),
     };
     void this.#service.runner.run(route, call).then((answer) => {
       ticket?.release();

@@ -24,6 +24,8 @@ export interface PlainConnectionsOptions {
 /** How often silent connections are looked for, and how long a request may take to come in. */
 const WATCH_INTERVAL_MS = 5_000;
 
+const KEY_PATH = `${KV_PREFIX}{key}`;
+
 export class PlainConnections implements PlainService, ClosesIdle {
   readonly clock: Clock;
   readonly runner: RouteRunner;
@@ -31,8 +33,8 @@ export class PlainConnections implements PlainService, ClosesIdle {
   readonly #server: Server;
   /** What Node's server does with a connection. */
   readonly #listeners: ReturnType<Server['listeners']>;
-  /** By method and path. */
-  readonly #routes: ReadonlyMap<string, Route>;
+  /** By path. */
+  readonly #routes: ReadonlyMap<string, readonly Route[]>;
   readonly #connections = new Set<PlainConnection>();
   /** Those that were handed over to Node, too. */
   readonly #sockets = new Set<Socket>();
@@ -47,7 +49,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
     this.runner = runner;
     this.admission = admission;
     this.#server = server;
-    this.#routes = new Map(routes.map((route) => [`${route.method} ${route.path}`, route]));
+    this.#routes = Map.groupBy(routes, ({ path }) => path);
     this.#listeners = server.listeners('connection');
     server.removeAllListeners('connection').on('connection', (socket) => this.#take(socket));
     this.#watch = every(clock, WATCH_INTERVAL_MS, () => this.#watchSilent());
@@ -88,8 +90,8 @@ export class PlainConnections implements PlainService, ClosesIdle {
   }
 
   routeOf({ method, url }: PlainRequest): Route | undefined {
-    const path = url.startsWith(KV_PREFIX) ? `${KV_PREFIX}{key}` : pathOf(url);
-    return this.#routes.get(`${method} ${path}`);
+    const path = url.startsWith(KV_PREFIX) ? KEY_PATH : pathOf(url);
+    return this.#routes.get(path)?.find((route) => route.method === method);
   }
 
   connectionLines(isLast: boolean): string {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readPlainRequest } from './plain-request.ts';
+import { LastHeaders, readPlainRequest } from './plain-request.ts';
 
 function read(text: string): ReturnType<typeof readPlainRequest> {
   return readPlainRequest(Buffer.from(text, 'latin1'));
@@ -58,4 +58,21 @@ test('what could mean something else is not read', () => {
   assert.equal(read('GET / HTTP/1.0\r\nHost: a\r\n\r\n'), undefined);
   assert.equal(read('GET / HTTP/1.1\r\nHost: a\r\n'), undefined);
   assert.equal(read(`GET / HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`), undefined);
+});
+
+test('what came before on a connection does not change how a request is read', () => {
+  const requests = [
+    'GET /a HTTP/1.1\r\nHost: a\r\n\r\n',
+    'DELETE /bb HTTP/1.1\r\nHost: a\r\n\r\n',
+    'GET /a HTTP/1.1\r\nHost: b\r\n\r\n',
+    'PUT /a HTTP/1.1\r\nHost: a\r\nIf-Match: "1"\r\nContent-Length: 1\r\n\r\n',
+    'PUT /a HTTP/1.1\r\nHost: a\r\nIf-Match: "2"\r\nContent-Length: 2\r\n\r\n',
+    'GET /a HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\n\r\n',
+    'GET /a HTTP/1.1\r\n\r\n',
+    `GET /${'a'.repeat(2000)} HTTP/1.1\r\nHost: c\r\n\r\n`,
+  ];
+  const last = new LastHeaders();
+  for (const text of requests.flatMap((one) => requests.flatMap((next) => [one, next]))) {
+    assert.deepEqual(readPlainRequest(Buffer.from(text), last), read(text), text);
+  }
 });
