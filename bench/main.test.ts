@@ -47,16 +47,17 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     });
   }
 
-  for (const [api, name] of [
-    ['client', 'MatrixKV'],
-    ['http', 'MatrixKV over HTTP'],
-    ['grpc', 'MatrixKV over gRPC'],
+  for (const [flags, name] of [
+    ['--api client', 'MatrixKV'],
+    ['--api http', 'MatrixKV over HTTP'],
+    ['--api http --ask leader', 'MatrixKV over HTTP'],
+    ['--api grpc --ask all', 'MatrixKV over gRPC'],
   ] as const) {
-    test(`measures ${name} beside etcd in the same way`, {
+    test(`measures ${name} beside etcd in the same way (${flags})`, {
       skip: process.env['MATRIXKV_BENCH_ETCD'] !== '1',
     }, async () => {
       const program = startProgram([
-        ...[BENCH, ...SMALL, '--seconds', '1', '--against', 'etcd', '--api', api],
+        ...[BENCH, ...SMALL, '--seconds', '1', '--against', 'etcd', ...flags.split(' ')],
       ]);
       const measurements = objectsIn(await reportOf(program), 'measurements');
       const systems = Object.groupBy(measurements, ({ system }) => String(system));

@@ -54,12 +54,13 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
   }
 }
 
-async function besideEtcd({ comparison, api }: BenchOptions, stop: AbortSignal): Promise<Findings> {
+async function besideEtcd(options: BenchOptions, stop: AbortSignal): Promise<Findings> {
+  const { comparison, api, ask } = options;
   const directory = await makeDirectory();
   try {
     process.stderr.write('building etcd; the first time, that takes some minutes\n');
-    const etcd = await buildEtcd({ directory, stop });
-    const ours = api === 'client' ? MATRIXKV : matrixkvOver(api, etcd.program);
+    const etcd = await buildEtcd({ directory, stop, ask });
+    const ours = api === 'client' ? MATRIXKV : matrixkvOver(api, etcd.program, ask);
     return await findLoad(comparison, [ours, etcd], stop);
   } finally {
     await removeDirectory(directory);

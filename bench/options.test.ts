@@ -32,6 +32,8 @@ test('wrong words are refused with what can be said instead', () => {
     [['--against', 'etcd', '--http'], /choose one/],
     [['--grow', '--shards', '10'], /choose one/],
     [['--against', 'etcd', '--api', 'rest'], /--api rest is not known: use client, http, grpc/],
+    [['--against', 'etcd', '--ask', 'all'], /--ask needs --api http or grpc/],
+    [['--against', 'etcd', '--api', 'http', '--ask', 'one'], /--ask one is not known/],
     [['--api', 'http'], /--api needs --against etcd/],
     [['--shards', 'many'], /--shards many is no whole number from 1 to/],
     [['--recover', '--data', '1GB,2GB'], /only --grow takes them/],

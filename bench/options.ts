@@ -8,11 +8,13 @@ import { isWorkload, WORKLOADS, type WorkloadName } from './compare/workloads.ts
 import type { GrowthPlan } from './grow/growth.ts';
 import type { RecoveryPlan } from './recover/recovery.ts';
 import type { ShardsPlan } from './shards/many-shards.ts';
+import { ASKED, type Asked } from './systems/bench-system.ts';
 
 export interface BenchOptions {
   readonly mode: 'load' | (typeof SPECIAL_MODES)[number];
   /** What the load on MatrixKV speaks beside etcd. */
   readonly api: Api;
+  readonly ask: Asked | undefined;
   readonly output: 'table' | 'json';
   readonly comparison: ComparisonPlan;
   readonly recovery: RecoveryPlan;
@@ -47,6 +49,7 @@ Nothing else should run there: look at the load that is told first.
                                               (https://go.dev/dl). About 25 minutes
       --api http|grpc                         there: MatrixKV under the load of a program in Go, too, over HTTP/1.1
                                               or unary calls of gRPC to all nodes, in place of the client library
+      --ask leader|all                        with these: both systems are asked at the leader, or both at all members
   npm run bench -- --http [options]           the HTTP API, under the load of autocannon
   npm run bench -- --recover [options]        how soon writes go on without a leader, a node is back, and the
                                               replicas of a lost node are made up
@@ -66,7 +69,7 @@ Nothing else should run there: look at the load that is told first.
 
 mixed-95 and mixed-50 have as many reads in a hundred, the other operations write, and some keys are hot.
 A scan reads 100 keys in a row, a batch writes 16: that counts as one operation. The clients of etcd ask its
-leader, as ours do.
+leader, as our client library does.
 For a file, keep npm quiet: npm run --silent bench -- --output json > result.json
 Tables and charts for a page: node bench/report/main.ts result.json CHARTS > page.md
 `;
@@ -86,10 +89,12 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
   const seconds = readSeconds(values.seconds ?? SECONDS[mode]);
   const sizes = readData(values, mode);
   const shards = readNumber('shards', values.shards ?? '1', { min: 1, max: SHARDS_MAX });
+  const api = readApi(values.api, mode);
   return {
     mode,
     output,
-    api: readApi(values.api, mode),
+    api,
+    ask: readAsk(values.ask, api),
     comparison: { ...readGrid(values), rounds, seconds },
     recovery: { rounds, dataBytes: Math.max(...sizes) },
     growth: { sizes, seconds },
@@ -118,6 +123,14 @@ function readApi(text: string | undefined, mode: BenchOptions['mode']): Api {
   throw new UsageError('--api needs --against etcd, whose load generator speaks it');
 }
 
+function readAsk(text: string | undefined, api: Api): Asked | undefined {
+  if (text === undefined) return undefined;
+  const ask = ASKED.find((known) => known === text);
+  if (ask === undefined) throw new UsageError(`--ask ${text} is not known: use leader or all`);
+  if (api !== 'client') return ask;
+  throw new UsageError('--ask needs --api http or grpc: the client library always asks leaders');
+}
+
 /** Ascending. Only a cluster that grows has several sizes. */
 function readData(values: Values, mode: BenchOptions['mode']): readonly number[] {
   const usual = mode === 'grow' ? '100MB,1GB,4GB' : '1GB';
@@ -138,6 +151,7 @@ function parse(argv: readonly string[]) {
     options: {
       against: { type: 'string' },
       api: { type: 'string' },
+      ask: { type: 'string' },
       http: { type: 'boolean', default: false },
       recover: { type: 'boolean', default: false },
       grow: { type: 'boolean', default: false },

@@ -16,7 +16,7 @@ import (
 // by hand (proto/matrixkv/v1/kv.proto), so that no compiler is needed.
 type grpcStore struct{ connection *grpc.ClientConn }
 
-// openGRPC spreads the clients over all nodes, with as many connections as etcd gets.
+// openGRPC spreads the clients over these nodes, with as many connections as etcd gets.
 func openGRPC(endpoints []string, clients int) ([]store, error) {
 	shared := make([]grpcStore, connections)
 	for i := range shared {

@@ -22,7 +22,7 @@ type httpStore struct {
 	answers    *bufio.Reader
 }
 
-// openHTTP spreads the clients over all nodes: who speaks HTTP does not know who leads.
+// openHTTP spreads the clients over these nodes.
 func openHTTP(endpoints []string, clients int) ([]store, error) {
 	stores := make([]store, clients)
 	for i := range stores {

@@ -23,7 +23,9 @@ const warmupClients = 64
 // loadPlan is LoadPlan of bench/load/load-plan.ts, which explains the fields.
 type loadPlan struct {
 	// Empty for etcd; "http" or "grpc" for MatrixKV.
-	API        string   `json:"api"`
+	API string `json:"api"`
+	// "leader" or "all". Without it etcd is asked at its leader, and MatrixKV at all nodes.
+	Ask        string   `json:"ask"`
 	Endpoints  []string `json:"endpoints"`
 	Operation  string   `json:"operation"`
 	GetShare   float64  `json:"getShare"`

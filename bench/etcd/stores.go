@@ -22,13 +22,31 @@ type write struct{ key, value string }
 
 // openStores gives a store to each client.
 func openStores(plan loadPlan, clients int) ([]store, error) {
+	endpoints, err := askedEndpoints(plan)
+	if err != nil {
+		return nil, err
+	}
 	switch plan.API {
 	case "http":
-		return openHTTP(plan.Endpoints, clients)
+		return openHTTP(endpoints, clients)
 	case "grpc":
-		return openGRPC(plan.Endpoints, clients)
+		return openGRPC(endpoints, clients)
 	default:
-		return openEtcd(plan.Endpoints, clients)
+		return openEtcd(endpoints, clients)
+	}
+}
+
+// askedEndpoints are those that the clients are spread over.
+func askedEndpoints(plan loadPlan) ([]string, error) {
+	switch {
+	case plan.API == "" && plan.Ask != "all":
+		leader, err := findLeader(plan.Endpoints)
+		return []string{leader}, err
+	case plan.Ask == "leader":
+		leader, err := findShardLeader(plan.Endpoints[0])
+		return []string{leader}, err
+	default:
+		return plan.Endpoints, nil
 	}
 }
 
@@ -38,15 +56,13 @@ const connections = 8
 type etcdStore struct{ client *clientv3.Client }
 
 func openEtcd(endpoints []string, clients int) ([]store, error) {
-	leader, err := findLeader(endpoints)
-	if err != nil {
-		return nil, err
-	}
 	shared := make([]etcdStore, connections)
 	for i := range shared {
-		if shared[i].client, err = connect(leader); err != nil {
+		client, err := connect(endpoints[i%len(endpoints)])
+		if err != nil {
 			return nil, err
 		}
+		shared[i].client = client
 	}
 	stores := make([]store, clients)
 	for i := range stores {

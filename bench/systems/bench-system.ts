@@ -20,3 +20,7 @@ export interface RunningSystem {
   /** Ends the members and removes what they stored. */
   close(): Promise<void>;
 }
+
+/** Whom the load in Go asks. By default the leader of etcd, and all nodes of MatrixKV. */
+export const ASKED = ['leader', 'all'] as const;
+export type Asked = (typeof ASKED)[number];

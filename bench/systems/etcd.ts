@@ -10,7 +10,7 @@ import { type Started, startCommand } from '../../test/process/started-processes
 import { makeDirectory, removeDirectory } from '../../test/process/temporary-directory.ts';
 import { until } from '../../test/process/until.ts';
 import { UsageError } from '../../test/usage-error.ts';
-import { type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
+import { type Asked, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
 
 const MODULE = fileURLToPath(new URL('../etcd', import.meta.url));
 const PEER_OFFSET = 1_000;
@@ -22,6 +22,7 @@ export interface BuildOptions {
   /** Where the program goes. */
   readonly directory: string;
   readonly stop: AbortSignal;
+  readonly ask?: Asked | undefined;
 }
 
 export interface BuiltEtcd extends BenchSystem {
@@ -30,7 +31,7 @@ export interface BuiltEtcd extends BenchSystem {
 }
 
 /** The first time, this downloads etcd's modules and takes some minutes. */
-export async function buildEtcd({ directory, stop }: BuildOptions): Promise<BuiltEtcd> {
+export async function buildEtcd({ directory, stop, ask }: BuildOptions): Promise<BuiltEtcd> {
   const program = join(directory, 'etcd-bench');
   const goVersion = await findGo();
   await run('go', ['build', '-o', program, '.'], { cwd: MODULE, signal: stop });
@@ -40,7 +41,7 @@ export async function buildEtcd({ directory, stop }: BuildOptions): Promise<Buil
     program,
     name: 'etcd',
     version: `${version} (${goVersion})`,
-    start: () => startEtcd(program),
+    start: () => startEtcd(program, ask),
   };
 }
 
@@ -56,7 +57,7 @@ async function findGo(): Promise<string> {
   }
 }
 
-async function startEtcd(program: string): Promise<RunningSystem> {
+async function startEtcd(program: string, ask: Asked | undefined): Promise<RunningSystem> {
   const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(MEMBERS)]);
   const members = Array.from({ length: MEMBERS }, (_, index) => ({
     name: `m${index}`,
@@ -82,7 +83,8 @@ async function startEtcd(program: string): Promise<RunningSystem> {
   const endpoints = members.map(({ clientUrl }) => clientUrl);
   return {
     pids: started.map(({ pid }) => pid),
-    startLoad: (plan) => startCommand([program, 'load', JSON.stringify({ ...plan, endpoints })]),
+    startLoad: (plan) =>
+      startCommand([program, 'load', JSON.stringify({ ...plan, endpoints, ask })]),
     close,
   };
 }

@@ -8,7 +8,7 @@ import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { type Started, startCommand, startProgram } from '../../test/process/started-processes.ts';
 import { until } from '../../test/process/until.ts';
 import type { LoadPlan } from '../load/load-plan.ts';
-import { type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
+import { type Asked, type BenchSystem, MEMBERS, type RunningSystem } from './bench-system.ts';
 
 const LOAD_PROGRAM = fileURLToPath(new URL('../load/main.ts', import.meta.url));
 const HTTP_LOAD_PROGRAM = fileURLToPath(new URL('../load/http-main.ts', import.meta.url));
@@ -28,10 +28,10 @@ export const MATRIXKV_HTTP: BenchSystem = underOtherLoad('MatrixKV over HTTP', (
 );
 
 /** Under the load of the program that asks etcd (bench/etcd). */
-export function matrixkvOver(api: 'http' | 'grpc', program: string): BenchSystem {
+export function matrixkvOver(api: 'http' | 'grpc', program: string, ask?: Asked): BenchSystem {
   const name = api === 'http' ? 'MatrixKV over HTTP' : 'MatrixKV over gRPC';
   return underOtherLoad(name, (plan) =>
-    startCommand([program, 'load', JSON.stringify({ ...plan, api })]),
+    startCommand([program, 'load', JSON.stringify({ ...plan, api, ask })]),
   );
 }
 
