@@ -16,7 +16,7 @@ export interface NewCall {
   readonly stream: ServerHttp2Stream;
   readonly headers: IncomingHttpHeaders;
   /** From now on the call is that of grpc-js. What was read must be back in the stream. */
-  readonly handOver: () => void;
+  readonly handOver: (headers: IncomingHttpHeaders) => void;
 }
 
 /** Stands between the ports of a server and grpc-js from now on. */
@@ -26,8 +26,8 @@ export function interceptCalls(server: object, intercept: (call: NewCall) => voi
     const listeners = emitter.listeners('stream');
     emitter.removeAllListeners('stream');
     emitter.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
-      const handOver = (): void => {
-        for (const listener of listeners) listener.call(port, stream, headers);
+      const handOver = (given: IncomingHttpHeaders): void => {
+        for (const listener of listeners) listener.call(port, stream, given);
       };
       intercept({ stream, headers, handOver });
     });

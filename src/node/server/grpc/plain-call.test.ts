@@ -36,15 +36,17 @@ async function serve(isIntercepted: boolean, clock: Clock = new SystemClock()): 
     addService: (service, methods) => server.addService(service, methods),
     interceptCalls: (intercept) =>
       interceptCalls(server, (call) => {
-        const handOver = (): void => {
+        const handOver: typeof call.handOver = (headers) => {
           handedOver += 1;
-          call.handOver();
+          call.handOver(headers);
         };
         intercept({ ...call, handOver });
       }),
   };
   const kv = new MemoryKv(clock);
   const limits = DEFAULT_SERVER_LIMITS;
+  // The deadlines of grpc-js are in real time.
+  clock.wallNow = Date.now;
   const options = { kv, admin: new MemoryAdmin(), clock, observer: SILENT, limits };
   const handle = addKvService(isIntercepted ? counting : server, options);
   const session = connect(`http://127.0.0.1:${port}`);
@@ -186,3 +188,40 @@ for (const code of ['NGHTTP2_CANCEL', 'NGHTTP2_NO_ERROR', 'NGHTTP2_INTERNAL_ERRO
     assert.equal((await ask(served, GET))[':status'], 200);
   });
 }
+
+test('a call that is never whole ends at its deadline, and what follows is not served', async () => {
+  for (const bytes of [9, PUT.length]) {
+    const clock = new ManualClock();
+    const served = await serve(true, clock);
+    const stream = open(served, { headers: { 'grpc-timeout': '1S' }, pieces: [] });
+    stream.write(PUT.subarray(0, bytes));
+    await arrived(served);
+    clock.advance(1000);
+    const [headers] = await once(stream, 'response');
+    assert.equal(headers['grpc-status'], '4');
+    stream.end(PUT.subarray(bytes));
+    await arrived(served);
+    assert.deepEqual(served.kv.calls, []);
+  }
+});
+
+test('a call that is handed over has only the time that is left of it', async () => {
+  const clock = new ManualClock();
+  const served = await serve(true, clock);
+  const stream = open(served, { headers: { 'grpc-timeout': '50S' }, pieces: [] });
+  await arrived(served);
+  clock.advance(20_000);
+  const called = served.kv.nextCall();
+  stream.end(framed(putOf(200_000)));
+  const leftMs = (await called).deadline - clock.now();
+  assert.equal(served.handedOver(), 1);
+  assert.ok(leftMs > 0 && leftMs <= 30_000, `${leftMs} ms are left`);
+});
+
+test('a deadline in years is no deadline that has passed', async () => {
+  const served = await serve(true);
+  const headers = { 'grpc-timeout': '99999999H' };
+  for (const pieces of [[PUT], [PUT.subarray(0, 3), PUT.subarray(3)]]) {
+    assert.notEqual((await ask(served, { headers, pieces }))['body'], '');
+  }
+});

@@ -5,7 +5,7 @@
 
 import type { IncomingHttpHeaders } from 'node:http2';
 import { view } from '../../../kernel/bytes.ts';
-import type { Clock } from '../../../kernel/clock.ts';
+import type { Clock, Timer } from '../../../kernel/clock.ts';
 import type { NewCall } from '../../../wire/server-ports.ts';
 import { ERROR_TRAILER, type Status } from '../../../wire/status.ts';
 import type { Rpc, UnaryRunner } from './unary-runner.ts';
@@ -25,6 +25,8 @@ const MESSAGE_BYTES_MAX = 128 * 1024;
 const PIECES_MAX = 16;
 
 const TIMEOUT = /^(\d{1,8})([HMSmun])$/;
+/** The most that this header can say in milliseconds; a timer can wait so long. */
+const TIMEOUT_MS_MAX = 99_999_999;
 const UNIT_MS = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 } as const;
 
 /** The words of grpc-js, so that no client can tell who has answered. */
@@ -44,8 +46,8 @@ export function takeCall(call: NewCall, service: PlainCallService): void {
   const { headers } = call;
   const rpc = service.rpcs.get(headers[':path'] ?? '');
   const timeoutMs = timeoutOf(headers);
-  if (rpc === undefined || timeoutMs === undefined || !isPlain(headers)) call.handOver();
-  else new PlainCall(call, { service, rpc, deadline: service.clock.now() + timeoutMs }).read();
+  if (rpc === undefined || timeoutMs === undefined || !isPlain(headers)) call.handOver(headers);
+  else new PlainCall(call, { service, rpc, timeoutMs }).read();
 }
 
 function isPlain(headers: IncomingHttpHeaders): boolean {
@@ -59,18 +61,22 @@ function timeoutOf(headers: IncomingHttpHeaders): number | undefined {
   if (text === undefined) return Number.POSITIVE_INFINITY;
   const [, count, unit] = TIMEOUT.exec(String(text)) ?? [];
   if (unit === undefined) return undefined;
-  return Math.floor(Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS]);
+  const timeoutMs = Math.ceil(Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS]);
+  return Math.min(timeoutMs, TIMEOUT_MS_MAX);
 }
 
 interface PlainCallOptions {
   readonly service: PlainCallService;
   readonly rpc: Rpc;
-  readonly deadline: number;
+  readonly timeoutMs: number;
 }
 
 class PlainCall {
   readonly #call: NewCall;
   readonly #options: PlainCallOptions;
+  readonly #deadline: number;
+  /** While the request is being read. After that, who serves it keeps the deadline. */
+  #timer: Timer | undefined;
   readonly #pieces: Buffer[] = [];
   #readBytes = 0;
   /** Of the message with its prefix, as far as is known. */
@@ -81,12 +87,15 @@ class PlainCall {
   constructor(call: NewCall, options: PlainCallOptions) {
     this.#call = call;
     this.#options = options;
+    this.#deadline = options.service.clock.now() + options.timeoutMs;
   }
 
   read(): void {
     const { stream } = this.#call;
     stream.on('data', this.#take).on('end', this.#end).on('close', this.#close);
     stream.on('error', ignore);
+    const { service, timeoutMs } = this.#options;
+    if (Number.isFinite(timeoutMs)) this.#timer = service.clock.after(timeoutMs, this.#expire);
   }
 
   readonly #take = (piece: Buffer): void => {
@@ -98,23 +107,44 @@ class PlainCall {
   };
 
   #handOver(): void {
-    const { stream, handOver } = this.#call;
-    stream.off('data', this.#take).off('end', this.#end).off('close', this.#close);
+    const { stream, headers, handOver } = this.#call;
+    const leftMs = this.#leftMs();
+    if (leftMs <= 0) {
+      this.#expire();
+      return;
+    }
+    this.#stopReading();
     stream.pause();
     stream.unshift(Buffer.concat(this.#pieces));
-    handOver();
+    handOver(Number.isFinite(leftMs) ? { ...headers, 'grpc-timeout': `${leftMs}m` } : headers);
   }
 
   /** The client says no more. */
   readonly #end = (): void => {
+    this.#timer?.cancel();
     if (this.#isGone) return;
-    const { service, deadline } = this.#options;
-    const timeoutMs = deadline - service.clock.now();
+    const leftMs = this.#leftMs();
     if (this.#readBytes < this.#bytes) {
       this.#fail({ code: UNIMPLEMENTED, details: `${NO_MESSAGE} ${this.#call.headers[':path']}` });
-    } else if (timeoutMs <= 0) this.#fail({ code: DEADLINE_EXCEEDED, details: TOO_LATE });
-    else this.#serve(Math.ceil(timeoutMs));
+    } else if (leftMs <= 0) this.#expire();
+    else this.#serve(leftMs);
   };
+
+  readonly #expire = (): void => {
+    this.#stopReading();
+    this.#fail({ code: DEADLINE_EXCEEDED, details: TOO_LATE });
+  };
+
+  #stopReading(): void {
+    this.#timer?.cancel();
+    this.#call.stream.off('data', this.#take).off('end', this.#end).off('close', this.#close);
+  }
+
+  #leftMs(): number {
+    const { service, timeoutMs } = this.#options;
+    // Rounding must not add to it.
+    return Math.min(Math.ceil(this.#deadline - service.clock.now()), timeoutMs);
+  }
 
   #serve(timeoutMs: number): void {
     const { service, rpc } = this.#options;
@@ -150,6 +180,7 @@ class PlainCall {
   }
 
   readonly #close = (): void => {
+    this.#timer?.cancel();
     this.#abort?.abort();
   };
 
