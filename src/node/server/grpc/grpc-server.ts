@@ -19,6 +19,7 @@ import type { AdminService, CallContext, KvService } from '../../routing/service
 import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
 import { GrpcKv } from './grpc-kv.ts';
+import { OpenStreams } from './open-streams.ts';
 import { takeCall } from './plain-call.ts';
 import { type Rpc, UnaryRunner } from './unary-runner.ts';
 
@@ -38,8 +39,8 @@ interface ServiceHost extends Pick<Server, 'addService'> {
 
 export interface KvServiceHandle {
   /**
-   * Says NOT_SERVING from now on, and waits a bounded time for the calls that are being answered.
-   * The server itself is closed by its owner.
+   * Says NOT_SERVING from now on, sends clients away, and waits a bounded time for the calls that
+   * are being answered. The server itself is closed by its owner.
    */
   close(): Promise<void>;
 }
@@ -55,7 +56,9 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   const handlers = named.map(([name, rpc]) => [name, unary(rpc, { runner, clock })]);
   server.addService(toServiceOfBytes(KV), Object.fromEntries(handlers));
   const rpcs = new Map(named.map(([, rpc]) => [`/${KV.typeName}/${rpc.method.name}`, rpc]));
-  server.interceptCalls?.((call) => takeCall(call, { clock, runner, rpcs }));
+  const streams = new OpenStreams();
+  const service = { clock, runner, rpcs, streams };
+  server.interceptCalls?.((call) => takeCall(call, service));
   addReflection(server);
   const health = new HealthImplementation();
   health.addToServer(server);
@@ -74,7 +77,10 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
     close: async () => {
       timer.cancel();
       say(false);
-      await runner.settle();
+      const late = Promise.withResolvers<void>();
+      const grace = clock.after(limits.closeGraceMs, late.resolve);
+      await Promise.race([Promise.all([runner.settled(), streams.drain()]), late.promise]);
+      grace.cancel();
     },
   };
 }

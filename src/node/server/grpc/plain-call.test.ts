@@ -14,6 +14,7 @@ import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { STREAM_OPTIONS } from '../../../wire/grpc-streams.ts';
 import { interceptCalls } from '../../../wire/server-ports.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
+import { startMemoryNode } from '../memory-node-suite.ts';
 import { ManualClock, MemoryAdmin, MemoryKv } from '../memory-services-suite.ts';
 import { addKvService } from './grpc-server.ts';
 
@@ -68,7 +69,10 @@ interface Sent {
   readonly pieces: readonly Uint8Array[];
 }
 
-function open({ session }: Served, { method = 'Put', headers }: Sent): ClientHttp2Stream {
+function open(
+  { session }: Pick<Served, 'session'>,
+  { method = 'Put', headers }: Sent,
+): ClientHttp2Stream {
   const usual = { ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
   const stream = session.request({ ...usual, ':path': `/${KV.typeName}/${method}`, ...headers });
   return stream.on('error', () => {});
@@ -225,3 +229,31 @@ test('a deadline in years is no deadline that has passed', async () => {
     assert.notEqual((await ask(served, { headers, pieces }))['body'], '');
   }
 });
+
+for (const [name, headers, piece] of [
+  ['a plain call', {}, PUT],
+  ['a call that grpc-js reads', { 'grpc-encoding': 'gzip' }, GZIPPED],
+] as const) {
+  test(`a node that stops answers ${name} in full, and sends its client away`, async () => {
+    const node = await startMemoryNode();
+    const session = connect(`http://127.0.0.1:${node.port}`).on('error', () => {});
+    after(() => session.destroy());
+    let goAwayCode: number | undefined;
+    session.once('goaway', (code) => {
+      goAwayCode = code;
+    });
+    const release = node.kv.hold();
+    const called = node.kv.nextCall();
+    const answer = answerOn(open({ session }, { headers, pieces: [] }).end(piece));
+    await called;
+    const closed = node.close();
+    release();
+    const trailers = [
+      ['grpc-status', '0'],
+      ['grpc-message', 'OK'],
+    ];
+    assert.deepEqual((await answer)['trailers'], trailers);
+    assert.equal(goAwayCode, constants.NGHTTP2_NO_ERROR);
+    await closed;
+  });
+}

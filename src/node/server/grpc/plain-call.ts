@@ -8,11 +8,13 @@ import { view } from '../../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../../kernel/clock.ts';
 import type { NewCall } from '../../../wire/server-ports.ts';
 import { ERROR_TRAILER, type Status } from '../../../wire/status.ts';
+import type { OpenStreams } from './open-streams.ts';
 import type { Rpc, UnaryRunner } from './unary-runner.ts';
 
 export interface PlainCallService {
   readonly clock: Clock;
   readonly runner: UnaryRunner;
+  readonly streams: OpenStreams;
   /** By path. */
   readonly rpcs: ReadonlyMap<string, Rpc>;
 }
@@ -45,6 +47,7 @@ const UNIMPLEMENTED = 12;
 export function takeCall(call: NewCall, service: PlainCallService): void {
   const { headers } = call;
   const rpc = service.rpcs.get(headers[':path'] ?? '');
+  if (rpc !== undefined) service.streams.add(call.stream);
   const timeoutMs = timeoutOf(headers);
   if (rpc === undefined || timeoutMs === undefined || !isPlain(headers)) call.handOver(headers);
   else new PlainCall(call, { service, rpc, timeoutMs }).read();

@@ -52,13 +52,9 @@ export class UnaryRunner {
     this.#running.add(running);
   }
 
-  /** Waits a bounded time for the calls that are being answered. */
-  async settle(): Promise<void> {
-    const { clock, limits } = this.#options;
-    const late = Promise.withResolvers<void>();
-    const timer = clock.after(limits.closeGraceMs, late.resolve);
-    await Promise.race([Promise.all(this.#running), late.promise]);
-    timer.cancel();
+  /** Resolves when the calls that are running now have been answered. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#running);
   }
 
   async #perform(rpc: Rpc, call: UnaryCall): Promise<void> {
