@@ -5,8 +5,7 @@ import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:h
 
 /** Those that it has by now. They take connections from the next turn of the event loop on. */
 export function portsOf(server: object): Http2Server[] {
-  // No public way leads there. Were it to change, tests would say so, and servers would only be
-  // slower.
+  // No public way leads there. Were it to change, tests would say so (ADR 0035).
   const ports: unknown = Reflect.get(server, 'http2Servers');
   return ports instanceof Map ? [...ports.keys()] : [];
 }

@@ -1,6 +1,6 @@
 // Unary calls of the plain form that nearly all have: one message, neither compressed nor large.
 // They are served straight from Node's stream of HTTP/2, as grpc-js adds a third to what a read
-// costs (docs/performance.md). Any other call is given to grpc-js with every byte that was read,
+// costs (ADR 0035). Any other call is given to grpc-js with every byte that was read,
 // and is judged there.
 
 import type { IncomingHttpHeaders } from 'node:http2';
