@@ -222,11 +222,21 @@ test('a call that is handed over has only the time that is left of it', async ()
   assert.ok(leftMs > 0 && leftMs <= 30_000, `${leftMs} ms are left`);
 });
 
-test('a deadline in years is no deadline that has passed', async () => {
+test('a deadline of more milliseconds than 31 bits hold has not passed', async () => {
   const served = await serve(true);
-  const headers = { 'grpc-timeout': '99999999H' };
-  for (const pieces of [[PUT], [PUT.subarray(0, 3), PUT.subarray(3)]]) {
-    assert.notEqual((await ask(served, { headers, pieces }))['body'], '');
+  const forms: readonly Sent[] = [
+    { pieces: [PUT] },
+    { pieces: [PUT.subarray(0, 3), PUT.subarray(3)] },
+    { headers: { 'grpc-encoding': 'gzip' }, pieces: [GZIPPED] },
+  ];
+  for (const timeout of ['720H', '99999999H']) {
+    for (const { headers, pieces } of forms) {
+      const earliest = new SystemClock().now() + DEFAULT_SERVER_LIMITS.timeoutMaxMs;
+      const called = served.kv.nextCall();
+      const sent = { headers: { ...headers, 'grpc-timeout': timeout }, pieces };
+      assert.notEqual((await ask(served, sent))['body'], '', timeout);
+      assert.ok((await called).deadline >= earliest, timeout);
+    }
   }
 });
 

@@ -1,13 +1,14 @@
 // Unary calls of the plain form that nearly all have: one message, neither compressed nor large.
 // They are served straight from Node's stream of HTTP/2, as grpc-js adds a third to what a read
-// costs (ADR 0035). Any other call is given to grpc-js with every byte that was read,
-// and is judged there.
+// costs (ADR 0035). Any other call is given to grpc-js with every byte that was read, and is judged
+// there.
 
 import type { IncomingHttpHeaders } from 'node:http2';
 import { view } from '../../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../../kernel/clock.ts';
 import type { NewCall } from '../../../wire/server-ports.ts';
 import { ERROR_TRAILER, type Status } from '../../../wire/status.ts';
+import { timeoutOf, withTimeout } from './grpc-timeout.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { Rpc, UnaryRunner } from './unary-runner.ts';
 
@@ -25,11 +26,6 @@ const PREFIX_BYTES = 5;
 const MESSAGE_BYTES_MAX = 128 * 1024;
 /** They have 16 KiB as a rule. A small one takes far more memory than it holds. */
 const PIECES_MAX = 16;
-
-const TIMEOUT = /^(\d{1,8})([HMSmun])$/;
-/** The most that this header can say in milliseconds; a timer can wait so long. */
-const TIMEOUT_MS_MAX = 99_999_999;
-const UNIT_MS = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 } as const;
 
 /** The words of grpc-js, so that no client can tell who has answered. */
 const HEAD = { ':status': 200, 'content-type': 'application/grpc+proto' };
@@ -49,23 +45,14 @@ export function takeCall(call: NewCall, service: PlainCallService): void {
   const rpc = service.rpcs.get(headers[':path'] ?? '');
   if (rpc !== undefined) service.streams.add(call.stream);
   const timeoutMs = timeoutOf(headers);
-  if (rpc === undefined || timeoutMs === undefined || !isPlain(headers)) call.handOver(headers);
-  else new PlainCall(call, { service, rpc, timeoutMs }).read();
+  if (rpc === undefined || timeoutMs === undefined || !isPlain(headers)) {
+    call.handOver(withTimeout(headers, timeoutMs));
+  } else new PlainCall(call, { service, rpc, timeoutMs }).read();
 }
 
 function isPlain(headers: IncomingHttpHeaders): boolean {
   const isGrpc = headers['content-type']?.startsWith('application/grpc') === true;
   return isGrpc && (headers['grpc-encoding'] ?? 'identity') === 'identity';
-}
-
-/** Infinity when the client names none, undefined when it names nonsense. */
-function timeoutOf(headers: IncomingHttpHeaders): number | undefined {
-  const text = headers['grpc-timeout'];
-  if (text === undefined) return Number.POSITIVE_INFINITY;
-  const [, count, unit] = TIMEOUT.exec(String(text)) ?? [];
-  if (unit === undefined) return undefined;
-  const timeoutMs = Math.ceil(Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS]);
-  return Math.min(timeoutMs, TIMEOUT_MS_MAX);
 }
 
 interface PlainCallOptions {
@@ -119,7 +106,7 @@ class PlainCall {
     this.#stopReading();
     stream.pause();
     stream.unshift(Buffer.concat(this.#pieces));
-    handOver(Number.isFinite(leftMs) ? { ...headers, 'grpc-timeout': `${leftMs}m` } : headers);
+    handOver(withTimeout(headers, leftMs));
   }
 
   /** The client says no more. */
