@@ -3,18 +3,16 @@
 // service never come to grpc-js: `plain-call.ts` gives them to the `UnaryRunner` at once.
 
 import type { handleUnaryCall, Server } from '@grpc/grpc-js';
-import { Metadata } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
 import type { Clock } from '../../../kernel/clock.ts';
 import { every } from '../../../kernel/clock.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toServiceOfBytes } from '../../../wire/grpc.ts';
+import { toMethodDefinition, toServiceError, toServiceOfBytes } from '../../../wire/grpc.ts';
 import type { MessageCodec } from '../../../wire/message-codec.ts';
 import type { NewCall } from '../../../wire/server-ports.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/service.ts';
-import { ERROR_TRAILER } from '../../../wire/status.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
@@ -55,7 +53,7 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   const named = Object.entries(rpcsOf(new GrpcKv(options)));
   const handlers = named.map(([name, rpc]) => [name, unary(rpc, { runner, clock })]);
   server.addService(toServiceOfBytes(KV), Object.fromEntries(handlers));
-  const rpcs = new Map(named.map(([, rpc]) => [`/${KV.typeName}/${rpc.method.name}`, rpc]));
+  const rpcs = new Map(named.map(([, rpc]) => [toMethodDefinition(KV, rpc.method).path, rpc]));
   const streams = new OpenStreams();
   const service = { clock, runner, rpcs, streams };
   server.interceptCalls?.((call) => takeCall(call, service));
@@ -130,11 +128,7 @@ function unary(
       timeoutMs: Number(call.getDeadline()) - clock.wallNow(),
       abort,
       answer: (response) => end(null, response),
-      fail: ({ code, details, trailer }) => {
-        const metadata = new Metadata();
-        if (trailer !== undefined) metadata.set(ERROR_TRAILER, Buffer.from(trailer));
-        end({ code, details, metadata });
-      },
+      fail: (failure) => end(toServiceError(failure)),
     });
   };
 }

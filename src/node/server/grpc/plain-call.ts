@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http2';
 import { view } from '../../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../../kernel/clock.ts';
 import type { NewCall } from '../../../wire/server-ports.ts';
-import { ERROR_TRAILER, type Status } from '../../../wire/status.ts';
+import { ERROR_TRAILER, type Status, toStatus } from '../../../wire/status.ts';
 import { timeoutOf, withTimeout } from './grpc-timeout.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { Rpc, UnaryRunner } from './unary-runner.ts';
@@ -144,7 +144,7 @@ class PlainCall {
       timeoutMs,
       abort: this.#abort,
       answer: (response) => this.#answer(response),
-      fail: (status) => this.#fail(status),
+      fail: (failure) => this.#fail(toStatus(failure)),
     });
   }
 

@@ -1,10 +1,10 @@
-// Runs one unary call of gRPC, whoever has read it: takes room for it, sets its deadline, and turns
-// a failure into a status.
+// Runs one unary call of gRPC, whoever has read it: takes room for it, sets its deadline, and makes
+// whatever is thrown fit for an answer.
 
 import type { Clock } from '../../../kernel/clock.ts';
+import type { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Method } from '../../../wire/service.ts';
-import { type Status, toStatus } from '../../../wire/status.ts';
 import type { CallContext } from '../../routing/services.ts';
 import { Admission, type Ticket } from '../admission.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
@@ -31,7 +31,7 @@ export interface UnaryCall {
   /** Aborted by the server when the client goes away, and here when waiting ends. */
   readonly abort: AbortController;
   answer(response: object): void;
-  fail(status: Status): void;
+  fail(failure: MatrixError): void;
 }
 
 export class UnaryRunner {
@@ -73,7 +73,7 @@ export class UnaryRunner {
       });
       call.answer(response);
     } catch (error) {
-      call.fail(toStatus(toFailure(error, { clock, observer, route: `gRPC ${rpc.method.name}` })));
+      call.fail(toFailure(error, { clock, observer, route: `gRPC ${rpc.method.name}` }));
     } finally {
       ticket?.release();
     }

@@ -6,7 +6,7 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Clock, every, formatHttpDate, type Timer } from '../../../kernel/clock.ts';
 import type { Admission } from '../admission.ts';
-import { KV_PREFIX } from '../routes/kv-routes.ts';
+import { KEY_PATH, KV_PREFIX } from '../routes/kv-routes.ts';
 import type { Route } from '../routes/route.ts';
 import { pathOf, type RouteRunner } from '../routes/route-runner.ts';
 import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
@@ -23,8 +23,6 @@ export interface PlainConnectionsOptions {
 
 /** How often silent connections are looked for, and how long a request may take to come in. */
 const WATCH_INTERVAL_MS = 5_000;
-
-const KEY_PATH = `${KV_PREFIX}{key}`;
 
 export class PlainConnections implements PlainService, ClosesIdle {
   readonly clock: Clock;

@@ -13,13 +13,13 @@ import type { Answer, Route, RouteRequest } from './route.ts';
 import { emptyAnswer, jsonAnswer, rawAnswer } from './route.ts';
 
 export const KV_PREFIX = '/v1/kv/';
+export const KEY_PATH = `${KV_PREFIX}{key}`;
 
 export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
-  const path = `${KV_PREFIX}{key}`;
   return [
     {
       method: 'GET',
-      path,
+      path: KEY_PATH,
       summary: 'The value of a key as raw bytes, its version as ETag',
       kind: 'read',
       bodyBytesMax: 0,
@@ -28,7 +28,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     },
     {
       method: 'PUT',
-      path,
+      path: KEY_PATH,
       summary: 'Writes the body as the value of a key; If-Match and If-None-Match compare and set',
       kind: 'write',
       bodyBytesMax: limits.valueBytesMax,
@@ -37,7 +37,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     },
     {
       method: 'DELETE',
-      path,
+      path: KEY_PATH,
       summary: 'Removes a key; removing a missing one succeeds',
       kind: 'write',
       bodyBytesMax: 0,
