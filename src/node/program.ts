@@ -59,7 +59,8 @@ export async function runNode(
     host.die(error);
   };
   const directory = join(config.dataDirectory, 'db');
-  const storage = { directory, capacityBytes, v8Version: host.v8Version };
+  const freeBytes = async (): Promise<number> => (await diskSpace()).freeBytes;
+  const storage = { directory, capacityBytes, freeBytes, v8Version: host.v8Version };
   const engine = await openStorage({ ...storage, clock, observer, onFailure: onFatal });
   host.hasOpened();
   const limits = serverLimits(config);

@@ -170,3 +170,59 @@ test('a log that gets nothing but probes of the disk is written over, too', asyn
   assert.deepEqual(reopened.get(entry.key), entry.value);
   await reopened.close();
 });
+
+const SEGMENT_BYTES = 4_096;
+
+function openSmall(files: PowerlessFiles, database: MemoryEngine, segmentBytes = SEGMENT_BYTES) {
+  return LoggedEngine.open({
+    ...{ name: 'test', files, database, segmentBytes },
+    ...{ random: new SeededRandom(1), clock: new HandClock() },
+    onLoss: async (reason) => assert.fail(reason),
+  });
+}
+
+function segmentsIn({ files }: PowerlessFiles): number {
+  return [...files.values()].reduce((sum, { length }) => sum + length, 0) / SEGMENT_BYTES;
+}
+
+function entryOf(index: number, bytes: number): WriteOperation & { type: 'put' } {
+  return { type: 'put', key: logKey(SHARD, index), value: Buffer.alloc(bytes, index), inLog: true };
+}
+
+test('the log stays within 21 segments, with large records and a slow database', async () => {
+  const random = new SeededRandom(1);
+  const files = new PowerlessFiles(random);
+  const state = new MemoryState();
+  const commit = async (apply: () => void): Promise<void> => {
+    await letOthersGoOn(new SystemClock());
+    apply();
+  };
+  const engine = await openSmall(files, new MemoryEngine({ state, commit }));
+  const entries = Array.from({ length: 200 }, (_, at) =>
+    entryOf(at + 1, random.below(4 * SEGMENT_BYTES)),
+  );
+  for (const entry of entries) {
+    await engine.write([entry], 'log');
+    assert.ok(segmentsIn(files) <= 21, `${segmentsIn(files)} segments`);
+  }
+  await engine.close();
+  const reopened = await openSmall(files, new MemoryEngine({ state }));
+  for (const { key, value } of entries) assert.deepEqual(reopened.get(key), value);
+  await reopened.close();
+});
+
+test('oversized files that an earlier process left are removed, also the newest', async () => {
+  const files = new PowerlessFiles(new SeededRandom(1));
+  const state = new MemoryState();
+  const earlier = await openSmall(files, new MemoryEngine({ state }), 31 * SEGMENT_BYTES);
+  for (let index = 1; index <= 8; index += 1) {
+    const forgotten = { type: 'delete', key: logKey(SHARD, index - 1) } as const;
+    await earlier.write([forgotten, entryOf(index, 20 * SEGMENT_BYTES)]);
+  }
+  await earlier.close();
+  const engine = await openSmall(files, new MemoryEngine({ state }));
+  await engine.write([{ type: 'delete', key: probeKey(), inLog: true }]);
+  assert.ok(segmentsIn(files) <= 4, `${segmentsIn(files)} segments`);
+  assert.deepEqual(engine.get(logKey(SHARD, 8)), entryOf(8, 20 * SEGMENT_BYTES).value);
+  await engine.close();
+});

@@ -33,6 +33,8 @@ export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss'> {
   readonly clock: Clock;
   /** Of the volume: on a small one all files are small. */
   readonly capacityBytes?: number;
+  /** Free space on the volume; unlimited when left out. */
+  readonly freeBytes?: () => Promise<number>;
   /** Given by who owns the process: then V8 may be told how to collect buffers. */
   readonly v8Version?: string | undefined;
   /** What was written lately cannot reach the database: the process must end. */
@@ -68,6 +70,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     const engine = await LoggedEngine.open({
       ...{ name: directory, database, files, tally, clock, random: new SystemRandom(), onLoss },
       onLogged: onBuffers,
+      ...(options.freeBytes !== undefined && { freeBytes: options.freeBytes }),
       ...(onFailure !== undefined && { onFailure }),
       ...(segmentBytes !== undefined && { segmentBytes }),
       ...(checkpointBytes !== undefined && { checkpointBytes }),

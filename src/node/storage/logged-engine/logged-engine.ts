@@ -9,6 +9,7 @@
 // - The log has a write before the database has it: the database never knows more.
 // - What is in neither of them was never acknowledged.
 // - A segment of the log is written over only when the database has all that is needed of it.
+// - A write that would take the log past its size limit first waits until segments are released.
 
 import { assert } from '../../../kernel/assert.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
@@ -30,7 +31,7 @@ import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SortedMap } from '../sorted-map.ts';
 import { type LogPosition, putPosition } from './log-position.ts';
 import { DELETED, type LayeredSnapshot, scanMerged } from './merged-scan.ts';
-import type { RaftLayers } from './raft-layers.ts';
+import { type Outgrown, type RaftLayers, SEGMENTS_MAX } from './raft-layers.ts';
 import { operationsOf, type Recovered, type RecoveryOptions, recover } from './recovery.ts';
 import { encodeWrite, loggedOperations } from './write-codec.ts';
 
@@ -41,11 +42,20 @@ export interface LoggedEngineOptions extends RecoveryOptions {
   /** So many bytes more are in the log. */
   readonly onLogged?: (bytes: number) => void;
   readonly checkpointBytes?: number;
+  /** Free space on the volume; unlimited when left out. */
+  readonly freeBytes?: () => Promise<number>;
 }
 
 const MIB = 1024 * 1024;
 const CHECKPOINT_BYTES = 4 * MIB;
 const CHECKPOINT_MS = 1_000;
+/** The size limit of the log in segments. It leaves a checkpoint time to release the oldest. */
+const LOG_SEGMENTS_MAX = SEGMENTS_MAX + 4;
+/**
+ * Share of the free space that a checkpoint may copy from the log to the database, which writes
+ * the entries twice before the log can release them.
+ */
+const COPY_SHARE_MAX = 1 / 4;
 const HIDDEN = tallyKey();
 
 export class LoggedEngine implements Engine {
@@ -66,6 +76,7 @@ export class LoggedEngine implements Engine {
   #position: LogPosition;
   /** Of the last write. */
   #number: number;
+  #freeBytes = Number.POSITIVE_INFINITY;
 
   private constructor(options: LoggedEngineOptions, recovered: Recovered) {
     this.#options = options;
@@ -77,12 +88,15 @@ export class LoggedEngine implements Engine {
     this.#number = recovered.number;
     this.#timer = every(options.clock, CHECKPOINT_MS, () => {
       if (this.#checkpoint === undefined && this.#isCheckpointDue()) void this.#beginCheckpoint();
+      void this.#measureFreeSpace();
     });
   }
 
   /** Reads what the log has beyond the database. */
   static async open(options: LoggedEngineOptions): Promise<LoggedEngine> {
-    return new LoggedEngine(options, await recover(options));
+    const engine = new LoggedEngine(options, await recover(options));
+    await engine.#measureFreeSpace();
+    return engine;
   }
 
   /** So many it has taken, with those of earlier processes. */
@@ -169,9 +183,12 @@ export class LoggedEngine implements Engine {
     // Two checkpoints in memory are enough: who writes waits for the disk.
     const { checkpointBytes = CHECKPOINT_BYTES, tally, onLogged } = this.#options;
     if (this.#freshBytes > checkpointBytes) await this.#checkpoint;
+    const logged = loggedOperations(operations);
+    const loggedBytes = logged.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+    if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#checkpoint;
+    if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#checkpointNow();
     this.#requireSound();
     const number = this.#number + 1;
-    const logged = loggedOperations(operations);
     if (logged.length > 0) {
       const write = { number, inDatabase: this.#position.writes, operations: logged };
       const record = encodeWrite(write);
@@ -182,9 +199,26 @@ export class LoggedEngine implements Engine {
     }
     this.#number = number;
     for (const operation of operations) if (operation.inLog !== true) this.#keep(operation);
-    if (this.#freshBytes > checkpointBytes && this.#checkpoint === undefined) {
+    if (this.#checkpoint !== undefined) return;
+    if (this.#freshBytes > checkpointBytes || this.#mustRelease(SEGMENTS_MAX)) {
       void this.#beginCheckpoint();
     }
+  }
+
+  /** True when the log, with `addedBytes` more, exceeds this size and a checkpoint shrinks it. */
+  #mustRelease(segmentsMax: number, addedBytes = 0): boolean {
+    const { bytes, segmentBytes } = this.#log;
+    return bytes + addedBytes > segmentsMax * segmentBytes && this.#outgrown() !== undefined;
+  }
+
+  #outgrown(): Outgrown | undefined {
+    return this.#raft.outgrown(this.#log, this.#freeBytes * COPY_SHARE_MAX);
+  }
+
+  /** Never rejects: the last value stays valid while the volume cannot be measured. */
+  async #measureFreeSpace(): Promise<void> {
+    const { freeBytes } = this.#options;
+    if (freeBytes !== undefined) this.#freeBytes = await freeBytes().catch(() => this.#freeBytes);
   }
 
   #keep(operation: WriteOperation): void {
@@ -200,7 +234,7 @@ export class LoggedEngine implements Engine {
 
   /** An idle store writes no state, but its probes of the disk fill the log all the same. */
   #isCheckpointDue(): boolean {
-    return this.#freshBytes > 0 || this.#raft.outgrown(this.#log.segmentBytes) !== undefined;
+    return this.#freshBytes > 0 || this.#outgrown() !== undefined;
   }
 
   /** Resolves when the database has everything that is written by now. */
@@ -232,7 +266,7 @@ export class LoggedEngine implements Engine {
   }
 
   async #writeCheckpoint(leaving: SortedMap): Promise<void> {
-    const outgrown = this.#raft.outgrown(this.#log.segmentBytes);
+    const outgrown = this.#outgrown();
     const { last } = this.#log;
     const { from, lost } = this.#position;
     const position = { writes: this.#number, from: outgrown?.next ?? from, last, lost };
@@ -243,6 +277,7 @@ export class LoggedEngine implements Engine {
     if (outgrown === undefined) return;
     this.#raft.drop(outgrown);
     await this.#log.release(outgrown.next);
+    await this.#measureFreeSpace();
   }
 }
 

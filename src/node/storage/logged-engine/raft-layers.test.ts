@@ -6,13 +6,17 @@ import { RaftLayers } from './raft-layers.ts';
 const SEGMENT_BYTES = 8_000;
 
 /** How many segments go, when so many bytes are left of each. */
-function going(left: readonly number[]): number {
+function going(
+  left: readonly number[],
+  { fileBytes = SEGMENT_BYTES, copyBytesMax = Number.POSITIVE_INFINITY } = {},
+): number {
   const layers = new RaftLayers();
   for (const [segment, bytes] of left.entries()) {
     const entry = { type: 'put', key: logKey(1, segment), value: new Uint8Array(bytes) } as const;
     layers.apply({ number: 0, inDatabase: 0, operations: [entry] }, { segment, isInState: true });
   }
-  return layers.outgrown(SEGMENT_BYTES)?.count ?? 0;
+  const bytesFrom = (first: number): number => (left.length - first) * fileBytes;
+  return layers.outgrown({ segmentBytes: SEGMENT_BYTES, bytesFrom }, copyBytesMax)?.count ?? 0;
 }
 
 test('four segments stay in any case, and sixteen that are in use', () => {
@@ -24,4 +28,15 @@ test('four segments stay in any case, and sixteen that are in use', () => {
 test('segments that have waited behind one in use do not go all at once', () => {
   assert.equal(going([5_000, ...Array(16).fill(900)]), 1);
   assert.equal(going(Array(16).fill(900)), 1);
+});
+
+test('oversized segments count by their bytes, and the newest always stays', () => {
+  assert.equal(going([0, 0, 0], { fileBytes: 31 * SEGMENT_BYTES }), 2);
+  assert.equal(going(Array(6).fill(5_000), { fileBytes: 4 * SEGMENT_BYTES }), 2);
+});
+
+test('segments in use stay when the volume has no space for a copy of their entries', () => {
+  const fileBytes = 31 * SEGMENT_BYTES;
+  assert.equal(going([100, 5_000, 5_000, 0], { fileBytes, copyBytesMax: 0 }), 1);
+  assert.equal(going([100, 5_000, 5_000, 0], { fileBytes, copyBytesMax: 6_000 }), 2);
 });

@@ -3,6 +3,7 @@
 // gone: a log is compacted soon.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
+import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SortedMap } from '../sorted-map.ts';
 import { DELETED } from './merged-scan.ts';
 import type { LoggedWrite } from './write-codec.ts';
@@ -13,10 +14,12 @@ interface Layer {
   readonly records: SortedMap;
 }
 
+// The limits count bytes, in units of a regular segment: a large record makes a larger file.
+
 /** Segments whose entries are kept out of the database in any case. */
 const SEGMENTS_MIN = 4;
 /** With many busy shards it takes longer until each has compacted its log. */
-const SEGMENTS_MAX = 16;
+export const SEGMENTS_MAX = 16;
 /** In between, segments go of which together no more than this share of one is left. */
 const LEFT_SHARE_MAX = 1 / 8;
 
@@ -66,15 +69,21 @@ export class RaftLayers {
 
   /**
    * The layers that are to go: what the database has to take from them before, and the
-   * first record that is needed afterwards.
+   * first record that is needed afterwards. Layers in use stay if the database would have to take
+   * more than `copyBytesMax` from them. The newest always stays.
    */
-  outgrown(segmentBytes: number): Outgrown | undefined {
+  outgrown(
+    log: Pick<SegmentLog, 'segmentBytes' | 'bytesFrom'>,
+    copyBytesMax: number,
+  ): Outgrown | undefined {
+    const { segmentBytes } = log;
     let leftBytes = 0;
-    const count = this.#layers.findIndex(({ records }, at) => {
-      const kept = this.#layers.length - at;
+    const count = this.#layers.findIndex(({ first, records }, at) => {
+      if (at === this.#layers.length - 1) return true;
+      const kept = log.bytesFrom(first) / segmentBytes;
       leftBytes += records.bytes;
       const isInUse = leftBytes > segmentBytes * LEFT_SHARE_MAX;
-      return kept <= (isInUse ? SEGMENTS_MAX : SEGMENTS_MIN);
+      return isInUse ? kept <= SEGMENTS_MAX || leftBytes > copyBytesMax : kept <= SEGMENTS_MIN;
     });
     const next = this.#layers[count]?.first;
     if (count <= 0 || next === undefined) return undefined;

@@ -6,6 +6,8 @@
 //   the last record and no other.
 // - A log that ends in a torn record is sound. One that has a later record behind it has lost
 //   something in between, and whoever wrote it no longer knows what it promised.
+// - Spare files are bounded in bytes, and none is left when a file is created. So all files
+//   together never take more than the segments in use took at their peak.
 
 import { assert } from '../../../kernel/assert.ts';
 import type { Random } from '../../../kernel/random.ts';
@@ -53,8 +55,10 @@ interface Segment extends SegmentHeader, LogFile {}
 
 /** Making one takes a disk a moment, and all of it is read at a start. */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
-/** Kept to be written over: making a new file takes longer than anybody should wait. */
-const SPARE_FILES = 4;
+/** Files with the size of this many segments are kept for reuse, because creating one is slow. */
+const SPARE_SEGMENTS = 4;
+/** An oversized file is rounded up to this share of a segment, so that similar records reuse it. */
+const SIZE_STEP = 1 / 8;
 const SALTS = 2 ** 32;
 
 export class SegmentLog {
@@ -63,6 +67,7 @@ export class SegmentLog {
   readonly #gate: EngineGate;
   /** Oldest first; the last one is written. */
   readonly #segments: Segment[] = [];
+  /** Smallest first. */
   readonly #spare: LogFile[] = [];
   /** Of all files. */
   #highestNumber = 0;
@@ -96,6 +101,16 @@ export class SegmentLog {
     return this.#segments.at(-1)?.firstSequence ?? this.#last + 1;
   }
 
+  /** The size of the files that hold the segments from the one that begins with `first` on. */
+  bytesFrom(first: number): number {
+    return sizeOf(this.#segments.filter(({ firstSequence }) => firstSequence >= first));
+  }
+
+  /** The size of the files of all segments that are not released. */
+  get bytes(): number {
+    return sizeOf(this.#segments);
+  }
+
   /** Resolves with the record's number when it survives the loss of power. */
   async append(content: readonly Uint8Array[]): Promise<number> {
     const sequence = this.#last + 1;
@@ -107,13 +122,10 @@ export class SegmentLog {
   /** The records before this one are not needed any more. */
   async release(from: number): Promise<void> {
     assert(from <= this.#last + 1, () => `Record ${from} is not written yet`);
-    const { files } = this.#options;
     while ((this.#segments[1]?.firstSequence ?? Number.POSITIVE_INFINITY) <= from) {
       const [segment] = this.#segments.splice(0, 1);
       if (segment === undefined) return;
-      const isOfUse = this.#spare.length < SPARE_FILES && segment.bytes >= this.segmentBytes;
-      if (isOfUse) this.#spare.push(segment);
-      else await files.remove(segment.number);
+      await this.#recycle(segment);
     }
   }
 
@@ -124,12 +136,31 @@ export class SegmentLog {
   async #write(content: readonly Uint8Array[], sequence: number): Promise<void> {
     const bytes = recordBytes(content.reduce((sum, part) => sum + part.length, 0));
     let segment = this.#segments.at(-1);
-    if (segment === undefined || this.#end + bytes > segment.bytes) {
+    if (segment === undefined || !this.#hasRoom(segment, bytes)) {
       segment = await this.#begin(sequence, bytes);
     }
     const { salt, number } = segment;
     await this.#options.files.write(number, this.#end, encodeRecord(content, { salt, sequence }));
     this.#end += bytes;
+  }
+
+  /** A file that is too large for reuse takes one record only, so that it is released soon. */
+  #hasRoom(segment: Segment, recordBytes: number): boolean {
+    return this.#end + recordBytes <= segment.bytes && segment.bytes <= this.#spareBytesMax;
+  }
+
+  get #spareBytesMax(): number {
+    return SPARE_SEGMENTS * this.segmentBytes;
+  }
+
+  /** Keeps a file that is no longer needed for reuse, or removes it. */
+  async #recycle({ number, bytes }: LogFile): Promise<void> {
+    if (bytes < this.segmentBytes || sizeOf(this.#spare) + bytes > this.#spareBytesMax) {
+      await this.#options.files.remove(number);
+      return;
+    }
+    this.#spare.push({ number, bytes });
+    this.#spare.sort((a, b) => a.bytes - b.bytes);
   }
 
   /** The next segment, with room for a record of this size. */
@@ -155,14 +186,19 @@ export class SegmentLog {
     if (this.#segments.at(-1)?.firstSequence !== firstSequence) return;
     for (const segment of this.#segments.splice(-1)) {
       await this.#options.files.write(segment.number, 0, [Buffer.alloc(RECORDS_AT)]);
-      this.#spare.push(segment);
+      await this.#recycle(segment);
     }
   }
 
+  /** The new file replaces the spare ones, which are too small. */
   async #create(bytes: number): Promise<LogFile> {
+    const { files } = this.#options;
+    for (const { number } of this.#spare.splice(0)) await files.remove(number);
+    const step = Math.ceil(this.segmentBytes * SIZE_STEP);
+    const excess = Math.ceil((bytes - this.segmentBytes) / step) * step;
     this.#highestNumber += 1;
-    const file = { number: this.#highestNumber, bytes };
-    await this.#options.files.create(file);
+    const file = { number: this.#highestNumber, bytes: this.segmentBytes + excess };
+    await files.create(file);
     return file;
   }
 
@@ -183,7 +219,7 @@ export class SegmentLog {
     await this.#writeNewestAgain();
     if (this.#last >= from - 1) return;
     // The end is lost, but nobody needs it: the log begins anew.
-    this.#spare.push(...this.#segments.splice(0));
+    for (const segment of this.#segments.splice(0)) await this.#recycle(segment);
     this.#last = from - 1;
   }
 
@@ -201,11 +237,7 @@ export class SegmentLog {
     found.sort((a, b) => a.firstSequence - b.firstSequence);
     const needed = found.filter((_, at) => (found[at + 1]?.firstSequence ?? from + 1) > from);
     free.push(...found.filter((segment) => !needed.includes(segment)));
-    for (const file of free) {
-      const isOfUse = this.#spare.length < SPARE_FILES && file.bytes >= this.segmentBytes;
-      if (isOfUse) this.#spare.push(file);
-      else await files.remove(file.number);
-    }
+    for (const file of free) await this.#recycle(file);
     return needed;
   }
 
@@ -232,7 +264,7 @@ export class SegmentLog {
     const isWhole = this.#segments[segment]?.firstSequence === later;
     for (const { number, bytes } of this.#segments.splice(segment + (isWhole ? 0 : 1))) {
       await files.write(number, 0, [Buffer.alloc(RECORDS_AT)]);
-      this.#spare.push({ number, bytes });
+      await this.#recycle({ number, bytes });
     }
     // Nothing fits behind the last record that is left: the next one begins a segment.
     this.#end = Number.POSITIVE_INFINITY;
@@ -259,4 +291,8 @@ export class SegmentLog {
     const { salt } = segment;
     return findLater(bytes, { from: this.#end, sequence: this.#last + 1, salt })?.sequence;
   }
+}
+
+function sizeOf(files: readonly LogFile[]): number {
+  return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }
