@@ -20,6 +20,7 @@ import { OpenConnections } from './server/http/open-connections.ts';
 import { serverLimits } from './server/limits.ts';
 import type { MetricsText } from './server/routes/health-routes.ts';
 import { openStorage } from './storage/open-storage.ts';
+import { storeLimitsFor } from './store/space/limits.ts';
 import { NodeTransport } from './transport/node-transport.ts';
 import { TcpWire } from './transport/tcp-wire.ts';
 
@@ -84,7 +85,8 @@ export async function runNode(
     prophetMembers: config.prophetMembers,
   });
   const ports = { clock, random, observer, engine, transport, diskSpace, ballast, onFatal };
-  node = await build(ports, { ...config, version: await readVersion() });
+  const replicaLimits = storeLimitsFor(capacityBytes);
+  node = await build(ports, { ...config, replicaLimits, version: await readVersion() });
   const { kv, admin } = node;
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();

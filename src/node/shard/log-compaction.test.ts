@@ -16,6 +16,7 @@ const LIMITS: LogLimits = {
   inflightMessagesMax: 4,
   inflightBytesMax: 1000,
   uncommittedBytesMax: 1000,
+  proposeBytesMax: 1000,
   applyBytesMax: 1000,
   logEntriesMax: 100,
   logBytesMax: 10_000,

@@ -16,6 +16,8 @@ export interface LogLimits extends RaftLimits {
   /** Entries removed in one turn: removal costs a write each. */
   readonly cutEntriesMax: number;
   readonly proposalsMax: number;
+  /** Commands that a leader appends in one turn. A larger command goes alone. */
+  readonly proposeBytesMax: number;
   readonly readsMax: number;
 }
 

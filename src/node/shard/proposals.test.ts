@@ -5,7 +5,12 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { EntryId } from '../../kernel/ids.ts';
 import { Proposals, type Waiter } from './proposals.ts';
 
-const LIMITS = { proposalsMax: 100, uncommittedBytesMax: 1000, messageBytesMax: 1000 };
+const LIMITS = {
+  proposalsMax: 100,
+  proposeBytesMax: 1000,
+  uncommittedBytesMax: 1000,
+  messageBytesMax: 1000,
+};
 
 /** Writers that write down what they are told, and a log that puts entries where the test says. */
 class Rig {

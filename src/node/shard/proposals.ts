@@ -29,7 +29,10 @@ export interface Proposal {
 export interface ProposalsOptions {
   readonly shardId: ShardId;
   readonly raft: Pick<Raft, 'propose' | 'broadcastCommitOf'>;
-  readonly limits: Pick<LogLimits, 'proposalsMax' | 'uncommittedBytesMax' | 'messageBytesMax'>;
+  readonly limits: Pick<
+    LogLimits,
+    'proposalsMax' | 'proposeBytesMax' | 'uncommittedBytesMax' | 'messageBytesMax'
+  >;
   /** The refusal of a replica that does not lead. */
   readonly notLeader: () => MatrixError;
 }
@@ -79,7 +82,7 @@ export class Proposals {
     const bytes = this.#queuedBytes + proposal.bytes.length;
     // A turn may last as long as the disk hangs, so the bytes are bounded as well (lesson 18). What
     // is too large on its own goes through alone: a limit is no dead end.
-    const hasRoom = this.#queue.length === 0 || bytes <= limits.uncommittedBytesMax;
+    const hasRoom = this.#queue.length === 0 || bytes <= queueBytesMax(limits);
     if (this.size < limits.proposalsMax && hasRoom) {
       this.#queue.push(proposal);
       this.#queuedBytes = bytes;
@@ -89,9 +92,9 @@ export class Proposals {
     proposal.waiter.reject(new MatrixError('OVERLOADED', text));
   }
 
-  /** Puts the queue into the log, in as few entries as hold it, or refuses all of it. */
+  /** Appends one turn's share of the queue in as few entries as hold it, or rejects that share. */
   proposeQueued(): void {
-    const queue = this.#takeQueue();
+    const queue = this.#takeShare();
     if (queue.length === 0) return;
     const { raft, limits } = this.#options;
     const entries = splitIntoEntries(queue, limits.messageBytesMax / ENTRIES_PER_MESSAGE);
@@ -165,6 +168,21 @@ export class Proposals {
     }
   }
 
+  /** The oldest proposals that fit in `proposeBytesMax`, and at least one. */
+  #takeShare(): Proposal[] {
+    const { proposeBytesMax } = this.#options.limits;
+    if (this.#queuedBytes <= proposeBytesMax) return this.#takeQueue();
+    let count = 0;
+    let shareBytes = 0;
+    for (const { bytes } of this.#queue) {
+      if (count > 0 && shareBytes + bytes.length > proposeBytesMax) break;
+      count += 1;
+      shareBytes += bytes.length;
+    }
+    this.#queuedBytes -= shareBytes;
+    return this.#queue.splice(0, count);
+  }
+
   #takeQueue(): Proposal[] {
     const queue = this.#queue;
     this.#queue = [];
@@ -206,6 +224,12 @@ export class Proposals {
     if (result.type === 'not-leader') return notLeader();
     return new MatrixError('OVERLOADED', `Shard ${shardId} takes no writes at the moment`);
   }
+}
+
+/** As much as may be uncommitted, plus the part of that which does not fit in one turn. */
+function queueBytesMax(limits: ProposalsOptions['limits']): number {
+  const { uncommittedBytesMax, proposeBytesMax } = limits;
+  return uncommittedBytesMax + Math.max(0, uncommittedBytesMax - proposeBytesMax);
 }
 
 /** Who writes alone needs no frame around the command. */

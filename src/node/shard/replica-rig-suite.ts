@@ -25,6 +25,7 @@ const RIG_LIMITS: LogLimits = {
   inflightMessagesMax: 64,
   inflightBytesMax: 100_000,
   uncommittedBytesMax: 100_000,
+  proposeBytesMax: 100_000,
   applyBytesMax: 100_000,
   logEntriesMax: 50,
   logBytesMax: 100_000,

@@ -110,6 +110,7 @@ export class Store implements LocalStore {
     const loop = new TurnLoop({
       ...context,
       stored,
+      limits,
       reserve: (meta) => this.#lifecycle.reserve(meta),
       perform: (effect) => this.#perform(effect),
       written: (operations) => this.#requests.written(operations),

@@ -8,6 +8,7 @@ import { putOf, stampOf } from '../shard/kv/machine-suite.ts';
 import { LONE_SHARD, ReplicaRig } from '../shard/replica-rig-suite.ts';
 import { logRange } from '../storage/keys.ts';
 import { MemoryEngine } from '../storage/memory-engine.ts';
+import { STORE_LIMITS, storeLimitsFor } from './space/limits.ts';
 import { TurnLoop } from './turn-loop.ts';
 
 const MIB = 1024 * 1024;
@@ -33,8 +34,9 @@ class StandingClock implements Clock {
   }
 }
 
-function loopOn(clock: Clock, engine: MemoryEngine): TurnLoop {
+function loopOn(clock: Clock, engine: MemoryEngine, limits = STORE_LIMITS): TurnLoop {
   return new TurnLoop({
+    limits,
     engine,
     stored: engine,
     clock,
@@ -129,4 +131,30 @@ test('lesson 18: a turn takes so much to write, and those left over come first i
     [4, 5, 6],
   ]);
   assert.ok(Math.max(...sizes) < 19 * MIB, `${sizes}`);
+});
+
+test('a burst on one shard is spread over turns whose size follows the volume', async () => {
+  const limits = storeLimitsFor(1024 * MIB);
+  const log = logRange(LONE_SHARD.id, 0, Number.MAX_SAFE_INTEGER);
+  const logged: number[] = [];
+  const engine = new MemoryEngine({
+    commit: async (apply, operations) => {
+      const entries = operations.filter(({ key }) => rangeContains(log, key));
+      logged.push(entries.reduce((sum, one) => sum + ('value' in one ? one.value.length : 0), 0));
+      apply();
+    },
+  });
+  const clock = new StandingClock();
+  clock.soon = (callback) => setImmediate(callback);
+  const loop = loopOn(clock, engine, limits);
+  const rig = await ReplicaRig.open(LONE_SHARD, limits);
+  await rig.lead();
+  const value = 'x'.repeat(MIB / 2);
+  for (let sequence = 1; sequence <= 20; sequence += 1) {
+    rig.propose(encodeCommand(putOf('key', value, { session: stampOf(1, sequence, 1) })));
+  }
+  loop.enqueue(rig.replica);
+  while (rig.replica.hasWork()) await loop.nextTurn();
+  assert.ok(logged.reduce((sum, bytes) => sum + bytes) > 10 * MIB, `${logged}`);
+  assert.ok(Math.max(...logged) <= 2 * MIB, `${logged}`);
 });

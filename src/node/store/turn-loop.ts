@@ -13,11 +13,13 @@ import type { Replica } from '../shard/replica.ts';
 import type { Effect, Turn } from '../shard/turn.ts';
 import type { Survives, WriteOperation } from '../storage/engine.ts';
 import { OverlayBatch, type OverlayReader } from '../storage/overlay-batch.ts';
+import type { StoreLimits } from './space/limits.ts';
 import type { StoreContext } from './store-context.ts';
 
 export interface TurnLoopOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'send'>,
     Pick<StoreContext, 'replicaDamaged' | 'failed'> {
+  readonly limits: Pick<StoreLimits, 'turnBytesMax'>;
   /**
    * The engine without a cache, for replicas that apply: what they need often they keep by
    * themselves.
@@ -60,10 +62,9 @@ const SUBMITTED_BYTES_MAX = 4 * MIB;
 /** Small ones are bounded by the time that it takes to hand them to the disk. */
 const SUBMITTED_OPERATIONS_MAX = 4_000;
 /**
- * A turn that has so much to write leaves the other replicas to the next, where they come first.
- * One replica alone may write more: as much as its own limits allow.
+ * A turn with this many operations, or with `turnBytesMax`, leaves the other replicas to the next,
+ * where they come first. The last replica may exceed both, as far as its own limits allow.
  */
-const TURN_BYTES_MAX = 16 * MIB;
 const TURN_OPERATIONS_MAX = 100_000;
 
 export class TurnLoop {
@@ -232,7 +233,7 @@ export class TurnLoop {
   /** The replicas with work, until there is enough to write. Who waited for them joins the turn. */
   *#nextInQueue(batch: OverlayBatch, submissions: Submission[]): Generator<Replica> {
     for (const entry of [...this.#queue]) {
-      if (isFull(batch) && !isSubmission(entry)) return;
+      if (isFull(batch, this.#options.limits) && !isSubmission(entry)) return;
       this.#queue.delete(entry);
       if (isSubmission(entry)) submissions.push(entry);
       else if (entry.hasWork()) yield entry;
@@ -271,9 +272,10 @@ export class TurnLoop {
 
   #takeSubmissions(): Submission[] {
     const taken: Submission[] = [];
+    const bytesMax = Math.min(SUBMITTED_BYTES_MAX, this.#options.limits.turnBytesMax);
     let bytes = 0;
     let count = 0;
-    while (bytes < SUBMITTED_BYTES_MAX && count < SUBMITTED_OPERATIONS_MAX) {
+    while (bytes < bytesMax && count < SUBMITTED_OPERATIONS_MAX) {
       const submission = this.#submissions.shift();
       if (submission === undefined) break;
       taken.push(submission);
@@ -289,8 +291,8 @@ function begin(stored: OverlayReader): Collected {
   return { batch, effects: [], taken: [], finishing: [], survives: 'log' };
 }
 
-function isFull({ bytes, size }: OverlayBatch): boolean {
-  return bytes >= TURN_BYTES_MAX || size >= TURN_OPERATIONS_MAX;
+function isFull({ bytes, size }: OverlayBatch, limits: TurnLoopOptions['limits']): boolean {
+  return bytes >= limits.turnBytesMax || size >= TURN_OPERATIONS_MAX;
 }
 
 function isForLog({ operations }: Submission): boolean {

@@ -9,6 +9,8 @@ const MIB = 1024 * KIB;
 export interface StoreLimits extends LogLimits {
   /** All logs of the store together: beyond, they are cut further than their own windows. */
   readonly allLogsBytesMax: number;
+  /** A turn with this much to write leaves the remaining replicas to the next turn. */
+  readonly turnBytesMax: number;
 }
 
 export const STORE_LIMITS: StoreLimits = {
@@ -16,6 +18,7 @@ export const STORE_LIMITS: StoreLimits = {
   inflightMessagesMax: 64,
   inflightBytesMax: 8 * MIB,
   uncommittedBytesMax: 32 * MIB,
+  proposeBytesMax: 4 * MIB,
   applyBytesMax: 4 * MIB,
   logEntriesMax: 10_000,
   logBytesMax: 8 * MIB,
@@ -23,7 +26,32 @@ export const STORE_LIMITS: StoreLimits = {
   proposalsMax: 16_384,
   readsMax: 65_536,
   allLogsBytesMax: 128 * MIB,
+  turnBytesMax: 16 * MIB,
 };
+
+const TURNS_PER_VOLUME = 512;
+/** The Raft logs then fit in the WAL, which need not copy their entries to LevelDB. */
+const LOGS_PER_VOLUME = 64;
+/** Smaller volumes get the limits of this size, as their WAL does. */
+const VOLUME_BYTES_MIN = 1024 * MIB;
+
+/** The limits for a volume of this size, 0 when unknown. From 8 GiB on they are the defaults. */
+export function storeLimitsFor(capacityBytes: number): StoreLimits {
+  if (capacityBytes === 0) return STORE_LIMITS;
+  const share = (parts: number, max: number): number =>
+    Math.min(Math.floor(Math.max(capacityBytes, VOLUME_BYTES_MIN) / parts), max);
+  const turnBytesMax = share(TURNS_PER_VOLUME, STORE_LIMITS.turnBytesMax);
+  return {
+    ...STORE_LIMITS,
+    turnBytesMax,
+    // These three bound the part of one replica in a turn, as leader and as follower.
+    proposeBytesMax: Math.min(STORE_LIMITS.proposeBytesMax, turnBytesMax),
+    applyBytesMax: Math.min(STORE_LIMITS.applyBytesMax, turnBytesMax),
+    inflightBytesMax: Math.min(STORE_LIMITS.inflightBytesMax, turnBytesMax),
+    logBytesMax: Math.min(STORE_LIMITS.logBytesMax, 2 * turnBytesMax),
+    allLogsBytesMax: share(LOGS_PER_VOLUME, STORE_LIMITS.allLogsBytesMax),
+  };
+}
 
 /** A follower may lag by what is in flight without needing a snapshot. */
 export function checkLimits(limits: LogLimits): void {
