@@ -43,6 +43,14 @@ const LISTS: Partial<Record<ScalarType, Omit<Scalar, 'zero'>>> = {
   [ScalarType.UINT64]: { type: 'number', method: 'uint64s' },
 };
 
+/**
+ * Lists with a documented maximum length. The reader keeps one element more, so that the usual
+ * validation rejects the list, and skips the rest of the message.
+ */
+const LIST_LIMITS: Readonly<Record<string, { readonly name: string; readonly path: string }>> = {
+  'matrixkv.v1.BatchRequest.writes': { name: 'BATCH_WRITES_MAX', path: '../../kernel/batches.ts' },
+};
+
 export function fieldCode(field: DescField, imports: Imports): FieldCode {
   switch (field.fieldKind) {
     case 'scalar': {
@@ -60,8 +68,9 @@ export function fieldCode(field: DescField, imports: Imports): FieldCode {
     case 'message':
       return messageCode(field, messageNames(field.message, imports));
     case 'list': {
-      if (field.listKind === 'message')
-        return messagesCode(field, messageNames(field.message, imports));
+      if (field.listKind === 'message') {
+        return limited(field, messagesCode(field, messageNames(field.message, imports)), imports);
+      }
       const list = known(field, field.listKind === 'scalar' ? LISTS[field.scalar] : undefined);
       const types = { type: `${list.type}[]`, initType: `readonly ${list.type}[]`, zero: '[]' };
       return collectionCode(field, { ...types, method: list.method });
@@ -116,6 +125,17 @@ function messagesCode(field: DescField, names: MessageNames): FieldCode {
     write: (value) => `writer.messages(${field.number}, ${value}, ${write});`,
     read: (place) => `${place}.push(${readValue()});`,
     readValue,
+  };
+}
+
+function limited(field: DescField, code: FieldCode, imports: Imports): FieldCode {
+  const limit = LIST_LIMITS[`${field.parent.typeName}.${field.name}`];
+  if (limit === undefined) return code;
+  imports.add(limit.path, limit.name, 'value');
+  return {
+    ...code,
+    read: (place) =>
+      `if (${place}.length > ${limit.name}) reader.skipTo(end); else ${code.read(place)}`,
   };
 }
 

@@ -24,6 +24,8 @@ export interface MessageCodec<Init, Message> {
    * strings are views of what was received: copy them to keep them for long.
    */
   decode(bytes: Uint8Array): Message;
+  /** The same for a request of a user. Throws TOO_LARGE when it has too many fields. */
+  decodeRequest(bytes: Uint8Array): Message;
 }
 
 /** A value of an enumeration that only a newer release knows. */
@@ -46,6 +48,10 @@ export function messageCodec<Init, Message>(
     WRITER.begin();
     write(WRITER, message);
   };
+  const readRequest = (reader: MessageReader, end: number): Message => {
+    reader.beginRequest();
+    return read(reader, end);
+  };
   return {
     typeName,
     encode: (message) => {
@@ -56,14 +62,20 @@ export function messageCodec<Init, Message>(
       begin(message);
       return WRITER.finishInParts(headBytes);
     },
-    decode: (bytes) => {
-      try {
-        return read(new MessageReader(bytes), bytes.length);
-      } catch (cause) {
-        if (!(cause instanceof DecodeError)) throw cause;
-        const text = `Not a ${typeName}: ${cause.message}`;
-        throw new MatrixError('INVALID_ARGUMENT', text, { cause });
-      }
-    },
+    decode: (bytes) => readMessage(bytes, { typeName, read }),
+    decodeRequest: (bytes) => readMessage(bytes, { typeName, read: readRequest }),
   };
+}
+
+/** Runs `read` on the bytes, and reports malformed ones as INVALID_ARGUMENT. */
+export function readMessage<Message>(
+  bytes: Uint8Array,
+  { typeName, read }: Pick<MessageFunctions<never, Message>, 'read'> & { typeName: string },
+): Message {
+  try {
+    return read(new MessageReader(bytes), bytes.length);
+  } catch (cause) {
+    if (!(cause instanceof DecodeError)) throw cause;
+    throw new MatrixError('INVALID_ARGUMENT', `Not a ${typeName}: ${cause.message}`, { cause });
+  }
 }

@@ -3,11 +3,18 @@
 // there. Fields that only a newer release knows are skipped.
 
 import { DecodeError } from '../kernel/byte-codec.ts';
+import { MatrixError } from '../kernel/errors.ts';
 import { WIRE_TYPES } from './message-writer.ts';
 
 const VARINT_BYTES_MAX = 10;
 const UINT32_MAX = 2 ** 32 - 1;
 const DOUBLE_BYTES = 8;
+
+/**
+ * Fields in one request of a user, nested and unknown ones included. The largest valid batch has
+ * about 6,000. Protobuf allows any field to repeat, and each repetition costs CPU time.
+ */
+const REQUEST_FIELDS_MAX = 32_768;
 
 export class MessageReader {
   readonly #bytes: Uint8Array;
@@ -17,9 +24,28 @@ export class MessageReader {
   /** Of the last tag. */
   #field = 0;
   #type = 0;
+  #fieldsRead = 0;
+  #fieldsReadMax = Number.POSITIVE_INFINITY;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
+  }
+
+  get position(): number {
+    return this.#at;
+  }
+
+  get fieldsRead(): number {
+    return this.#fieldsRead;
+  }
+
+  /** Until `endRequest`, `field` throws TOO_LARGE at the first field past the limit. */
+  beginRequest(): void {
+    this.#fieldsReadMax = this.#fieldsRead + REQUEST_FIELDS_MAX;
+  }
+
+  endRequest(): void {
+    this.#fieldsReadMax = Number.POSITIVE_INFINITY;
   }
 
   /**
@@ -33,6 +59,8 @@ export class MessageReader {
 
   /** The number of the next field, whose value has to be read or skipped now. */
   field(): number {
+    this.#fieldsRead += 1;
+    if (this.#fieldsRead > this.#fieldsReadMax) throw tooManyFields();
     const tag = this.#varint();
     this.#field = Math.floor(tag / 8);
     this.#type = tag % 8;
@@ -140,6 +168,11 @@ export class MessageReader {
     else throw new DecodeError(`Field ${this.#field} has the unknown wire type ${this.#type}`);
   }
 
+  /** Leaves the rest of the message that ends there unread. */
+  skipTo(end: number): void {
+    if (this.isBefore(end)) this.#at = end;
+  }
+
   #expect(type: number): void {
     if (this.#type === type) return;
     const text = `Field ${this.#field} has the wire type ${this.#type}, expected ${type}`;
@@ -188,6 +221,10 @@ export class MessageReader {
     }
     throw new DecodeError(`Field ${this.#field} holds a number of more than ten bytes`);
   }
+}
+
+function tooManyFields(): MatrixError {
+  return new MatrixError('TOO_LARGE', `Request has more than ${REQUEST_FIELDS_MAX} fields`);
 }
 
 /** A byte-order mark is text here. */

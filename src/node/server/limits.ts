@@ -114,7 +114,9 @@ export function checkValue(value: Uint8Array, limits: ServerLimits): void {
  */
 export function checkBatch(writes: readonly KeyWrite[], limits: ServerLimits): void {
   if (writes.length === 0 || writes.length > BATCH_WRITES_MAX) {
-    const text = `Batch has ${writes.length} writes, 1 to ${BATCH_WRITES_MAX} are allowed`;
+    // Decoders stop at the first write past the limit, so the total is unknown.
+    const count = writes.length === 0 ? '0 writes' : `${writes.length} writes or more`;
+    const text = `Batch has ${count}, 1 to ${BATCH_WRITES_MAX} are allowed`;
     throw new MatrixError(writes.length === 0 ? 'INVALID_ARGUMENT' : 'TOO_LARGE', text);
   }
   for (const write of writes) {

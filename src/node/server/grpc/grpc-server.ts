@@ -104,7 +104,7 @@ function rpcOf<Request>(
   return {
     method,
     isWrite: kind === 'write',
-    run: (bytes, context) => run(codec.decode(bytes), context),
+    run: (bytes, context) => run(codec.decodeRequest(bytes), context),
   };
 }
 

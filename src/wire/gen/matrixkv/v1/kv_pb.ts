@@ -1,5 +1,6 @@
 // Generated from proto/matrixkv/v1/kv.proto by `npm run gen`: do not edit.
 
+import { BATCH_WRITES_MAX } from '../../../../kernel/batches.ts';
 import { EMPTY } from '../../../../kernel/bytes.ts';
 import { type MessageCodec, messageCodec } from '../../../message-codec.ts';
 import type { MessageReader } from '../../../message-reader.ts';
@@ -567,7 +568,8 @@ export function readBatchRequest(
   while (reader.isBefore(end)) {
     switch (reader.field()) {
       case 1:
-        message.writes.push(readBatchWrite(reader, reader.end()));
+        if (message.writes.length > BATCH_WRITES_MAX) reader.skipTo(end);
+        else message.writes.push(readBatchWrite(reader, reader.end()));
         break;
       default:
         reader.skip();
