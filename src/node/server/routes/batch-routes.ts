@@ -2,6 +2,7 @@
 // `{"writes":[{"type":"put","key":"a","value":"1","if":"absent"}, ...]}`. `if` is "absent",
 // "present" or the version that the key must have; bytes are written as everywhere.
 
+import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import type { BatchResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
@@ -48,7 +49,7 @@ function preconditionFailed(result: BatchResult): Answer {
 }
 
 export function parseBatch(body: Uint8Array): readonly KeyWrite[] {
-  const json = parseJsonObject(body);
+  const json = parseJsonObject(body, { listItemsMax: BATCH_WRITES_MAX });
   allowFields(json, ['writes']);
   return objectsField(json, 'writes').map((write, at) => {
     try {
@@ -83,9 +84,10 @@ function preconditionIn(json: JsonObject): { precondition?: Precondition } {
   if (typeof condition === 'number') {
     return { precondition: { type: 'version', version: idField(json, 'if') } };
   }
-  throw invalid(
-    `Field "if" is ${JSON.stringify(condition)}, expected absent, present or a version`,
-  );
+  // JSON.stringify of older Node versions overflows the stack on a deeply nested value.
+  const isNested = typeof condition === 'object' && condition !== null;
+  const found = isNested ? 'a list or an object' : JSON.stringify(condition);
+  throw invalid(`Field "if" is ${found}, expected absent, present or a version`);
 }
 
 function invalid(text: string): MatrixError {

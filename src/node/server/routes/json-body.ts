@@ -5,13 +5,14 @@ import { isUtf8 } from 'node:buffer';
 import { view } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../kernel/json-reader.ts';
+import { type JsonLimits, limitJson } from './json-limits.ts';
 
 const BYTE_ORDER_MARK = '\uFEFF';
 
-export function parseJsonObject(body: Uint8Array): JsonObject {
+export function parseJsonObject(body: Uint8Array, limits: JsonLimits = {}): JsonObject {
   const text = textOf(body);
   if (text === '') throw invalid('Body is empty, expected a JSON object');
-  const parsed = parse(text);
+  const parsed = parse(limitJson(text, limits));
   if (!isObject(parsed)) throw invalid('Body is not a JSON object');
   return parsed;
 }
