@@ -104,7 +104,13 @@ export type ServedStreams = ReadonlyMap<string, (frames: FrameSocket) => void>;
 
 /** An entry of `ServedStreams`. `accept` gets the accepting end, and says what its events do. */
 export function served<Received, Sent>(
-  { path, request, response }: StreamMethod<Received, Sent>,
+  {
+    path,
+    request,
+    response,
+  }: Omit<StreamMethod<Received, Sent>, 'request'> & {
+    readonly request: Pick<MessageCodec<never, Received>, 'decode'>;
+  },
   accept: (link: Link<Sent>) => LinkEvents<Received>,
 ): readonly [string, (frames: FrameSocket) => void] {
   return [

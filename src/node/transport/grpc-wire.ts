@@ -11,11 +11,7 @@ import type {
 } from '@grpc/grpc-js';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { MatrixError } from '../../kernel/errors.ts';
-import {
-  type OperateRequest,
-  type OperateResponseInit,
-  Operations,
-} from '../../wire/gen/matrixkv/v1/operations_pb.ts';
+import { type OperateResponseInit, Operations } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import {
   type ExchangeRequest,
   type ExchangeRequestInit,
@@ -27,7 +23,7 @@ import {
   type InstallSnapshotResponseInit,
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import { toMethodDefinition, toServiceDefinition } from '../../wire/grpc.ts';
+import { toMethodDefinition, toServiceDefinition, toServiceOfBytes } from '../../wire/grpc.ts';
 import {
   acceptDuplex,
   acceptUpload,
@@ -146,8 +142,8 @@ function addPeer(host: Server, acceptor: Acceptor): void {
 }
 
 function addOperations(host: ServiceHost, acceptor: Acceptor): void {
-  host.addService(toServiceDefinition(Operations), {
-    operate: (call: ServerDuplexStream<OperateRequest, OperateResponseInit>) =>
+  host.addService(toServiceOfBytes(Operations), {
+    operate: (call: ServerDuplexStream<Uint8Array, OperateResponseInit>) =>
       acceptDuplex(call, (link) => acceptor.onOperations(link)),
   });
 }

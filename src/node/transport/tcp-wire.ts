@@ -18,6 +18,7 @@ import {
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Link, LinkEvents } from '../../wire/link.ts';
+import { ENCODED_OPERATE_REQUEST } from '../../wire/operation-slices.ts';
 import {
   acceptTcp,
   dialTcp,
@@ -36,7 +37,10 @@ const INSTALL = toStreamMethod<InstallSnapshotRequest, InstallSnapshotResponse>(
   Peer,
   Peer.methods.installSnapshot,
 );
-const OPERATE = toStreamMethod(Operations, Operations.methods.operate);
+const OPERATE = {
+  ...toStreamMethod(Operations, Operations.methods.operate),
+  request: ENCODED_OPERATE_REQUEST,
+};
 
 /** Both protocols want the first bytes at once. Who is silent is left to gRPC, which asks. */
 const SILENCE_MS = 5000;

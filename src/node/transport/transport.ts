@@ -6,10 +6,7 @@
 // 12).
 
 import type { MatrixError } from '../../kernel/errors.ts';
-import type {
-  OperateRequest,
-  OperateResponseInit,
-} from '../../wire/gen/matrixkv/v1/operations_pb.ts';
+import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
   PeerRequest,
   PeerRequestInit,
@@ -65,7 +62,7 @@ export interface TransportHandlers {
   ): Promise<PeerResponseInit>;
   onSnapshot: SnapshotHandler;
   /** A client has opened a stream; frames begin after this has returned. */
-  onClient(link: Link<OperateResponseInit>): LinkEvents<OperateRequest>;
+  onClient(link: Link<OperateResponseInit>): LinkEvents<Uint8Array>;
   /** The connection to this address broke or cannot be made: its process may be gone. */
   onUnreachable(address: string): void;
   /** The newest start of a store that this node has written down itself, as a member of Prophet. */

@@ -7,10 +7,7 @@
 // (`wire/link.ts`). It neither reconnects nor repeats, checks nobody's identity and knows no
 // deadlines: all that is done above it. Every wire passes `suite/transport-suite.ts`.
 
-import type {
-  OperateRequest,
-  OperateResponseInit,
-} from '../../wire/gen/matrixkv/v1/operations_pb.ts';
+import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
   ExchangeRequest,
   ExchangeRequestInit,
@@ -30,8 +27,8 @@ export type Lane = 'control' | 'bulk';
 export interface Acceptor {
   onExchange(link: Link<ExchangeResponseInit>): LinkEvents<ExchangeRequest>;
   onSnapshot(link: Link<InstallSnapshotResponseInit>): LinkEvents<InstallSnapshotRequest>;
-  /** A client of the cluster, not a node. */
-  onOperations(link: Link<OperateResponseInit>): LinkEvents<OperateRequest>;
+  /** A client of the cluster, not a node. Each frame is an `OperateRequest`, still encoded. */
+  onOperations(link: Link<OperateResponseInit>): LinkEvents<Uint8Array>;
 }
 
 export interface Wire {

@@ -12,6 +12,7 @@ import {
   fromErrorMessage,
   toErrorMessage,
 } from '../../../src/wire/error-codec.ts';
+import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
   PeerRequest,
   PeerResponse,
@@ -26,6 +27,7 @@ import {
 } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
 import * as kv from '../../../src/wire/kv-codec.ts';
 import type { MessageCodec } from '../../../src/wire/message-codec.ts';
+import { decodeOperationSlice } from '../../../src/wire/operation-slices.ts';
 import type { PeerAnswer, PeerQuestion } from '../../../src/wire/peer-messages.ts';
 import * as grpcStatus from '../../../src/wire/status.ts';
 import { bytesDecoder, refusesWith } from '../decoder.ts';
@@ -82,6 +84,25 @@ export const MESSAGES: readonly Target[] = [
         return answer === undefined ? {} : { response: { response: answer } };
       }),
     }),
+  }),
+  bytesDecoder('operations', {
+    samples: [
+      OperateRequest.encode({
+        clusterId: 'c-1',
+        operations: [
+          { id: 1, timeoutMs: 500, request: { case: 'get', value: { key: META.end } } },
+          {
+            id: 2,
+            request: {
+              case: 'batch',
+              value: kv.toBatchRequest([{ type: 'delete', key: META.end }]),
+            },
+          },
+        ],
+      }),
+    ],
+    decode: decodeOperationSlice,
+    isRefusal: isInvalid,
   }),
   bytesDecoder('error', {
     samples: ERRORS.map(encodeError),

@@ -10,18 +10,19 @@ import { toErrorMessage } from '../../../wire/error-codec.ts';
 import { FrameQueue } from '../../../wire/frame-queue.ts';
 import type { BatchWrite } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
-  OperateRequest,
   OperateResponseInit,
   Operation,
   OperationAnswerInit,
 } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
 import { fromSession } from '../../../wire/kv-codec.ts';
 import type { Link, LinkEvents } from '../../../wire/link.ts';
+import type { OperationSlice, ReadOperation } from '../../../wire/operation-slices.ts';
 import type { CallContext, PlaceService } from '../../routing/services.ts';
 import type { Admission, Ticket } from '../admission.ts';
 import { toFailure } from '../failure.ts';
-import type { ServerLimits } from '../limits.ts';
+import { checkBound, type ServerLimits } from '../limits.ts';
 import type { GrpcKv } from './grpc-kv.ts';
+import { OperationFeed } from './operation-feed.ts';
 
 export interface ClientStreamOptions {
   readonly clusterId: string;
@@ -37,12 +38,15 @@ export interface ClientStreamOptions {
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 const FRAME_BYTES = 1024 * 1024;
 const ANSWER_BYTES = 16;
+/** The heap size of a queued error. A request of two bytes can cause one. */
+const ERROR_BYTES = 512;
 
 type Result = NonNullable<OperationAnswerInit['result']>;
 
-export class ClientStream implements LinkEvents<OperateRequest> {
+export class ClientStream implements LinkEvents<Uint8Array> {
   readonly #options: ClientStreamOptions;
   readonly #link: Link<OperateResponseInit>;
+  readonly #feed: OperationFeed;
   readonly #answers: FrameQueue<OperationAnswerInit>;
   /**
    * Where operations were carried out that this node had to pass on; told with the next answers,
@@ -56,6 +60,11 @@ export class ClientStream implements LinkEvents<OperateRequest> {
   constructor(link: Link<OperateResponseInit>, options: ClientStreamOptions) {
     this.#options = options;
     this.#link = link;
+    this.#feed = new OperationFeed({
+      link,
+      clock: options.clock,
+      take: (slice) => this.#takeSlice(slice),
+    });
     this.#answers = new FrameQueue({
       clock: options.clock,
       bytesMax: Number.MAX_SAFE_INTEGER,
@@ -64,10 +73,8 @@ export class ClientStream implements LinkEvents<OperateRequest> {
     });
   }
 
-  onFrame({ clusterId, operations }: OperateRequest): void {
-    if (this.#isClosed) return;
-    if (!this.#hasGreeted && !this.#greet(clusterId)) return;
-    for (const operation of operations) this.#take(operation);
+  onFrame(frame: Uint8Array): void {
+    this.#feed.push(frame);
   }
 
   onDrain(): void {
@@ -75,12 +82,19 @@ export class ClientStream implements LinkEvents<OperateRequest> {
   }
 
   onEnd(): void {
-    this.#link.end();
+    this.#feed.end();
   }
 
   onClose(): void {
     this.#isClosed = true;
+    this.#feed.close();
     this.#answers.clear();
+  }
+
+  #takeSlice({ clusterId, operations }: OperationSlice): void {
+    if (this.#isClosed) return;
+    if (!this.#hasGreeted && !this.#greet(clusterId)) return;
+    for (const operation of operations) this.#take(operation);
   }
 
   /** False when the client has come to the wrong cluster: its stream is ended. */
@@ -97,7 +111,7 @@ export class ClientStream implements LinkEvents<OperateRequest> {
     return true;
   }
 
-  #take(operation: Operation): void {
+  #take(operation: ReadOperation): void {
     const { admission, clock, observer } = this.#options;
     const { request } = operation;
     let ticket: Ticket | undefined;
@@ -105,7 +119,7 @@ export class ClientStream implements LinkEvents<OperateRequest> {
       ticket?.release();
       const route = `operation ${request.case ?? 'unknown'}`;
       const failure = toFailure(error, { clock, observer, route });
-      this.#answer(operation, { case: 'error', value: toErrorMessage(failure) }, 0);
+      this.#answer(operation, { case: 'error', value: toErrorMessage(failure) }, ERROR_BYTES);
     };
     const answer = (value: unknown): void => {
       ticket?.release();
@@ -114,6 +128,7 @@ export class ClientStream implements LinkEvents<OperateRequest> {
       this.#answer(operation, result, answerBytes(result));
     };
     try {
+      if (operation.error !== undefined) throw operation.error;
       ticket = admission.enter(bytesOf(operation));
       this.#perform(operation).then(answer, fail);
     } catch (error) {
@@ -140,6 +155,8 @@ export class ClientStream implements LinkEvents<OperateRequest> {
       case 'count':
         return kv.count(request.value, context);
       case 'places':
+        checkBound(request.value.start);
+        checkBound(request.value.end);
         return places.places(request.value, context).then((found) => ({ places: [...found] }));
       case undefined:
         throw new MatrixError('UNSUPPORTED', 'Operation is of a kind that is not known here');
@@ -161,7 +178,7 @@ export class ClientStream implements LinkEvents<OperateRequest> {
     this.#answers.push({ id, result }, ANSWER_BYTES + bytes);
     if (this.#isPaused || this.#answers.bytes <= ANSWER_BYTES_MAX) return;
     this.#isPaused = true;
-    this.#link.pause();
+    this.#feed.pause();
   }
 
   #send(answers: OperationAnswerInit[]): boolean {
@@ -171,7 +188,7 @@ export class ClientStream implements LinkEvents<OperateRequest> {
     const isFree = this.#link.write({ answers, places });
     if (this.#isPaused && this.#answers.bytes <= ANSWER_BYTES_MAX / 2) {
       this.#isPaused = false;
-      this.#link.resume();
+      this.#feed.resume();
     }
     return isFree;
   }

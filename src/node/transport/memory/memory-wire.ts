@@ -9,7 +9,6 @@ import { assert } from '../../../kernel/assert.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import {
-  OperateRequest,
   type OperateRequestInit,
   OperateResponse,
 } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
@@ -22,6 +21,7 @@ import {
   InstallSnapshotResponse,
 } from '../../../wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Link, LinkEvents } from '../../../wire/link.ts';
+import { ENCODED_OPERATE_REQUEST } from '../../../wire/operation-slices.ts';
 import type { Acceptor, Wire } from '../wire-port.ts';
 import type { DeliveryPolicy } from './memory-pipe.ts';
 import type { MemoryStream, MemoryStreamOptions } from './memory-stream.ts';
@@ -80,7 +80,7 @@ export class MemoryNetwork {
       this.#open({
         from,
         to: address,
-        requests: OperateRequest,
+        requests: ENCODED_OPERATE_REQUEST,
         responses: OperateResponse,
         events,
         accept: (link) => this.#listening.get(address)?.acceptor?.onOperations(link),

@@ -522,7 +522,8 @@ export function readPlacesResponse(
 export interface OperateRequest {
   /**
    * Of the first message: the cluster that the client knows, so that it does not end up in another one
-   * behind an address that changed hands. Empty when it knows none yet.
+   * behind an address that changed hands. Empty when it knows none yet. Encode it before `operations`,
+   * because a node starts the first operations of a long message before it has read the rest.
    */
   clusterId: string;
   operations: Operation[];
