@@ -247,6 +247,7 @@ const COMMAND_LINE = [
   'src/operator/main.ts',
   'src/operator/install-check.ts',
   'src/recover/main.ts',
+  'src/telemetry/standard-streams.ts',
 ];
 
 /** Looked for in code without comments and strings; tests are free to use all of these. */
@@ -281,6 +282,7 @@ export const BANNED_WORDS: readonly BannedWord[] = [
       ...COMMAND_LINE,
       'src/node/config/config.ts',
       'src/node/storage/blob-engine/blob-files.ts',
+      'src/telemetry/log-output.ts',
     ],
   },
   {

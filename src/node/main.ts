@@ -6,7 +6,9 @@
 
 import { MatrixError } from '../kernel/errors.ts';
 import { NODE_EXIT_CODES, nodeExitCodeOf } from '../kernel/node-exit-codes.ts';
+import { openStandardStreams } from '../telemetry/standard-streams.ts';
 
+const streams = openStandardStreams();
 const stop = Promise.withResolvers<void>();
 let hasOpened = false;
 
@@ -15,7 +17,7 @@ let hasOpened = false;
  * leave behind.
  */
 function onStopWanted(): void {
-  if (!hasOpened) process.exit(NODE_EXIT_CODES.stopped);
+  if (!hasOpened) streams.exit(NODE_EXIT_CODES.stopped);
   stop.resolve();
 }
 
@@ -25,8 +27,7 @@ function die(error: unknown, code = nodeExitCodeOf(error)): never {
     error instanceof MatrixError
       ? error.text
       : String(error instanceof Error ? error.stack : error);
-  process.stderr.write(`${text}\n`);
-  process.exit(code);
+  return streams.exit(code, text);
 }
 
 /** Node has raised its limit as far as it may. Windows has none. */
@@ -64,7 +65,12 @@ if (config.exitWithParent) {
 const { createObserver } = await import('./observer.ts');
 const { runNode } = await import('./program.ts');
 const { level, format } = config.log;
-const observed = createObserver({ level, format, fields: { node: config.name } });
+const observed = createObserver({
+  level,
+  format,
+  fields: { node: config.name },
+  output: streams.stdout,
+});
 const host = {
   die,
   openFilesMax: readOpenFilesMax(),
@@ -75,6 +81,6 @@ const host = {
   stopWanted: stop.promise,
 };
 runNode(config, { observed, host }).then(
-  () => process.exit(NODE_EXIT_CODES.stopped),
+  () => streams.exit(NODE_EXIT_CODES.stopped),
   (error: unknown) => die(error),
 );

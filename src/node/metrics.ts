@@ -132,6 +132,10 @@ export const METRICS: MetricTable = {
     labels: ['route'],
     buckets: SECONDS,
   },
+  matrixkv_node_dropped_log_lines_total: {
+    type: 'counter',
+    help: 'Log lines dropped because standard output was blocked or failed.',
+  },
   matrixkv_node_event_loop_delay_seconds: {
     type: 'gauge',
     help: 'How late the event loop was since the last scrape: median, 99th percentile and maximum.',

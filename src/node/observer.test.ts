@@ -1,27 +1,39 @@
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
-import { afterEach, test } from 'node:test';
+import { closeSync, globSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, afterEach, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { SystemClock } from '../kernel/clock.ts';
+import { LogOutput } from '../telemetry/log-output.ts';
 import { METRICS } from './metrics.ts';
 import { createObserver, type NodeObserver } from './observer.ts';
 
-const open: NodeObserver[] = [];
+const directory = mkdtempSync(join(tmpdir(), 'matrixkv-observer-'));
+const path = join(directory, 'log');
+after(() => rmSync(directory, { recursive: true }));
+
+const cleanups: (() => void)[] = [];
 afterEach(() => {
-  for (const observer of open.splice(0)) observer.close();
+  for (const cleanup of cleanups.splice(0)) cleanup();
 });
 
-function observe(format: 'json' | 'pretty'): NodeObserver & { lines: string[] } {
-  const lines: string[] = [];
-  const stream = { write: (line: string) => void lines.push(line) };
-  const made = createObserver({ level: 'info', format, fields: { node: 'node0' }, stream });
-  open.push(made);
-  return { ...made, lines };
+function observe(format: 'json' | 'pretty'): NodeObserver {
+  const descriptor = openSync(path, 'w');
+  const output = new LogOutput(descriptor, new SystemClock());
+  const made = createObserver({ level: 'info', format, fields: { node: 'node0' }, output });
+  cleanups.push(made.close, () => closeSync(descriptor));
+  return made;
+}
+
+function logged(): string {
+  return readFileSync(path, 'utf8');
 }
 
 test('log lines are JSON with the level in words, ISO time and all fields', () => {
-  const { observer, lines } = observe('json');
+  const { observer } = observe('json');
   observer.log.child({ shard: 3 }).warn({ reason: 'late' }, 'Message dropped');
-  const line: unknown = JSON.parse(lines[0] ?? '');
+  const line: unknown = JSON.parse(logged());
   assert.ok(typeof line === 'object' && line !== null && 'time' in line);
   assert.match(String(line.time), /^\d{4}-\d\d-\d\dT.*Z$/);
   assert.deepEqual(
@@ -31,21 +43,21 @@ test('log lines are JSON with the level in words, ISO time and all fields', () =
 });
 
 test('log lines below the level are left out', () => {
-  const { observer, lines } = observe('json');
+  const { observer } = observe('json');
   observer.log.debug({}, 'Detail');
-  assert.deepEqual(lines, []);
+  assert.equal(logged(), '');
 });
 
 test('errors in fields keep their text and stack under any name', () => {
-  const { observer, lines } = observe('json');
+  const { observer } = observe('json');
   observer.log.error({ cause: new TypeError('Broken') }, 'Node failed');
-  assert.match(lines[0] ?? '', /"cause":\{"type":"TypeError","message":"Broken","stack":/);
+  assert.match(logged(), /"cause":\{"type":"TypeError","message":"Broken","stack":/);
 });
 
 test('pretty lines are one line for people', () => {
-  const { observer, lines } = observe('pretty');
+  const { observer } = observe('pretty');
   observer.log.info({ shard: 3 }, 'Leader elected');
-  assert.match(lines.join(''), /^\[.*\] INFO: Leader elected \{"shard":3\}\n$/);
+  assert.match(logged(), /^\[.*\] INFO: Leader elected \{"shard":3\}\n$/);
 });
 
 test('metricsText() shows counters, gauges and histograms with their labels', async () => {

@@ -5,6 +5,7 @@
 import { SystemClock } from '../kernel/clock.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { observeProgram, type ProgramObserver } from '../telemetry/program-observer.ts';
+import { openStandardStreams } from '../telemetry/standard-streams.ts';
 import { ConditionGauges } from './condition-gauges.ts';
 import { type OperatorConfig, operatorHelp, parseOperatorConfig } from './config.ts';
 import { Controller } from './controller.ts';
@@ -13,7 +14,7 @@ import { httpFetch } from './database/http-fetch.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
 import { formatKey, parseKey } from './kube/object-key.ts';
-import { LOOP_DELAY, OPERATOR_METRICS } from './metrics.ts';
+import { DROPPED_LOG_LINES, LOOP_DELAY, OPERATOR_METRICS } from './metrics.ts';
 import { EventRecorder } from './runtime/event-recorder.ts';
 import { Health, startHealthServer } from './runtime/health.ts';
 import { LeaderLease } from './runtime/leader-lease.ts';
@@ -95,10 +96,10 @@ function stopWanted(): Promise<void> {
 /** Says why, as the last line, and ends. */
 function die(reason: unknown, code = 1): never {
   const text = reason instanceof Error ? (reason.stack ?? reason.message) : String(reason);
-  process.stderr.write(`${text}\n`);
-  process.exit(code);
+  return streams.exit(code, text);
 }
 
+const streams = openStandardStreams();
 const argv = process.argv.slice(2);
 if (argv.includes('--help') || argv.includes('-h')) {
   process.stdout.write(operatorHelp());
@@ -116,10 +117,12 @@ const program = observeProgram({
   fields: { operator: config.lease.identity },
   metrics: OPERATOR_METRICS,
   loopDelayMetric: LOOP_DELAY,
+  droppedLinesMetric: DROPPED_LOG_LINES,
+  output: streams.stdout,
 });
 process.on('uncaughtException', (error) => die(error));
 process.on('unhandledRejection', (error) => die(error));
 run(config, program).then(
-  () => process.exit(0),
+  () => streams.exit(0),
   (error: unknown) => die(error),
 );

@@ -6,6 +6,7 @@ import type { MetricTable } from '../telemetry/program-observer.ts';
 const SECONDS = Array.from({ length: 13 }, (_, step) => 0.01 * 2 ** step);
 
 export const LOOP_DELAY = 'matrixkv_operator_event_loop_delay_seconds';
+export const DROPPED_LOG_LINES = 'matrixkv_operator_dropped_log_lines_total';
 export const CLUSTER_CONDITION = 'matrixkv_operator_cluster_condition';
 
 export const OPERATOR_METRICS: MetricTable = {
@@ -41,6 +42,10 @@ export const OPERATOR_METRICS: MetricTable = {
     type: 'gauge',
     help: 'The conditions of each cluster: 1 for True, 0 for False, -1 for Unknown.',
     labels: ['namespace', 'name', 'type'],
+  },
+  [DROPPED_LOG_LINES]: {
+    type: 'counter',
+    help: 'Log lines dropped because standard output was blocked or failed.',
   },
   [LOOP_DELAY]: {
     type: 'gauge',

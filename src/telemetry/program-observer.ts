@@ -1,20 +1,14 @@
 // The Observer port on pino and prom-client, the only door to both, for every program that runs for
-// long. Lines go out synchronously: what a process said last before it died is what its operator
-// needs most, and nothing logs per request.
+// long.
 
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { isatty } from 'node:tty';
-import {
-  type DestinationStream,
-  destination,
-  type Logger as PinoLogger,
-  pino,
-  stdTimeFunctions,
-} from 'pino';
+import { type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
 import { prettyFactory } from 'pino-pretty';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { assert, must } from '../kernel/assert.ts';
 import type { Fields, Logger, Metrics, Observer } from '../kernel/observer.ts';
+import type { LogOutput } from './log-output.ts';
 
 const STANDARD_OUTPUT = 1;
 /** The delay is sampled so often: waking up is most of what an idle node costs. */
@@ -39,10 +33,12 @@ export interface ObserverOptions {
   readonly metrics: MetricTable;
   /** The gauge of this table, with the label `quantile`, that says how late the event loop is. */
   readonly loopDelayMetric: string;
+  /** The counter of this table for log lines that could not be written. */
+  readonly droppedLinesMetric: string;
   /** On every line: who speaks. */
   readonly fields: Fields;
-  /** Where lines go instead of standard output. */
-  readonly stream?: DestinationStream;
+  /** Standard output. */
+  readonly output: LogOutput;
 }
 
 export interface ProgramObserver {
@@ -62,12 +58,16 @@ export function observeProgram(options: ObserverOptions): ProgramObserver {
   const loopDelay = monitorEventLoopDelay({ resolution: LOOP_SAMPLE_MS });
   loopDelay.enable();
   collectProcessMetrics(registry);
+  let countedLines = 0;
   return {
     observer: { log: createLogger(options), metrics },
     metricsText: () => {
       reportLoopDelay(loopDelay, (quantile, seconds) =>
         metrics.gauge(options.loopDelayMetric, seconds, { quantile }),
       );
+      const { droppedLines } = options.output;
+      metrics.count(options.droppedLinesMetric, droppedLines - countedLines);
+      countedLines = droppedLines;
       return registry.metrics();
     },
     metricsContentType: registry.contentType,
@@ -79,36 +79,39 @@ export function observeProgram(options: ObserverOptions): ProgramObserver {
 }
 
 function createLogger(options: ObserverOptions): Logger {
-  const isPretty =
-    options.format === 'pretty' || (options.format === 'auto' && isatty(STANDARD_OUTPUT));
-  const target = options.stream ?? destination({ dest: STANDARD_OUTPUT, sync: true });
-  const hasColors = options.stream === undefined && isatty(STANDARD_OUTPUT);
-  const stream = isPretty ? prettyStream(target, { hasColors, hidden: options.fields }) : target;
+  const { output, level, fields } = options;
+  const format = lineFormat(options);
+  const settings = {
+    base: { ...fields },
+    timestamp: stdTimeFunctions.isoTime,
+    formatters: { level: (label: string) => ({ level: label }) },
+  };
+  // The notice has its own logger, because it bypasses the queue and the log level.
+  let notice = '';
+  const notices = pino(settings, {
+    write: (line) => {
+      notice = format(line);
+    },
+  });
+  output.formatNoticeWith((dropped) => {
+    notices.warn(dropped, 'Log lines were dropped');
+    return notice;
+  });
   return new PinoBackedLogger(
-    pino(
-      {
-        level: options.level,
-        base: { ...options.fields },
-        timestamp: stdTimeFunctions.isoTime,
-        formatters: { level: (label) => ({ level: label }) },
-      },
-      stream,
-    ),
+    pino({ ...settings, level }, { write: (line) => output.write(format(line)) }),
   );
 }
 
-/** For people at a terminal, who look at one node: the fields of every line are left out. */
-function prettyStream(
-  target: DestinationStream,
-  { hasColors, hidden }: { hasColors: boolean; hidden: Fields },
-): DestinationStream {
-  const format = prettyFactory({
-    colorize: hasColors,
-    ignore: Object.keys(hidden).join(','),
+/** Pretty lines are for people who look at one node: the fields of every line are left out. */
+function lineFormat({ format, fields }: ObserverOptions): (json: string) => string {
+  const isTerminal = isatty(STANDARD_OUTPUT);
+  if (format === 'json' || (format === 'auto' && !isTerminal)) return (json) => json;
+  return prettyFactory({
+    colorize: isTerminal,
+    ignore: Object.keys(fields).join(','),
     singleLine: true,
     translateTime: 'SYS:HH:MM:ss.l',
   });
-  return { write: (line) => target.write(format(line)) };
 }
 
 /** Errors may stand under any name in the fields: their text and stack must not be lost. */
