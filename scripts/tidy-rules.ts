@@ -186,13 +186,20 @@ export const ROOMS: Readonly<Record<string, Room>> = {
 
   'src/client': { mayImport: ['src/kernel', 'src/wire'], builtins: 'all' },
   'src/cli': {
-    mayImport: ['src/client', 'src/kernel', 'src/verify', 'src/wire'],
+    mayImport: [
+      'src/client',
+      'src/kernel',
+      'src/telemetry/standard-streams.ts',
+      'src/verify',
+      'src/wire',
+    ],
     builtins: 'all',
   },
   'src/recover': {
     mayImport: [
       'src/kernel',
       'src/cli/exit-codes.ts',
+      'src/cli/process-output.ts',
       'src/cli/table.ts',
       'src/cli/terminal.ts',
       'src/node/identity/ident.ts',

@@ -21,7 +21,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   2  wrong usage, or a key or value that the cluster refuses
   3  the cluster or a node cannot be reached, or is not healthy; nothing was changed
   4  outcome unknown: the write may have happened, or may yet; read before you repeat it
-  5  anything else that failed: a port in use, a directory that cannot be written, ...
+  5  anything else that failed: a port in use, a directory or output that cannot be written, ...
   6  verify: the answers contradict each other, the store is not linearizable
   7  verify: undecided, the search for an explanation was given up`;
 
@@ -58,6 +58,29 @@ export class ProgramEnded extends Error {
     super(`The program ended with exit code ${code}`);
     this.exitCode = Object.values(EXIT_CODES).find((known) => known === code) ?? EXIT_CODES.failed;
   }
+}
+
+/**
+ * Ends a command whose results may not have been written. A failed write is reported, but it only
+ * replaces the exit code of a success. A reader that has left (`| head`) is not a failure.
+ */
+export function exitCodeAfterOutput(
+  exitCode: ExitCode,
+  {
+    failure,
+    report,
+  }: {
+    readonly failure: NodeJS.ErrnoException | undefined;
+    readonly report: (error: CliError) => void;
+  },
+): ExitCode {
+  if (failure === undefined || failure.code === 'EPIPE' || failure.code === 'ECONNRESET')
+    return exitCode;
+  const isOk = exitCode === EXIT_CODES.ok;
+  const text = `Cannot write to standard output (${failure.message})`;
+  const rest = isOk ? ': the output is incomplete, but nothing else failed' : '';
+  report(new CliError('failed', `${text}${rest}`, 'OUTPUT_FAILED'));
+  return isOk ? EXIT_CODES.failed : exitCode;
 }
 
 const DEFAULT_CODES = {

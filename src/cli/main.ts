@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
 import { parseObject, stringIn } from '../kernel/json-reader.ts';
 import { SystemRandom } from '../kernel/random.ts';
-import { CliError, EXIT_CODES } from './exit-codes.ts';
+import { CliError } from './exit-codes.ts';
+import { ProcessOutput } from './process-output.ts';
 import { runProgram } from './program.ts';
 import { isOlderNode } from './programs.ts';
 import type { Terminal } from './terminal.ts';
@@ -15,9 +16,12 @@ const GOODBYE_MS = 1_000;
 /** The largest value that any cluster takes. */
 const INPUT_BYTES_MAX = 8 * 2 ** 20;
 
+const output = new ProcessOutput();
 const terminal: Terminal = {
-  out: (data) => void process.stdout.write(data),
-  note: (line) => void process.stderr.write(`${line}\n`),
+  out: (data) => output.out(data),
+  note: (line) => output.note(line),
+  flush: () => output.flush(),
+  neverBlock: () => output.neverBlock(),
   readInput,
   isInteractive: process.stdout.isTTY === true,
   strong: (text) => styleText('bold', text, { stream: process.stdout }),
@@ -37,11 +41,6 @@ async function readInput(): Promise<Uint8Array> {
   return Buffer.concat(parts);
 }
 
-// `mkv scan | head` closes the pipe early: then there is nothing left to say.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  process.exit(error.code === 'EPIPE' ? EXIT_CODES.ok : EXIT_CODES.failed);
-});
-
 if (isOlderNode) await import('./older-node.ts');
 const manifest = parseObject(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 process.exitCode = await runProgram(process.argv.slice(2), {
@@ -52,7 +51,4 @@ process.exitCode = await runProgram(process.argv.slice(2), {
   areTextAsTyped: () => areTextAsTyped(process.env),
 });
 // A connection that is being made to a machine that is gone would hold the process for two minutes.
-// Whoever reads the output slowly gets all of it before.
-process.stdout.write('', () => {
-  setTimeout(() => process.exit(), GOODBYE_MS).unref();
-});
+setTimeout(() => process.exit(), GOODBYE_MS).unref();

@@ -24,6 +24,8 @@ export async function runMkv(
     terminal: {
       out: (data) => out.push(Buffer.from(data)),
       note: (line) => notes.push(line),
+      flush: async () => undefined,
+      neverBlock: () => {},
       readInput: async () => Buffer.from(input),
       isInteractive: false,
       strong: (text) => text,

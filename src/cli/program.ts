@@ -4,7 +4,14 @@
 import { Command, CommanderError } from 'commander';
 import { addClusterCommands } from './cluster-commands.ts';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
-import { CliError, EXIT_CODE_HELP, EXIT_CODES, type ExitCode, ProgramEnded } from './exit-codes.ts';
+import {
+  CliError,
+  EXIT_CODE_HELP,
+  EXIT_CODES,
+  type ExitCode,
+  exitCodeAfterOutput,
+  ProgramEnded,
+} from './exit-codes.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLocalCommand } from './local/local-command.ts';
 import { addRecoverCommand } from './recover-command.ts';
@@ -40,6 +47,22 @@ export async function runProgram(
 ): Promise<ExitCode> {
   const program = createProgram(options);
   program.hook('preAction', () => requireText(argv, options.areTextAsTyped ?? (() => false)));
+  const exitCode = await runCommand(argv, { program, options });
+  return exitCodeAfterOutput(exitCode, {
+    failure: await options.terminal.flush(),
+    report: (error) => report(error, { program, options }),
+  });
+}
+
+interface Invocation {
+  readonly program: Command;
+  readonly options: ProgramOptions;
+}
+
+async function runCommand(
+  argv: readonly string[],
+  { program, options }: Invocation,
+): Promise<ExitCode> {
   try {
     await program.parseAsync([...argv], { from: 'user' });
     return EXIT_CODES.ok;
@@ -91,10 +114,7 @@ function hintFor(error: string): string {
   return example === undefined ? '' : `(The ${name} stands alone: ${example})\n`;
 }
 
-function report(
-  error: CliError,
-  { program, options }: { readonly program: Command; readonly options: ProgramOptions },
-): ExitCode {
+function report(error: CliError, { program, options }: Invocation): ExitCode {
   const isJson = program.opts<{ output?: string }>().output === 'json';
   const sentence = `${error.message}${/[.!?]$/.test(error.message) ? '' : '.'}`;
   options.terminal.note(

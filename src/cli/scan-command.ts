@@ -62,7 +62,10 @@ async function runScan(
   const printer =
     options.output === 'json' ? jsonPrinter(terminal, keysOnly) : tablePrinter(terminal, keysOnly);
   const hasMore = await withClient(options, context, (kv, call) =>
-    eachItem({ kv, call, prefix, options }, (item) => printer.item(item)),
+    eachItem({ kv, call, prefix, options }, async (item) => {
+      printer.item(item);
+      return (await terminal.flush()) === undefined;
+    }),
   );
   printer.finish();
   if (hasMore) {
@@ -78,10 +81,10 @@ interface ItemScan {
   readonly options: ScanOptions;
 }
 
-/** Whether there are more than were wanted. */
+/** Whether there are more than were wanted. Ends early when `print` returns false. */
 async function eachItem(
   { kv, call, prefix, options }: ItemScan,
-  print: (item: Item) => void,
+  print: (item: Item) => Promise<boolean>,
 ): Promise<boolean> {
   const { limit, reverse = false, keysOnly = false } = options;
   const start = utf8(prefix);
@@ -95,7 +98,7 @@ async function eachItem(
   for await (const item of kv.scan({ ...range, ...call, reverse, keysOnly, limit: itemsMax + 1 })) {
     if (count === itemsMax) return true;
     count += 1;
-    print(item);
+    if (!(await print(item))) break;
   }
   return false;
 }

@@ -26,6 +26,7 @@ test('a report is read alike however it was saved on its way', async (context) =
     const terminal = {
       out: (text: string | Uint8Array) => out.push(String(text)),
       note: (line: string) => out.push(line),
+      flush: async () => undefined,
     };
     const code = await runRecover(
       ['plan', file, '--lost', 'node1, node2', '--to', join(directory, 'the.plan')],

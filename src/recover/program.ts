@@ -4,8 +4,8 @@
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
-import { CliError, EXIT_CODES, type ExitCode } from '../cli/exit-codes.ts';
-import type { Terminal } from '../cli/terminal.ts';
+import { CliError, EXIT_CODES, type ExitCode, exitCodeAfterOutput } from '../cli/exit-codes.ts';
+import type { Output } from '../cli/terminal.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -23,7 +23,7 @@ import { makePlan } from './plan.ts';
 import { openFile, sealFile } from './sealed-file.ts';
 
 export interface RecoverContext {
-  readonly terminal: Pick<Terminal, 'out' | 'note'>;
+  readonly terminal: Pick<Output, 'out' | 'note' | 'flush'>;
   /** One line of a person; undefined when nobody is there to ask. */
   readonly ask: (question: string) => Promise<string | undefined>;
 }
@@ -50,6 +50,14 @@ export async function runRecover(
   argv: readonly string[],
   context: RecoverContext,
 ): Promise<ExitCode> {
+  const exitCode = await runCommand(argv, context);
+  return exitCodeAfterOutput(exitCode, {
+    failure: await context.terminal.flush(),
+    report: (error) => reportError(error, context),
+  });
+}
+
+async function runCommand(argv: readonly string[], context: RecoverContext): Promise<ExitCode> {
   try {
     await createProgram(context).parseAsync([...argv], { from: 'user' });
     return EXIT_CODES.ok;
@@ -57,10 +65,13 @@ export async function runRecover(
     if (error instanceof CommanderError) {
       return error.exitCode === 0 ? EXIT_CODES.ok : EXIT_CODES.usage;
     }
-    const { message, exitCode } = CliError.from(error);
-    context.terminal.note(`mkv: ${message}.`);
-    return exitCode;
+    return reportError(CliError.from(error), context);
   }
+}
+
+function reportError({ message, exitCode }: CliError, { terminal }: RecoverContext): ExitCode {
+  terminal.note(`mkv: ${message}.`);
+  return exitCode;
 }
 
 function createProgram(context: RecoverContext): Command {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { describe, test } from 'node:test';
+import { describe, type TestContext, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { FakeApiServer } from '../operator/fake-api-server.ts';
 import {
@@ -17,13 +17,15 @@ import {
 } from './broken-outputs.ts';
 import { findFreePorts } from './free-ports.ts';
 import { call } from './http-calls.ts';
+import { mkv } from './local-cluster.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import { startProgram } from './started-processes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 import { until } from './until.ts';
 
 const OPERATOR = fileURLToPath(new URL('../../src/operator/main.ts', import.meta.url));
-const WAIT_MS = 40_000;
+const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
+const WAIT_MS = 80_000;
 /** Node prints its warnings itself, not through the logger. */
 const WARN = `process.on('SIGUSR2', () => process.emitWarning('A warning'));`;
 const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(WARN)}`;
@@ -92,4 +94,38 @@ test('the operator serves and stops when it logs to /dev/full', LINUX_ONLY, asyn
   });
   operator.signal('SIGTERM');
   assert.deepEqual(await operator.ended, { code: 0, signal: undefined }, operator.output());
+});
+
+describe('mkv local', { concurrency: 2, timeout: 100_000 }, () => {
+  async function startLocal(t: TestContext, redirections: string) {
+    const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(1)]);
+    const args = [MKV, 'local', '--dir', directory, '--nodes', '1', '--port', String(port)];
+    const supervisor = startProgram(args, { launcher: redirecting(redirections) });
+    t.after(async () => {
+      supervisor.signal('SIGKILL');
+      await removeDirectory(directory);
+    });
+    return { supervisor, directory, url: `http://127.0.0.1:${port}` };
+  }
+
+  test('runs and stops its nodes on a stopped terminal', NEEDS_TERMINAL, async (t) => {
+    await using terminal = await stoppedTerminal();
+    const { supervisor, directory, url } = await startLocal(t, `${terminal.redirection} 2>&1`);
+    await until({ what: 'a ready node', withinMs: WAIT_MS }, async () =>
+      (await call(`${url}/readyz`)).status === 200 ? '' : 'not ready',
+    );
+    assert.equal((await mkv('local', 'stop', '--dir', directory)).code, 0);
+    assert.deepEqual(await supervisor.ended, { code: 0, signal: undefined });
+  });
+
+  test('reports that standard output fails, and keeps running', LINUX_ONLY, async (t) => {
+    const { supervisor, url } = await startLocal(t, '>/dev/full');
+    await until({ what: 'the report', withinMs: WAIT_MS }, () =>
+      /Cannot write to standard output: ENOSPC/.test(supervisor.output()) ? '' : 'none',
+    );
+    assert.equal((await call(`${url}/readyz`)).status, 200);
+    supervisor.signal('SIGTERM');
+    assert.deepEqual(await supervisor.ended, { code: 0, signal: undefined });
+    assert.match(supervisor.output(), /Stopped\. The data stays/);
+  });
 });

@@ -46,6 +46,8 @@ async function verify(...args: readonly string[]): Promise<Result> {
         out += Buffer.from(data).toString();
       },
       note: (line) => notes.push(line),
+      flush: async () => undefined,
+      neverBlock: () => {},
       readInput: async () => Buffer.alloc(0),
       isInteractive: false,
       strong: (text) => text,

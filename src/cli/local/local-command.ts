@@ -124,6 +124,8 @@ function addNodeCommand(local: Command, { name, description, context }: NodeComm
 }
 
 async function startLocal(options: LocalOptions, { terminal }: CommandContext): Promise<void> {
+  // A stopped terminal or a full pipe must not stop the supervisor.
+  terminal.neverBlock();
   // Most commands have no use for it, and should not wait until it is loaded.
   const { runLocal } = await import('./local-run.ts');
   const interrupts = listenForInterrupts(process, () => performance.now());

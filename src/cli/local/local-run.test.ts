@@ -106,6 +106,8 @@ async function run(options: RunOptions = {}): Promise<Running> {
   const terminal: Terminal = {
     out: (data) => banner.resolve(String(data)),
     note: (line) => notes.push(line),
+    flush: async () => undefined,
+    neverBlock: () => {},
     readInput: async () => new Uint8Array(),
     isInteractive: false,
     strong: (text) => text,

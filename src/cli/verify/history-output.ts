@@ -1,5 +1,6 @@
 // The file that a history is recorded into. It is opened before the run, so that a path that cannot
-// be written is refused before anything is asked of the cluster.
+// be written is refused before anything is asked of the cluster. A later failure is kept in
+// `failure` and not thrown, because it must not cost the verdict.
 
 import { type FileHandle, open } from 'node:fs/promises';
 import type { Operation } from '../../verify/history.ts';
@@ -12,6 +13,7 @@ const LINES_PER_WRITE = 5_000;
 export class HistoryOutput {
   readonly path: string;
   readonly #file: FileHandle;
+  #failure: CliError | undefined;
 
   private constructor(path: string, file: FileHandle) {
     this.path = path;
@@ -19,28 +21,41 @@ export class HistoryOutput {
   }
 
   static async open(path: string): Promise<HistoryOutput> {
-    try {
-      const file = await open(path, 'w');
-      await file.write(`${headerLine()}\n`);
-      return new HistoryOutput(path, file);
-    } catch (error) {
+    const file = await open(path, 'w').catch((error: unknown) => {
       throw cannotWrite(path, error);
-    }
+    });
+    const output = new HistoryOutput(path, file);
+    await output.#append([headerLine()]);
+    if (output.failure === undefined) return output;
+    await output.close();
+    throw output.failure;
+  }
+
+  /** Why the file is incomplete. */
+  get failure(): CliError | undefined {
+    return this.#failure;
   }
 
   async write(operations: readonly Operation[]): Promise<void> {
-    try {
-      for (let at = 0; at < operations.length; at += LINES_PER_WRITE) {
-        const lines = operations.slice(at, at + LINES_PER_WRITE).map(operationLine);
-        await this.#file.write(`${lines.join('\n')}\n`);
-      }
-    } catch (error) {
-      throw cannotWrite(this.path, error);
+    for (let at = 0; at < operations.length; at += LINES_PER_WRITE) {
+      await this.#append(operations.slice(at, at + LINES_PER_WRITE).map(operationLine));
     }
   }
 
   async close(): Promise<void> {
-    await this.#file.close();
+    await this.#file.close().catch((error: unknown) => this.#fail(error));
+  }
+
+  async #append(lines: readonly string[]): Promise<void> {
+    if (this.#failure !== undefined) return;
+    // Unlike write(), writeFile() continues after a partial write.
+    await this.#file
+      .writeFile(`${lines.join('\n')}\n`)
+      .catch((error: unknown) => this.#fail(error));
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= cannotWrite(this.path, error);
   }
 }
 

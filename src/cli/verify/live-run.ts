@@ -41,7 +41,7 @@ export interface LivePorts {
   readonly random: Random;
 }
 
-/** Throws when no node answers at all, or when the history cannot be written. */
+/** Throws when no node answers at all, or when the history file cannot be created. */
 export async function verifyLive(wish: LiveWish, ports: LivePorts): Promise<VerifyOutcome> {
   const nodes = await LiveNodes.find(wish);
   const runId = drawRunId(ports.random);
@@ -50,7 +50,9 @@ export async function verifyLive(wish: LiveWish, ports: LivePorts): Promise<Veri
   try {
     kv = await nodes.connect();
     if (wish.historyPath !== undefined) history = await HistoryOutput.open(wish.historyPath);
-    return await new LiveRun({ wish, ports, nodes, kv, runId, history }).run();
+    const outcome = await new LiveRun({ wish, ports, nodes, kv, runId, history }).run();
+    await history?.close();
+    return { ...outcome, historyFailure: history?.failure };
   } finally {
     await Promise.all([history?.close(), kv?.close(), nodes.close()]);
   }
@@ -114,7 +116,7 @@ class LiveRun {
         timeoutMsMin: Math.min(CALL_MS_MIN, wish.timeoutMs),
         timeoutMsMax: Math.min(CALL_MS_MAX, wish.timeoutMs),
         startedMs: this.#startedMs,
-        isStopped: () => interrupts.stop.aborted,
+        isStopped: () => interrupts.stop.aborted || history?.failure !== undefined,
         record: async (operations) => await history?.write(operations),
         remove: (keys) => this.#removal.remove(keys),
       });

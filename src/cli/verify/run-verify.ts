@@ -79,30 +79,33 @@ async function keepEvidence(
   const isViolation = outcome.verdict.type === 'violation';
   const name = options.check ?? `mkv-verify-${String(outcome.details['run'])}`;
   const report = options.report ?? (isViolation ? `${name}.html` : undefined);
-  const isRecorded = options.check !== undefined || options.history !== undefined;
-  const history = isViolation && !isRecorded ? `${name}.jsonl` : undefined;
+  const { historyFailure } = outcome;
   // A live run has written the history that was asked for while it went on.
-  const written = options.check === undefined ? options.history : undefined;
-  try {
-    if (history !== undefined) await writeHistory(history, outcome);
-    if (report !== undefined) await writeFile(report, outcomePage(outcome));
-    for (const path of [written, history, report]) {
-      if (path !== undefined) terminal.note(`Written: ${path}`);
+  const recorded = historyFailure === undefined ? options.history : undefined;
+  const failures = historyFailure === undefined ? [] : [historyFailure.message];
+  const keep = async (path: string, write: (path: string) => Promise<void>): Promise<void> => {
+    try {
+      await write(path);
+      terminal.note(`Written: ${path}`);
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      failures.push(`The evidence cannot be written: ${reason}`);
     }
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    const text = `The evidence cannot be written: ${reason}`;
-    // The verdict is more important than its picture.
-    if (outcomeError(outcome) === undefined) throw new CliError('failed', text);
-    terminal.note(text);
+  };
+  if (recorded !== undefined) terminal.note(`Written: ${recorded}`);
+  else if (isViolation && options.check === undefined) {
+    await keep(`${name}.jsonl`, (path) => writeHistory(path, outcome));
   }
+  if (report !== undefined) await keep(report, (path) => writeFile(path, outcomePage(outcome)));
+  if (failures.length === 0) return;
+  // The verdict is more important than its picture.
+  if (outcomeError(outcome) === undefined) throw new CliError('failed', failures.join('; '));
+  for (const text of failures) terminal.note(text);
 }
 
 async function writeHistory(path: string, { operations }: VerifyOutcome): Promise<void> {
   const output = await HistoryOutput.open(path);
-  try {
-    await output.write(operations);
-  } finally {
-    await output.close();
-  }
+  await output.write(operations);
+  await output.close();
+  if (output.failure !== undefined) throw output.failure;
 }

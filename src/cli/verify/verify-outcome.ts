@@ -17,6 +17,8 @@ export interface VerifyOutcome {
   readonly facts: readonly (readonly [string, string])[];
   /** The same for scripts. */
   readonly details: Readonly<Record<string, unknown>>;
+  /** Why the file of `--history` is incomplete. */
+  readonly historyFailure?: CliError | undefined;
 }
 
 export function formatOutcome(outcome: VerifyOutcome): string {

@@ -53,6 +53,8 @@ async function take(text: string, endpoint: string): Promise<void> {
     terminal: {
       out: () => {},
       note: (line) => notes.push(line),
+      flush: async () => undefined,
+      neverBlock: () => {},
       readInput: async () => Buffer.from('input'),
       isInteractive: false,
       strong: (word) => word,
