@@ -55,7 +55,7 @@ paths:
       parameters:
         - name: If-Match
           in: header
-          description: Versions that the client wants, as entity tags; answers 412 for others.
+          description: Versions that the client wants, as entity tags; answers 412 for others, and 400 for a tag without quotes.
           schema: { type: string, examples: ['"17"'] }
         - name: If-None-Match
           in: header

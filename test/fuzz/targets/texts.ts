@@ -14,7 +14,11 @@ import {
 import { parseConfig } from '../../../src/node/config/config.ts';
 import { parseBatch } from '../../../src/node/server/routes/batch-routes.ts';
 import { parseJsonObject, stringField } from '../../../src/node/server/routes/json-body.ts';
-import { isNotModified, writePrecondition } from '../../../src/node/server/routes/preconditions.ts';
+import {
+  isNotModified,
+  readMismatch,
+  writePrecondition,
+} from '../../../src/node/server/routes/preconditions.ts';
 import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/query.ts';
 import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
@@ -138,6 +142,7 @@ export const TEXTS: readonly Target[] = [
     samples: ['"17"', '*'],
     decode: (text) => [
       isNotModified({ 'if-none-match': text }, 3),
+      readMismatch({ 'if-match': text }, 3),
       writePrecondition({ 'if-match': text }),
     ],
     isRefusal: isInvalid,

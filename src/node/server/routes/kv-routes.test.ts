@@ -176,11 +176,19 @@ test('GET with If-Match answers only while it is that version, and 412 tells the
   await fetch('/v1/kv/a', put('two'));
   const get = (tag: string, more: Record<string, string> = {}): Promise<Response> =>
     fetch('/v1/kv/a', { headers: { 'if-match': tag, ...more } });
-  for (const tag of ['"2"', '"1", "2"', ',"2" ,', '*', '']) {
+  for (const tag of ['"2"', '"1", "2"', ',"2" ,', '1, "2"', '*', '']) {
     assert.equal(await (await get(tag)).text(), 'two', tag);
   }
+  for (const tag of ['2', '1', "'2'", '"2', '"1", 2', 'W/2']) {
+    const malformed = await get(tag);
+    assert.equal(malformed.status, 400, tag);
+    assert.match(await malformed.text(), /in quotes/);
+  }
   // A weak tag is never the same for this (RFC 9110, 13.1.1).
-  for (const tag of ['"1"', 'W/"2"', '2', '"1", "3"', '"a,b"']) {
+  const weak = await get('W/"2"');
+  assert.equal(weak.status, 412);
+  assert.match(await weak.text(), /never matches a weak tag/);
+  for (const tag of ['"1"', 'W/"1"', '"1", "3"', '"a,b"']) {
     const changed = await get(tag);
     assert.equal(changed.status, 412, tag);
     assert.equal(changed.headers.get('etag'), '"2"');

@@ -7,7 +7,7 @@ import type { KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
 import { checkKey, checkValue } from '../limits.ts';
 import { errorAnswer } from './http-errors.ts';
-import { entityTag, isNotModified, isWanted, preconditionIn } from './preconditions.ts';
+import { entityTag, isNotModified, preconditionIn, readMismatch } from './preconditions.ts';
 import { decodePercent } from './query.ts';
 import type { Answer, Route, RouteRequest } from './route.ts';
 import { emptyAnswer, jsonAnswer, rawAnswer } from './route.ts';
@@ -53,9 +53,8 @@ async function get(kv: KvService, request: RouteRequest): Promise<Answer> {
   if (!result.found) throw new MatrixError('NOT_FOUND', 'Key is not there');
   const { version } = result;
   const tag = entityTag(version);
-  if (!isWanted(request.headers, version)) {
-    return preconditionFailed(version, `Value is not sent as the version is ${tag}`);
-  }
+  const mismatch = readMismatch(request.headers, version);
+  if (mismatch !== undefined) return preconditionFailed(version, mismatch);
   const headers = {
     etag: tag,
     // A cache may keep the value but has to ask whether it is still the newest.

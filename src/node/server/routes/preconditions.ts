@@ -8,6 +8,7 @@ import type { Headers } from './route.ts';
 import { headerOf } from './route.ts';
 
 const STRONG_TAG = /^"([1-9]\d{0,15})"$/;
+const TAG_LIST = /^[\s,]*(?:(?:W\/)?"[^"]*"[\s,]*)*$/;
 
 export function entityTag(version: number): string {
   return `"${version}"`;
@@ -39,12 +40,22 @@ export function preconditionIn(headers: Headers): { readonly precondition?: Prec
   return precondition === undefined ? {} : { precondition };
 }
 
-/** Whether the reader wants this version. A weak tag names none for sure (RFC 9110, 13.1.1). */
-export function isWanted(headers: Headers, version: number): boolean {
+/**
+ * Why If-Match excludes this version from a read; undefined if it does not. Throws if nothing
+ * matches and the header is malformed, because 412 would claim that the version has changed.
+ */
+export function readMismatch(headers: Headers, version: number): string | undefined {
   const ifMatch = headerOf(headers, 'if-match')?.trim() ?? '';
-  if (ifMatch === '' || ifMatch === '*') return true;
+  if (ifMatch === '' || ifMatch === '*') return undefined;
   const tag = entityTag(version);
-  return ifMatch.split(',').some((part) => part.trim() === tag);
+  const tags = ifMatch.split(',').map((part) => part.trim());
+  if (tags.includes(tag)) return undefined;
+  if (!TAG_LIST.test(ifMatch)) {
+    throw invalid(`If-Match must be * or versions in quotes like "17", not ${ifMatch}`);
+  }
+  // RFC 9110, 13.1.1. Proxies that compress responses make tags weak.
+  if (tags.includes(`W/${tag}`)) return `If-Match never matches a weak tag: send ${tag} without W/`;
+  return `Value is not sent as the version is ${tag}`;
 }
 
 /**
