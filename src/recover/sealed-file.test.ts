@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { crc32 } from 'node:zlib';
+import { isObject } from '../kernel/json-reader.ts';
 import type { NodeReport } from './node-report.ts';
 import { openFile, sealFile } from './sealed-file.ts';
 
@@ -32,4 +34,27 @@ test('what was changed, cut off or is something else is refused with its name', 
     });
   }
   assert.throws(() => openFile('plan', { name: 'a', text }), /it is no plan/);
+});
+
+function reverseKeys(text: string): string {
+  return JSON.stringify(JSON.parse(text), (_name, value: unknown) =>
+    isObject(value) ? Object.fromEntries(Object.entries(value).reverse()) : value,
+  );
+}
+
+test('the order of keys does not matter, but the order of a list does', () => {
+  const report = { ...REPORT, damaged: [...REPORT.damaged, { shardId: 6, reason: 'lost' }] };
+  const text = reverseKeys(sealFile('report', report));
+  assert.deepEqual(openFile('report', { name: 'a', text }), report);
+  const json = JSON.parse(text);
+  json.content.damaged.reverse();
+  assert.throws(() => openFile('report', { name: 'a', text: JSON.stringify(json) }), /changed/);
+});
+
+test('files are exchanged with versions that know only the first checksum', () => {
+  const { matrixkv, format, checksum, content } = JSON.parse(sealFile('report', REPORT));
+  assert.deepEqual([format, checksum], [1, crc32(JSON.stringify(content))]);
+  const text = JSON.stringify({ matrixkv, format, checksum, content });
+  assert.deepEqual(openFile('report', { name: 'a', text }), REPORT);
+  assert.throws(() => openFile('report', { name: 'a', text: reverseKeys(text) }), /their order/);
 });

@@ -1,11 +1,20 @@
 // Reports and plans as files: JSON that people can read, with a checksum that keeps them from
 // changing it. A plan decides which data lives on, and an edited one would have been checked by
 // nobody.
+//
+// `sortedChecksum` does not depend on the order of keys, which tools such as `jq -S` change.
+// `checksum` does, and is the only one that older versions write and read.
 
 import { crc32 } from 'node:zlib';
 import { toHex } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import { isObject, numberIn, parseObject, stringIn } from '../kernel/json-reader.ts';
+import {
+  isObject,
+  type JsonObject,
+  numberIn,
+  parseObject,
+  stringIn,
+} from '../kernel/json-reader.ts';
 import type { NodeReport } from './node-report.ts';
 import type { Plan } from './plan.ts';
 
@@ -20,8 +29,8 @@ const BYTES = 'hex';
 
 export function sealFile<Kind extends keyof Contents>(kind: Kind, content: Contents[Kind]): string {
   const plain = toJson(content);
-  const checksum = checksumOf(plain);
-  return `${JSON.stringify({ matrixkv: kind, format: FORMAT, checksum, content: plain }, undefined, 2)}\n`;
+  const checksums = { checksum: checksumOf(plain), sortedChecksum: checksumOf(sortKeys(plain)) };
+  return `${JSON.stringify({ matrixkv: kind, format: FORMAT, ...checksums, content: plain }, undefined, 2)}\n`;
 }
 
 /** Throws INVALID_ARGUMENT for anything that `sealFile` has not written as this kind. */
@@ -34,15 +43,31 @@ export function openFile<Kind extends keyof Contents>(
     if (stringIn(json, 'matrixkv') !== kind) throw new Error(`it is no ${kind}`);
     const format = numberIn(json, 'format');
     if (format !== FORMAT) throw new Error(`its format is ${format}, this program knows ${FORMAT}`);
-    if (numberIn(json, 'checksum') !== checksumOf(json['content'])) {
-      throw new Error('it was changed or is not whole');
-    }
+    verifyChecksum(json);
     // The checksum says that `sealFile` wrote this, as this kind and format.
     return fromJson(json['content']) as Contents[Kind];
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new MatrixError('INVALID_ARGUMENT', `Cannot use ${file.name} as a ${kind}: ${reason}`);
   }
+}
+
+function verifyChecksum(json: JsonObject): void {
+  const { content, sortedChecksum } = json;
+  if (sortedChecksum === checksumOf(sortKeys(content))) return;
+  if (numberIn(json, 'checksum') === checksumOf(content)) return;
+  const hint =
+    sortedChecksum === undefined
+      ? ' (an older version wrote it, so its keys must keep their order)'
+      : '';
+  throw new Error(`it was changed or is not whole${hint}`);
+}
+
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
+  if (!isObject(value)) return value;
+  const names = Object.keys(value).sort();
+  return Object.fromEntries(names.map((name) => [name, sortKeys(value[name])]));
 }
 
 function checksumOf(plain: unknown): number {
