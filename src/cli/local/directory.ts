@@ -101,10 +101,11 @@ async function readExisting(directory: string): Promise<LocalCluster | undefined
   if (cluster !== undefined) return cluster;
   // Leftovers of a first start that was cut short are ours.
   const isOwn = (entry: string): boolean => entry === LOCK_FILE || OWN_LEFTOVERS.includes(entry);
-  if (entries.every(isOwn)) return undefined;
+  const foreign = entries.find((entry) => !isOwn(entry) && !isSystemEntry(entry));
+  if (foreign === undefined) return undefined;
   throw new CliError(
     'failed',
-    `The directory ${directory} has files in it but no cluster.json, so it is no MatrixKV directory: ` +
+    `The directory ${directory} has files in it (such as ${foreign}) but no cluster.json, so it is no MatrixKV directory: ` +
       'choose another with --dir',
   );
 }
@@ -117,6 +118,18 @@ const OWN_LEFTOVERS: readonly string[] = [
   'run.json',
   'run.json.new',
 ];
+
+/** File systems, file managers and Git users put these into an empty directory. Never deleted. */
+const SYSTEM_ENTRIES: readonly RegExp[] = [
+  /^(?:lost\+found|\.snapshots?|\.zfs|\.Trash-\d+|\.directory)$/,
+  /^(?:\.DS_Store|\.Trashes|\.fseventsd|\.Spotlight-V100|\.TemporaryItems|\._.+)$/,
+  /^(?:Thumbs\.db|desktop\.ini|System Volume Information|\$RECYCLE\.BIN)$/i,
+  /^\.(?:gitkeep|keep|gitignore)$/,
+];
+
+function isSystemEntry(name: string): boolean {
+  return SYSTEM_ENTRIES.some((pattern) => pattern.test(name));
+}
 
 async function listEntries(directory: string): Promise<readonly string[]> {
   try {

@@ -111,6 +111,17 @@ test('claimDirectory() refuses what is no directory of ours and what cannot be w
   await assert.rejects(claimDirectory(below), refusedWith(5, /Cannot write to the directory/));
 });
 
+test('a fresh volume counts as empty, and a reset keeps what the system put there', async () => {
+  const names = ['.DS_Store', '.gitkeep', 'System Volume Information', 'lost+found'];
+  for (const name of names) await mkdir(join(directory, name));
+  assert.equal(await claimDirectory(directory), undefined);
+  await writeCluster(directory, planCluster({}, undefined));
+  await resetDirectory(directory);
+  assert.deepEqual((await readdir(directory)).sort(), names);
+  await writeFile(join(directory, '.bashrc'), 'mine');
+  await assert.rejects(claimDirectory(directory), refusedWith(5, /such as \.bashrc/));
+});
+
 test('resetDirectory() deletes the cluster and keeps everything that is not its own', async () => {
   const cluster = planCluster({ nodes: 1 }, undefined);
   await writeCluster(directory, cluster);
