@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { open, readFile, rename } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { must } from '../../kernel/assert.ts';
 import { textOf } from '../../kernel/file-text.ts';
 import {
   type JsonObject,
@@ -18,6 +19,7 @@ import { CliError } from '../exit-codes.ts';
 
 const FORMAT = 1;
 const PEER_PORT_OFFSET = 1_000;
+const PORT_MAX = 65_535;
 const PROPHET_NODES_MAX = 3;
 export const NODES_MAX = 32;
 
@@ -100,7 +102,22 @@ export function clusterFileOf(directory: string): string {
 }
 
 /** Undefined when there is none; a CliError when it cannot be understood. */
-export async function readCluster(directory: string): Promise<LocalCluster | undefined> {
+export function readCluster(directory: string): Promise<LocalCluster | undefined> {
+  return readClusterFile(directory, decodeCluster);
+}
+
+/** Edits of the file that have no effect, and that the next start overwrites. One line for each. */
+export async function findIgnoredEdits(
+  directory: string,
+  { port }: ClusterWish,
+): Promise<readonly string[]> {
+  return (await readClusterFile(directory, (json) => ignoredEditsIn(json, port))) ?? [];
+}
+
+async function readClusterFile<Content>(
+  directory: string,
+  decode: (json: JsonObject) => Content,
+): Promise<Content | undefined> {
   const path = clusterFileOf(directory);
   let bytes: Uint8Array;
   try {
@@ -110,11 +127,11 @@ export async function readCluster(directory: string): Promise<LocalCluster | und
     throw new CliError('failed', `Cannot read ${path}: ${reasonOf(error)}`);
   }
   try {
-    return decodeCluster(parseObject(textOf(bytes)));
+    return decode(parseObject(textOf(bytes)));
   } catch (error) {
     throw new CliError(
       'failed',
-      `${path} is not the description of a local cluster (${reasonOf(error)}): choose another --dir`,
+      `${path} is not the description of a local cluster (${reasonOf(error)}): correct it, or choose another --dir`,
     );
   }
 }
@@ -128,12 +145,13 @@ function decodeCluster(json: JsonObject): LocalCluster {
     if (name !== `node${index}`) throw new Error(`node ${index} is called ${name}`);
     return {
       name,
-      httpPort: numberIn(node, 'httpPort'),
+      httpPort: portIn(node, 'httpPort'),
       peerPort: numberIn(node, 'peerPort'),
-      isProphet: stringIn(node, 'roles').includes('prophet'),
+      isProphet: rolesIn(node).includes('prophet'),
     };
   });
   if (nodes.length === 0 || nodes.length > NODES_MAX) throw new Error(`${nodes.length} nodes`);
+  if (!nodes.some(({ isProphet }) => isProphet)) throw new Error('no node has the role prophet');
   return {
     clusterId: stringIn(json, 'clusterId'),
     shardCapacityBytes: numberIn(json, 'shardCapacityBytes'),
@@ -141,8 +159,49 @@ function decodeCluster(json: JsonObject): LocalCluster {
   };
 }
 
+function portIn(node: JsonObject, name: string): number {
+  const port = numberIn(node, name);
+  if (port >= 1 && port <= PORT_MAX) return port;
+  throw new Error(`"${name}" of ${node['name']} is ${port}, not a port from 1 to ${PORT_MAX}`);
+}
+
+/** People edit the roles during a recovery, so any case and any separator is accepted. */
+function rolesIn(node: JsonObject): readonly string[] {
+  const text = stringIn(node, 'roles');
+  const roles = text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];
+  if (roles.length > 0 && roles.every((role) => role === 'prophet' || role === 'data'))
+    return roles;
+  throw new Error(`"roles" of ${node['name']} is "${text}", not "prophet,data" or "data"`);
+}
+
+/** Compares the file with the one that a start would write. `port` overrides all its ports. */
+function ignoredEditsIn(json: JsonObject, port: number | undefined): readonly string[] {
+  const next = encodeCluster(planCluster({ port }, decodeCluster(json)));
+  const unknownIn = (read: JsonObject, known: object, owner = ''): string[] =>
+    Object.keys(read)
+      .filter((name) => !Object.hasOwn(known, name))
+      .map((name) => `"${name}"${owner} is ignored, because it is not a known field`);
+  const edits = objectsIn(json, 'nodes').flatMap((node, index) => {
+    const planned = must(next.nodes[index], 'A plan keeps every node');
+    const owner = ` of ${planned.name}`;
+    const lines = (['httpPort', 'peerPort'] as const)
+      .filter((name) => port === undefined && node[name] !== planned[name])
+      .map((name) => `"${name}"${owner} is ignored, because all ports follow "httpPort" of node0`);
+    if (!rolesIn(node).includes('data')) {
+      lines.push(`"roles"${owner} becomes "prophet,data", because every local node holds data`);
+    }
+    return [...lines, ...unknownIn(node, planned, owner)];
+  });
+  return [...unknownIn(json, next), ...edits];
+}
+
 export async function writeCluster(directory: string, cluster: LocalCluster): Promise<void> {
-  const json = {
+  const text = JSON.stringify(encodeCluster(cluster), undefined, 2);
+  await writeWhole(clusterFileOf(directory), `${text}\n`);
+}
+
+function encodeCluster(cluster: LocalCluster) {
+  return {
     format: FORMAT,
     clusterId: cluster.clusterId,
     shardCapacityBytes: cluster.shardCapacityBytes,
@@ -153,7 +212,6 @@ export async function writeCluster(directory: string, cluster: LocalCluster): Pr
       roles: rolesOf({ isProphet }),
     })),
   };
-  await writeWhole(clusterFileOf(directory), `${JSON.stringify(json, undefined, 2)}\n`);
 }
 
 export function rolesOf(node: Pick<LocalNode, 'isProphet'>): string {

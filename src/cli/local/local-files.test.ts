@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { CliError } from '../exit-codes.ts';
 import { listenForInterrupts } from '../interrupts.ts';
-import { planCluster, readCluster, writeCluster } from './cluster-file.ts';
+import { findIgnoredEdits, planCluster, readCluster, writeCluster } from './cluster-file.ts';
 import { askControl, isRunning, openControl, socketPathsOf } from './control-channel.ts';
 import {
   claimDirectory,
@@ -94,6 +94,45 @@ test('cluster.json is read as it was written, and refused when it is something e
     await writeFile(join(directory, 'cluster.json'), text);
     await assert.rejects(readCluster(directory), refusedWith(5, /not the description/), text);
   }
+});
+
+async function writeEdited(changes: object, topChanges: object = {}): Promise<void> {
+  await writeCluster(directory, planCluster({ nodes: 2 }, undefined));
+  const path = join(directory, 'cluster.json');
+  const json = JSON.parse(await readFile(path, 'utf8'));
+  Object.assign(json.nodes[1], changes);
+  await writeFile(path, JSON.stringify({ ...json, ...topChanges }));
+}
+
+test('roles in cluster.json are read in any case and with any separator', async () => {
+  for (const roles of ['Prophet,data', ' DATA , PROPHET ', 'prophet;data', 'prophet', 'Data']) {
+    await writeEdited({ roles });
+    assert.equal((await readCluster(directory))?.nodes[1]?.isProphet, roles !== 'Data', roles);
+  }
+});
+
+test('cluster.json is rejected with the field that cannot be used', async () => {
+  for (const roles of ['profet,data', 'data,no-prophet', '']) {
+    await writeEdited({ roles });
+    await assert.rejects(readCluster(directory), refusedWith(5, /"roles" of node1/), roles);
+  }
+  await writeEdited({ httpPort: 0 });
+  await assert.rejects(readCluster(directory), refusedWith(5, /"httpPort" of node1 is 0/));
+  await writeEdited({}, { nodes: [{ name: 'node0', httpPort: 1, peerPort: 2, roles: 'data' }] });
+  await assert.rejects(readCluster(directory), refusedWith(5, /no node has the role prophet/));
+});
+
+test('findIgnoredEdits() names each edit of cluster.json that a start overwrites', async () => {
+  await writeEdited({});
+  assert.deepEqual(await findIgnoredEdits(directory, {}), []);
+  assert.deepEqual(await findIgnoredEdits(directory, { port: 7000 }), []);
+  await writeEdited({ peerPort: 7000, roles: 'prophet', role: 'data' }, { clusterID: 'new' });
+  assert.deepEqual(await findIgnoredEdits(directory, {}), [
+    '"clusterID" is ignored, because it is not a known field',
+    '"peerPort" of node1 is ignored, because all ports follow "httpPort" of node0',
+    '"roles" of node1 becomes "prophet,data", because every local node holds data',
+    '"role" of node1 is ignored, because it is not a known field',
+  ]);
 });
 
 test('claimDirectory() makes a missing directory with its parents and leaves nothing in it', async () => {

@@ -7,6 +7,8 @@ import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../terminal.ts';
 import {
   type ClusterWish,
+  clusterFileOf,
+  findIgnoredEdits,
   type LocalNode,
   planCluster,
   reasonOf,
@@ -121,6 +123,8 @@ async function prepare(wish: LocalWish, terminal: Terminal): Promise<LocalRun> {
   }
   const existing = await claimDirectory(directory);
   const cluster = wish.isReset ? replaceCluster(wish, existing) : planCluster(wish, existing);
+  const edits = wish.isReset ? [] : await findIgnoredEdits(directory, wish);
+  for (const edit of edits) terminal.note(`${clusterFileOf(directory)}: ${edit}`);
   await checkPorts(cluster);
   if (wish.isReset) await resetDirectory(directory);
   try {
