@@ -1,6 +1,6 @@
 // Memory and processor time of processes, as Linux tells in /proc. Elsewhere all figures are NaN.
 
-import { readFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 import { pause } from '../test/process/until.ts';
 
@@ -23,6 +23,15 @@ export async function readResidentBytes(pid: number): Promise<number> {
 /** Without files that are mapped into memory, as a database does with what it reads. */
 export async function readOwnBytes(pid: number): Promise<number> {
   return await readMemory(pid, 'RssAnon');
+}
+
+/** The highest resident size since the process began, or since `resetPeakBytes`. */
+export async function readPeakBytes(pid: number): Promise<number> {
+  return await readMemory(pid, 'VmHWM');
+}
+
+export async function resetPeakBytes(pid: number): Promise<void> {
+  if (process.platform === 'linux') await writeFile(`/proc/${pid}/clear_refs`, '5');
 }
 
 /** Since the process began, in all its threads. */
@@ -50,7 +59,7 @@ export async function watchIdle(
   }));
 }
 
-async function readMemory(pid: number, field: 'VmRSS' | 'RssAnon'): Promise<number> {
+async function readMemory(pid: number, field: 'VmRSS' | 'VmHWM' | 'RssAnon'): Promise<number> {
   const status = await readProcess(pid, 'status');
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(status)?.[1]) * 1024;
 }
