@@ -228,7 +228,7 @@ export const PACKAGE_DOORS: Readonly<Record<string, readonly string[]>> = {
   ],
   '@grpc/reflection': ['src/node/server/grpc/grpc-server.ts'],
   '@kubernetes/client-node': ['src/operator/kube/'],
-  'classic-level': ['src/node/storage/level-engine.ts'],
+  'classic-level': ['src/node/storage/level-db/level-database.ts'],
   'cli-table3': ['src/cli/'],
   commander: ['src/cli/', 'src/recover/program.ts'],
   fastify: ['src/node/server/http/http-server.ts'],

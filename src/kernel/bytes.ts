@@ -99,6 +99,13 @@ export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
   return !aBeforeB && !bBeforeA;
 }
 
+/** True when every key of `inner` is in `outer`. */
+export function rangeCovers(outer: KeyRange, inner: KeyRange): boolean {
+  if (isEmptyRange(inner)) return true;
+  const reachesEnd = equalBytes(earlierEnd(outer.end, inner.end), inner.end);
+  return reachesEnd && compareBytes(outer.start, inner.start) <= 0;
+}
+
 export function isEmptyRange({ start, end }: KeyRange): boolean {
   return end.length > 0 && compareBytes(start, end) >= 0;
 }

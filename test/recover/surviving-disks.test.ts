@@ -105,7 +105,7 @@ function inOneBatch(engine: Engine): Engine {
   return {
     get: (key) => engine.get(key),
     scan: (options) => engine.scan(options),
-    snapshot: () => engine.snapshot(),
+    snapshot: (ranges) => engine.snapshot(ranges),
     compact: (range) => engine.compact(range),
     stats: () => engine.stats(),
     close: () => engine.close(),

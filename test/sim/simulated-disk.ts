@@ -162,7 +162,7 @@ export class SimulatedDisk {
         unfinished.push({ number: engine.writes + 1, operations });
         return engine.write(operations, survives);
       },
-      snapshot: () => engine.snapshot(),
+      snapshot: (ranges) => engine.snapshot(ranges),
       compact: (range) => engine.compact(range),
       stats: () => engine.stats(),
       close: () => engine.close(),

@@ -20,7 +20,7 @@ export function unreadableEngine(inner: Engine, failure: () => Error | undefined
       return inner.scan(options);
     },
     write: (operations, survives) => inner.write(operations, survives),
-    snapshot: () => inner.snapshot(),
+    snapshot: (ranges) => inner.snapshot(ranges),
     compact: (range) => inner.compact(range),
     stats: () => inner.stats(),
     close: () => inner.close(),

@@ -114,7 +114,7 @@ engineSuite('BlobEngine', async () => {
 test('pages and values are those of an engine without blob files, in snapshots too', async () => {
   const disk = new Disk();
   const [engine, plain] = [await disk.open(), new MemoryEngine()];
-  let [snapshot, plainSnapshot] = [engine.snapshot(), plain.snapshot()];
+  let [snapshot, plainSnapshot] = [engine.snapshot([ALL]), plain.snapshot([ALL])];
   for (let round = 0; round < 600; round += 1) {
     const operations = draw(disk.random, 400);
     const compacting = round % 70 === 0 ? engine.compact(ALL) : undefined;
@@ -128,7 +128,7 @@ test('pages and values are those of an engine without blob files, in snapshots t
     );
     if (round % 100 !== 99) continue;
     await snapshot.close();
-    [snapshot, plainSnapshot] = [engine.snapshot(), plain.snapshot()];
+    [snapshot, plainSnapshot] = [engine.snapshot([ALL]), plain.snapshot([ALL])];
   }
   assert.ok(disk.contents.size > 5 && !disk.contents.has(1), 'Files were made and collected');
 });
@@ -180,7 +180,7 @@ test('nothing is left of what is deleted and compacted, once no snapshot reads i
   const disk = new Disk();
   const engine = await disk.open();
   await fill(engine, 110);
-  const snapshot = engine.snapshot();
+  const snapshot = engine.snapshot([ALL]);
   const before = await engine.scan(ALL);
   await engine.write(before.entries.map(({ key }) => ({ type: 'delete', key })));
   await compact(engine);
@@ -195,7 +195,7 @@ test('lesson 16: on a full disk a few deletes free space, and snapshots cost non
   const engine = await disk.open({ ...LIMITS, garbageBytes: 5_000 });
   await fill(engine, 1_000);
   await engine.write(deleteEvery(10, 1_000));
-  const snapshot = engine.snapshot();
+  const snapshot = engine.snapshot([ALL]);
   await compact(engine, true);
   assert.ok(bytesIn(disk.contents) <= 100_000 + 2 * LIMITS.fileBytes);
   await snapshot.close();
@@ -208,7 +208,7 @@ test('a snapshot keeps no file that came after it', async () => {
   const disk = new Disk();
   const engine = await disk.open();
   await fill(engine, 20);
-  engine.snapshot();
+  engine.snapshot([ALL]);
   for (let round = 0; round < 20; round += 1) await fill(engine, 20);
   await engine.close();
   assert.deepEqual([...disk.contents.keys()], [1, 20, 21]);

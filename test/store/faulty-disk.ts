@@ -44,7 +44,7 @@ export class FaultyDisk {
         return engine.scan(scan);
       },
       write: (operations) => engine.write(operations),
-      snapshot: () => engine.snapshot(),
+      snapshot: (ranges) => engine.snapshot(ranges),
       compact: (range) => engine.compact(range),
       stats: () => engine.stats(),
       close: () => engine.close(),

@@ -217,7 +217,7 @@ function snapshotTests(opened: Opened): void {
   test('a snapshot sees the state of its moment, whatever is written later', async (context) => {
     const { engine } = await opened(context);
     await engine.write([put('a', 'old'), put('b', 'old')]);
-    const snapshot = engine.snapshot();
+    const snapshot = engine.snapshot([ALL]);
     await engine.write([put('a', 'new'), erase('b'), put('c', 'new')]);
     const { entries } = await scan(engine, { snapshot });
     assert.deepEqual(
@@ -233,9 +233,9 @@ function snapshotTests(opened: Opened): void {
 
   test('snapshots of different moments do not disturb each other', async (context) => {
     const { engine } = await opened(context);
-    const first = engine.snapshot();
+    const first = engine.snapshot([ALL]);
     await engine.write([put('a', '1')]);
-    const second = engine.snapshot();
+    const second = engine.snapshot([ALL]);
     await engine.write([erase('a'), put('b', '2')]);
     assert.deepEqual(keysOf(await scan(engine, { snapshot: first })), []);
     await first.close();
@@ -243,9 +243,22 @@ function snapshotTests(opened: Opened): void {
     await second.close();
   });
 
+  test('a snapshot serves its ranges, and a scan outside them is a bug', async (context) => {
+    const { engine } = await opened(context);
+    await engine.write(LETTERS.map((letter) => put(letter, letter)));
+    const low = { start: utf8('a'), end: utf8('c') };
+    const high = { start: utf8('d'), end: EMPTY };
+    const snapshot = engine.snapshot([low, high]);
+    await engine.write(LETTERS.map(erase));
+    assert.deepEqual(keysOf(await scan(engine, { ...low, snapshot })), ['a', 'b']);
+    assert.deepEqual(keysOf(await scan(engine, { ...high, snapshot })), ['d', 'e']);
+    await assert.rejects(scan(engine, { start: utf8('b'), snapshot }), AssertionError);
+    await snapshot.close();
+  });
+
   test('closing a snapshot twice is harmless, reading it afterwards is a bug', async (context) => {
     const { engine } = await opened(context);
-    const snapshot = engine.snapshot();
+    const snapshot = engine.snapshot([ALL]);
     await snapshot.close();
     await snapshot.close();
     await assert.rejects(scan(engine, { snapshot }), AssertionError);
@@ -254,7 +267,7 @@ function snapshotTests(opened: Opened): void {
   test('a snapshot closed during a scan serves that scan to its end', async (context) => {
     const { engine } = await opened(context);
     await engine.write([put('a', '1'), put('b', '2')]);
-    const snapshot = engine.snapshot();
+    const snapshot = engine.snapshot([ALL]);
     const reading = scan(engine, { snapshot });
     await snapshot.close();
     assert.deepEqual(keysOf(await reading), ['a', 'b']);
@@ -288,7 +301,7 @@ function lifeTests(opened: Opened): void {
 
   test('close() with an open snapshot succeeds, and so does closing the snapshot', async (context) => {
     const { engine } = await opened(context);
-    const snapshot = engine.snapshot();
+    const snapshot = engine.snapshot([ALL]);
     await engine.close();
     await snapshot.close();
   });
@@ -300,7 +313,7 @@ function lifeTests(opened: Opened): void {
     const isClosed = (error: unknown): boolean =>
       error instanceof MatrixError && error.code === 'UNAVAILABLE';
     assert.throws(() => engine.get(utf8('a')), isClosed);
-    assert.throws(() => engine.snapshot(), isClosed);
+    assert.throws(() => engine.snapshot([ALL]), isClosed);
     assert.throws(() => engine.stats(), isClosed);
     await assert.rejects(engine.write([put('a', '1')]), isClosed);
     await assert.rejects(scan(engine), isClosed);
@@ -337,7 +350,7 @@ function modelTest(opened: Opened): void {
     const model = new Map<string, string>();
     for (let round = 0; round < 150; round += 1) {
       const operations = randomBatch(fork(random), randomKey);
-      const snapshot = engine.snapshot();
+      const snapshot = engine.snapshot([ALL]);
       const before = [...model];
       for (const operation of operations) {
         if (operation.type === 'put') model.set(toHex(operation.key), toHex(operation.value));

@@ -42,7 +42,10 @@ export interface ScanPage<Entry = EngineEntry> {
   readonly hasMore: boolean;
 }
 
-/** The state at one moment. Holds files open: close it within minutes. */
+/**
+ * The state at one moment. It retains everything that is overwritten in its ranges, so close it
+ * within minutes. Its scans fail with UNAVAILABLE when the volume has no space for that.
+ */
 export interface EngineSnapshot {
   close(): Promise<void>;
 }
@@ -72,8 +75,9 @@ export interface Engine {
 
   /**
    * Taken synchronously: sees exactly the writes that have resolved (and maybe the one in flight).
+   * Each scan of it must stay within one of `ranges`, because only they are preserved.
    */
-  snapshot(): EngineSnapshot;
+  snapshot(ranges: readonly KeyRange[]): EngineSnapshot;
 
   /** One page of a range. Errors reject: never an empty page in place of an error. */
   scan(options: ScanOptions): Promise<ScanPage>;

@@ -4,6 +4,7 @@
 //
 //   0x01 'ident'                          which cluster and store this disk belongs to
 //   0x01 'tally'                          how far the log beside this database has come
+//   0x01 'image' | generation | key       a before-image that an open snapshot has spilled
 //   0x01 'loss'                           that this disk has lost synced writes
 //   0x01 'probe'                          never there: deleted to see that the disk takes writes
 //   0x01 'recovery'                       what was decided when the cluster was recovered
@@ -63,6 +64,21 @@ export function identKey(): Uint8Array {
 
 export function tallyKey(): Uint8Array {
   return Buffer.concat([Uint8Array.of(NODE), utf8('tally')]);
+}
+
+/**
+ * The prefix of a generation's before-images. The live records `ident` and `tally` enclose them, so
+ * no other scan has to step over their tombstones.
+ */
+export function beforeImagePrefix(generation: number): Uint8Array {
+  const number = Buffer.allocUnsafe(8);
+  writeNumber(number, generation, 0);
+  return Buffer.concat([beforeImagesRange().start, number]);
+}
+
+export function beforeImagesRange(): KeyRange {
+  const start = Buffer.concat([Uint8Array.of(NODE), utf8('image')]);
+  return { start, end: prefixEnd(start) };
 }
 
 export function lossKey(): Uint8Array {

@@ -135,10 +135,22 @@ test('the log of the last run is LOG.old after the next start', async (context) 
 });
 
 test('a table that cannot be read is an error, never an empty answer', async (context) => {
-  const directory = await filledDirectory(context);
+  const directory = await ownDirectory(context);
+  // The start reads the first table, so the key goes to a second one.
+  const first = await LevelEngine.open({ directory, observer: SILENT, tuning: tuningFor(1) });
+  await first.write([{ type: 'put', key: utf8('a'), value: utf8('0') }]);
+  await first.compact(ALL);
+  await first.write([
+    { type: 'put', key: utf8('0'), value: drawBytes(new SeededRandom(1), 1_500_000) },
+    { type: 'put', key: utf8('a'), value: utf8('1') },
+  ]);
+  await first.compact(ALL);
+  await first.close();
   const engine = await openAt(directory);
   // It is looked at when it is opened: only now may it go wrong unseen.
-  await truncate(await fileIn(directory, /\.ldb$/), 3);
+  const tables = (await readdir(directory)).filter((name) => name.endsWith('.ldb')).sort();
+  assert.equal(tables.length, 2);
+  await truncate(join(directory, tables[1] ?? ''), 3);
   context.after(() => engine.close());
   assert.throws(() => engine.get(utf8('a')), isRefusal('INTERNAL', directory));
   await assert.rejects(

@@ -16,6 +16,7 @@ import type {
 } from './engine.ts';
 import { EngineGate } from './engine-gate.ts';
 import { PageBuilder } from './page-builder.ts';
+import { assertCovered } from './snapshot-gate.ts';
 import { SortedMap } from './sorted-map.ts';
 
 /**
@@ -101,9 +102,9 @@ export class MemoryEngine implements Engine {
     });
   }
 
-  snapshot(): EngineSnapshot {
+  snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
     this.#gate.requireOpen();
-    return new MemorySnapshot(this.#entries.copy());
+    return new MemorySnapshot(this.#entries.copy(), ranges);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
@@ -132,7 +133,7 @@ export class MemoryEngine implements Engine {
   #page(options: ScanOptions): ScanPage {
     const { start, end, reverse = false, keysOnly = false } = options;
     const page = new PageBuilder(options);
-    const entries = this.#entriesOf(options.snapshot);
+    const entries = this.#entriesOf(options);
     const inOrder = reverse
       ? entries.before(end.length === 0 ? undefined : end)
       : entries.from(start);
@@ -143,17 +144,21 @@ export class MemoryEngine implements Engine {
     return page.finish(false);
   }
 
-  #entriesOf(snapshot: EngineSnapshot | undefined): SortedMap {
+  #entriesOf(options: ScanOptions): SortedMap {
+    const { snapshot } = options;
     if (snapshot === undefined) return this.#entries;
     assert(snapshot instanceof MemorySnapshot, 'The snapshot of another engine');
+    assertCovered(snapshot.ranges, options);
     return snapshot.entries;
   }
 }
 
 class MemorySnapshot implements EngineSnapshot {
+  readonly ranges: readonly KeyRange[];
   #entries: SortedMap | undefined;
 
-  constructor(entries: SortedMap) {
+  constructor(entries: SortedMap, ranges: readonly KeyRange[]) {
+    this.ranges = ranges;
     this.#entries = entries;
   }
 

@@ -28,8 +28,10 @@ import { TallyFile } from './tally.ts';
  * whoever died in between would start without knowing.
  */
 const LOSS_NOTE = 'LOSS';
+/** Before-images leave a tenth of the volume free, or this much of a larger one. */
+const RESERVED_BYTES_MAX = 1024 * 1024 * 1024;
 
-export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss'> {
+export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss' | 'maySpill'> {
   readonly clock: Clock;
   /** Of the volume: on a small one all files are small. */
   readonly capacityBytes?: number;
@@ -54,7 +56,12 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
   const checkpointBytes = segmentBytes && segmentBytes / 2;
   const onBuffers = paceBufferCollection(options.v8Version ?? '');
   const onLoss = (reason: string): Promise<void> => writeLossNote(directory, reason);
-  const level = await LevelEngine.open({ ...options, tuning, onLoss });
+  const level = await LevelEngine.open({
+    ...options,
+    tuning,
+    onLoss,
+    maySpill: () => hasSpareSpace(options),
+  });
   const opened: { close(): Promise<void> }[] = [level];
   try {
     const database = await BlobEngine.open({
@@ -84,6 +91,11 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     for (const part of opened) await part.close();
     throw openFailure(directory, cause);
   }
+}
+
+async function hasSpareSpace({ freeBytes, capacityBytes = 0 }: StorageOptions): Promise<boolean> {
+  if (freeBytes === undefined) return true;
+  return (await freeBytes()) >= Math.min(capacityBytes / 10, RESERVED_BYTES_MAX);
 }
 
 /** Whoever does not know its own name any more cannot go on as itself. */

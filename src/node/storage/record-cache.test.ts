@@ -34,7 +34,7 @@ function counted(bytesMax?: number): { readonly engine: Engine; readonly reads: 
     get,
     write: (operations) => memory.write(operations),
     scan: (options) => memory.scan(options),
-    snapshot: () => memory.snapshot(),
+    snapshot: (ranges) => memory.snapshot(ranges),
     compact: (range) => memory.compact(range),
     stats: () => memory.stats(),
     close: () => memory.close(),

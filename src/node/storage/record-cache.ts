@@ -42,7 +42,7 @@ export function cachedEngine(engine: Engine, bytesMax = BYTES_MAX): Engine {
       for (const operation of operations) if (isDataKey(operation.key)) follow(operation);
     },
     scan: (options) => engine.scan(options),
-    snapshot: () => engine.snapshot(),
+    snapshot: (ranges) => engine.snapshot(ranges),
     compact: (range) => engine.compact(range),
     stats: () => engine.stats(),
     close: () => engine.close(),

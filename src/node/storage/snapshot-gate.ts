@@ -1,7 +1,14 @@
 // A snapshot that is closed while it is read serves those reads to their end.
 
 import { assert } from '../../kernel/assert.ts';
+import { type KeyRange, rangeCovers } from '../../kernel/bytes.ts';
 import type { EngineSnapshot, ScanPage } from './engine.ts';
+
+/** A snapshot preserves only the ranges that it was opened for. */
+export function assertCovered(ranges: readonly KeyRange[], scan: KeyRange): void {
+  const isCovered = ranges.some((range) => rangeCovers(range, scan));
+  assert(isCovered, 'A snapshot was read outside its ranges');
+}
 
 export class SnapshotGate<Inner extends EngineSnapshot> implements EngineSnapshot {
   readonly #inner: Inner;

@@ -446,7 +446,7 @@ function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engin
     },
     scan: (options) => engine.scan(options).catch(judge),
     write: (operations, survives) => engine.write(operations, survives),
-    snapshot: () => engine.snapshot(),
+    snapshot: (ranges) => engine.snapshot(ranges),
     compact: (range) => engine.compact(range),
     stats: () => engine.stats(),
     close: () => engine.close(),

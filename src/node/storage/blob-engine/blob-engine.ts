@@ -8,7 +8,7 @@
 //   older snapshot is open.
 
 import { assert, must } from '../../../kernel/assert.ts';
-import { EMPTY, rangesOverlap } from '../../../kernel/bytes.ts';
+import { EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
@@ -135,14 +135,14 @@ export class BlobEngine implements Engine {
     );
   }
 
-  snapshot(): EngineSnapshot {
+  snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
     this.#gate.requireOpen();
-    return this.#snapshots.open(this.#database.snapshot(), this.#table.highest);
+    return this.#snapshots.open(this.#database.snapshot(ranges), this.#table.highest);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#gate.run(async () => {
-      const moment = options.snapshot ?? this.snapshot();
+      const moment = options.snapshot ?? this.snapshot([options]);
       assert(moment instanceof SnapshotGate, 'The snapshot of another engine');
       try {
         return await moment.read((snapshot) =>

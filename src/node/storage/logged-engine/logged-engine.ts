@@ -12,6 +12,7 @@
 // - A write that would take the log past its size limit first waits until segments are released.
 
 import { assert } from '../../../kernel/assert.ts';
+import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
 import type {
@@ -27,10 +28,10 @@ import type {
 import { writeFailure } from '../engine-errors.ts';
 import { EngineGate } from '../engine-gate.ts';
 import { isRaftKey, mayHoldRaft, tallyKey } from '../keys.ts';
+import { DELETED, scanMerged } from '../merged-scan.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SortedMap } from '../sorted-map.ts';
 import { type LogPosition, putPosition } from './log-position.ts';
-import { DELETED, type LayeredSnapshot, scanMerged } from './merged-scan.ts';
 import { type Outgrown, type RaftLayers, SEGMENTS_MAX } from './raft-layers.ts';
 import { operationsOf, type Recovered, type RecoveryOptions, recover } from './recovery.ts';
 import { encodeWrite, loggedOperations } from './write-codec.ts';
@@ -56,7 +57,7 @@ const LOG_SEGMENTS_MAX = SEGMENTS_MAX + 4;
  * the entries twice before the log can release them.
  */
 const COPY_SHARE_MAX = 1 / 4;
-const HIDDEN = tallyKey();
+const HIDDEN = { start: tallyKey(), end: keyAfter(tallyKey()) };
 
 export class LoggedEngine implements Engine {
   readonly #options: LoggedEngineOptions;
@@ -121,9 +122,9 @@ export class LoggedEngine implements Engine {
     });
   }
 
-  snapshot(): EngineSnapshot {
+  snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
     this.#gate.requireOpen();
-    return this.#snapshotOf([...this.#raft.records(), ...this.#state()]);
+    return this.#snapshotOf(ranges, [...this.#raft.records(), ...this.#state()]);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
@@ -131,12 +132,12 @@ export class LoggedEngine implements Engine {
       const given = options.snapshot;
       if (given !== undefined) {
         assert(given instanceof MomentOfLog, 'The snapshot of another engine');
-        return scanMerged(this.#database, given, { ...options, hidden: HIDDEN });
+        return this.#scanAt(given, options);
       }
       const raft = mayHoldRaft(options) ? this.#raft.records() : [];
-      const own = this.#snapshotOf([...raft, ...this.#state()]);
+      const own = this.#snapshotOf([options], [...raft, ...this.#state()]);
       try {
-        return await scanMerged(this.#database, own, { ...options, hidden: HIDDEN });
+        return await this.#scanAt(own, options);
       } finally {
         await own.close();
       }
@@ -173,9 +174,17 @@ export class LoggedEngine implements Engine {
     return this.#leaving === undefined ? [this.#fresh] : [this.#fresh, this.#leaving];
   }
 
-  #snapshotOf(layers: readonly SortedMap[]): MomentOfLog {
+  #snapshotOf(ranges: readonly KeyRange[], layers: readonly SortedMap[]): MomentOfLog {
     const copies = layers.filter(({ bytes }) => bytes > 0).map((layer) => layer.copy());
-    return new MomentOfLog(this.#database.snapshot(), copies);
+    return new MomentOfLog(this.#database.snapshot(ranges), copies);
+  }
+
+  #scanAt({ database: snapshot, layers }: MomentOfLog, options: ScanOptions): Promise<ScanPage> {
+    return scanMerged(options, {
+      base: (range) => this.#database.scan({ ...options, ...range, snapshot }),
+      overlay: () => ({ layers }),
+      hidden: HIDDEN,
+    });
   }
 
   async #append(operations: readonly WriteOperation[]): Promise<void> {
@@ -281,7 +290,7 @@ export class LoggedEngine implements Engine {
   }
 }
 
-class MomentOfLog implements LayeredSnapshot {
+class MomentOfLog implements EngineSnapshot {
   readonly database: EngineSnapshot;
   readonly layers: readonly SortedMap[];
 

@@ -3,9 +3,9 @@
 // gone: a log is compacted soon.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
+import { DELETED } from '../merged-scan.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SortedMap } from '../sorted-map.ts';
-import { DELETED } from './merged-scan.ts';
 import type { LoggedWrite } from './write-codec.ts';
 
 interface Layer {

@@ -3,11 +3,11 @@
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Random } from '../../../kernel/random.ts';
 import type { Engine, WriteOperation } from '../engine.ts';
+import { DELETED } from '../merged-scan.ts';
 import type { LogFiles } from '../segment-log/log-files.ts';
 import { type RecordPlace, SegmentLog } from '../segment-log/segment-log.ts';
 import type { SortedMap } from '../sorted-map.ts';
 import { hasState, type LogPosition, putPosition, readPosition } from './log-position.ts';
-import { DELETED } from './merged-scan.ts';
 import { RaftLayers } from './raft-layers.ts';
 import { decodeWrite } from './write-codec.ts';
 

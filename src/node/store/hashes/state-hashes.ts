@@ -86,7 +86,7 @@ export class StateHashes {
 
   async #compute(meta: ShardMeta, computation: Computation): Promise<void> {
     const { engine, clock, recordDamaged, observer } = this.#options;
-    const snapshot = engine.snapshot();
+    const snapshot = engine.snapshot(stateRangesOf(meta));
     const isStopped = (): boolean => this.#newest.get(meta.id) !== computation;
     try {
       const hash = await hashState({ engine, clock, meta, snapshot, isStopped });

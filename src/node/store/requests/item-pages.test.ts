@@ -28,7 +28,7 @@ class Rig {
         this.scans += 1;
         return engine.scan(options);
       },
-      snapshot: () => engine.snapshot(),
+      snapshot: (ranges) => engine.snapshot(ranges),
     });
   }
 
@@ -128,7 +128,7 @@ test('few pages are read at a time, and those that wait are of the moment they w
 
 test('a page that cannot be read makes room for the next', async () => {
   const pages = new ItemPages({
-    snapshot: () => new MemoryEngine().snapshot(),
+    snapshot: (ranges) => new MemoryEngine().snapshot(ranges),
     scan: () => Promise.reject(new Error('Unreadable')),
   });
   const fail = () =>

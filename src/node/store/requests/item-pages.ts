@@ -58,14 +58,15 @@ export class ItemPages {
 
   async #fetch(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<ScanItem>> {
     const { reverse, limit } = wanted;
-    const snapshot = this.#engine.snapshot();
+    const range = dataRange(wanted);
+    const snapshot = this.#engine.snapshot([range]);
     this.#fetched += 1;
     const isKept = !reverse && this.#fetched % PAGES_PER_KEPT === 0;
     const changes = isKept ? this.#cache.watch() : undefined;
     let found: KnownRange | undefined;
     try {
       const { entries, hasMore } = await this.#scanInTurn(wanted, {
-        ...dataRange(wanted),
+        ...range,
         // With the first item of the next page the cache can tell that there is one.
         limit: limit + 1,
         bytesMax: PAGE_BYTES_MAX,

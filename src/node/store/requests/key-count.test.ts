@@ -27,7 +27,7 @@ async function thousandKeys(): Promise<MemoryEngine> {
 
 test('countKeys() counts what the snapshot holds in the range, and nothing that came later', async () => {
   const engine = await thousandKeys();
-  const snapshot = engine.snapshot();
+  const snapshot = engine.snapshot([{ start: EMPTY, end: EMPTY }]);
   await engine.write([{ type: 'delete', key: dataKey(utf8('key 1005')) }]);
   const clock = new SystemClock();
   const count = (start: string, end: string): Promise<KeyCount> =>
@@ -39,7 +39,7 @@ test('countKeys() counts what the snapshot holds in the range, and nothing that 
 
 test('countKeys() stops when its time is over, and always gets on', async () => {
   const engine = await thousandKeys();
-  const snapshot = engine.snapshot();
+  const snapshot = engine.snapshot([{ start: EMPTY, end: EMPTY }]);
   const clock = new LateClock();
   let [total, answers] = [0, 0];
   for (let start: Uint8Array | undefined = EMPTY; start !== undefined; answers += 1) {

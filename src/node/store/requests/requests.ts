@@ -42,7 +42,7 @@ import type { Waiter } from '../../shard/proposals.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { EngineSnapshot, WriteOperation } from '../../storage/engine.ts';
-import { dataKey } from '../../storage/keys.ts';
+import { dataKey, dataRange } from '../../storage/keys.ts';
 import type { ShardCount, ShardGet, ShardScan, ShardWrite } from '../local-store.ts';
 import type { StoreContext } from '../store-context.ts';
 import type { TurnLoop } from '../turn-loop.ts';
@@ -207,7 +207,7 @@ export class Requests {
     const { meta, snapshot } = await this.#whenReadable(
       address,
       { deadline, wantsEngine: true },
-      (replica) => ({ meta: replica.meta, snapshot: this.#options.engine.snapshot() }),
+      ({ meta }) => ({ meta, snapshot: this.#options.engine.snapshot([dataRange(meta)]) }),
     );
     try {
       return await read(meta, snapshot);

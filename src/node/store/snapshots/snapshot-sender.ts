@@ -115,7 +115,8 @@ export class SnapshotSender {
   async #stream(replica: Replica, receiver: ReplicaDescriptor, signal: AbortSignal): Promise<void> {
     const { engine, observer, stream } = this.#options;
     const { meta, flushed, shardId } = replica;
-    const snapshot = engine.snapshot();
+    const ranges = stateRangesOf(meta);
+    const snapshot = engine.snapshot(ranges);
     const header = encodeHeader({
       meta,
       last: flushed,
@@ -128,7 +129,7 @@ export class SnapshotSender {
       'Snapshot is being sent',
     );
     try {
-      const chunks = this.#readChunks(shardId, snapshot, stateRangesOf(meta));
+      const chunks = this.#readChunks(shardId, snapshot, ranges);
       await stream({ shardId, replica: receiver }, { header, chunks, signal });
       observer.metrics.count('matrixkv_shard_snapshots_total', 1, {
         direction: 'sent',

@@ -149,7 +149,7 @@ export class Splitter {
     enqueue(replica);
     await nextTurn();
     const range = dataRange(replica.meta);
-    const snapshot = engine.snapshot();
+    const snapshot = engine.snapshot([range]);
     try {
       const options = { ...range, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES, snapshot };
       for await (const page of readPages(engine, options)) {

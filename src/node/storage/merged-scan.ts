@@ -1,4 +1,5 @@
-// Pages of what is in the database with what is in memory laid over it.
+// Scans a database with sorted in-memory layers merged over it: unflushed writes, or the
+// before-images of a snapshot.
 
 import {
   compareBytes,
@@ -7,45 +8,52 @@ import {
   type KeyRange,
   keyAfter,
   rangeContains,
-} from '../../../kernel/bytes.ts';
-import type { Engine, EngineEntry, EngineSnapshot, ScanOptions, ScanPage } from '../engine.ts';
-import { PageBuilder } from '../page-builder.ts';
-import type { SortedMap } from '../sorted-map.ts';
+  rangesOverlap,
+} from '../../kernel/bytes.ts';
+import type { EngineEntry, ScanOptions, ScanPage } from './engine.ts';
+import { PageBuilder } from './page-builder.ts';
+import type { SortedMap } from './sorted-map.ts';
 
 /** Stands for a key that is deleted; known by identity, so that any value may look like it. */
 export const DELETED = new Uint8Array(0);
 
-/** One moment of the database and of what was in memory: the first layer has the last word. */
-export interface LayeredSnapshot extends EngineSnapshot {
-  readonly database: EngineSnapshot;
+export interface Overlay {
+  /** The first layer that has a key wins. They must not change while they are read. */
   readonly layers: readonly SortedMap[];
+  /** Set when the layers cover the range only up to this key, in the direction of the scan. */
+  readonly last?: Uint8Array | undefined;
 }
 
-/** The key `hidden` is left out. */
-export async function scanMerged(
-  database: Engine,
-  { database: snapshot, layers }: LayeredSnapshot,
-  options: ScanOptions & { readonly hidden: Uint8Array },
-): Promise<ScanPage> {
-  const { reverse = false, keysOnly = false, hidden } = options;
-  let { start, end } = options;
-  const isHiddenInRange = rangeContains({ start, end }, hidden);
+export interface MergeSources {
+  /** The first page of a range in the database. */
+  base(range: KeyRange): Promise<ScanPage>;
+  /** Called after `base`, with the range that its page covers. */
+  overlay(range: KeyRange): Overlay | Promise<Overlay>;
+  /** Internal records, which the scan omits. */
+  readonly hidden: KeyRange;
+}
+
+export async function scanMerged(options: ScanOptions, sources: MergeSources): Promise<ScanPage> {
+  const { reverse = false, keysOnly = false } = options;
+  let range: KeyRange = { start: options.start, end: options.end };
+  const isHiddenInRange = rangesOverlap(range, sources.hidden);
   const page = new PageBuilder(options);
   for (;;) {
-    const below = await database.scan({ ...options, start, end, snapshot });
-    const last = below.hasMore ? below.entries.at(-1)?.key : undefined;
-    // What lies in memory behind this page of the database belongs to the next one.
-    const covered = last === undefined ? { start, end } : upTo(last, { start, end }, reverse);
+    const base = await sources.base(range);
+    const baseLast = base.hasMore ? base.entries.at(-1)?.key : undefined;
+    const { layers, last = baseLast } = await sources.overlay(upTo(baseLast, range, reverse));
+    // Keys past the end of either source belong to the next iteration.
+    const covered = upTo(last, range, reverse);
     const changed = layers.filter((layer) => hasAny(layer, covered));
     // Most ranges have not been written for a while.
-    if (changed.length === 0 && !isHiddenInRange && page.isEmpty) return below;
-    for (const entry of merge(below.entries, changed, { range: covered, reverse })) {
-      if (isHiddenInRange && equalBytes(entry.key, hidden)) continue;
+    if (changed.length === 0 && !isHiddenInRange && page.isEmpty) return base;
+    for (const entry of merge(base.entries, changed, { range: covered, reverse })) {
+      if (last !== baseLast && !rangeContains(covered, entry.key)) break;
+      if (isHiddenInRange && rangeContains(sources.hidden, entry.key)) continue;
       if (!page.add(keysOnly ? { key: entry.key, value: EMPTY } : entry)) return page.finish(true);
     }
     if (last === undefined) return page.finish(false);
-    if (reverse) end = last;
-    else start = keyAfter(last);
+    range = reverse ? { ...range, end: last } : { ...range, start: keyAfter(last) };
   }
 }
 
@@ -54,8 +62,9 @@ function hasAny(layer: SortedMap, range: KeyRange): boolean {
   return first.done !== true && rangeContains(range, first.value.key);
 }
 
-function upTo(last: Uint8Array, { start, end }: KeyRange, reverse: boolean): KeyRange {
-  return reverse ? { start: last, end } : { start, end: keyAfter(last) };
+function upTo(last: Uint8Array | undefined, range: KeyRange, reverse: boolean): KeyRange {
+  if (last === undefined) return range;
+  return reverse ? { start: last, end: range.end } : { start: range.start, end: keyAfter(last) };
 }
 
 function* merge(

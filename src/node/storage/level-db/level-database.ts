@@ -1,0 +1,201 @@
+// The only file that calls classic-level. It enforces two rules:
+//
+// - LevelDB receives no write while one of its snapshots is open, because LevelDB 1.20 would later
+//   return stale values (ADR 0036). Iterators and the asynchronous `get`, `getMany`, `has` and
+//   `clear` all take an implicit snapshot; `getSync` takes none.
+// - Every write is synced. LevelDB rotates its log without syncing the old file, so a later synced
+//   write could survive a power loss that an earlier unsynced write does not.
+
+import { ClassicLevel } from 'classic-level';
+import { assert } from '../../../kernel/assert.ts';
+import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
+import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
+import type { EngineStats, ScanOptions, ScanPage, WriteOperation } from '../engine.ts';
+import { isLocked, openFailure } from '../engine-errors.ts';
+import { PageBuilder } from '../page-builder.ts';
+import { ReadWriteLock } from './read-write-lock.ts';
+
+export interface LevelDatabaseOptions {
+  readonly directory: string;
+  readonly tuning?: DatabaseTuning;
+  /** With a clock, a large batch is built in pieces that yield to the event loop. */
+  readonly clock?: Clock;
+}
+
+/** The defaults keep an idle node small; a node with memory to spare gains from a larger cache. */
+export interface DatabaseTuning {
+  /** Uncompressed blocks kept for reads. */
+  readonly cacheBytes?: number;
+  /** One memtable; two may be in memory at a time. */
+  readonly writeBufferBytes?: number;
+  /** One table file. */
+  readonly fileBytes?: number;
+  /** Table files kept open. */
+  readonly openFilesMax?: number;
+}
+
+type Native = ClassicLevel<Uint8Array, Uint8Array>;
+
+const MEBIBYTE = 1024 * 1024;
+export const WRITE_BUFFER_BYTES = 16 * MEBIBYTE;
+export const FILE_BYTES = 8 * MEBIBYTE;
+/** Operations that take about a millisecond. */
+export const PIECE_OPERATIONS = 500;
+/** Entries fetched by one call to the thread pool, which bounds the native memory it holds. */
+const FETCH_MAX = 1024;
+/** Bytes after which such a call ends early. */
+const FETCH_BYTES_MAX = 4 * MEBIBYTE;
+/** Greater than every key of the layout, because `compactRange` needs an upper bound. */
+const ABOVE_ALL_KEYS = new Uint8Array(32).fill(0xff);
+
+export class LevelDatabase {
+  readonly #native: Native;
+  readonly #clock: Clock | undefined;
+  readonly #lock = new ReadWriteLock();
+  #openIterators = 0;
+  #isWriting = false;
+  /** After a failed write LevelDB's log may end in a torn record, which would hide later ones. */
+  #failure: unknown;
+
+  private constructor(native: Native, clock: Clock | undefined) {
+    this.#native = native;
+    this.#clock = clock;
+  }
+
+  static async open(options: LevelDatabaseOptions): Promise<LevelDatabase> {
+    const { directory, tuning = {}, clock } = options;
+    // Constructed only now, because a ClassicLevel starts to open by itself.
+    const native = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
+      keyEncoding: 'view',
+      valueEncoding: 'view',
+      cacheSize: tuning.cacheBytes ?? 32 * MEBIBYTE,
+      writeBufferSize: tuning.writeBufferBytes ?? WRITE_BUFFER_BYTES,
+      maxFileSize: tuning.fileBytes ?? FILE_BYTES,
+      maxOpenFiles: tuning.openFilesMax ?? 1000,
+    });
+    await native.open();
+    return new LevelDatabase(native, clock);
+  }
+
+  /**
+   * Throws when another process has the database open. LevelDB takes its lock first, and changes
+   * nothing when it may open neither an existing nor a new database.
+   */
+  static async requireUnlocked(directory: string): Promise<void> {
+    const native = new ClassicLevel(directory, { createIfMissing: false, errorIfExists: true });
+    try {
+      await native.open();
+    } catch (cause) {
+      if (isLocked(cause)) throw openFailure(directory, cause);
+    } finally {
+      await native.close();
+    }
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#native.getSync(key);
+  }
+
+  /** One page of the newest state. Writes wait until it is read. */
+  scan(options: Omit<ScanOptions, 'snapshot'>): Promise<ScanPage> {
+    return this.#lock.read(async () => {
+      assert(!this.#isWriting, 'An iterator was opened during a LevelDB write');
+      this.#openIterators += 1;
+      try {
+        return await this.#readPage(options);
+      } finally {
+        this.#openIterators -= 1;
+      }
+    });
+  }
+
+  /** `beforeCommit` runs when the batch is built and nothing of it is visible yet. */
+  async write(
+    operations: readonly WriteOperation[],
+    beforeCommit?: () => Promise<void>,
+  ): Promise<void> {
+    // A chained batch copies each operation straight into LevelDB: half the time of an array.
+    const batch = this.#native.batch();
+    try {
+      for (const [at, operation] of operations.entries()) {
+        if (at > 0 && at % PIECE_OPERATIONS === 0) await this.yieldToEventLoop();
+        if (operation.type === 'put') batch.put(operation.key, operation.value);
+        else batch.del(operation.key);
+      }
+      await beforeCommit?.();
+      await this.#lock.write(() => this.#commit(() => batch.write({ sync: true })));
+    } finally {
+      await batch.close();
+    }
+  }
+
+  compact({ start, end }: KeyRange): Promise<void> {
+    return this.#native.compactRange(start, end.length === 0 ? ABOVE_ALL_KEYS : end);
+  }
+
+  stats(): EngineStats {
+    const property = (name: string): string => this.#native.getProperty(`leveldb.${name}`);
+    const inMemory = Number(property('approximate-memory-usage'));
+    return {
+      filesAtLevel0: Number(property('num-files-at-level0')),
+      bytes: inMemory + bytesInFiles(property('stats')),
+    };
+  }
+
+  close(): Promise<void> {
+    return this.#native.close();
+  }
+
+  async yieldToEventLoop(): Promise<void> {
+    if (this.#clock !== undefined) await letOthersGoOn(this.#clock);
+  }
+
+  async #commit(write: () => Promise<void>): Promise<void> {
+    assert(this.#openIterators === 0, 'LevelDB received a write while an iterator was open');
+    if (this.#failure !== undefined) throw this.#failure;
+    this.#isWriting = true;
+    try {
+      await write();
+    } catch (error) {
+      this.#failure = error;
+      throw error;
+    } finally {
+      this.#isWriting = false;
+    }
+  }
+
+  async #readPage(options: Omit<ScanOptions, 'snapshot'>): Promise<ScanPage> {
+    const { start, end, bytesMax, reverse = false, keysOnly = false } = options;
+    const page = new PageBuilder(options);
+    const iterator = this.#native.iterator({
+      gte: start,
+      ...(end.length > 0 && { lt: end }),
+      reverse,
+      values: !keysOnly,
+      // LevelDB stops a fetch once it holds more than this.
+      highWaterMarkBytes: Math.min(bytesMax, FETCH_BYTES_MAX) - 1,
+    });
+    try {
+      for (;;) {
+        // One entry more than the page takes tells whether there are more.
+        const fetched = await iterator.nextv(Math.min(page.room + 1, FETCH_MAX));
+        if (fetched.length === 0) return page.finish(false);
+        for (const [key, value] of fetched) {
+          if (!page.add({ key, value: keysOnly ? EMPTY : value })) return page.finish(true);
+        }
+      }
+    } finally {
+      await iterator.close();
+    }
+  }
+}
+
+/** Sums the column of sizes of LevelDB's table of levels: level, files, size in MiB, times. */
+function bytesInFiles(stats: string): number {
+  let bytes = 0;
+  for (const line of stats.split('\n')) {
+    const [level, , size] = line.trim().split(/\s+/);
+    if (level !== undefined && /^\d+$/.test(level)) bytes += Number(size) * MEBIBYTE;
+  }
+  return bytes;
+}
