@@ -36,7 +36,7 @@ function done(hash: Uint8Array): HashAnswer {
   return { type: 'done', hash };
 }
 
-function patrol(intervalMs = INTERVAL_MS): HashPatrol {
+function patrol(intervalMs = INTERVAL_MS, isUrgent = false): HashPatrol {
   const hashes: ReplicaHashes = {
     compute: async (shardId) => {
       computed.push(shardId);
@@ -61,6 +61,7 @@ function patrol(intervalMs = INTERVAL_MS): HashPatrol {
       return answer();
     },
     intervalMs,
+    isUrgent,
   });
   built.start();
   return built;
@@ -81,6 +82,20 @@ describe('the patrol that compares replicas', () => {
       assert.ok(times >= 4 && times <= 5, `shard ${id} was compared ${times} times`);
     }
     assert.deepEqual(verified, []);
+    built.close();
+  });
+
+  test('after an upgrade compares a shard within minutes, until it is found equal', async () => {
+    const minute = 60_000;
+    cluster.addShard({ id: 4 });
+    answers.delete(3);
+    const built = patrol(24 * 60 * minute, true);
+    await run(21 * minute);
+    const incomplete = computed.length;
+    assert.ok(incomplete >= 2, `compared ${incomplete} times`);
+    answers.set(3, () => done(GOOD));
+    await run(120 * minute);
+    assert.equal(computed.length, incomplete + 1);
     built.close();
   });
 

@@ -23,6 +23,8 @@ export interface HashPatrolOptions {
   readonly caller: HashCaller;
   /** Each shard is compared so often; never when 0. */
   readonly intervalMs: number;
+  /** The replicas may differ (ADR 0036), so each shard is compared soon, not within an interval. */
+  readonly isUrgent?: boolean | undefined;
 }
 
 const LOOK_MS = 1000;
@@ -35,11 +37,16 @@ const COMPUTE_MS_MAX = 5 * 60_000;
 const SILENCES_MAX = 10;
 /** Replicas differ, and too few were heard to say which one is wrong. */
 const RECHECK_MS = 60_000;
+/** Urgent checks are spread over this time. */
+const URGENT_MS = 10 * 60_000;
 
 export class HashPatrol {
   readonly #options: HashPatrolOptions;
   /** When each led shard is due; a shard that is new here waits a random part of the interval. */
   readonly #dueAt = new Map<ShardId, number>();
+  /** Shards whose replicas were found equal during the urgent period. */
+  readonly #verified = new Set<ShardId>();
+  #urgentUntil = 0;
   #timer: Timer | undefined;
   #isChecking = false;
   #isClosed = false;
@@ -49,8 +56,10 @@ export class HashPatrol {
   }
 
   start(): void {
-    if (this.#options.intervalMs === 0) return;
-    this.#timer ??= every(this.#options.clock, LOOK_MS, () => this.#look());
+    const { clock, intervalMs, isUrgent } = this.#options;
+    if (intervalMs === 0) return;
+    if (isUrgent === true) this.#urgentUntil = clock.now() + intervalMs;
+    this.#timer ??= every(clock, LOOK_MS, () => this.#look());
   }
 
   close(): void {
@@ -63,7 +72,7 @@ export class HashPatrol {
     const meta = this.#nextDue();
     if (meta === undefined || this.#isChecking) return;
     this.#isChecking = true;
-    this.#dueAt.set(meta.id, clock.now() + this.#options.intervalMs);
+    this.#dueAt.set(meta.id, clock.now() + this.#intervalOf(meta.id));
     this.#check(meta)
       .catch((error: unknown) => {
         // Leadership moves, stores go away: the next round finds the shard again.
@@ -77,21 +86,29 @@ export class HashPatrol {
   }
 
   #nextDue(): ShardMeta | undefined {
-    const { clock, random, localStore, intervalMs } = this.#options;
+    const { clock, random, localStore } = this.#options;
     const led = (localStore()?.shards() ?? []).filter((shard) => shard.isLeader);
     const now = clock.now();
     let next: ShardMeta | undefined;
     let nextDue = now;
     for (const { meta } of led) {
       const due = this.#dueAt.get(meta.id);
-      if (due === undefined) this.#dueAt.set(meta.id, now + between(random, 0, intervalMs));
-      else if (due <= nextDue) {
+      if (due === undefined) {
+        this.#dueAt.set(meta.id, now + between(random, 0, this.#intervalOf(meta.id)));
+      } else if (due <= nextDue) {
         next = meta;
         nextDue = due;
       }
     }
     if (this.#dueAt.size > led.length) this.#forgetOthers(led);
     return next;
+  }
+
+  /** An urgent check is repeated until it finds the replicas equal. */
+  #intervalOf(shardId: ShardId): number {
+    const { clock, intervalMs } = this.#options;
+    const isUrgent = clock.now() < this.#urgentUntil && !this.#verified.has(shardId);
+    return isUrgent ? Math.min(URGENT_MS, intervalMs) : intervalMs;
   }
 
   #forgetOthers(led: readonly LocalShard[]): void {
@@ -106,6 +123,10 @@ export class HashPatrol {
     const meta = localStore()?.shard(shardId)?.meta ?? before;
     const verdict = judgeHashes(await this.#collect(meta, index));
     this.#count(verdict.type);
+    if (verdict.type === 'equal' && clock.now() < this.#urgentUntil) {
+      this.#verified.add(shardId);
+      this.#dueAt.set(shardId, clock.now() + this.#options.intervalMs);
+    }
     if (verdict.type !== 'different') return;
     observer.log.error(
       { shard: shardId, index, hashes: verdict.hashes },
