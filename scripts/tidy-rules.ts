@@ -27,8 +27,13 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     builtins: {
       'blob-engine/blob-files.ts': 'all',
       'files.ts': 'all',
+      'level-db/open-database.ts': 'all',
+      'level-files/database-files.ts': 'all',
+      'level-files/first-start.ts': 'all',
       'level-files/info-log.ts': 'all',
       'level-files/inspection.ts': 'all',
+      'level-files/misordered-keys.ts': ['node:path'],
+      'level-files/order-marker.ts': 'all',
       'open-storage.ts': 'all',
       'segment-log/log-files.ts': 'all',
       'segment-log/segment-codec.ts': ['node:zlib'],

@@ -1,17 +1,13 @@
 // What the node program does: reads its configuration, opens the real ports, builds the node and
 // serves until it is told to stop. The process around it is main.ts.
 
-import { mkdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { SystemClock } from '../kernel/clock.ts';
-import { MatrixError } from '../kernel/errors.ts';
 import { formatHostPort } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
-import { BallastFile } from './disk/ballast-file.ts';
-import { diskSpaceOf } from './disk/disk-space.ts';
-import { makeRoomToOpen } from './disk/disk-watch.ts';
+import { openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
 import type { NodeObserver } from './observer.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
@@ -19,7 +15,6 @@ import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
 import { serverLimits } from './server/limits.ts';
 import type { MetricsText } from './server/routes/health-routes.ts';
-import { openStorage } from './storage/open-storage.ts';
 import { storeLimitsFor } from './store/space/limits.ts';
 import { NodeTransport } from './transport/node-transport.ts';
 import { TcpWire } from './transport/tcp-wire.ts';
@@ -50,19 +45,15 @@ export async function runNode(
   const clock = new SystemClock();
   const random = new SystemRandom();
   const { observer } = observed;
-  await makeDirectory(config.dataDirectory);
-  const diskSpace = diskSpaceOf(config.dataDirectory);
-  const ballast = new BallastFile({ path: join(config.dataDirectory, 'ballast'), random });
-  await makeRoomToOpen({ diskSpace, thresholds: config.diskThresholds, ballast, observer });
-  const { capacityBytes } = await diskSpace();
   const onFatal = (error: unknown): void => {
     observer.log.error({ error }, 'The node cannot go on');
     host.die(error);
   };
-  const directory = join(config.dataDirectory, 'db');
-  const freeBytes = async (): Promise<number> => (await diskSpace()).freeBytes;
-  const storage = { directory, capacityBytes, freeBytes, v8Version: host.v8Version };
-  const engine = await openStorage({ ...storage, clock, observer, onFailure: onFatal });
+  const opening = { clock, random, observer, v8Version: host.v8Version, onFailure: onFatal };
+  const { engine, diskSpace, ballast, capacityBytes, isUpgraded } = await openDataDirectory(
+    config,
+    opening,
+  );
   host.hasOpened();
   const limits = serverLimits(config);
   let node: Node | undefined;
@@ -86,7 +77,7 @@ export async function runNode(
   });
   const ports = { clock, random, observer, engine, transport, diskSpace, ballast, onFatal };
   const replicaLimits = storeLimitsFor(capacityBytes);
-  node = await build(ports, { ...config, replicaLimits, version: await readVersion() });
+  node = await build(ports, { ...config, replicaLimits, isUpgraded, version: await readVersion() });
   const { kv, admin } = node;
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
@@ -129,13 +120,4 @@ async function stopServing({ node, http, grpc }: Serving): Promise<void> {
 
 async function metricsOf(observed: NodeObserver): Promise<MetricsText> {
   return { contentType: observed.metricsContentType, body: await observed.metricsText() };
-}
-
-async function makeDirectory(path: string): Promise<void> {
-  try {
-    await mkdir(path, { recursive: true });
-  } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new MatrixError('UNAVAILABLE', `Cannot use data directory ${path}: ${reason}`);
-  }
 }

@@ -1,7 +1,7 @@
 // What the files beside LevelDB have in common: those of the log, and those of large values.
 
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 export interface NumberedFile {
   readonly number: number;
@@ -37,6 +37,14 @@ export async function writeAll(
 
 export function isMissing(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT';
+}
+
+/** Creates or replaces a small file, and resolves when it survives a power loss. Not atomic. */
+export async function writeDurably(path: string, text: string): Promise<void> {
+  await using handle = await open(path, 'w');
+  await handle.writeFile(text);
+  await handle.sync();
+  await syncDirectory(dirname(path));
 }
 
 /** What was made or removed there survives the loss of power. */

@@ -1,7 +1,7 @@
 // Opens what a node keeps on its disk: LevelDB, and beside it the blob files, the log, and the
 // tally of its writes.
 
-import { open, readFile, rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../kernel/clock.ts';
 import { DamageError } from '../../kernel/damage.ts';
@@ -14,7 +14,7 @@ import { paceBufferCollection } from './buffer-garbage.ts';
 import { openRecord } from './checksum.ts';
 import type { Engine } from './engine.ts';
 import { openFailure } from './engine-errors.ts';
-import { isMissing, syncDirectory } from './files.ts';
+import { isMissing, writeDurably } from './files.ts';
 import { identKey } from './keys.ts';
 import { LevelEngine, type LevelEngineOptions, tuningFor } from './level-engine.ts';
 import { LoggedEngine } from './logged-engine/logged-engine.ts';
@@ -117,15 +117,8 @@ async function admitLoss(
 }
 
 /** Resolves when the note survives the loss of power. */
-export async function writeLossNote(directory: string, reason: string): Promise<void> {
-  const handle = await open(join(directory, LOSS_NOTE), 'w');
-  try {
-    await handle.writeFile(reason);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  await syncDirectory(directory);
+export function writeLossNote(directory: string, reason: string): Promise<void> {
+  return writeDurably(join(directory, LOSS_NOTE), reason);
 }
 
 async function readLossNote(directory: string): Promise<string | undefined> {

@@ -1,10 +1,17 @@
-// Opens LevelDB only after its files have been checked (ADR 0016).
+// Opens LevelDB only after its files have been checked (ADR 0016), and repairs the keys that older
+// versions of MatrixKV left misordered (ADR 0036).
 
+import { dirname } from 'node:path';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { Observer } from '../../../kernel/observer.ts';
+import type { WriteOperation } from '../engine.ts';
 import { openFailure } from '../engine-errors.ts';
+import { syncDirectory } from '../files.ts';
+import { type DatabaseFiles, findFiles } from '../level-files/database-files.ts';
 import { keepInfoLogs } from '../level-files/info-log.ts';
 import { inspectFiles } from '../level-files/inspection.ts';
+import { findRepairs } from '../level-files/misordered-keys.ts';
+import { isMarkedOrdered, markOrdered } from '../level-files/order-marker.ts';
 import { LevelDatabase, type LevelDatabaseOptions } from './level-database.ts';
 
 export interface OpenOptions extends LevelDatabaseOptions {
@@ -14,6 +21,11 @@ export interface OpenOptions extends LevelDatabaseOptions {
    * opened, which removes the traces. Without it such a database is refused as damaged.
    */
   readonly onLoss?: (reason: string) => Promise<void>;
+  /**
+   * The directory was last used by a version that could misorder keys. What it misread, or a delete
+   * that it lost, shows only when replicas are compared.
+   */
+  readonly onUpgrade?: () => void;
 }
 
 /** Fails with a MatrixError that tells the operator what to do. */
@@ -22,8 +34,7 @@ export function openDatabase(options: OpenOptions): Promise<LevelDatabase> {
   return keepInfoLogs(directory, async () => {
     await LevelDatabase.requireUnlocked(directory);
     try {
-      await requireIntact(options);
-      return await LevelDatabase.open(options);
+      return await checkAndOpen(options);
     } catch (cause) {
       // A process that opened the database in the meantime changes its files while they are read.
       await LevelDatabase.requireUnlocked(directory);
@@ -32,10 +43,42 @@ export function openDatabase(options: OpenOptions): Promise<LevelDatabase> {
   });
 }
 
-async function requireIntact({ directory, onLoss }: OpenOptions): Promise<void> {
-  const loss = await inspectFiles(directory);
+async function checkAndOpen(options: OpenOptions): Promise<LevelDatabase> {
+  const { directory } = options;
+  const files = await findFiles(directory);
+  if (files !== undefined) await requireIntact(files, options);
+  const repairs = files === undefined ? [] : await repairsFor(files, options);
+  const database = await LevelDatabase.open(options);
+  try {
+    // LevelDB syncs neither the rename of CURRENT nor the entry of a new directory.
+    await syncDirectory(directory);
+    if (files === undefined) await syncDirectory(dirname(directory));
+    await database.write(repairs);
+    await markOrdered(directory);
+    return database;
+  } catch (error) {
+    await database.close();
+    throw error;
+  }
+}
+
+async function requireIntact(files: DatabaseFiles, { onLoss }: OpenOptions): Promise<void> {
+  const loss = await inspectFiles(files);
   if (loss === undefined) return;
-  await LevelDatabase.requireUnlocked(directory);
+  await LevelDatabase.requireUnlocked(files.directory);
   if (onLoss === undefined) throw new DecodeError(loss);
   await onLoss(loss);
+}
+
+async function repairsFor(files: DatabaseFiles, options: OpenOptions): Promise<WriteOperation[]> {
+  if (await isMarkedOrdered(files)) return [];
+  const { directory, observer, onUpgrade } = options;
+  const bytes = files.manifest.tables.reduce((sum, { size }) => sum + size, 0);
+  observer.log.info({ directory, bytes }, 'Checking LevelDB for misordered keys');
+  const repairs = await findRepairs(files);
+  if (repairs.length > 0) {
+    observer.log.warn({ directory, keys: repairs.length }, 'Repairing misordered keys');
+  }
+  onUpgrade?.();
+  return repairs;
 }

@@ -6,14 +6,8 @@
 // record unfinished, with nothing behind it: that is how a log may end. A record that is broken
 // while another one follows was whole once, and is damage. LevelDB skips both in silence.
 
+import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { crc32c, unmask } from './crc32c.ts';
-
-export interface LogContent {
-  /** Views on the memory of the file, where a record lies in one piece. */
-  readonly records: readonly Buffer[];
-  /** Where the first record lies that was whole once and is not any more; `records` ends there. */
-  readonly damagedAt?: number;
-}
 
 interface Fragment {
   readonly at: number;
@@ -26,36 +20,47 @@ const HEADER_BYTES = 7;
 const [BROKEN, FULL, FIRST, LAST] = [0, 1, 2, 4];
 const NOTHING = Buffer.alloc(0);
 
-export function readLogRecords(file: Buffer): LogContent {
-  const records: Buffer[] = [];
+/** Throws DecodeError at the first record that was complete once and is broken now. */
+export async function* readLogRecords(file: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let offset = 0;
   let begun: Fragment[] = [];
   let brokenAt: number | undefined;
-  for (const fragment of fragmentsOf(file)) {
-    const { type, at } = fragment;
-    const isStart = type === FULL || type === FIRST;
-    if (isStart) {
-      const damagedAt = brokenAt ?? begun[0]?.at;
-      if (damagedAt !== undefined) return { records, damagedAt };
-    }
-    if (type === BROKEN || (!isStart && begun.length === 0)) {
-      brokenAt ??= begun[0]?.at ?? at;
+  for await (const piece of inWholeBlocks(file)) {
+    for (const fragment of fragmentsOf(piece, offset)) {
+      const { type, at } = fragment;
+      const isStart = type === FULL || type === FIRST;
+      const damagedAt = isStart ? (brokenAt ?? begun[0]?.at) : undefined;
+      if (damagedAt !== undefined) throw new DecodeError(`the record at ${damagedAt} is broken`);
+      if (type === BROKEN || (!isStart && begun.length === 0)) {
+        brokenAt ??= begun[0]?.at ?? at;
+        begun = [];
+        continue;
+      }
+      begun.push(fragment);
+      if (type !== FULL && type !== LAST) continue;
+      yield begun.length === 1 ? fragment.bytes : Buffer.concat(begun.map(({ bytes }) => bytes));
       begun = [];
-      continue;
     }
-    begun.push(fragment);
-    if (type !== FULL && type !== LAST) continue;
-    records.push(
-      begun.length === 1 ? fragment.bytes : Buffer.concat(begun.map(({ bytes }) => bytes)),
-    );
-    begun = [];
+    offset += piece.length;
   }
-  return { records };
+}
+
+/** A read may end anywhere. Only the last of these pieces ends within a block. */
+async function* inWholeBlocks(file: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let rest: Buffer = NOTHING;
+  for await (const chunk of file) {
+    const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+    const end = bytes.length - (bytes.length % BLOCK_BYTES);
+    yield bytes.subarray(0, end);
+    rest = bytes.subarray(end);
+  }
+  yield rest;
 }
 
 /** A broken one stands for all that is left of its block, as its length may be what is wrong. */
-function* fragmentsOf(file: Buffer): Iterable<Fragment> {
-  for (let start = 0; start < file.length; start += BLOCK_BYTES) {
-    const block = file.subarray(start, start + BLOCK_BYTES);
+function* fragmentsOf(piece: Buffer, offset: number): Iterable<Fragment> {
+  for (let start = offset; start < offset + piece.length; start += BLOCK_BYTES) {
+    const block = piece.subarray(start - offset, start - offset + BLOCK_BYTES);
     let at = 0;
     while (at + HEADER_BYTES <= block.length) {
       const length = block.readUInt16LE(at + 4);

@@ -2,12 +2,18 @@
 // record holds what there was when the database was opened last.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
-import { readLogRecords } from './log-records.ts';
 import { VarintReader } from './varint-reader.ts';
 
+export interface Table {
+  readonly level: number;
+  readonly number: number;
+  readonly size: number;
+  /** As the table stores it, one character per byte. */
+  readonly smallestKey: string;
+}
+
 export interface Manifest {
-  /** Sizes in bytes, by number. */
-  readonly tables: ReadonlyMap<number, number>;
+  readonly tables: readonly Table[];
   /** Logs from this number on hold writes that are in no table yet. */
   readonly firstLog: number;
   /** Every operation has a number; all up to this one had been written when the last record was. */
@@ -26,19 +32,17 @@ const TAG = {
 } as const;
 
 /** Throws DecodeError when the file is damaged. */
-export function readManifest(file: Buffer): Manifest {
-  const { records, damagedAt } = readLogRecords(file);
-  if (damagedAt !== undefined) throw new DecodeError(`the record at ${damagedAt} is broken`);
-  const tables = new Map<number, number>();
+export async function readManifest(records: AsyncIterable<Buffer>): Promise<Manifest> {
+  const tables = new Map<number, Table>();
   const numbers = new Map<number, number>();
-  for (const record of records) applyChange(new VarintReader(record), { tables, numbers });
+  for await (const record of records) applyChange(new VarintReader(record), { tables, numbers });
   const numberOf = (tag: number): number => {
     const number = numbers.get(tag);
     if (number === undefined) throw new DecodeError('records are missing at its end');
     return number;
   };
   return {
-    tables,
+    tables: [...tables.values()],
     firstLog: numberOf(TAG.logNumber),
     lastSequence: numberOf(TAG.lastSequence),
   };
@@ -46,7 +50,7 @@ export function readManifest(file: Buffer): Manifest {
 
 function applyChange(
   change: VarintReader,
-  { tables, numbers }: { tables: Map<number, number>; numbers: Map<number, number> },
+  { tables, numbers }: { tables: Map<number, Table>; numbers: Map<number, number> },
 ): void {
   while (!change.isAtEnd) {
     const tag = change.number();
@@ -71,9 +75,8 @@ function applyChange(
       case TAG.newFile: {
         // A table that moves to another level is deleted and made anew in one change, in this
         // order.
-        change.number();
-        tables.set(change.number(), change.number());
-        change.bytes();
+        const [level, number, size] = [change.number(), change.number(), change.number()];
+        tables.set(number, { level, number, size, smallestKey: change.latin1(change.number()) });
         change.bytes();
         break;
       }

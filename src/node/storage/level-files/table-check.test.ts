@@ -8,7 +8,8 @@ import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import { SILENT } from '../../../kernel/observer.ts';
 import { drawBytes, SeededRandom } from '../../../kernel/random.ts';
 import { LevelEngine } from '../level-engine.ts';
-import { checkTable, PIECE_BYTES, type TableFile } from './table-check.ts';
+import { checkTable } from './table-check.ts';
+import { PIECE_BYTES, type TableFile } from './table-format.ts';
 
 /** Many small blocks, and one that is larger than what is read at a time. */
 const VALUE_BYTES = [...Array.from({ length: 300 }, () => 4_000), PIECE_BYTES + 1_000, 4_000];

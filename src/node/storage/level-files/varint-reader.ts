@@ -26,20 +26,29 @@ export class VarintReader {
   }
 
   byte(): number {
-    return this.raw(1).readUInt8(0);
+    return this.#buffer[this.#advance(1)] ?? 0;
   }
 
   /** A view on the same memory. */
   raw(length: number): Buffer {
-    const end = this.#at + length;
-    if (end > this.#buffer.length) throw new DecodeError('it ends early');
-    const bytes = this.#buffer.subarray(this.#at, end);
-    this.#at = end;
-    return bytes;
+    return this.#buffer.subarray(this.#advance(length), this.#at);
+  }
+
+  /** One character per byte. */
+  latin1(length: number): string {
+    return this.#buffer.toString('latin1', this.#advance(length), this.#at);
   }
 
   /** Length, then the bytes. */
   bytes(): Buffer {
     return this.raw(this.number());
+  }
+
+  /** Returns the position before the step. */
+  #advance(length: number): number {
+    const start = this.#at;
+    if (start + length > this.#buffer.length) throw new DecodeError('it ends early');
+    this.#at += length;
+    return start;
   }
 }

@@ -1,0 +1,58 @@
+// Opens a node's data directory: the storage in `db`, and the ballast file next to it.
+
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { DiskSpace } from '../kernel/disk-level.ts';
+import { MatrixError } from '../kernel/errors.ts';
+import type { Random } from '../kernel/random.ts';
+import type { Config } from './config/config.ts';
+import { BallastFile } from './disk/ballast-file.ts';
+import { diskSpaceOf } from './disk/disk-space.ts';
+import { makeRoomToOpen } from './disk/disk-watch.ts';
+import type { Engine } from './storage/engine.ts';
+import { openStorage, type StorageOptions } from './storage/open-storage.ts';
+
+export interface DataDirectory {
+  readonly engine: Engine;
+  readonly diskSpace: () => Promise<DiskSpace>;
+  readonly ballast: BallastFile;
+  readonly capacityBytes: number;
+  /** An older version used the directory last (ADR 0036). */
+  readonly isUpgraded: boolean;
+}
+
+type Options = Pick<StorageOptions, 'clock' | 'observer' | 'v8Version' | 'onFailure'> & {
+  readonly random: Random;
+};
+
+export async function openDataDirectory(
+  { dataDirectory, diskThresholds }: Config,
+  { random, ...options }: Options,
+): Promise<DataDirectory> {
+  await makeDirectory(dataDirectory);
+  const diskSpace = diskSpaceOf(dataDirectory);
+  const ballast = new BallastFile({ path: join(dataDirectory, 'ballast'), random });
+  const { observer } = options;
+  await makeRoomToOpen({ diskSpace, thresholds: diskThresholds, ballast, observer });
+  const { capacityBytes } = await diskSpace();
+  let isUpgraded = false;
+  const engine = await openStorage({
+    ...options,
+    directory: join(dataDirectory, 'db'),
+    capacityBytes,
+    freeBytes: async () => (await diskSpace()).freeBytes,
+    onUpgrade: () => {
+      isUpgraded = true;
+    },
+  });
+  return { engine, diskSpace, ballast, capacityBytes, isUpgraded };
+}
+
+async function makeDirectory(path: string): Promise<void> {
+  try {
+    await mkdir(path, { recursive: true });
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new MatrixError('UNAVAILABLE', `Cannot use data directory ${path}: ${reason}`);
+  }
+}

@@ -1,0 +1,114 @@
+// Databases as released versions left them: written under a snapshot, so that LevelDB 1.20 has
+// split the versions of a key between two tables.
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { ClassicLevel } from 'classic-level';
+import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import { SILENT } from '../../src/kernel/observer.ts';
+import { drawBytes, SeededRandom } from '../../src/kernel/random.ts';
+import { LevelEngine } from '../../src/node/storage/level-engine.ts';
+import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
+
+type Database = ClassicLevel<string, string>;
+
+const MIB = 1024 * 1024;
+/** Long enough to fill the block that `b` leaves almost full. */
+const KEY = 'k'.repeat(200);
+const SYNC = { sync: true };
+
+async function withLevel<Result>(directory: string, work: (db: Database) => Promise<Result>) {
+  const database = new ClassicLevel(directory, { maxFileSize: MIB, compression: false });
+  await database.open();
+  try {
+    return await work(database);
+  } finally {
+    await database.close();
+  }
+}
+
+/** Compacting a range without keys only writes the memtable to a table. */
+const flush = (database: Database) => database.compactRange('~', '~');
+
+/**
+ * The table that starts with `a` reaches its size with the newer version of KEY, so the older one
+ * starts the next table. `inverted` then moves only the first table down.
+ */
+async function misorder(database: Database, state: 'split' | 'inverted', newest?: string) {
+  const filler = (length: number) => Buffer.from(drawBytes(new SeededRandom(1), length / 2));
+  const put = (key: string, value: string) => database.put(key, value, SYNC);
+  // Two tables in level 2, so that a compaction of one does not take its neighbour's keys along.
+  for (const key of 'az') {
+    await put(key, '');
+    await flush(database);
+  }
+  await put('a', '');
+  await put(KEY, 'old');
+  await put('z', 'last');
+  await flush(database);
+  await put('a', filler(MIB - 2000).toString('hex'));
+  await put('b', filler(4000).toString('hex'));
+  await using _snapshot = database.snapshot();
+  await (newest === undefined ? database.del(KEY, SYNC) : put(KEY, newest));
+  await database.compactRange('a', state === 'split' ? 'z' : 'a');
+  const borders = database.getProperty('leveldb.sstables').split(`'${KEY}'`).length - 1;
+  assert.equal(borders, 2, 'The key ends one table and starts another');
+  assert.equal(database.getSync(KEY), state === 'split' ? newest : 'old');
+}
+
+async function directoryFor(context: TestContext): Promise<string> {
+  const directory = await makeDirectory();
+  context.after(() => removeDirectory(directory));
+  return directory;
+}
+
+/** Reads KEY at the start, and again after compactions that would drop a misplaced tombstone. */
+async function start(directory: string) {
+  let [repaired, isUpgraded] = [0, false];
+  const warn = (fields: object) => {
+    repaired = (fields as { keys: number }).keys;
+  };
+  const onUpgrade = () => {
+    isUpgraded = true;
+  };
+  const observer = { ...SILENT, log: { ...SILENT.log, warn } };
+  const engine = await LevelEngine.open({ directory, observer, onUpgrade });
+  const value = engine.get(utf8(KEY))?.toString();
+  await engine.compact({ start: utf8('a'), end: utf8('b') });
+  await engine.compact({ start: EMPTY, end: EMPTY });
+  assert.equal(engine.get(utf8(KEY))?.toString(), value);
+  assert.equal(engine.get(utf8('z'))?.toString(), 'last');
+  await engine.close();
+  return { value, repaired, isUpgraded };
+}
+
+for (const state of ['split', 'inverted'] as const) {
+  for (const value of ['new', undefined]) {
+    test(`the first start repairs a ${state} ${value ? 'put' : 'delete'}, once`, async (t) => {
+      const directory = await directoryFor(t);
+      await withLevel(directory, (database) => misorder(database, state, value));
+      assert.deepEqual(await start(directory), { value, repaired: 1, isUpgraded: true });
+      assert.deepEqual(await start(directory), { value, repaired: 0, isUpgraded: false });
+    });
+  }
+}
+
+for (const place of ['log', 'level 0']) {
+  test(`the repair keeps a later write that is still in LevelDB's ${place}`, async (t) => {
+    const directory = await directoryFor(t);
+    await withLevel(directory, async (database) => {
+      await misorder(database, 'inverted');
+      await database.put(KEY, 'latest', SYNC);
+      if (place === 'level 0') await flush(database);
+    });
+    assert.deepEqual(await start(directory), { value: 'latest', repaired: 0, isUpgraded: true });
+  });
+}
+
+test('the check runs again after a rollback to an older version', async (t) => {
+  const directory = await directoryFor(t);
+  await withLevel(directory, (database) => misorder(database, 'inverted', 'new'));
+  await start(directory);
+  await withLevel(directory, async () => {});
+  assert.equal((await start(directory)).isUpgraded, true);
+});
