@@ -1,6 +1,7 @@
 // Opens LevelDB only after its files have been checked (ADR 0016), and repairs the keys that older
 // versions of MatrixKV left misordered (ADR 0036).
 
+import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { Observer } from '../../../kernel/observer.ts';
@@ -8,6 +9,7 @@ import type { WriteOperation } from '../engine.ts';
 import { openFailure } from '../engine-errors.ts';
 import { syncDirectory } from '../files.ts';
 import { type DatabaseFiles, findFiles } from '../level-files/database-files.ts';
+import { leftoversOfFirstStart } from '../level-files/first-start.ts';
 import { keepInfoLogs } from '../level-files/info-log.ts';
 import { inspectFiles } from '../level-files/inspection.ts';
 import { findRepairs } from '../level-files/misordered-keys.ts';
@@ -45,7 +47,7 @@ export function openDatabase(options: OpenOptions): Promise<LevelDatabase> {
 
 async function checkAndOpen(options: OpenOptions): Promise<LevelDatabase> {
   const { directory } = options;
-  const files = await findFiles(directory);
+  const files = await findFilesOrReset(directory);
   if (files !== undefined) await requireIntact(files, options);
   const repairs = files === undefined ? [] : await repairsFor(files, options);
   const database = await LevelDatabase.open(options);
@@ -60,6 +62,15 @@ async function checkAndOpen(options: OpenOptions): Promise<LevelDatabase> {
     await database.close();
     throw error;
   }
+}
+
+/** A directory that never held data is a new directory, whatever state its files are in. */
+async function findFilesOrReset(directory: string): Promise<DatabaseFiles | undefined> {
+  const leftovers = await leftoversOfFirstStart(directory);
+  if (leftovers.length === 0) return findFiles(directory);
+  await LevelDatabase.requireUnlocked(directory);
+  for (const path of leftovers) await rm(path);
+  return undefined;
 }
 
 async function requireIntact(files: DatabaseFiles, { onLoss }: OpenOptions): Promise<void> {
