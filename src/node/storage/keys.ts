@@ -26,6 +26,7 @@
 //   0x08 | file | offset (u32)            the keys of the values that lie there
 //   0x10 | user key                       user data, not prefixed by shard: a split moves nothing
 //   0x20 | kind (u8) | id ...             what Prophet knows
+//   0xff (32 times)                       an empty record that ends the key space
 
 import { assert, assertSafeInteger } from '../../kernel/assert.ts';
 import { DecodeError, readU64, writeU64 } from '../../kernel/byte-codec.ts';
@@ -57,6 +58,12 @@ const PART_BYTES = 10;
 const LOG_KEY_BYTES = 18;
 const CHUNK_KEY_BYTES = 13;
 const CHUNKS_MAX = 0x1_0000_0000;
+
+/**
+ * Above all other keys, and invisible to scans. A jump to the end of the database stops at this
+ * record, instead of stepping over the tombstones of the last shard.
+ */
+export const END_KEY: Uint8Array = Buffer.alloc(32, 0xff);
 
 export function identKey(): Uint8Array {
   return Buffer.concat([Uint8Array.of(NODE), utf8('ident')]);

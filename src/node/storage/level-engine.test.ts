@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
@@ -198,10 +198,11 @@ test('compact() gives space back, and scans leave nothing behind that holds it',
   await engine.write([{ type: 'delete', key }]);
   await engine.compact(ALL);
   assert.ok(engine.stats().bytes < value.length);
-  assert.deepEqual(
-    (await readdir(directory)).filter((name) => name.endsWith('.ldb')),
-    [],
+  const [table = '', ...others] = (await readdir(directory)).filter((name) =>
+    name.endsWith('.ldb'),
   );
+  assert.deepEqual(others, []);
+  assert.ok((await stat(join(directory, table))).size < 256, 'Only the end key is left');
 });
 
 test('open() takes its tuning and says what it opened', async (context) => {

@@ -1,4 +1,5 @@
-// The only file that calls classic-level. It enforces two rules:
+// The only file that calls classic-level. It enforces two rules, and works around two bugs of
+// its dependencies (`ANCHOR` and `requireNoReadError`):
 //
 // - LevelDB receives no write while one of its snapshots is open, because LevelDB 1.20 would later
 //   return stale values (ADR 0036). Iterators and the asynchronous `get`, `getMany`, `has` and
@@ -6,12 +7,13 @@
 // - Every write is synced. LevelDB rotates its log without syncing the old file, so a later synced
 //   write could survive a power loss that an earlier unsynced write does not.
 
-import { ClassicLevel } from 'classic-level';
+import { ClassicLevel, type Iterator } from 'classic-level';
 import { assert } from '../../../kernel/assert.ts';
-import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
+import { EMPTY, earlierEnd, type KeyRange } from '../../../kernel/bytes.ts';
 import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
 import type { EngineStats, ScanOptions, ScanPage, WriteOperation } from '../engine.ts';
 import { isLocked, openFailure } from '../engine-errors.ts';
+import { beforeImagesRange, END_KEY } from '../keys.ts';
 import { PageBuilder } from '../page-builder.ts';
 import { ReadWriteLock } from './read-write-lock.ts';
 
@@ -45,8 +47,12 @@ export const PIECE_OPERATIONS = 500;
 const FETCH_MAX = 1024;
 /** Bytes after which such a call ends early. */
 const FETCH_BYTES_MAX = 4 * MEBIBYTE;
-/** Greater than every key of the layout, because `compactRange` needs an upper bound. */
-const ABOVE_ALL_KEYS = new Uint8Array(32).fill(0xff);
+/**
+ * Every batch deletes this key, so that all memtables overlap at the low end of the key space.
+ * Otherwise LevelDB may flush one into the gap between two inputs of a running compaction, and
+ * abort when the output overlaps it.
+ */
+const ANCHOR = beforeImagesRange().start;
 
 export class LevelDatabase {
   readonly #native: Native;
@@ -122,6 +128,7 @@ export class LevelDatabase {
         if (operation.type === 'put') batch.put(operation.key, operation.value);
         else batch.del(operation.key);
       }
+      if (batch.length > 0) batch.del(ANCHOR);
       await beforeCommit?.();
       await this.#lock.write(() => this.#commit(() => batch.write({ sync: true })));
     } finally {
@@ -130,7 +137,7 @@ export class LevelDatabase {
   }
 
   compact({ start, end }: KeyRange): Promise<void> {
-    return this.#native.compactRange(start, end.length === 0 ? ABOVE_ALL_KEYS : end);
+    return this.#native.compactRange(start, end.length === 0 ? END_KEY : end);
   }
 
   stats(): EngineStats {
@@ -165,11 +172,12 @@ export class LevelDatabase {
   }
 
   async #readPage(options: Omit<ScanOptions, 'snapshot'>): Promise<ScanPage> {
-    const { start, end, bytesMax, reverse = false, keysOnly = false } = options;
+    const { start, bytesMax, reverse = false, keysOnly = false } = options;
+    const end = earlierEnd(options.end, END_KEY);
     const page = new PageBuilder(options);
     const iterator = this.#native.iterator({
       gte: start,
-      ...(end.length > 0 && { lt: end }),
+      lt: end,
       reverse,
       values: !keysOnly,
       // LevelDB stops a fetch once it holds more than this.
@@ -181,13 +189,26 @@ export class LevelDatabase {
         const fetched = await iterator.nextv(Math.min(page.room + 1, FETCH_MAX));
         if (fetched.length === 0) return page.finish(false);
         for (const [key, value] of fetched) {
-          if (!page.add({ key, value: keysOnly ? EMPTY : value })) return page.finish(true);
+          if (page.add({ key, value: keysOnly ? EMPTY : value })) continue;
+          await requireNoReadError(iterator);
+          return page.finish(true);
         }
       }
     } finally {
       await iterator.close();
     }
   }
+}
+
+/**
+ * An iterator skips a table that it cannot open and returns the older values below it.
+ * classic-level reports the error only at the end of the range, so this jumps there.
+ */
+async function requireNoReadError(
+  iterator: Iterator<Native, Uint8Array, Uint8Array>,
+): Promise<void> {
+  iterator.seek(END_KEY);
+  await iterator.nextv(1);
 }
 
 /** Sums the column of sizes of LevelDB's table of levels: level, files, size in MiB, times. */

@@ -4,10 +4,12 @@
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
+import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { WriteOperation } from '../engine.ts';
 import { openFailure } from '../engine-errors.ts';
 import { syncDirectory } from '../files.ts';
+import { END_KEY } from '../keys.ts';
 import { type DatabaseFiles, findFiles } from '../level-files/database-files.ts';
 import { leftoversOfFirstStart } from '../level-files/first-start.ts';
 import { keepInfoLogs } from '../level-files/info-log.ts';
@@ -55,7 +57,7 @@ async function checkAndOpen(options: OpenOptions): Promise<LevelDatabase> {
     // LevelDB syncs neither the rename of CURRENT nor the entry of a new directory.
     await syncDirectory(directory);
     if (files === undefined) await syncDirectory(dirname(directory));
-    await database.write(repairs);
+    await database.write([...repairs, { type: 'put', key: END_KEY, value: EMPTY }]);
     await markOrdered(directory);
     return database;
   } catch (error) {
