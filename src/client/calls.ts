@@ -3,6 +3,7 @@
 // itself; what is left to do here is to leave a node that was lost, is cut off or is busy. All
 // attempts of a write carry the same stamp, so that it is applied once (lesson 4).
 
+import type { Attempt } from '../kernel/attempt.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
 import { promised, unlessAborted } from '../kernel/promised.ts';
@@ -134,15 +135,18 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     return this.#context.nodes.choose(this.request.key, this.#tried);
   }
 
-  attempt(stream: NodeStream, deadline: number): Promise<Result> {
+  attempt(stream: NodeStream, attempt: Attempt): Promise<Result> {
     const { request, bytes } = this.request;
-    return stream.call(request, { bytes, deadline, session: this.#session });
+    return stream.call(request, { bytes, attempt, session: this.#session });
   }
 
   /** At once to another node, unless this one is there and has too much to do: so have others. */
   learn({ code }: MatrixError, { address }: NodeStream): boolean {
     this.#tried = new Set([...this.#tried, address]);
-    if (code === 'TIMEOUT') this.#context.nodes.suspect(address);
+    if (code === 'TIMEOUT') {
+      this.#context.nodes.suspect(address);
+      this.#context.nodes.checkConnections();
+    }
     return code === 'OVERLOADED';
   }
 

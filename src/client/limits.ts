@@ -6,8 +6,8 @@ export interface ClientLimits {
   /** Calls that are on their way at one time; more wait here for their turn. */
   readonly callsInFlight: number;
   /**
-   * A node may take so long for the first attempt before another one is asked, later ones up to the
-   * maximum.
+   * Without a response or progress for this long, another node is tried too. Doubles each time, up
+   * to the maximum.
    */
   readonly attemptTimeoutMs: number;
   readonly attemptTimeoutMsMax: number;
@@ -21,6 +21,8 @@ export interface ClientLimits {
    * stream.
    */
   readonly handshakeTimeoutMs: number;
+  /** A connection that does not respond to a ping within this time is dialled again. */
+  readonly pingTimeoutMs: number;
   /** How long a node that could not be reached is asked last. */
   readonly redialBackoffMs: number;
   readonly redialBackoffMsMax: number;
@@ -47,6 +49,7 @@ export const CLIENT_LIMITS: ClientLimits = {
   backoffMsMax: 1000,
   dialDelayMs: 100,
   handshakeTimeoutMs: 2000,
+  pingTimeoutMs: 500,
   redialBackoffMs: 20,
   redialBackoffMsMax: 2000,
   queueBytes: 64 * MIB,

@@ -25,12 +25,12 @@ function greetedStream() {
       },
     }),
   });
-  stream.onFrame({ clusterId: 'cluster', answers: [], places: [] });
+  stream.onFrame({ clusterId: 'cluster', answers: [], places: [], receivingAfter: undefined });
   const call = (kind: 'read' | 'write', times: number): void => {
     const isRead = kind === 'read';
     const { request } = isRead ? getQuestion(KEY) : writeQuestion({ type: 'delete', key: KEY });
     const options = {
-      deadline: clock.now() + 60_000,
+      attempt: { deadline: clock.now() + 60_000, call: undefined, interrupt() {} },
       bytes: 0,
       session: isRead ? undefined : STAMP,
     };

@@ -3,6 +3,7 @@
 // greeted: nobody should wait for one that may never answer.
 
 import { assert } from '../kernel/assert.ts';
+import type { Attempt } from '../kernel/attempt.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Place } from '../kernel/kv-types.ts';
@@ -58,6 +59,8 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   readonly #queue: FrameQueue<Waiting>;
   /** With a node that should greet, or end. */
   #patience: Timer;
+  #pingTimer: Timer | undefined;
+  #isSilent = false;
   #readsInRow = 0;
   #hasGreeted = false;
   #isClosed = false;
@@ -86,6 +89,11 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     return this.#hasGreeted && !this.#isClosed;
   }
 
+  /** Nothing has arrived since the last ping. */
+  get isSilent(): boolean {
+    return this.#isSilent;
+  }
+
   /**
    * Once connected. Errors: what the node answered; UNAVAILABLE, OVERLOADED, TIMEOUT of this
    * stream.
@@ -93,14 +101,14 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   call(
     request: Request,
     options: {
-      readonly deadline: number;
+      readonly attempt: Attempt;
       readonly bytes: number;
       readonly session: SessionStamp | undefined;
     },
   ): Promise<Result> {
     const { address } = this.#options;
     assert(this.isConnected, () => `${address} is called while it is not connected`);
-    const { id, answer } = this.#calls.open(options.deadline);
+    const { id, answer } = this.#calls.open(options.attempt.deadline, options.attempt);
     const waiting = { id, request, session: options.session };
     if (!this.#queue.push(waiting, OPERATION_BYTES + options.bytes)) {
       const text = `${this.#queue.bytes} bytes wait for ${address}`;
@@ -113,27 +121,57 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     return answer;
   }
 
+  /** Calls `onSilence` unless something arrives in time. */
+  ping(onSilence: () => void): void {
+    const { clock, limits } = this.#options;
+    if (!this.isConnected || this.#pingTimer !== undefined) return;
+    // An operation without a request, which nodes of every release reject at once.
+    if (!this.#isSilent) this.#link.write({ operations: [{}] });
+    this.#isSilent = true;
+    this.#pingTimer = clock.after(limits.pingTimeoutMs, () => {
+      this.#pingTimer = undefined;
+      onSilence();
+    });
+  }
+
+  /** Sends the open calls elsewhere too, and closes when none of them waits for a late response. */
+  drain(): void {
+    this.#calls.drain(() => this.destroy());
+  }
+
+  destroy(): void {
+    this.#link.destroy(new MatrixError('UNAVAILABLE', 'The client closed the connection'));
+  }
+
   /**
    * For good, when no call is open any more. Nobody waits long for a node that does not end its
    * side.
    */
   close(): void {
-    if (this.#hasGreeted) {
+    if (this.#hasGreeted && !this.#isSilent) {
       this.#link.end();
       this.#patience = this.#expect('end');
     } else {
-      this.#link.destroy(new MatrixError('UNAVAILABLE', 'The client is closed'));
+      this.destroy();
     }
   }
 
-  onFrame({ clusterId, answers, places }: OperateResponse): void {
+  onFrame(frame: OperateResponse): void {
+    const { clusterId, answers, places } = frame;
+    this.#endPing();
     if (!this.#hasGreeted) {
       this.#hasGreeted = true;
       this.#patience.cancel();
       this.#options.onGreeting(clusterId);
     }
     if (places.length > 0) this.#options.onPlaces(places);
+    this.#calls.noteResponse(frame);
     for (const answer of answers) this.#settle(answer);
+  }
+
+  onProgress(): void {
+    this.#endPing();
+    this.#calls.noteProgress(0);
   }
 
   onDrain(): void {
@@ -148,12 +186,19 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     const { address, onClose } = this.#options;
     this.#isClosed = true;
     this.#patience.cancel();
+    this.#endPing();
     this.#queue.clear();
     const text = `Cannot reach ${address}: ${error?.text ?? 'the node ended the connection'}`;
     const loss = new MatrixError('UNAVAILABLE', text, { cause: error });
     // The order matters: whoever is told tries again at once, and must not come here.
     onClose(loss);
     this.#calls.failAll(loss);
+  }
+
+  #endPing(): void {
+    this.#pingTimer?.cancel();
+    this.#pingTimer = undefined;
+    this.#isSilent = false;
   }
 
   #expect(what: 'greeting' | 'end'): Timer {

@@ -3,6 +3,9 @@
 // for a certain node to answer the dial: it may be down, silent, or have an address that only other
 // nodes can reach. While nobody is connected, one after the other is dialled, and whoever greets
 // first is asked.
+//
+// A connection that ignores a ping is replaced, but only after a new one to the same node works:
+// then the fault lies in the connection, as when a NAT has dropped it, and not in the node.
 
 import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -34,6 +37,8 @@ export class Nodes {
   readonly #options: NodesOptions;
   readonly #places: Places;
   readonly #streams = new Map<string, NodeStream>();
+  /** At most one per address: a replacement that is being dialled, or the stream it replaced. */
+  readonly #spares = new Map<string, NodeStream>();
   readonly #absences = new Map<string, Absence>();
   /**
    * In the order in which they are asked when nobody is known to lead: the first one that works
@@ -111,8 +116,19 @@ export class Nodes {
     this.#putLast(address);
   }
 
+  /** Checks all connections, because a NAT that dropped one has probably dropped the others. */
+  checkConnections(): void {
+    for (const [address, stream] of this.#streams) {
+      stream.ping(() => {
+        if (!this.#isClosed && !this.#spares.has(address))
+          this.#spares.set(address, this.#open(address));
+      });
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
+    for (const spare of this.#spares.values()) spare.destroy();
     for (const stream of this.#streams.values()) stream.close();
   }
 
@@ -138,19 +154,23 @@ export class Nodes {
   }
 
   #dial(address: string): void {
+    this.#dialledAt = this.#options.clock.now();
+    this.#streams.set(address, this.#open(address));
+  }
+
+  #open(address: string): NodeStream {
     const { clock, dial, limits } = this.#options;
-    this.#dialledAt = clock.now();
-    const stream = new NodeStream({
+    const stream: NodeStream = new NodeStream({
       address,
       clock,
       dial,
       limits,
       clusterId: this.#clusterId,
-      onGreeting: (clusterId) => this.#greeted(address, clusterId),
+      onGreeting: (clusterId) => this.#greeted(stream, clusterId),
       onPlaces: (places) => this.#learn(places),
-      onClose: (error) => this.#lost(address, error),
+      onClose: (error) => this.#lost(stream, error),
     });
-    this.#streams.set(address, stream);
+    return stream;
   }
 
   #isAway(address: string): boolean {
@@ -158,10 +178,26 @@ export class Nodes {
     return absence !== undefined && absence.until > this.#options.clock.now();
   }
 
-  #greeted(address: string, clusterId: string): void {
+  #greeted(stream: NodeStream, clusterId: string): void {
+    const { address } = stream;
     this.#clusterId = clusterId;
     this.#absences.delete(address);
+    if (this.#spares.get(address) === stream) this.#replaceWith(stream);
     this.#tellChange();
+  }
+
+  #replaceWith(spare: NodeStream): void {
+    const { address } = spare;
+    const old = this.#streams.get(address);
+    if (old?.isConnected === true && !old.isSilent) {
+      spare.destroy();
+      return;
+    }
+    this.#streams.set(address, spare);
+    if (old === undefined) this.#spares.delete(address);
+    else this.#spares.set(address, old);
+    // It may only be slow: gRPC and older nodes report no progress.
+    old?.drain();
   }
 
   #learn(places: readonly Place[]): void {
@@ -174,7 +210,12 @@ export class Nodes {
     }
   }
 
-  #lost(address: string, error: MatrixError): void {
+  #lost(stream: NodeStream, error: MatrixError): void {
+    const { address } = stream;
+    if (this.#spares.get(address) === stream) {
+      this.#spares.delete(address);
+      return;
+    }
     this.#streams.delete(address);
     this.#lastLoss = error;
     if (this.#isClosed) return;

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Scheduler } from '../../test/sim/scheduler.ts';
 import { SimulatedClock } from '../../test/sim/simulated-clock.ts';
+import type { Attempt } from './attempt.ts';
+import { sleep } from './clock.ts';
 import { MatrixError } from './errors.ts';
 import { SeededRandom } from './random.ts';
 import { Retry } from './retry.ts';
@@ -30,7 +32,7 @@ async function request(
     request: { deadline, signal },
     isWrite,
     choose: () => 'anybody',
-    attempt: async (_target, until) => {
+    attempt: async (_target, { deadline: until }) => {
       attempts.push({ atMs: clock.now(), mayTakeMs: Math.round(until - clock.now()) });
       const end = ends[attempts.length - 1] ?? ends.at(-1) ?? 'done';
       if (typeof end === 'string') return end;
@@ -72,14 +74,6 @@ describe('Retry', () => {
     }
   });
 
-  test('an attempt may take twice as long as the one that took too long', async () => {
-    const { attempts } = await request([SILENT, SILENT, BUSY, 'done']);
-    assert.deepEqual(
-      attempts.map(({ mayTakeMs }) => mayTakeMs),
-      [100, 200, 300, 300],
-    );
-  });
-
   test('no attempt goes on behind the deadline', async () => {
     const course = await request([BUSY], { deadline: 50 });
     assert.equal(outcomeOf(course), 'TIMEOUT not-applied');
@@ -99,5 +93,87 @@ describe('Retry', () => {
     const course = await request(['done'], { signal: AbortSignal.abort() });
     assert.equal(outcomeOf(course), 'UNAVAILABLE not-applied');
     assert.deepEqual(course.attempts, []);
+  });
+});
+
+interface Target {
+  readonly endsAfterMs: number;
+  readonly end: string | MatrixError;
+  /** Its connection reports progress until then. */
+  readonly movesUntilMs?: number;
+}
+
+const HUNG: Target = { endsAfterMs: 5000, end: SILENT };
+
+/** A write that asks these targets in turn. `events` says what became of each, and when. */
+async function writeTo(targets: readonly Target[]): Promise<readonly string[]> {
+  const scheduler = new Scheduler();
+  const clock = new SimulatedClock({ scheduler });
+  const events: string[] = [];
+  const note = (event: string): void => {
+    events.push(`${Math.round(clock.now() / 10) * 10} ${event}`);
+  };
+  let refusals = 0;
+  const attempt = async (index: number, open: Attempt): Promise<string> => {
+    const { endsAfterMs, end, movesUntilMs = Number.NEGATIVE_INFINITY } = targets[index] ?? HUNG;
+    let isOpen = true;
+    note(`ask ${index}`);
+    open.call = {
+      address: `${index}`,
+      progressAt: () => Math.min(clock.now(), movesUntilMs),
+      cancel: () => isOpen && note(`cancel ${index}`),
+    };
+    await sleep(clock, Math.min(endsAfterMs, open.deadline - clock.now()));
+    isOpen = false;
+    if (typeof end === 'string') return end;
+    throw end;
+  };
+  const context = { clock, random: new SeededRandom(1), limits: LIMITS };
+  new Retry<number, string>(context, {
+    request: { deadline: 5000 },
+    isWrite: true,
+    choose: () => refusals % targets.length,
+    attempt,
+    learn: () => {
+      refusals += 1;
+      return false;
+    },
+    wait: (self) => self.sleep(self.nextBackoffMs()),
+    timeout: (details) => new MatrixError('TIMEOUT', 'Nobody did it', details),
+  })
+    .run()
+    .then(note, ({ code }: MatrixError) => note(code));
+  await scheduler.run({ untilMs: 20_000 });
+  return events;
+}
+
+describe('Retry with attempts that take time', () => {
+  test('it waits twice as long after each timeout, and asks no target twice at once', async () => {
+    const events = await writeTo([HUNG, HUNG, HUNG, HUNG]);
+    const asked = events.filter((event) => event.includes('ask'));
+    assert.deepEqual(asked, ['0 ask 0', '100 ask 1', '300 ask 2', '600 ask 3']);
+    assert.equal(events.at(-1), '5000 TIMEOUT');
+  });
+
+  test('a late response ends the request and cancels the other attempts', async () => {
+    const events = await writeTo([{ endsAfterMs: 150, end: 'late' }, HUNG]);
+    assert.deepEqual(events, ['0 ask 0', '100 ask 1', '150 cancel 1', '150 late']);
+  });
+
+  test('the timeout of an attempt counts from its last progress', async () => {
+    const events = await writeTo([
+      { ...HUNG, movesUntilMs: 750 },
+      { endsAfterMs: 0, end: 'done' },
+    ]);
+    assert.deepEqual(events, ['0 ask 0', '850 ask 1', '850 cancel 0', '850 done']);
+  });
+
+  test('a rejection does not make a write "not applied" while another attempt is open', async () => {
+    const rejecting = { endsAfterMs: 50, end: new MatrixError('DISK_FULL', 'Full') };
+    assert.equal((await writeTo([HUNG, rejecting])).at(-1), '150 OUTCOME_UNKNOWN');
+    assert.equal(
+      (await writeTo([{ endsAfterMs: 120, end: BUSY }, rejecting])).at(-1),
+      '150 DISK_FULL',
+    );
   });
 });

@@ -3,12 +3,19 @@
 // node to the leader of a shard, and those of a node to the leader of Prophet. Whom to ask, what a
 // refusal teaches and what to wait for differ, and are said by a policy.
 //
-// Invariant: what a write may have done is never forgotten. After one attempt with unknown outcome,
-// no later refusal makes the write "not applied" (lesson 4).
+// An attempt that is overdue stays open while the next target is tried, and the first success wins
+// (ADR 0039).
+//
+// Invariants:
+// - What a write may have done is never forgotten. While an attempt is open, or after one with
+//   unknown outcome, no later refusal makes the write "not applied" (lesson 4).
+// - A target has at most one open attempt. Choosing it again waits for that attempt.
 
+import type { Attempt } from './attempt.ts';
 import { nextBackoffMs } from './backoff.ts';
-import { type Clock, sleep } from './clock.ts';
+import { type Clock, sleep, type Timer } from './clock.ts';
 import { isFinal, MatrixError, type MatrixErrorOptions } from './errors.ts';
+import { promised } from './promised.ts';
 import type { Random } from './random.ts';
 import type { Attempts } from './write-session.ts';
 
@@ -18,8 +25,10 @@ export interface RetryPolicy<Target, Answer> {
   readonly isWrite: boolean;
   /** Whom to ask now. Undefined when nobody is known or all have refused: then `wait` is next. */
   choose(): Target | undefined;
-  /** One attempt, which gives up at the deadline. */
-  attempt(target: Target, deadline: number): Promise<Answer>;
+  /** Whether two choices name the same target. By default they must be identical. */
+  isSame?(a: Target, b: Target): boolean;
+  /** One attempt, which gives up at its deadline. */
+  attempt(target: Target, attempt: Attempt): Promise<Answer>;
   /** Takes in what a refusal teaches. True when it is wise to `wait` before the next attempt. */
   learn(refusal: MatrixError, target: Target): boolean;
   /**
@@ -38,7 +47,10 @@ export interface RetryContext {
 }
 
 export interface RetryLimits {
-  /** For the first attempt. Doubled after each one that took too long, up to the maximum. */
+  /**
+   * An attempt is overdue after this long without a response or progress. Doubled after each
+   * timeout, up to the maximum.
+   */
   readonly attemptTimeoutMs: number;
   readonly attemptTimeoutMsMax: number;
   /** The first wait between attempts, and the longest. */
@@ -46,12 +58,24 @@ export interface RetryLimits {
   readonly backoffMsMax: number;
 }
 
+interface OpenAttempt<Target> extends Attempt {
+  readonly target: Target;
+}
+
 export class Retry<Target, Answer> implements Attempts<Answer> {
   readonly #context: RetryContext;
   readonly #policy: RetryPolicy<Target, Answer>;
+  /** Attempts without a result. Frozen when the request is over. */
+  #open: readonly OpenAttempt<Target>[] = [];
+  /** The open attempt that the loop waits for; the others are overdue. */
+  #awaited: OpenAttempt<Target> | undefined;
+  #overdueTimer: Timer | undefined;
+  #resolve: (answer: Answer) => void = ignore;
+  #reject: (error: unknown) => void = ignore;
+  #isOver = false;
   #attemptTimeoutMs: number;
   #backoffs = 0;
-  #mayHaveApplied = false;
+  #hadUnknownOutcome = false;
   #lastError: MatrixError | undefined;
 
   constructor(context: RetryContext, policy: RetryPolicy<Target, Answer>) {
@@ -61,7 +85,7 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
   }
 
   get mayHaveApplied(): boolean {
-    return this.#mayHaveApplied;
+    return this.#policy.isWrite && (this.#hadUnknownOutcome || this.#open.length > 0);
   }
 
   get lastError(): MatrixError | undefined {
@@ -70,45 +94,130 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
 
   /** Rejects with a MatrixError whose outcome holds for all attempts together. */
   run(): Promise<Answer> {
-    // Most requests are over after one attempt, and pay for no more than that.
-    const target = this.#isWanted() ? this.#policy.choose() : undefined;
-    if (target === undefined) return this.#loop();
-    return this.#attempt(target).catch(async (error: unknown) => {
-      await this.#takeRefusal(error, target);
-      return this.#loop();
+    return new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+      this.#next();
     });
   }
 
-  async #loop(): Promise<Answer> {
-    for (;;) {
+  #next(): void {
+    if (this.#isOver) return;
+    try {
       this.#checkWanted();
       const target = this.#policy.choose();
       if (target === undefined) {
-        await this.#policy.wait(this, undefined);
-        continue;
+        this.#wait(undefined);
+        return;
       }
-      try {
-        return await this.#attempt(target);
-      } catch (error) {
-        await this.#takeRefusal(error, target);
-      }
+      const attempt = this.#openAt(target) ?? this.#begin(target);
+      this.#awaited = attempt;
+      this.#watch(attempt, this.#attemptTimeoutMs);
+    } catch (error) {
+      this.#fail(error);
     }
   }
 
-  #attempt(target: Target): Promise<Answer> {
-    const untilMs = this.#context.clock.now() + this.#attemptTimeoutMs;
-    return this.#policy.attempt(target, Math.min(this.#policy.request.deadline, untilMs));
+  #wait(refusal: MatrixError | undefined): void {
+    this.#policy.wait(this, refusal).then(
+      () => this.#next(),
+      (error: unknown) => this.#fail(error),
+    );
   }
 
-  async #takeRefusal(error: unknown, target: Target): Promise<void> {
-    if (!(error instanceof MatrixError)) throw error;
-    if (this.#policy.isWrite && error.outcome === 'unknown') this.#mayHaveApplied = true;
-    this.remember(error);
-    if (error.code === 'TIMEOUT') {
-      const { attemptTimeoutMsMax } = this.#context.limits;
-      this.#attemptTimeoutMs = Math.min(this.#attemptTimeoutMs * 2, attemptTimeoutMsMax);
+  #openAt(target: Target): OpenAttempt<Target> | undefined {
+    return this.#open.find(
+      (open) => this.#policy.isSame?.(open.target, target) ?? open.target === target,
+    );
+  }
+
+  #begin(target: Target): OpenAttempt<Target> {
+    const attempt: OpenAttempt<Target> = {
+      target,
+      deadline: this.#policy.request.deadline,
+      call: undefined,
+      interrupt: () => this.#moveOn(attempt),
+    };
+    this.#open = [...this.#open, attempt];
+    promised(() => this.#policy.attempt(target, attempt)).then(
+      (answer) => {
+        this.#close(attempt);
+        this.#finish();
+        this.#resolve(answer);
+      },
+      (error: unknown) => this.#takeFailure(attempt, error),
+    );
+    return attempt;
+  }
+
+  /** Moves on when the attempt has made no progress for its timeout. */
+  #watch(attempt: OpenAttempt<Target>, delayMs: number): void {
+    const { clock } = this.#context;
+    // At the deadline the attempt fails by itself, and knows best what became of a write.
+    if (clock.now() + delayMs >= attempt.deadline) return;
+    this.#overdueTimer = clock.after(delayMs, () => {
+      const progressAt = attempt.call?.progressAt() ?? Number.NEGATIVE_INFINITY;
+      const leftMs = Math.floor(progressAt + this.#attemptTimeoutMs - clock.now());
+      if (leftMs > 0 && this.#isWanted()) this.#watch(attempt, leftMs);
+      else this.#moveOn(attempt);
+    });
+  }
+
+  #moveOn(attempt: OpenAttempt<Target>): void {
+    if (attempt !== this.#awaited) return;
+    const text = `No answer from ${attempt.call?.address ?? 'this node'}`;
+    this.#takeRefusal(new MatrixError('TIMEOUT', text), attempt.target);
+  }
+
+  #takeFailure(attempt: OpenAttempt<Target>, error: unknown): void {
+    attempt.call?.cancel();
+    this.#close(attempt);
+    if (!(error instanceof MatrixError)) {
+      this.#fail(error);
+      return;
     }
-    if (this.#policy.learn(error, target)) await this.#policy.wait(this, error);
+    if (this.#isOver) return;
+    if (error.outcome === 'unknown') this.#hadUnknownOutcome = true;
+    // The rejection of an overdue attempt is out of date: its target can be asked again.
+    if (attempt === this.#awaited) this.#takeRefusal(error, attempt.target);
+  }
+
+  #takeRefusal(error: MatrixError, target: Target): void {
+    this.#stopWaiting();
+    try {
+      this.remember(error);
+      if (error.code === 'TIMEOUT') {
+        const { attemptTimeoutMsMax } = this.#context.limits;
+        this.#attemptTimeoutMs = Math.min(this.#attemptTimeoutMs * 2, attemptTimeoutMsMax);
+      }
+      if (this.#policy.learn(error, target)) this.#wait(error);
+      else this.#next();
+    } catch (failure) {
+      this.#fail(failure);
+    }
+  }
+
+  #close(attempt: OpenAttempt<Target>): void {
+    if (!this.#isOver) this.#open = this.#open.filter((open) => open !== attempt);
+  }
+
+  #stopWaiting(): void {
+    this.#awaited = undefined;
+    this.#overdueTimer?.cancel();
+    this.#overdueTimer = undefined;
+  }
+
+  #finish(): void {
+    this.#isOver = true;
+    this.#stopWaiting();
+    for (const { call } of this.#open) call?.cancel();
+  }
+
+  #fail(error: unknown): void {
+    // No caller is left to report a bug to, and it must not be swallowed.
+    if (this.#isOver && !(error instanceof MatrixError)) throw error;
+    this.#finish();
+    this.#reject(error);
   }
 
   /** Why the request is not carried out yet. Ends it when no further attempt would change that. */
@@ -119,7 +228,7 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
 
   /** No further attempt is made. */
   end(error: MatrixError): never {
-    throw this.#mayHaveApplied ? error.withUnknownOutcome() : error;
+    throw this.mayHaveApplied ? error.withUnknownOutcome() : error;
   }
 
   /** Longer each time, up to the maximum. */
@@ -147,7 +256,9 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
     if (this.#policy.request.signal?.aborted === true) {
       this.end(new MatrixError('UNAVAILABLE', 'The caller has gone', { retry: 'no' }));
     }
-    const outcome = this.#mayHaveApplied ? 'unknown' : 'not-applied';
+    const outcome = this.mayHaveApplied ? 'unknown' : 'not-applied';
     throw this.#policy.timeout({ outcome, cause: this.#lastError });
   }
 }
+
+function ignore(): void {}

@@ -14,6 +14,8 @@ import { FRAME_KINDS, type Frame, FrameReader, smallFrame } from './frame-reader
 
 export interface FrameSocketEvents {
   onFrame(frame: Frame): void;
+  /** A frame is arriving slowly, and more of it has just come. */
+  onProgress?(): void;
   /** After a `write` that answered false. */
   onDrain(): void;
   /** The last event, once, also after an own `destroy`. */
@@ -22,6 +24,8 @@ export interface FrameSocketEvents {
 
 const BEAT_MS = 2500;
 const SILENT_BEATS_MAX = 4;
+/** A frame that takes longer than this to arrive is reported, at this interval. */
+const PROGRESS_MS = 250;
 const BEAT = smallFrame(FRAME_KINDS.beat, EMPTY);
 /** As much as HTTP/2 takes ahead here, in the 64 KiB in which Node reads, or fewer bytes. */
 const CHUNKS_AHEAD_MAX = 64;
@@ -37,6 +41,8 @@ export class FrameSocket {
   readonly #reader = new FrameReader(free);
   readonly #beat: Timer;
   #linger: Timer | undefined;
+  /** When the incomplete frame began to arrive, or was last reported. */
+  #arrivingSince: number | undefined;
   #silentBeats = 0;
   #hasWritten = false;
   #isPaused = false;
@@ -104,7 +110,17 @@ export class FrameSocket {
     if (this.#isOver) return;
     this.#reader.push(chunk);
     this.#handOut();
+    this.#reportProgress();
     if (this.#isPaused && this.#reader.chunks >= CHUNKS_AHEAD_MAX) this.#socket.pause();
+  }
+
+  #reportProgress(): void {
+    if (this.#reader.isEmpty || this.#isOver) return;
+    const now = this.#clock.now();
+    this.#arrivingSince ??= now;
+    if (now - this.#arrivingSince < PROGRESS_MS) return;
+    this.#arrivingSince = now;
+    this.#events?.onProgress?.();
   }
 
   #handOut(): void {
@@ -112,6 +128,7 @@ export class FrameSocket {
       while (!this.#isPaused && !this.#isOver) {
         const frame = this.#reader.next();
         if (frame === undefined) break;
+        this.#arrivingSince = undefined;
         if (frame.kind !== FRAME_KINDS.beat) this.#events?.onFrame(frame);
       }
     } catch (error) {

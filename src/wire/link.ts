@@ -19,6 +19,11 @@ export interface Link<Sent> {
 /** One end of a stream, for receiving. Never called from within a method of the link. */
 export interface LinkEvents<Received> {
   onFrame(frame: Received): void;
+  /**
+   * A frame is arriving slowly, and more of it has just come. Repeats a few times a second. gRPC
+   * streams cannot report this.
+   */
+  onProgress?(): void;
   onDrain(): void;
   /**
    * No frame will come any more. A stream that was cut off may say so too before it reports its

@@ -2,6 +2,7 @@
 // order answers come, by its deadline, or by the loss of the connection. Only a call whose frame
 // was never handed to the stream can say that nothing happened.
 
+import type { Attempt } from '../kernel/attempt.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 
@@ -9,16 +10,28 @@ interface OpenCall<Answer> {
   readonly deadline: number;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: MatrixError) => void;
+  readonly attempt: Attempt | undefined;
   isSent: boolean;
+}
+
+/** The connection moved data that calls with higher ids are queued behind. */
+interface Progress {
+  readonly at: number;
+  afterId: number;
 }
 
 /** Deadlines are looked at no more often than this: one timer serves thousands of calls. */
 const EXPIRY_INTERVAL_MS = 5;
+/** Progress is recorded in steps of this length, for longer than any attempt timeout. */
+const PROGRESS_STEP_MS = 100;
+const PROGRESS_STEPS_MAX = 100;
 
 export class OpenCalls<Answer> {
   readonly #clock: Clock;
   readonly #address: string;
   readonly #calls = new Map<number, OpenCall<Answer>>();
+  readonly #progress: Progress[] = [];
+  #onIdle: (() => void) | undefined;
   #nextId = 1;
   #expiry: { readonly timer: Timer; readonly at: number } | undefined;
 
@@ -31,12 +44,22 @@ export class OpenCalls<Answer> {
     return this.#calls.size;
   }
 
-  open(deadline: number): { readonly id: number; readonly answer: Promise<Answer> } {
+  open(
+    deadline: number,
+    attempt?: Attempt,
+  ): { readonly id: number; readonly answer: Promise<Answer> } {
     const id = this.#nextId;
     this.#nextId += 1;
     const answer = new Promise<Answer>((resolve, reject) => {
-      this.#calls.set(id, { deadline, resolve, reject, isSent: false });
+      this.#calls.set(id, { deadline, resolve, reject, attempt, isSent: false });
     });
+    if (attempt !== undefined) {
+      attempt.call = {
+        address: this.#address,
+        progressAt: () => this.#progressAt(id),
+        cancel: () => this.#giveUp(id),
+      };
+    }
     this.#expectExpiry(deadline);
     return { id, answer };
   }
@@ -49,6 +72,39 @@ export class OpenCalls<Answer> {
     if (call === undefined) return undefined;
     call.isSent = true;
     return Math.max(1, Math.ceil(call.deadline - this.#clock.now()));
+  }
+
+  /**
+   * The connection is moving data ahead of the calls after this id; 0 stands for all calls. Earlier
+   * calls gain nothing from it, so a busy node cannot hide that one of them is stuck.
+   */
+  noteProgress(afterId: number): void {
+    const at = this.#clock.now();
+    const last = this.#progress.at(-1);
+    if (last !== undefined && at - last.at < PROGRESS_STEP_MS) {
+      last.afterId = Math.min(last.afterId, afterId);
+    } else if (this.#progress.push({ at, afterId }) > PROGRESS_STEPS_MAX) {
+      this.#progress.shift();
+    }
+  }
+
+  /** Takes note of the progress that a response frame shows. */
+  noteResponse(frame: {
+    readonly answers: readonly { readonly id: number }[];
+    readonly receivingAfter?: number | undefined;
+  }): void {
+    let afterId = frame.receivingAfter ?? Number.POSITIVE_INFINITY;
+    for (const { id } of frame.answers) {
+      if (id < afterId && this.#calls.has(id)) afterId = id;
+    }
+    if (afterId !== Number.POSITIVE_INFINITY) this.noteProgress(afterId);
+  }
+
+  /** Tells all callers to try elsewhere too. `onIdle` runs when no call is open any more. */
+  drain(onIdle: () => void): void {
+    this.#onIdle = onIdle;
+    if (this.#calls.size === 0) onIdle();
+    for (const { attempt } of [...this.#calls.values()]) attempt?.interrupt();
   }
 
   /** Answers to calls that are settled already are of no use to anyone. */
@@ -75,9 +131,22 @@ export class OpenCalls<Answer> {
 
   #remove(id: number): OpenCall<Answer> | undefined {
     const call = this.#calls.get(id);
-    this.#calls.delete(id);
-    if (this.#calls.size === 0) this.#cancelExpiry();
+    if (this.#calls.delete(id) && this.#calls.size === 0) {
+      this.#cancelExpiry();
+      this.#onIdle?.();
+    }
     return call;
+  }
+
+  #progressAt(id: number): number {
+    return this.#progress.findLast(({ afterId }) => afterId < id)?.at ?? Number.NEGATIVE_INFINITY;
+  }
+
+  #giveUp(id: number): void {
+    const call = this.#remove(id);
+    if (call === undefined) return;
+    const outcome = call.isSent ? 'unknown' : 'not-applied';
+    call.reject(new MatrixError('TIMEOUT', `No answer from ${this.#address}`, { outcome }));
   }
 
   #expectExpiry(at: number): void {
@@ -99,13 +168,8 @@ export class OpenCalls<Answer> {
     const now = this.#clock.now();
     let next = Number.POSITIVE_INFINITY;
     for (const [id, call] of this.#calls) {
-      if (call.deadline > now) {
-        next = Math.min(next, call.deadline);
-        continue;
-      }
-      this.#calls.delete(id);
-      const outcome = call.isSent ? 'unknown' : 'not-applied';
-      call.reject(new MatrixError('TIMEOUT', `No answer from ${this.#address}`, { outcome }));
+      if (call.deadline > now) next = Math.min(next, call.deadline);
+      else this.#giveUp(id);
     }
     if (next !== Number.POSITIVE_INFINITY) this.#expectExpiry(next);
   }

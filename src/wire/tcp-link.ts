@@ -90,6 +90,10 @@ export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
     else this.#break(kind === FRAME_KINDS.error ? decodeError(body) : undefined);
   }
 
+  onProgress(): void {
+    this.#close.unlessClosed(() => this.#events.onProgress?.());
+  }
+
   onDrain(): void {
     this.#close.unlessClosed(() => this.#events.onDrain());
   }

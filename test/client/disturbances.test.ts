@@ -3,8 +3,11 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Client } from '../../src/client/client.ts';
+import { Client } from '../../src/client/client.ts';
+import type { Dial } from '../../src/client/ports.ts';
+import { SeededRandom } from '../../src/kernel/random.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
+import { SimulatedClock } from '../sim/simulated-clock.ts';
 
 const CALLERS = 20;
 const CALM_MS = 100;
@@ -48,7 +51,82 @@ async function clusterWithClient(
   return { cluster, kv: cluster.client('client', endpoints) };
 }
 
+/** A client that is connected to all endpoints, through a NAT that can drop its connections. */
+async function clientBehindNat(cluster: NodeCluster, endpoints: readonly string[]) {
+  const ports: string[] = [];
+  const dial: Dial = (address, events) => {
+    const port = `port ${ports.length}`;
+    ports.push(port);
+    return cluster.dialFrom(port)(address, events);
+  };
+  const clock = new SimulatedClock({ scheduler: cluster.scheduler });
+  const kv = new Client(
+    { clock, random: new SeededRandom(1), dial },
+    { endpoints, discover: false },
+  );
+  // While no node responds, the client dials one after the other.
+  cluster.isCut = ({ to }) => ports.includes(to);
+  const ready = kv.ready();
+  await cluster.until(() => ports.length === endpoints.length, 'all endpoints are dialled');
+  cluster.isCut = () => false;
+  await cluster.settle(ready);
+  await cluster.run(CALM_MS);
+  const dropConnections = (): void => {
+    const dropped = [...ports];
+    cluster.isCut = ({ from, to }) => dropped.includes(from) || dropped.includes(to);
+  };
+  return { kv, ports, dropConnections };
+}
+
+describe('Client behind a NAT', () => {
+  for (const endpoints of [['n1'], ['n1', 'n2', 'n3']]) {
+    test(`writes within 5 s after its connections to ${endpoints} were dropped`, async () => {
+      const cluster = await NodeCluster.start(3);
+      const { kv, dropConnections } = await clientBehindNat(cluster, endpoints);
+      for (const key of ['first', 'second']) {
+        dropConnections();
+        const options = { timeoutMs: 5000, onlyIf: { type: 'absent' } } as const;
+        assert.equal((await cluster.settle(kv.put(key, '1', options))).applied, true);
+      }
+    });
+  }
+
+  test('replaces a dropped connection although each call times out early', async () => {
+    const cluster = await NodeCluster.start(3);
+    const { kv, dropConnections } = await clientBehindNat(cluster, ['n1']);
+    dropConnections();
+    await assert.rejects(cluster.settle(kv.get('a', { timeoutMs: 300 })), { code: 'TIMEOUT' });
+    await cluster.run(600);
+    assert.equal(await cluster.settle(kv.get('a', { timeoutMs: 300 })), undefined);
+  });
+
+  test('keeps its connection to a node that responds to pings and has no leader', async () => {
+    const cluster = await NodeCluster.start(3);
+    const { kv, ports } = await clientBehindNat(cluster, ['n1']);
+    cluster.isCut = ({ from, to }) => from.startsWith('n') && to.startsWith('n');
+    await assert.rejects(cluster.settle(kv.put('a', '1')), { code: 'TIMEOUT' });
+    assert.equal(ports.length, 1);
+  });
+});
+
 describe('Client', () => {
+  const hangs: Readonly<Record<string, (cluster: NodeCluster, name: string) => void>> = {
+    'is paused': (cluster, name) => {
+      cluster.isCut = ({ from, to }) => from === name || to === name;
+    },
+    'is cut off from the other nodes': (cluster, name) => {
+      cluster.isCut = ({ from, to }) => [from, to].includes(name) && ![from, to].includes('client');
+    },
+  };
+  for (const [what, hang] of Object.entries(hangs)) {
+    test(`leaves a leader that ${what} after one attempt timeout`, async () => {
+      const { cluster, kv } = await clusterWithClient(3, ['n1', 'n2', 'n3']);
+      const { name } = await cluster.leader();
+      const slowestMs = await slowestDuring({ cluster, kv }, async () => hang(cluster, name));
+      assert.ok(slowestMs < 2200, `${slowestMs}`);
+    });
+  }
+
   test('notices nothing when the node that it uses stops in good order', async () => {
     const { cluster, kv } = await clusterWithClient(3, ['n1', 'n2', 'n3']);
     const leader = await cluster.leader();

@@ -3,6 +3,7 @@
 
 import { Client, type ClientOptions } from '../../src/client/client.ts';
 import type { ClientLimits } from '../../src/client/limits.ts';
+import type { Dial } from '../../src/client/ports.ts';
 import type { DiskLevel } from '../../src/kernel/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
@@ -106,6 +107,11 @@ export class NodeCluster {
     const random = fork(this.#random);
     const dial = this.#network.clientAt(address);
     return new Client({ clock, random, dial }, { endpoints, ...options }, limits);
+  }
+
+  /** How a client at this address connects. */
+  dialFrom(address: string): Dial {
+    return this.#network.clientAt(address);
   }
 
   /** Resets the connections between two addresses. */

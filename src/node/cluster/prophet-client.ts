@@ -4,6 +4,7 @@
 // Invariant: the terms of the answers handed out never fall. What an older leader says, who does
 // not know yet that it was replaced, is dropped.
 
+import type { Attempt } from '../../kernel/attempt.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ReplicaId } from '../../kernel/ids.ts';
@@ -32,7 +33,7 @@ const LIMITS: RetryLimits = {
 
 interface Target {
   readonly member: ReplicaId;
-  readonly deadline: number;
+  readonly attempt: Attempt;
 }
 
 /** Prophet's calls, answered by its leader wherever that is. */
@@ -61,7 +62,7 @@ class MemberSearch {
         // Each question may be asked twice: no refusal need say that an earlier one was heard.
         isWrite: false,
         choose: () => this.#choose(tried),
-        attempt: (member, until) => this.#attempt(call, { member, deadline: until }),
+        attempt: (member, attempt) => this.#attempt(call, { member, attempt }),
         learn: (refusal, member) => {
           tried.add(member);
           this.#learn(refusal, member);
@@ -91,7 +92,7 @@ class MemberSearch {
     const { local } = this.#options;
     const answer =
       local?.replicaId === target.member
-        ? await call.askLocally(local.prophet, target.deadline)
+        ? await call.askLocally(local.prophet, target.attempt.deadline)
         : await this.#askPeer(call, target);
     const term = call.termOf(answer) ?? this.#term;
     if (term < this.#term) {
@@ -104,13 +105,14 @@ class MemberSearch {
 
   async #askPeer<Answer>(call: ProphetCall<Answer>, target: Target): Promise<Answer> {
     const { transport, addressBook } = this.#options;
-    const { member, deadline } = target;
+    const { member, attempt } = target;
     const address = addressBook.memberAddress(member);
     if (address === undefined) {
       throw new MatrixError('UNAVAILABLE', `Prophet has no member ${member}`);
     }
     const request = { request: call.question };
-    const { response } = await transport.call(address, request, { toStoreId: NO_ID, deadline });
+    const options = { toStoreId: NO_ID, deadline: attempt.deadline, attempt };
+    const { response } = await transport.call(address, request, options);
     if (response.case === 'error') throw fromErrorMessage(response.value);
     return call.read(response);
   }

@@ -48,6 +48,9 @@ import type { DirectedRange } from './range-requests.ts';
 import { Router } from './router.ts';
 import type { RoutingLimits } from './routing-limits.ts';
 
+/** Longer than the first attempt timeout of a router. */
+const LOSS_NOTICED_MS = 1500;
+
 /** What all replicas of a shard agree on. */
 export interface Group {
   meta: ShardMeta;
@@ -404,8 +407,9 @@ export class TestStore implements LocalStore {
     if (mishap instanceof MatrixError) throw mishap;
     const value = work();
     if (mishap === 'lost-answer') {
-      await this.#cluster.wait(deadline - this.#cluster.clock.now());
-      throw new MatrixError('TIMEOUT', 'The answer is lost');
+      // A stream loses a response only by breaking, which the caller notices later.
+      await this.#cluster.wait(Math.min(LOSS_NOTICED_MS, deadline - this.#cluster.clock.now()));
+      throw new MatrixError('UNAVAILABLE', 'The answer is lost', { outcome: 'unknown' });
     }
     return value;
   }

@@ -2,6 +2,7 @@
 // it leads, else with one call to another store. Any refusal either teaches something (a newer
 // route, a newer leader), or sends the operation to another replica, or makes it wait (lesson 10).
 
+import type { Attempt } from '../../kernel/attempt.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../../kernel/errors.ts';
 import { forgetOldest } from '../../kernel/forget-oldest.ts';
@@ -75,14 +76,19 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     return meta && this.#likelyLeader(meta);
   }
 
-  attempt({ meta, storeId }: Target, deadline: number): Promise<Answer> {
-    this.#attempts += 1;
+  isSame(a: Target, b: Target): boolean {
+    const isSameShard =
+      a.meta.id === b.meta.id && a.meta.epoch.generation === b.meta.epoch.generation;
+    return isSameShard && a.storeId === b.storeId;
+  }
+
+  attempt({ meta, storeId }: Target, attempt: Attempt): Promise<Answer> {
     const store = this.#context.localStore();
     const address = { shardId: meta.id, generation: meta.epoch.generation };
     const answer =
       store?.storeId === storeId
-        ? this.#call.runLocally(store, address, deadline)
-        : this.#askPeer({ meta, storeId }, deadline);
+        ? this.#call.runLocally(store, address, attempt.deadline)
+        : this.#askPeer({ meta, storeId }, attempt);
     const { signal } = this.request;
     if (signal === undefined) return answer;
     const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
@@ -93,6 +99,7 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
   learn(refusal: MatrixError, { meta, storeId }: Target): boolean {
     const { finder, suspects, limits } = this.#context;
     const { code, hint } = refusal;
+    this.#attempts += 1;
     const isNews = finder.learn(meta.id, hint);
     // Nobody answered there: others may, at once.
     if (['UNAVAILABLE', 'TIMEOUT', 'STORE_MISMATCH'].includes(code)) suspects.add(storeId);
@@ -176,13 +183,14 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     }
   }
 
-  async #askPeer({ meta, storeId }: Target, deadline: number): Promise<Answer> {
+  async #askPeer({ meta, storeId }: Target, attempt: Attempt): Promise<Answer> {
     const { transport, addressBook, suspects, cache } = this.#context;
     const address = addressBook.requireAddress(storeId);
     const request = {
       request: this.#call.question({ shardId: meta.id, generation: meta.epoch.generation }),
     };
-    const { response } = await transport.call(address, request, { toStoreId: storeId, deadline });
+    const options = { toStoreId: storeId, deadline: attempt.deadline, attempt };
+    const { response } = await transport.call(address, request, options);
     if (response.case === 'error') throw fromErrorMessage(response.value);
     const answer = response.case === 'shard' ? this.#call.read(response.value.result) : undefined;
     if (answer === undefined) {

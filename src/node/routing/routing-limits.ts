@@ -12,7 +12,7 @@ export interface RoutingLimits {
   /** How many routes one question to Prophet brings. */
   readonly routesPerLookup: number;
   readonly lookupTimeoutMs: number;
-  /** The first attempt at one store may take so long, later ones up to the maximum. */
+  /** Without a response or progress for this long, another store is tried too. It doubles. */
   readonly attemptTimeoutMs: number;
   readonly attemptTimeoutMsMax: number;
   /** Attempts made at once after another before a backoff, whatever they taught. */

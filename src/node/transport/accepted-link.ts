@@ -40,6 +40,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   readonly #answers: FrameQueue<AnswerInit>;
   #peer: Peer | undefined;
   #openCalls = 0;
+  #lastCallId = 0;
   #isClosed = false;
 
   constructor(options: AcceptedLinkOptions) {
@@ -70,7 +71,14 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
       const envelopes = this.#read(peer, () => readHeartbeats(heartbeats, peer.storeId));
       for (const envelope of envelopes ?? []) this.#deliver(envelope, peer);
     }
+    this.#lastCallId = frame.calls.at(-1)?.id ?? this.#lastCallId;
     for (const call of frame.calls) void this.#serve(call, peer);
+  }
+
+  /** The peer cannot see how far its upload is, because buffers on the way hide that. */
+  onProgress(): void {
+    if (this.#peer === undefined || this.#answers.isHeld) return;
+    if (!this.#link.write({ receivingAfter: this.#lastCallId })) this.#answers.hold();
   }
 
   onDrain(): void {

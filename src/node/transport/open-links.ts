@@ -12,6 +12,7 @@ export class OpenLinks {
   ): Link<Sent> {
     const link = dial({
       onFrame: (frame) => events.onFrame(frame),
+      onProgress: () => events.onProgress?.(),
       onDrain: () => events.onDrain(),
       onEnd: () => events.onEnd(),
       onClose: (error) => {

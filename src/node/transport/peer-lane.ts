@@ -117,8 +117,8 @@ export class PeerLane {
     if (this.#calls.size >= limits.openCalls) {
       throw new MatrixError('OVERLOADED', `${this.#calls.size} calls wait for ${this.#address}`);
     }
-    const { toStoreId, deadline, bytes } = options;
-    const { id, answer } = this.#calls.open(deadline);
+    const { toStoreId, deadline, bytes, attempt } = options;
+    const { id, answer } = this.#calls.open(deadline, attempt);
     if (!this.#enqueue({ type: 'call', id, toStoreId, request }, bytes)) {
       const text = `${this.#queue.bytes} bytes wait for ${this.#address}`;
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
@@ -198,6 +198,9 @@ export class PeerLane {
       onFrame: (frame) => {
         if (isCurrent()) this.#take(frame);
       },
+      onProgress: () => {
+        if (isCurrent()) this.#calls.noteProgress(0);
+      },
       onDrain: () => {
         if (isCurrent() && this.#phase.type === 'open') this.#queue.resume();
       },
@@ -232,6 +235,7 @@ export class PeerLane {
       );
       this.#queue.resume();
     }
+    this.#calls.noteResponse(frame);
     for (const answer of frame.answers) this.#settle(answer);
   }
 

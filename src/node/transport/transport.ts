@@ -5,6 +5,7 @@
 // for which store it is meant, and the handshake carries cluster, store and incarnation (lesson
 // 12).
 
+import type { Attempt } from '../../kernel/attempt.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
@@ -43,6 +44,8 @@ export interface CallOptions {
   readonly toStoreId: number;
   /** Absolute, on the node's clock. */
   readonly deadline: number;
+  /** Lets a retry loop watch the progress of the call, and cancel it. */
+  readonly attempt?: Attempt;
 }
 
 /** Takes a stream in. Resolving means that everything lies durably here; rejecting refuses it. */

@@ -53,6 +53,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
    * once a range.
    */
   readonly #placesToTell = new Map<Uint8Array, Place>();
+  #lastId = 0;
   #hasGreeted = false;
   #isPaused = false;
   #isClosed = false;
@@ -77,6 +78,12 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#feed.push(frame);
   }
 
+  /** The client cannot see how far its upload is, because buffers on the way hide that. */
+  onProgress(): void {
+    if (!this.#hasGreeted || this.#answers.isHeld) return;
+    if (!this.#link.write({ receivingAfter: this.#lastId })) this.#answers.hold();
+  }
+
   onDrain(): void {
     this.#answers.resume();
   }
@@ -94,6 +101,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #takeSlice({ clusterId, operations }: OperationSlice): void {
     if (this.#isClosed) return;
     if (!this.#hasGreeted && !this.#greet(clusterId)) return;
+    this.#lastId = Math.max(this.#lastId, operations.at(-1)?.id ?? 0);
     for (const operation of operations) this.#take(operation);
   }
 

@@ -68,6 +68,7 @@ import {
   writeSession,
 } from './shard_pb.ts';
 
+/** One without a request is a ping: every node rejects it at once. */
 export interface Operation {
   /** Of the client's choice; the answer repeats it. */ id: number;
   /** How long the client goes on waiting. */
@@ -569,12 +570,15 @@ export interface OperateResponse {
   answers: OperationAnswer[];
   /** Where operations of this message were carried out when that was at another node: go there next time. */
   places: Place[];
+  /** A message of the client is arriving slowly. This is the id of the last operation before it, or 0. */
+  receivingAfter: number | undefined;
 }
 
 export interface OperateResponseInit {
   readonly clusterId?: string | undefined;
   readonly answers?: readonly OperationAnswerInit[] | undefined;
   readonly places?: readonly PlaceInit[] | undefined;
+  readonly receivingAfter?: number | undefined;
 }
 
 export const OperateResponse: MessageCodec<OperateResponseInit, OperateResponse> = messageCodec(
@@ -583,6 +587,7 @@ export const OperateResponse: MessageCodec<OperateResponseInit, OperateResponse>
 );
 
 export function writeOperateResponse(writer: MessageWriter, message: OperateResponseInit): void {
+  if (message.receivingAfter !== undefined) writer.presentUint64(4, message.receivingAfter);
   writer.messages(3, message.places, writePlace);
   writer.messages(2, message.answers, writeOperationAnswer);
   writer.string(1, message.clusterId);
@@ -591,7 +596,7 @@ export function writeOperateResponse(writer: MessageWriter, message: OperateResp
 export function readOperateResponse(
   reader: MessageReader,
   end: number,
-  message: OperateResponse = { clusterId: '', answers: [], places: [] },
+  message: OperateResponse = { clusterId: '', answers: [], places: [], receivingAfter: undefined },
 ): OperateResponse {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -604,6 +609,9 @@ export function readOperateResponse(
       case 3:
         message.places.push(readPlace(reader, reader.end()));
         break;
+      case 4:
+        message.receivingAfter = reader.uint64();
+        break;
       default:
         reader.skip();
     }
@@ -613,7 +621,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIuIDCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxIzCgdzZXNzaW9uGA8gASgLMhQubWF0cml4a3YudjEuU2Vzc2lvbkgBUgdzZXNzaW9uiAEBQgkKB3JlcXVlc3RCCgoIX3Nlc3Npb24iugMKD09wZXJhdGlvbkFuc3dlchIOCgJpZBgBIAEoBFICaWQSLAoDZ2V0GAMgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgEIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYBSABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgGIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAcgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgIIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSNQoGcGxhY2VzGAkgASgLMhsubWF0cml4a3YudjEuUGxhY2VzUmVzcG9uc2VIAFIGcGxhY2VzEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zIpQBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlczJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFiBnByb3RvMw==',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIuIDCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxIzCgdzZXNzaW9uGA8gASgLMhQubWF0cml4a3YudjEuU2Vzc2lvbkgBUgdzZXNzaW9uiAEBQgkKB3JlcXVlc3RCCgoIX3Nlc3Npb24iugMKD09wZXJhdGlvbkFuc3dlchIOCgJpZBgBIAEoBFICaWQSLAoDZ2V0GAMgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgEIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYBSABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgGIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAcgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgIIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSNQoGcGxhY2VzGAkgASgLMhsubWF0cml4a3YudjEuUGxhY2VzUmVzcG9uc2VIAFIGcGxhY2VzEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFiBnByb3RvMw==',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 
