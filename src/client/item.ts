@@ -16,7 +16,7 @@ export interface CallOptions {
 /** A string stands for its UTF-8 bytes. Bytes must not be changed before the call has ended. */
 export type Bytes = string | Uint8Array;
 
-/** One key with its newest value. */
+/** One key with its newest value. It shares no memory with other items. */
 export class Item {
   readonly key: Uint8Array;
   /** Empty when only keys were asked for. */
@@ -25,8 +25,8 @@ export class Item {
   readonly version: number;
 
   constructor(item: { key: Uint8Array; value: Uint8Array; version: number }) {
-    this.key = item.key;
-    this.value = item.value;
+    this.key = ownCopy(item.key);
+    this.value = ownCopy(item.value);
     this.version = item.version;
   }
 
@@ -144,6 +144,17 @@ export function toDeletedRange(range: DeletedRange): KeyRange {
     throw invalid(`The range to delete has ${text}: ${remedy}`);
   }
   return toKeyRange(range);
+}
+
+/**
+ * Received bytes are views of a frame, and small Buffers are views of a pool: whoever keeps one
+ * would keep all of that alive. A Buffer stays a Buffer, because programs may use its methods.
+ */
+function ownCopy(bytes: Uint8Array): Uint8Array {
+  if (!Buffer.isBuffer(bytes)) return bytes.slice();
+  const copy = Buffer.alloc(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 /** Short, however much it is. */

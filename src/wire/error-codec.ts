@@ -68,7 +68,10 @@ function readCode(message: ErrorMessage): { code: ErrorCode; text: string } {
 function readHint(message: ErrorMessage): RouteHint | undefined {
   try {
     const { leader } = message;
-    const shards = message.shards.map(fromShard);
+    // Programs keep errors, which must not keep their frames alive.
+    const shards = message.shards.map((shard) =>
+      fromShard({ ...shard, start: shard.start.slice(), end: shard.end.slice() }),
+    );
     const hint: RouteHint = {
       ...(leader === undefined ? {} : { leader }),
       ...(shards.length === 0 ? {} : { shards }),
