@@ -2,7 +2,7 @@
 // git address, and after `npm ci`. Plain JavaScript, as it runs on whatever Node is there.
 
 import { spawnSync } from 'node:child_process';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -19,14 +19,23 @@ function findCompiler() {
   }
 }
 
+function compile(compiler) {
+  rmSync(join(HOME, 'dist'), { recursive: true, force: true });
+  for (const project of ['tsconfig.build.json', 'tsconfig.commonjs.json']) {
+    const args = [compiler, '--project', join(HOME, project)];
+    const { status } = spawnSync(process.execPath, args, { stdio: 'inherit' });
+    if (status !== 0) return status ?? 1;
+  }
+  writeFileSync(join(HOME, 'dist', 'commonjs', 'package.json'), '{ "type": "commonjs" }\n');
+  return 0;
+}
+
 const { npm_command: command, npm_lifecycle_event: event } = process.env;
 const compiler = findCompiler();
 if (event === 'prepare' && (command === 'pack' || command === 'publish')) {
   // Done a moment ago, by `prepack`.
 } else if (compiler !== undefined && existsSync(join(HOME, 'src'))) {
-  rmSync(join(HOME, 'dist'), { recursive: true, force: true });
-  const args = [compiler, '--project', join(HOME, 'tsconfig.build.json')];
-  process.exitCode = spawnSync(process.execPath, args, { stdio: 'inherit' }).status ?? 1;
+  process.exitCode = compile(compiler);
 } else if (event === 'prepack') {
   console.error('Packages for development are needed to make the package: run `npm ci` first');
   process.exitCode = 1;

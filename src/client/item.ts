@@ -1,6 +1,6 @@
 // What users hand in and get back.
 
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { KeyWrite, Precondition } from '../kernel/kv-types.ts';
@@ -69,13 +69,14 @@ export type Write = {
  */
 export function toBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === 'string') return utf8(bytes);
-  if (bytes instanceof Uint8Array) return new Uint8Array(bytes);
+  // Not `instanceof`: test runners make the global Uint8Array one of another realm.
+  if (types.isUint8Array(bytes)) return new Uint8Array(bytes);
   throw invalid(`${describe(bytes)} is no key and no value: use a string or a Uint8Array`);
 }
 
 /** The same for what is never handed back: memory of its own costs more than the copy. */
 function toValue(bytes: Bytes): Uint8Array {
-  return bytes instanceof Uint8Array ? Buffer.from(bytes) : toBytes(bytes);
+  return types.isUint8Array(bytes) ? Buffer.from(bytes) : toBytes(bytes);
 }
 
 /** Throws INVALID_ARGUMENT for what is no number: any comparison with it would come out somehow. */
@@ -113,7 +114,7 @@ function toPrecondition(condition: Precondition): Precondition {
 
 /** Throws INVALID_ARGUMENT for what is no range, and must not be taken for all keys. */
 export function toKeyRange(range: Range): KeyRange {
-  if (typeof range !== 'object' || range === null || range instanceof Uint8Array) {
+  if (typeof range !== 'object' || range === null || types.isUint8Array(range)) {
     throw invalid(`${describe(range)} is no range: use { prefix } or { start, end }`);
   }
   const { prefix, start, end } = range;

@@ -2,6 +2,7 @@
 // delete or overwrite more than was meant. Not every unknown field can be refused for that, as
 // programs hand in objects of their own, with whatever else these have.
 
+import { types } from 'node:util';
 import { MatrixError } from '../kernel/errors.ts';
 
 interface Field {
@@ -21,7 +22,7 @@ const USUAL: ReadonlySet<string> = new Set(['type', 'key', 'value', 'timeoutMs',
 /** Throws INVALID_ARGUMENT when a range without prefix lacks a bound that seems to be meant. */
 export function refuseMisnamedBounds(range: object): void {
   for (const [name, value] of Object.entries(range)) {
-    if (typeof value !== 'string' && !(value instanceof Uint8Array)) continue;
+    if (typeof value !== 'string' && !types.isUint8Array(value)) continue;
     for (const field of [PREFIX, START, END]) refuseInPlaceOf(field, { name, given: range });
   }
 }

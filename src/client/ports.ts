@@ -1,6 +1,7 @@
 // What a client needs of the world. `connect` hands in the real ones, the simulator its own.
 
 import type { Clock } from '../kernel/clock.ts';
+import { MatrixError } from '../kernel/errors.ts';
 import type { Random } from '../kernel/random.ts';
 import {
   type OperateRequest,
@@ -8,8 +9,7 @@ import {
   type OperateResponse,
   Operations,
 } from '../wire/gen/matrixkv/v1/operations_pb.ts';
-import { toMethodDefinition } from '../wire/grpc.ts';
-import { dialDuplex } from '../wire/grpc-streams.ts';
+import { LateLink } from '../wire/late-link.ts';
 import type { Link, LinkEvents } from '../wire/link.ts';
 import { dialTcp, toStreamMethod } from '../wire/tcp-streams.ts';
 
@@ -25,10 +25,22 @@ export interface ClientPorts {
   readonly dial: Dial;
 }
 
-const OPERATE = toMethodDefinition(Operations, Operations.methods.operate);
-
-/** The real network, by gRPC alone. */
-export const dialGrpc: Dial = (address, events) => dialDuplex({ address, method: OPERATE }, events);
+/**
+ * The real network, by gRPC alone. grpc-js is loaded on first use, because few programs need it,
+ * and an ES module bundle without `require` cannot load it.
+ */
+export const dialGrpc: Dial = (address, events) => {
+  const link = new LateLink<OperateRequestInit>({ events, giveUp: () => {} });
+  import('./grpc-dial.ts')
+    .then(({ dialOperations }) => link.carryBy(() => dialOperations(address, events)))
+    .catch((cause: unknown) => {
+      const text =
+        'the address does not speak the native protocol, and gRPC cannot be loaded ' +
+        '(in a bundle, mark @grpc/grpc-js as external)';
+      link.fail(new MatrixError('UNAVAILABLE', text, { cause }));
+    });
+  return link;
+};
 
 const STREAM = toStreamMethod<OperateRequest, OperateResponse>(
   Operations,

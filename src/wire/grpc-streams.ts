@@ -23,6 +23,7 @@ import { ERROR_TRAILER } from './status.ts';
 
 const MIB = 1024 * 1024;
 const MESSAGE_BYTES_MAX = 64 * MIB;
+const KEEPALIVE_TIMEOUT_MS = 5000;
 
 /** Of both ends. */
 export const STREAM_OPTIONS: ChannelOptions = {
@@ -30,7 +31,7 @@ export const STREAM_OPTIONS: ChannelOptions = {
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
   // A host that died without a word is noticed after 5 to 10 seconds.
   'grpc.keepalive_time_ms': 5000,
-  'grpc.keepalive_timeout_ms': 5000,
+  'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
   'grpc.keepalive_permit_without_calls': 1,
   // Clients heed it; for servers see there.
   'grpc-node.flow_control_window': WINDOW_BYTES,
@@ -51,6 +52,8 @@ export interface DialTarget<Sent, Received> {
    */
   readonly address: string;
   readonly method: MethodDefinition<Sent, Received>;
+  /** Replaces the default of 5 s. */
+  readonly keepaliveTimeoutMs?: number;
 }
 
 /** Frames both ways. */
@@ -58,7 +61,7 @@ export function dialDuplex<Sent, Received>(
   target: DialTarget<Sent, Received>,
   events: LinkEvents<Received>,
 ): Link<Sent> {
-  const client = openClient(target.address);
+  const client = openClient(target);
   if (client === undefined) return nowhere(target.address, events);
   const { path, requestSerialize, responseDeserialize } = target.method;
   const call: ClientDuplexStream<Sent, Received> = client.makeBidiStreamRequest(
@@ -90,7 +93,7 @@ export function dialUpload<Sent, Received>(
   target: DialTarget<Sent, Received>,
   events: LinkEvents<Received>,
 ): Link<Sent> {
-  const client = openClient(target.address);
+  const client = openClient(target);
   if (client === undefined) return nowhere(target.address, events);
   const { path, requestSerialize, responseDeserialize } = target.method;
   const call: ClientWritableStream<Sent> = client.makeClientStreamRequest(
@@ -171,9 +174,11 @@ export function acceptUpload<Received, Sent>(
 }
 
 /** Undefined for what is no address: peers say theirs themselves, and may say anything. */
-function openClient(address: string): Client | undefined {
+function openClient<Sent, Received>(target: DialTarget<Sent, Received>): Client | undefined {
+  const { address, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = target;
+  const options = { ...DIAL_OPTIONS, 'grpc.keepalive_timeout_ms': keepaliveTimeoutMs };
   try {
-    return new Client(address, credentials.createInsecure(), DIAL_OPTIONS);
+    return new Client(address, credentials.createInsecure(), options);
   } catch {
     return undefined; // gRPC cannot make anything of it, and has no code to tell that by.
   }

@@ -2,15 +2,18 @@
 // called from TypeScript and JavaScript while its own `mkv` runs the cluster.
 
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { mustRun } from '../chaos/tools.ts';
+import { build } from 'esbuild';
+import { mustRun, runTool } from '../chaos/tools.ts';
+import { Relay } from '../client/relay.ts';
 import { LocalCluster } from '../process/local-cluster.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { readGuide } from './guide.ts';
 import { type InstalledPackage, installPackage } from './installed-package.ts';
+import { installTestRunners } from './test-runners.ts';
 
 const COMPILER = fileURLToPath(new URL('../../node_modules/typescript/bin/tsc', import.meta.url));
 const STRICT = { strict: true, skipLibCheck: false, types: ['node'] };
@@ -30,19 +33,51 @@ async function main() {
 main();
 `;
 
+/** Statements that need `assert`, `connect`, `MatrixError` and `endpoints`. */
+const CALLS = `
+for (const endpoint of endpoints) {
+  const kv = await connect({ endpoints: [endpoint], discover: false, waitForReady: false });
+  const key = Buffer.from('bytes');
+  for (const value of [Buffer.from('a'), new TextEncoder().encode('a'), Uint8Array.of(97), 'a']) {
+    await kv.put(key, value, { signal: new AbortController().signal });
+    await kv.batch([{ type: 'put', key, value }]);
+    assert.equal((await kv.get(key)).text, 'a');
+  }
+  assert.ok((await kv.get(key)).value instanceof Uint8Array);
+  for await (const item of kv.scan({ prefix: key })) assert.equal(item.name, 'bytes');
+  // Neither of these may be taken for the range of all keys.
+  for (const range of [key, { from: key }]) {
+    await assert.rejects(kv.count(range), (error) => error instanceof MatrixError);
+  }
+  assert.equal(await kv.deleteRange({ prefix: key }), 1);
+  await kv.close();
+}
+`;
+const IMPORTS = `
+import assert from 'node:assert/strict';
+import { connect, MatrixError } from 'matrixkv/client';
+`;
+const REQUIRES = `
+const assert = require('node:assert/strict');
+const { connect, MatrixError } = require('matrixkv/client');
+`;
+
 describe('The packed package', () => {
   let directory: string;
   let installed: InstalledPackage;
   let cluster: LocalCluster;
   let address: string;
+  let grpcProxy: Relay;
   before(async () => {
     directory = await makeDirectory();
     installed = await installPackage(directory);
     cluster = await LocalCluster.prepare(1, installed.mkv);
     address = `127.0.0.1:${cluster.port}`;
     await cluster.start();
+    grpcProxy = await Relay.open({ targetPort: cluster.port, isGrpcOnly: true });
   });
   after(async () => {
+    grpcProxy?.[Symbol.dispose]();
     await cluster?.close();
     await removeDirectory(directory);
   });
@@ -58,9 +93,22 @@ describe('The packed package', () => {
     return join(directory, 'out', 'guide.js');
   }
 
+  /** `CALLS` over the native protocol, and over gRPC. */
+  function callsTo(endpoints = [address, grpcProxy.address]): string {
+    return `const endpoints = ${JSON.stringify(endpoints)};${CALLS}`;
+  }
+
+  /** Bundles a program as an ES module, and says where it is. */
+  async function bundle(contents: string, external: string[] = []): Promise<string> {
+    const outfile = join(directory, 'bundle.mjs');
+    const stdin = { contents, resolveDir: directory };
+    await build({ stdin, outfile, external, bundle: true, platform: 'node', format: 'esm' });
+    return outfile;
+  }
+
   test('holds programs, declarations of the client, and no sources', () => {
     const code = installed.files.filter((path) => /\.[cm]?[jt]s$/.test(path));
-    const wanted = /^(?:bin|dist)\/.*\.js$|^dist\/(?:client|kernel)\/[^/]*\.d\.ts$/;
+    const wanted = /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:client|kernel)\/[^/]*\.d\.ts$/;
     assert.ok(code.length > 0);
     assert.deepEqual(
       code.filter((path) => !wanted.test(path) || /\.test\.|-suite\./.test(path)),
@@ -82,6 +130,63 @@ describe('The packed package', () => {
     const program = join(directory, 'program.cjs');
     await writeFile(program, JAVASCRIPT);
     assert.equal(await mustRun([process.execPath, program, address]), 'true two 1\n');
+  });
+
+  test('has the same classes for require() and import', async () => {
+    const program = join(directory, 'both.cjs');
+    const check =
+      "import('matrixkv/client').then((m) => assert.equal(m.MatrixError, MatrixError));";
+    await writeFile(program, REQUIRES + check);
+    await mustRun([process.execPath, program]);
+  });
+
+  test('has types for CommonJS', async () => {
+    const folder = join(directory, 'commonjs');
+    await mkdir(folder);
+    const program = "import { connect } from 'matrixkv/client'; connect({ endpoints: [] });";
+    await writeFile(join(folder, 'program.cts'), program);
+    const compilerOptions = { ...STRICT, module: 'node16', target: 'es2022', noEmit: true };
+    await writeFile(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
+    await mustRun([process.execPath, COMPILER, '--project', folder]);
+  });
+
+  test('works in an ES module bundle by esbuild', async () => {
+    await mustRun([process.execPath, await bundle(IMPORTS + callsTo([address]))]);
+  });
+
+  test('says what such a bundle needs for gRPC, and works with that', async () => {
+    const program = IMPORTS + callsTo([grpcProxy.address]);
+    const { output } = await runTool([process.execPath, await bundle(program)]);
+    assert.match(output, /\[UNAVAILABLE\].*mark @grpc\/grpc-js as external/);
+    await mustRun([process.execPath, await bundle(program, ['@grpc/grpc-js'])]);
+  });
+
+  describe('in a test runner', { timeout: 600_000 }, () => {
+    const inProject = (...path: string[]): string => join(directory, 'runners', ...path);
+    before(() => installTestRunners(inProject()), { timeout: 600_000 });
+
+    test('works with the default setup of Jest', async () => {
+      const calls = `test('calls', async () => {${callsTo()}}, 60_000);`;
+      await writeFile(inProject('jest.test.js'), REQUIRES + calls);
+      const options = [
+        '--config',
+        inProject('package.json'),
+        '--cacheDirectory',
+        inProject('cache'),
+        'jest.test',
+      ];
+      await mustRun([process.execPath, inProject('node_modules/jest/bin/jest.js'), ...options]);
+    });
+
+    test('works under Vitest with jsdom', async () => {
+      const calls = `test('calls', async () => {${callsTo()}}, 60_000);`;
+      await writeFile(
+        inProject('vitest.test.mts'),
+        `import { test } from 'vitest';${IMPORTS}${calls}`,
+      );
+      const options = ['run', 'vitest.test', '--root', inProject(), '--environment', 'jsdom'];
+      await mustRun([process.execPath, inProject('node_modules/vitest/vitest.mjs'), ...options]);
+    });
   });
 
   test('brings mkv, which finds its other programs', async () => {

@@ -1,0 +1,25 @@
+// The stream of a client over gRPC. This is the only way from the client to grpc-js, and it is
+// imported on demand.
+
+import {
+  type OperateRequestInit,
+  type OperateResponse,
+  Operations,
+} from '../wire/gen/matrixkv/v1/operations_pb.ts';
+import { toMethodDefinition } from '../wire/grpc.ts';
+import { dialDuplex } from '../wire/grpc-streams.ts';
+import type { Link, LinkEvents } from '../wire/link.ts';
+
+/**
+ * On a slow link a keepalive ping waits behind the data. The client finds dead connections with
+ * pings of its own, which do not abort a transfer.
+ */
+const KEEPALIVE_TIMEOUT_MS = 60_000;
+
+export function dialOperations(
+  address: string,
+  events: LinkEvents<OperateResponse>,
+): Link<OperateRequestInit> {
+  const method = toMethodDefinition(Operations, Operations.methods.operate);
+  return dialDuplex({ address, method, keepaliveTimeoutMs: KEEPALIVE_TIMEOUT_MS }, events);
+}

@@ -1,0 +1,15 @@
+// Jest, Vitest and jsdom, as users' projects have them. They have a lock file of their own, because
+// 350 more packages would slow down every `npm ci` and every installation from a git address.
+
+import { cp } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { mustRun } from '../chaos/tools.ts';
+
+const MANIFESTS = fileURLToPath(new URL('runners', import.meta.url));
+
+/** Makes a CommonJS project with the test runners in this new folder. */
+export async function installTestRunners(project: string): Promise<void> {
+  await cp(MANIFESTS, project, { recursive: true });
+  const options = ['--prefix', project, '--include=dev', '--prefer-offline', '--ignore-scripts'];
+  await mustRun(['npm', 'ci', ...options, '--no-audit', '--no-fund']);
+}
