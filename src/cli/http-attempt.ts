@@ -21,7 +21,10 @@ export interface ApiRequest {
 
 export interface Attempt {
   readonly endpoint: string;
+  /** Counts from the last part of the response that has arrived. */
   readonly timeoutMs: number;
+  /** For the whole attempt, however the response progresses. */
+  readonly totalMs: number;
 }
 
 /** A failure, and whether another node may be asked the same. */
@@ -33,18 +36,31 @@ export interface Failure {
 
 export async function attempt(
   request: ApiRequest,
-  { endpoint, timeoutMs }: Attempt,
+  { endpoint, timeoutMs, totalMs }: Attempt,
 ): Promise<HttpAnswer | Failure> {
   const isRead = request.method === 'GET';
+  const endsAt = performance.now() + Math.max(timeoutMs, totalMs);
+  const controller = new AbortController();
+  const timeOut = (): void => controller.abort(new DOMException('Timed out', 'TimeoutError'));
+  let timer = setTimeout(timeOut, timeoutMs + GRACE_MS);
   let answer: HttpAnswer;
   try {
     answer = await exchange(`${endpoint}${request.path}`, {
       method: request.method,
       headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
-      signal: AbortSignal.timeout(timeoutMs + GRACE_MS),
+      signal: controller.signal,
+      onProgress: () => {
+        clearTimeout(timer);
+        timer = setTimeout(
+          timeOut,
+          Math.max(0, Math.min(timeoutMs, endsAt - performance.now()) + GRACE_MS),
+        );
+      },
     });
   } catch (error) {
     return translateFailure(error, { endpoint, isRead, timeoutMs });
+  } finally {
+    clearTimeout(timer);
   }
   if (answer.status < 300) return answer;
   const error = errorOf(answer, { endpoint, isRead });
@@ -54,7 +70,7 @@ export async function attempt(
 
 function translateFailure(
   error: unknown,
-  { endpoint, isRead, timeoutMs }: Attempt & { readonly isRead: boolean },
+  { endpoint, isRead, timeoutMs }: Omit<Attempt, 'totalMs'> & { readonly isRead: boolean },
 ): Failure {
   const isTimeout = error instanceof DOMException && error.name === 'TimeoutError';
   const code = isTimeout ? 'TIMEOUT' : causeCode(error);

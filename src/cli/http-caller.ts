@@ -25,8 +25,9 @@ export class HttpCaller {
       const failures: Failure[] = [];
       for (const endpoint of this.#endpoints) {
         const isLast = endpoint === this.#endpoints.at(-1);
-        const timeoutMs = attemptTime(deadline - performance.now(), request, isLast);
-        const result = await attempt(request, { endpoint, timeoutMs });
+        const totalMs = deadline - performance.now();
+        const timeoutMs = attemptTime(totalMs, request, isLast);
+        const result = await attempt(request, { endpoint, timeoutMs, totalMs });
         if ('status' in result) return result;
         if (!result.mayRepeat) throw result.error;
         failures.push(result);

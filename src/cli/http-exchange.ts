@@ -3,7 +3,6 @@
 
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
-import { buffer } from 'node:stream/consumers';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -15,13 +14,15 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>;
   /** Its reason is what the exchange fails with. */
   readonly signal: AbortSignal;
+  /** Called whenever a part of the body has arrived. */
+  readonly onProgress?: () => void;
 }
 
 /** Throws what the system or `fetch` said when there is no answer. */
 export async function exchange(url: string, request: HttpRequest): Promise<HttpAnswer> {
   try {
     const response = await fetch(url, request);
-    return { status: response.status, body: new Uint8Array(await response.arrayBuffer()) };
+    return { status: response.status, body: await readBody(response.body ?? [], request) };
   } catch (error) {
     // It is said before anything is sent.
     const isPortRefused =
@@ -38,9 +39,21 @@ function exchangePlainly(url: string, options: HttpRequest): Promise<HttpAnswer>
     const fail = (error: unknown): void => reject(signal.aborted ? signal.reason : error);
     const sent = start(url, { ...options, agent: false }, (response) => {
       const { statusCode: status = 0 } = response;
-      buffer(response).then((body) => resolve({ status, body }), fail);
+      readBody(response, options).then((body) => resolve({ status, body }), fail);
     });
     sent.once('error', fail);
     sent.end();
   });
+}
+
+async function readBody(
+  body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  { onProgress }: HttpRequest,
+): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of body) {
+    chunks.push(chunk);
+    onProgress?.();
+  }
+  return Buffer.concat(chunks);
 }
