@@ -97,9 +97,8 @@ export function describeDisk(store: JsonObject): string {
 function describeFullDisk(store: JsonObject): string {
   switch (store['diskLevel']) {
     case 'full':
-      return `${describeDisk(store)}: it takes no new data, only deletes`;
     case 'exhausted':
-      return `${describeDisk(store)}: it writes nothing until there is space`;
+      return `${describeDisk(store)}: it takes no new data, only deletes`;
     default:
       return '';
   }

@@ -122,7 +122,10 @@ test('status and stores say how full the disks are', async () => {
   assert.match(full.out, /- the disk of store 4 \(node3\) is 91 % full: it takes no new data/);
   assert.match((await mkv(['stores'])).out, / 2 KiB +91 % full +1.2 s ago$/m);
   serveCluster(CLUSTER, { ...STORE, ...disk, diskLevel: 'exhausted' });
-  assert.match((await mkv(['status'])).out, /is 91 % exhausted: it writes nothing until/);
+  assert.match(
+    (await mkv(['status'])).out,
+    /is 91 % exhausted: it takes no new data, only deletes/,
+  );
   for (const calm of [
     { ...disk, diskLevel: 'crowded' },
     { ...disk, state: 'removed' },

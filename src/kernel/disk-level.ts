@@ -6,7 +6,7 @@ export const DISK_LEVELS = ['roomy', 'crowded', 'full', 'exhausted'] as const;
 
 /**
  * `crowded`: Prophet places nothing more there. `full`: no new data is taken, deletes go on.
- * `exhausted`: the node writes nothing any more, before the disk itself fails.
+ * `exhausted`: the ballast is gone too. Deletes go on until the disk `isOutOfSpace`.
  */
 export type DiskLevel = (typeof DISK_LEVELS)[number];
 
@@ -30,6 +30,28 @@ export const DEFAULT_DISK_THRESHOLDS: DiskThresholds = {
 };
 
 /**
+ * What needs disk space, in rising order of how full the disk may be for it:
+ * - `write`: new data at its leader;
+ * - `replication`: new data at a follower, in entries or a snapshot;
+ * - `catch-up`: a backlog of entries that has stopped growing;
+ * - `reclaim`: work that frees more space than it takes.
+ */
+export type SpaceUse = 'write' | 'replication' | 'catch-up' | 'reclaim';
+
+/** `reserved`: the space is free now, but admitted data that is not on disk yet may need it. */
+export type SpaceVerdict = 'free' | 'reserved' | 'used';
+
+/** Accounts for data from its admission until the measured disk usage includes it. */
+export interface SpaceAccount {
+  /** Whether the disk stays below the limit for this use when `bytes` more data arrive. */
+  check(use: SpaceUse, bytes?: number): SpaceVerdict;
+  /** This much data was admitted. */
+  charge(bytes: number): void;
+}
+
+const MIB = 1024 * 1024;
+
+/**
  * A level ends so many percent of the capacity below where it began, so that it does not flicker.
  */
 const RETREAT_PERCENT = 2;
@@ -51,7 +73,13 @@ export function refusesData(level: DiskLevel): boolean {
   return level === 'full' || level === 'exhausted';
 }
 
-function usedPercent({ capacityBytes, freeBytes }: DiskSpace): number {
+/** True when even deletes would fail: they need a WAL segment and a checkpoint. */
+export function isOutOfSpace(level: DiskLevel, { capacityBytes, freeBytes }: DiskSpace): boolean {
+  const neededBytes = Math.min(Math.max(capacityBytes / 512, 2 * MIB), 16 * MIB);
+  return level === 'exhausted' && freeBytes < neededBytes;
+}
+
+export function usedPercent({ capacityBytes, freeBytes }: DiskSpace): number {
   return capacityBytes === 0 ? 0 : ((capacityBytes - freeBytes) * 100) / capacityBytes;
 }
 

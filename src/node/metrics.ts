@@ -52,6 +52,10 @@ export const METRICS: MetricTable = {
     type: 'counter',
     help: 'Raft messages for a replica that cannot live here, as another shard claims its range.',
   },
+  matrixkv_store_appends_dropped_total: {
+    type: 'counter',
+    help: 'Appends with new data that a follower here dropped because its disk is nearly full.',
+  },
   matrixkv_store_quarantined_total: {
     type: 'counter',
     help: 'Replicas found damaged since the start of the node.',
@@ -143,7 +147,7 @@ export const METRICS: MetricTable = {
   },
   matrixkv_node_disk_level: {
     type: 'gauge',
-    help: 'How full the disk is: 0 roomy, 1 crowded, 2 full (no new data), 3 exhausted (no writes).',
+    help: 'How full the disk is: 0 roomy, 1 crowded, 2 full (no new data), 3 exhausted (no ballast left).',
   },
   matrixkv_node_disk_capacity_bytes: {
     type: 'gauge',

@@ -4,7 +4,12 @@
 // as data is served on without it, and nodes that are not ready would be cut off from their users
 // (lesson 21).
 
-import { type DiskLevel, type DiskSpace, describeUsed } from '../kernel/disk-level.ts';
+import {
+  type DiskLevel,
+  type DiskSpace,
+  describeUsed,
+  isOutOfSpace,
+} from '../kernel/disk-level.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
 import type { HealthCheck } from './routing/services.ts';
 import type { QuarantinedShard } from './store/local-store.ts';
@@ -137,14 +142,16 @@ function describeMember({ reason }: QuarantinedShard): string {
  */
 function diskCheck({ level, space }: DiskState): HealthCheck {
   const used = `${describeUsed(space)} of the disk is used`;
+  if (isOutOfSpace(level, space)) {
+    return { name: 'disk', problem: `${used}: the node writes nothing until there is space` };
+  }
   switch (level) {
     case 'roomy':
       return { name: 'disk', problem: '' };
     case 'crowded':
       return { name: 'disk', problem: '', warning: `${used}: it gets no further replicas` };
     case 'full':
-      return { name: 'disk', problem: '', warning: `${used}: it takes no new data, only deletes` };
     case 'exhausted':
-      return { name: 'disk', problem: `${used}: the node writes nothing until there is space` };
+      return { name: 'disk', problem: '', warning: `${used}: it takes no new data, only deletes` };
   }
 }

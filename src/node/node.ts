@@ -321,14 +321,18 @@ export class Node {
   #diskIsAt(level: DiskLevel): void {
     this.#store.diskIsAt(level);
     this.#link.onShardChanged();
-    if (level === 'exhausted') this.#inBackground(this.#standAside());
+    if (level === 'exhausted') this.#inBackground(this.#handOver());
+  }
+
+  #diskIsOutOfSpace(isOut: boolean): void {
+    if (isOut) this.#inBackground(this.#standAside());
     else this.#store.resume();
   }
 
   /** Tells Prophet, hands over, and then writes nothing more: the disk must not fail in a write. */
   async #standAside(): Promise<void> {
     await Promise.all([this.#handOver(), sleep(this.#ports.clock, LAST_WORD_MS)]);
-    if (this.#disk.level === 'exhausted') this.#store.hold();
+    if (this.#disk.isOutOfSpace) this.#store.hold();
   }
 
   async #handOver(): Promise<void> {
@@ -388,6 +392,8 @@ export class Node {
       ...{ clock, observer, diskSpace, ballast, ballastBytes },
       thresholds: diskThresholds ?? DEFAULT_DISK_THRESHOLDS,
       onLevel: (level) => this.#diskIsAt(level),
+      onOutOfSpace: (isOut) => this.#diskIsOutOfSpace(isOut),
+      pendingBytes: () => this.#store.pendingBytes(),
     });
   }
 
@@ -401,6 +407,7 @@ export class Node {
       timing: { ...TIMING, quietTicks: this.#config.quietTicks ?? TIMING.quietTicks },
       shardCapacityBytes: this.#config.shardCapacityBytes,
       limits: this.#config.replicaLimits ?? {},
+      space: this.#disk.account,
       ...(prophetMachine && { prophetMachine }),
       listener: {
         onShardChanged: (shardId) => this.#link.onShardChanged(shardId),

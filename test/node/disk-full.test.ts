@@ -85,7 +85,7 @@ test('lesson 16: a crowded disk gets no replica, a roomy one does', async () => 
   assert.equal(await shardsOf(spare.name), 1);
 });
 
-test('lesson 16: a node on an exhausted disk stands aside, and comes back by itself', async () => {
+test('lesson 16: a node without any space stands aside, and comes back by itself', async () => {
   const cluster = await NodeCluster.start(3);
   await cluster.write('n1', 'a', '1');
   const { prophet } = await cluster.settle(clusterView(cluster, 'n1'));
@@ -93,7 +93,7 @@ test('lesson 16: a node on an exhausted disk stands aside, and comes back by its
   const other = cluster.member(prophet.leader);
   assert.ok(exhausted);
   await lead(cluster, exhausted);
-  await fill(cluster, [exhausted], 98);
+  await fill(cluster, [exhausted], 100);
   const before = exhausted.disk.writes;
   for (let n = 0; n < 10; n += 1) {
     assert.equal(await cluster.write(other.name, `k${n}`, 'v'), 'done');
@@ -103,7 +103,7 @@ test('lesson 16: a node on an exhausted disk stands aside, and comes back by its
   assert.equal(exhausted.disk.writes, before);
   assert.equal(
     readiness(exhausted),
-    'not ready: 98 % of the disk is used: the node writes nothing until there is space',
+    'not ready: 100 % of the disk is used: the node writes nothing until there is space',
   );
   assert.deepEqual((await cluster.diskLevels(other.name)).toSorted(), [
     ...['exhausted', 'roomy', 'roomy'],
@@ -144,11 +144,11 @@ test('lesson 16: the ballast lets deletes work where all disks are exhausted', a
   );
 });
 
-test('lesson 16: a lone node on an exhausted disk says so, and waits for space', async () => {
+test('lesson 16: a lone node without any space says so, and waits for space', async () => {
   const cluster = await NodeCluster.start(1);
   const lone = cluster.member('n1');
   assert.equal(await cluster.write('n1', 'a', '1'), 'done');
-  await fill(cluster, [lone], 98);
+  await fill(cluster, [lone], 100);
   assert.equal(await cluster.write('n1', 'b', '1'), 'DISK_FULL');
   assert.equal(await cluster.write('n1', 'a'), 'DISK_FULL');
   await fill(cluster, [lone], 50);
@@ -156,11 +156,11 @@ test('lesson 16: a lone node on an exhausted disk says so, and waits for space',
   assert.equal(await cluster.write('n1', 'a'), 'done');
 });
 
-test('lesson 16: nodes whose disks are exhausted when they start wait for space', async () => {
-  const cluster = await NodeCluster.open(3, { usedPercent: 98 });
+test('lesson 16: nodes without any space when they start wait for it', async () => {
+  const cluster = await NodeCluster.open(3, { usedPercent: 100 });
   await cluster.run(20_000);
   for (const member of cluster.members.values()) {
-    assert.match(readiness(member), /^not ready: 98 % of the disk is used/);
+    assert.match(readiness(member), /^not ready: 100 % of the disk is used/);
     assert.equal(member.node.admin.health().isLive, true);
     member.usedPercent = 50;
   }
@@ -168,14 +168,35 @@ test('lesson 16: nodes whose disks are exhausted when they start wait for space'
   assert.equal(await cluster.write('n1', 'a', '1'), 'done');
 });
 
-test('a node on an exhausted disk can be stopped', async () => {
+test('a node without any space can be stopped', async () => {
   const cluster = await NodeCluster.start(3);
   const [first] = [...cluster.members.values()];
   assert.ok(first);
-  await fill(cluster, [first], 98);
+  await fill(cluster, [first], 100);
   await cluster.settle(first.node.stop());
   assert.deepEqual(cluster.failures, []);
 });
+
+for (const nodes of [1, 3]) {
+  test(`${nodes} nodes on exhausted disks accept deletes, also after a restart`, async () => {
+    const cluster = await NodeCluster.start(nodes, { usedPercent: 98 });
+    const members = (): TestMember[] => [...cluster.members.values()];
+    await fill(cluster, members(), 10);
+    for (const key of ['a', 'b']) assert.equal(await cluster.write('n1', key, '1'), 'done');
+    await fill(cluster, members(), 98);
+    assert.equal(await cluster.write('n1', 'c', '1'), 'DISK_FULL');
+    assert.equal(await cluster.write('n1', 'a'), 'done');
+    for (const { name } of members()) await cluster.killAndRestart(name);
+    await cluster.untilReady();
+    assert.equal(
+      readiness(cluster.member('n1')),
+      'ready: 98 % of the disk is used: it takes no new data, only deletes',
+    );
+    assert.equal(await cluster.write('n1', 'b'), 'done');
+    assert.equal(await cluster.read('n1', 'b'), undefined);
+    assert.deepEqual(cluster.failures, []);
+  });
+}
 
 test('a store that is being emptied makes its node not ready', async () => {
   const cluster = await NodeCluster.start(4);

@@ -21,7 +21,7 @@ import { Scheduler } from '../sim/scheduler.ts';
 import { SimulatedClock } from '../sim/simulated-clock.ts';
 import { FaultyDisk, type WriteFate } from '../store/faulty-disk.ts';
 
-const CAPACITY_BYTES = 1000;
+const CAPACITY_BYTES = 400 * 2 ** 20;
 /** Members of Prophet, and replicas of a shard, where there are as many nodes. */
 const REPLICAS = 3;
 const NETWORK_MS = 0.2;

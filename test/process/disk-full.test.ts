@@ -5,6 +5,8 @@ import { randomBytes } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, describe, test } from 'node:test';
+import { diskSpaceOf } from '../../src/node/disk/disk-space.ts';
+import { listNumbered } from '../../src/node/storage/files.ts';
 import { fill, free, mountSmallDisk, unmountSmallDisk } from '../chaos/disks.ts';
 import { call, type Reply } from './http-calls.ts';
 import { mkv } from './local-cluster.ts';
@@ -19,6 +21,11 @@ const EARLY = [
   ...['--disk-crowded-percent', '30', '--disk-full-percent', '35'],
   ...['--disk-exhausted-percent', '90'],
 ];
+const USUAL = [
+  ...['--disk-crowded-percent', '80', '--disk-full-percent', '90'],
+  ...['--disk-exhausted-percent', '97'],
+];
+const MIB = 2 ** 20;
 const BALLAST_BYTES = 8 * 2 ** 20;
 const VALUE_BYTES = 256 * 1024;
 const WRITERS = 4;
@@ -37,8 +44,8 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     nodes = undefined;
   });
 
-  async function mount(directory: string): Promise<void> {
-    const problem = await mountSmallDisk(directory, VOLUME_BYTES);
+  async function mount(directory: string, bytes = VOLUME_BYTES): Promise<void> {
+    const problem = await mountSmallDisk(directory, bytes);
     assert.equal(problem, '');
     mounted.push(directory);
   }
@@ -63,11 +70,7 @@ describe('full disks', { timeout: 110_000, skip }, () => {
       const deleted = await call(`${nodes.url(2)}/v1/kv/${key}`, { method: 'DELETE' });
       assert.equal(deleted.status, 204, deleted.body);
     }
-    const full = nodes;
-    await until({ what: 'writes are taken again', withinMs: 20_000, pollMs: 200 }, async () => {
-      const again = await put(full, 'again');
-      return again.status < 300 ? '' : `${again.status} ${again.body}`;
-    });
+    await untilWritable(nodes);
     for (const index of [0, 1, 2]) assert.ok(nodes.isRunning(index), nodes.output(index));
   });
 
@@ -79,23 +82,50 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     await nodes.start(0, ...flags);
     await nodes.untilReady([0], READY_MS_MAX);
     const ballast = join(directory, 'ballast');
-    await until({ what: 'the ballast is there', withinMs: 5000 }, async () =>
-      (await stat(ballast)).size === BALLAST_BYTES ? '' : 'all of it',
-    );
+    await untilBallast(directory);
     assert.equal((await put(nodes, 'kept')).status, 201);
     await failInWrite(nodes, directory);
     assert.match(nodes.output(0), /Cannot write to storage .*[Nn]o space left on device/);
     // Nothing was freed: the ballast is all that there is.
     await nodes.start(0, ...flags);
-    await nodes.untilAlive(0, READY_MS_MAX);
-    const ready = await call(`${nodes.url(0)}/readyz`);
-    assert.equal(ready.status, 503);
-    assert.match(ready.body, /\[-\] disk: \d+ % of the disk is used: the node writes nothing/);
-    await assert.rejects(stat(ballast));
-    await free(directory);
     await nodes.untilReady([0], READY_MS_MAX);
+    assert.ok(await isWarned(nodes, 0));
+    await assert.rejects(stat(ballast));
     assert.equal((await call(`${nodes.url(0)}/v1/kv/kept`)).status, 200);
-    assert.equal((await put(nodes, 'more')).status, 201);
+    assert.equal((await call(`${nodes.url(0)}/v1/kv/kept`, { method: 'DELETE' })).status, 204);
+    await free(directory);
+    await untilWritable(nodes);
+  });
+
+  test('a burst at 87 % stops near 90 %, and deletes free the volume after a restart', async () => {
+    const lone = await PlainNodes.prepare({ nodes: 1, flags: USUAL });
+    nodes = lone;
+    const directory = lone.dataDirectory(0);
+    await mount(directory, 512 * MIB);
+    await lone.start(0);
+    await lone.untilReady([0], READY_MS_MAX);
+    const keys = Array.from({ length: 100 }, (_, n) => `${lone.url(0)}/v1/kv/k${n}`);
+    const large = { method: 'PUT', body: randomBytes(MIB / 2).toString('hex') } as const;
+    for (const key of keys.slice(0, 20)) assert.equal((await call(key, large)).status, 201);
+    await fill(directory, 87);
+    await until({ what: 'the node has measured', withinMs: 10_000 }, async () =>
+      /disk: 8\d %/.test((await call(`${lone.url(0)}/readyz`)).body) ? '' : 'a warning',
+    );
+    await Promise.all(keys.slice(20).map((key) => call(key, large)));
+    assert.doesNotMatch(lone.output(0), /exhausted/);
+    assert.ok((await walBytes(directory)) <= 21 * MIB);
+    await lone.kill(0);
+    await fill(directory, 98);
+    await lone.start(0);
+    await lone.untilReady([0], READY_MS_MAX);
+    for (const key of keys) {
+      const { status, body } = await call(key, { method: 'DELETE' });
+      assert.ok(status === 204 || status === 404, body);
+    }
+    await until({ what: 'the space is free', withinMs: 20_000, pollMs: 200 }, async () => {
+      const { freeBytes } = await diskSpaceOf(directory)();
+      return freeBytes > 30 * MIB ? '' : `${freeBytes} bytes are free`;
+    });
   });
 });
 
@@ -105,6 +135,25 @@ async function reasonToSkip(): Promise<string | false> {
   if (problem === '') await unmountSmallDisk(directory, false);
   await removeDirectory(directory);
   return problem === '' ? false : problem;
+}
+
+async function untilWritable(nodes: PlainNodes): Promise<void> {
+  await until({ what: 'writes are taken again', withinMs: 20_000, pollMs: 200 }, async () => {
+    const again = await put(nodes, 'again');
+    return again.status < 300 ? '' : `${again.status} ${again.body}`;
+  });
+}
+
+async function untilBallast(directory: string): Promise<void> {
+  await until({ what: 'the ballast is there', withinMs: 10_000 }, async () => {
+    const ballast = await stat(join(directory, 'ballast')).catch(() => undefined);
+    return ballast?.size === BALLAST_BYTES ? '' : 'all of it';
+  });
+}
+
+async function walBytes(directory: string): Promise<number> {
+  const files = await listNumbered(join(directory, 'db'), 'RAFTLOG-');
+  return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 function answer(code: string): object {
@@ -156,7 +205,7 @@ async function isWarned(nodes: PlainNodes, index: number): Promise<boolean> {
   return /\[!\] disk: \d+ % of the disk is used: it takes no new data/.test(body);
 }
 
-/** A look at the disk may come before the next write, so that the node stands aside: then again. */
+/** A look at the disk may come before the next write, so that the ballast goes: then again. */
 async function failInWrite(nodes: PlainNodes, directory: string): Promise<void> {
   for (let attempt = 0; attempt < 5; attempt += 1) {
     await fill(directory, 100);
@@ -164,12 +213,12 @@ async function failInWrite(nodes: PlainNodes, directory: string): Promise<void> 
       if (!nodes.isRunning(0)) return '';
       await put(nodes, 'none').catch(() => {});
       const { body } = await call(`${nodes.url(0)}/readyz`).catch(() => ({ body: '' }));
-      return body.includes('the node writes nothing') ? '' : 'it goes on';
+      return body.includes('% of the disk is used') ? '' : 'it goes on';
     };
     await until({ what: 'the disk is full', withinMs: 10_000 }, isOver);
     if (!nodes.isRunning(0)) return;
     await free(directory);
-    await nodes.untilReady([0], READY_MS_MAX);
+    await untilBallast(directory);
   }
-  assert.fail('It stood aside each time');
+  assert.fail('It released the ballast each time');
 }

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DEFAULT_DISK_THRESHOLDS, diskLevel } from '../../src/kernel/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
+import { SpaceLedger } from '../../src/node/disk/space-ledger.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 async function threeStores(limits = {}): Promise<StoreCluster> {
@@ -71,6 +73,18 @@ test('a follower on a full disk holds nobody up, a majority of them does', async
   assert.equal(await write(cluster, 'c', '1'), 'done');
 });
 
+test('a full follower and an unreachable one leave no majority for new data', async () => {
+  const cluster = await threeStores();
+  const { node } = await cluster.leaderOf(1);
+  const [full, dead] = followersOf(cluster, node);
+  assert.ok(full && dead);
+  cluster.kill(dead.storeId);
+  await cluster.run(2500);
+  learn(cluster, [full]);
+  assertDiskFull(await write(cluster, 'b', '1'), /nearly full/);
+  assert.equal(await write(cluster, 'a', undefined), 'done');
+});
+
 test('what Prophet said about full disks counts for a while only', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
@@ -96,7 +110,6 @@ test('lesson 16: a store that is held stands aside, and takes part again where i
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   node.store.diskIsAt('exhausted');
-  assertDiskFull(await write(cluster, 'b', undefined), /disk of store \d is exhausted/);
   const handed = node.store.transferLeaders();
   assert.equal(handed.length, 1);
   await cluster.until(() => cluster.leader(1)?.node !== node, 'it has handed over');
@@ -120,6 +133,7 @@ test('a leader that is held without having handed over loses its leadership', as
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
   node.store.hold();
+  assertDiskFull(await write(cluster, 'b', undefined), /disk of store \d is exhausted/);
   const others = followersOf(cluster, node);
   const isLedElsewhere = (): boolean =>
     others.some(({ store }) => store.shard(1)?.isLeader === true);
@@ -154,3 +168,92 @@ test('a store with a full disk takes no snapshot in until there is room', async 
   again.store.diskIsAt('roomy');
   await cluster.until(() => again.store.shard(1)?.keys === 201, 'it has caught up by snapshot');
 });
+
+const VOLUME_BYTES = 1_000_000;
+const VALUE = 'x'.repeat(1000);
+
+/** Three stores with real ledgers, on volumes whose measured usage the test sets. */
+async function onVolumes(limits = {}) {
+  const thresholds = DEFAULT_DISK_THRESHOLDS;
+  const percents = new Map<number, number>();
+  const ledgers = new Map<number, SpaceLedger>();
+  const spaceOf = (storeId: number): SpaceLedger => {
+    const ledger = new SpaceLedger({
+      thresholds,
+      diskSpace: async () => {
+        const freeBytes = VOLUME_BYTES * (1 - (percents.get(storeId) ?? 0) / 100);
+        return { capacityBytes: VOLUME_BYTES, freeBytes };
+      },
+      pendingBytes: () => cluster.nodes.get(storeId)?.store.pendingBytes() ?? 0,
+      onStale: () => {},
+    });
+    ledgers.set(storeId, ledger);
+    return ledger;
+  };
+  const cluster: StoreCluster = new StoreCluster({ limits, spaceOf });
+  for (const storeId of [1, 2, 3]) await cluster.add(storeId);
+  await cluster.bootstrap([1, 2, 3]);
+  await cluster.put('a', VALUE);
+  await cluster.run(1500);
+  const measure = async ({ storeId, store }: TestNode, percent: number): Promise<void> => {
+    percents.set(storeId, percent);
+    const space = await ledgers.get(storeId)?.measure();
+    assert.ok(space);
+    store.diskIsAt(diskLevel(space, { thresholds, before: 'roomy' }));
+  };
+  const { node: leader } = await cluster.leaderOf(1);
+  return { cluster, measure, leader, followers: followersOf(cluster, leader) };
+}
+
+test('a leader admits of a burst only what fits in all its copies', async () => {
+  const { cluster, measure, leader } = await onVolumes();
+  await measure(leader, 87);
+  const generation = leader.store.shard(1)?.meta.epoch.generation ?? 0;
+  const send = (key: string): Promise<unknown> => {
+    const request = { shardId: 1, command: cluster.command(key, VALUE, generation) };
+    return leader.store.write(request, leader.clock.now() + 3000).then(
+      () => 'done',
+      (error: MatrixError) => error.code,
+    );
+  };
+  const burst = Array.from({ length: 120 }, (_, n) => send(`k${n}`));
+  // A measurement does not see what is still queued.
+  await measure(leader, 87);
+  const results = await cluster.settle(Promise.all([...burst, send('late')]));
+  assert.deepEqual(results, [...Array(10).fill('done'), ...Array(111).fill('OVERLOADED')]);
+  await cluster.run(1500);
+  await measure(leader, 88);
+  assert.equal(await write(cluster, 'b', VALUE), 'done');
+});
+
+test('puts that a full majority rejects do not block the deletes behind them', async () => {
+  const { cluster, measure, followers } = await onVolumes();
+  for (const follower of followers) await measure(follower, 98);
+  // The leader has not heard of the full disks.
+  assert.notEqual(await write(cluster, 'b', VALUE), 'done');
+  await cluster.run(3000);
+  assert.equal(await write(cluster, 'a', undefined), 'done');
+  assert.equal(await cluster.get('b'), undefined);
+  assert.deepEqual(cluster.failures, []);
+});
+
+for (const [way, logEntriesMax] of [
+  ['the log', 1000],
+  ['a snapshot', 20],
+] as const) {
+  test(`a full follower accepts no stream of puts, and later gets deletes by ${way}`, async () => {
+    const { cluster, measure, followers } = await onVolumes({ logEntriesMax });
+    const [full] = followers;
+    assert.ok(full);
+    await measure(full, 94);
+    const keys = Array.from({ length: 50 }, (_, n) => `k${n}`);
+    for (const key of keys) {
+      assert.equal(await write(cluster, key, 'v'), 'done');
+      await cluster.run(100);
+    }
+    assert.equal(full.store.shard(1)?.keys, 1);
+    for (const key of ['a', ...keys]) assert.equal(await write(cluster, key, undefined), 'done');
+    await cluster.until(() => full.store.shard(1)?.keys === 0, 'it has applied the deletes');
+    assert.deepEqual(cluster.failures, []);
+  });
+}

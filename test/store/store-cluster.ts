@@ -1,6 +1,7 @@
 // Stores of several nodes in one simulated time, joined by a plain message bus: the ground for
 // tests of shards, splits, membership and snapshots without router, transport or Prophet.
 
+import type { SpaceAccount } from '../../src/kernel/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
 import type { WriteResult } from '../../src/kernel/kv-types.ts';
@@ -34,6 +35,8 @@ export interface ClusterOptions {
   readonly shardCapacityBytes?: number;
   readonly seed?: number;
   readonly limits?: Partial<LogLimits>;
+  /** The disks are unlimited when left out. */
+  readonly spaceOf?: (storeId: number) => SpaceAccount;
 }
 
 type WithoutEpoch<Change> = Change extends ConfChange ? Omit<Change, 'epoch'> : never;
@@ -63,6 +66,7 @@ export class StoreCluster {
   };
   readonly #started = new Set<TestNode>();
   readonly #limits: Partial<LogLimits>;
+  readonly #spaceOf: ClusterOptions['spaceOf'];
   readonly #states = new Map<number, MemoryState>();
   readonly #random: SeededRandom;
   readonly #capacity: number;
@@ -73,6 +77,7 @@ export class StoreCluster {
     this.#random = new SeededRandom(options.seed ?? 1);
     this.#capacity = options.shardCapacityBytes ?? 64 * 1024 * 1024;
     this.#limits = options.limits ?? {};
+    this.#spaceOf = options.spaceOf;
     this.lines = new SnapshotLines((storeId) => this.#running(storeId));
   }
 
@@ -96,6 +101,7 @@ export class StoreCluster {
       timing: TIMING,
       shardCapacityBytes: this.#capacity,
       limits: this.#limits,
+      ...(this.#spaceOf && { space: this.#spaceOf(storeId) }),
       listener: {
         onShardChanged: () => {},
         allocateIds: (count) => this.allocateIds(count),

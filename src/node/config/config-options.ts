@@ -68,7 +68,7 @@ export const OPTIONS = {
   'disk-exhausted-percent': {
     value: 'N',
     default: '97',
-    help: 'on a disk used so far the node writes nothing any more until there is space',
+    help: 'disk usage (%) at which the node releases its ballast and hands over its leaderships',
   },
   ballast: {
     value: 'SIZE',

@@ -40,6 +40,7 @@ class Watched {
   readonly levels: string[] = [];
   readonly logged: string[] = [];
   readonly gauges = new Map<string, number>();
+  pendingBytes = 0;
   watch: DiskWatch;
 
   constructor(options: { ballastBytes?: number; hasBallast?: boolean } = {}) {
@@ -58,6 +59,8 @@ class Watched {
       ballast: hasBallast ? this.disk.ballast : undefined,
       ballastBytes,
       onLevel: (level) => this.levels.push(level),
+      onOutOfSpace: () => {},
+      pendingBytes: () => this.pendingBytes,
     });
   }
 
@@ -180,4 +183,18 @@ test('the ballast makes room for the database to open, when there is no other', 
   disk.fill(95);
   await makeRoomToOpen(opening);
   assert.equal(disk.ballastBytes, 0);
+});
+
+test('admitted data reserves space until a measurement, which comes early', async () => {
+  const world = await watching({ hasBallast: false });
+  const { account } = world.watch;
+  account.charge(310 * MIB);
+  assert.deepEqual([account.check('write'), account.check('replication')], ['reserved', 'free']);
+  world.pendingBytes = 310 * MIB;
+  await world.pass(20);
+  assert.equal(account.check('write'), 'reserved');
+  world.pendingBytes = 0;
+  world.disk.fill(31);
+  await world.pass(20);
+  assert.equal(account.check('write'), 'free');
 });

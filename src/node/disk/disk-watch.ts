@@ -9,9 +9,12 @@ import {
   type DiskThresholds,
   describeUsed,
   diskLevel,
+  isOutOfSpace,
   rankOf,
+  type SpaceAccount,
 } from '../../kernel/disk-level.ts';
 import type { Observer } from '../../kernel/observer.ts';
+import { SpaceLedger } from './space-ledger.ts';
 
 /** Space that is taken up on purpose. */
 export interface Ballast {
@@ -33,11 +36,17 @@ export interface DiskWatchOptions {
   readonly ballastBytes?: number | undefined;
   /** The disk is at another level than before. */
   readonly onLevel: (level: DiskLevel) => void;
+  /** The disk has run out of the space that deletes need, or has that space again. */
+  readonly onOutOfSpace: (isOut: boolean) => void;
+  /** Data that the store has admitted and not yet handed to the engine as state. */
+  readonly pendingBytes: () => number;
 }
 
 const LOOK_MS = 1000;
 /** On a disk that fills up, a second is a long time. */
 const CLOSE_LOOK_MS = 200;
+/** Writers wait for this measurement. */
+const URGENT_LOOK_MS = 10;
 const BALLAST_PERCENT = 2;
 const BALLAST_BYTES_MAX = 2 ** 30;
 /** What the ballast grows by at each look: written beside everything else that the disk does. */
@@ -46,15 +55,27 @@ const GROWTH_BYTES = 8 * 2 ** 20;
 /** Invariant: at most one look is under way. */
 export class DiskWatch {
   readonly #options: DiskWatchOptions;
-  #space: DiskSpace = { capacityBytes: 0, freeBytes: 0 };
+  readonly #ledger: SpaceLedger;
   #level: DiskLevel = 'roomy';
   #ballastBytes = 0;
+  /** Undefined during a look. */
   #timer: Timer | undefined;
+  #isUrgent = false;
+  #isOutOfSpace = false;
   #isBlind = false;
   #isClosed = false;
 
   constructor(options: DiskWatchOptions) {
     this.#options = options;
+    this.#ledger = new SpaceLedger({ ...options, onStale: () => this.#lookSoon() });
+  }
+
+  get account(): SpaceAccount {
+    return this.#ledger;
+  }
+
+  get isOutOfSpace(): boolean {
+    return this.#isOutOfSpace;
   }
 
   get level(): DiskLevel {
@@ -63,7 +84,7 @@ export class DiskWatch {
 
   /** As of the last look. */
   get space(): DiskSpace {
-    return this.#space;
+    return this.#ledger.space;
   }
 
   /** Resolves after the first look. */
@@ -80,13 +101,28 @@ export class DiskWatch {
   }
 
   async #look(): Promise<void> {
+    this.#timer = undefined;
+    this.#isUrgent = false;
     await this.#watch(async () => {
       await this.#judge();
+      this.#noticeOutOfSpace();
       await this.#tendBallast();
       this.#report();
     });
+    this.#schedule();
+  }
+
+  #lookSoon(): void {
+    if (this.#isUrgent) return;
+    this.#isUrgent = true;
+    if (this.#timer !== undefined) this.#schedule();
+  }
+
+  #schedule(): void {
+    this.#timer?.cancel();
     if (this.#isClosed) return;
-    const delayMs = this.#level === 'roomy' ? LOOK_MS : CLOSE_LOOK_MS;
+    const usualMs = this.#level === 'roomy' ? LOOK_MS : CLOSE_LOOK_MS;
+    const delayMs = this.#isUrgent ? URGENT_LOOK_MS : usualMs;
     this.#timer = this.#options.clock.after(delayMs, () => void this.#look());
   }
 
@@ -103,16 +139,25 @@ export class DiskWatch {
   }
 
   async #judge(): Promise<void> {
-    const { diskSpace, thresholds } = this.#options;
-    this.#space = await diskSpace();
-    const level = diskLevel(this.#space, { thresholds, before: this.#level });
+    const { thresholds } = this.#options;
+    const level = diskLevel(await this.#ledger.measure(), { thresholds, before: this.#level });
     if (level !== 'exhausted' || this.#ballastBytes === 0) {
       this.#take(level);
       return;
     }
     await this.#giveUpBallast();
-    this.#space = await diskSpace();
-    this.#take(diskLevel(this.#space, { thresholds, before: 'full' }));
+    this.#take(diskLevel(await this.#ledger.measure(), { thresholds, before: 'full' }));
+  }
+
+  #noticeOutOfSpace(): void {
+    const isOut = isOutOfSpace(this.#level, this.space);
+    if (isOut === this.#isOutOfSpace || this.#isClosed) return;
+    this.#isOutOfSpace = isOut;
+    const { observer, onOutOfSpace } = this.#options;
+    const fields = { ...this.space };
+    if (isOut) observer.log.error(fields, 'Disk has no space even for deletes: enlarge the volume');
+    else observer.log.info(fields, 'Disk has space for deletes again');
+    onOutOfSpace(isOut);
   }
 
   async #giveUpBallast(): Promise<void> {
@@ -120,7 +165,7 @@ export class DiskWatch {
     // Whatever becomes of it, it is not counted on a second time.
     this.#ballastBytes = 0;
     this.#options.observer.log.error(
-      { bytes, used: describeUsed(this.#space) },
+      { bytes, used: describeUsed(this.space) },
       'Disk is exhausted, the ballast is given up: delete keys or enlarge the volume',
     );
     await this.#options.ballast?.release();
@@ -131,7 +176,7 @@ export class DiskWatch {
     if (level === before || this.#isClosed) return;
     this.#level = level;
     const { log } = this.#options.observer;
-    const fields = { level, before, used: describeUsed(this.#space), ...this.#space };
+    const fields = { level, before, used: describeUsed(this.space), ...this.space };
     if (rankOf(level) < rankOf(before)) log.info(fields, 'Disk has more room again');
     else if (level === 'crowded') log.warn(fields, 'Disk gets crowded');
     else log.error(fields, 'Disk is nearly full: delete keys or enlarge the volume');
@@ -153,13 +198,13 @@ export class DiskWatch {
   }
 
   #wantedBallast(): number {
-    const share = Math.floor((this.#space.capacityBytes * BALLAST_PERCENT) / 100);
+    const share = Math.floor((this.space.capacityBytes * BALLAST_PERCENT) / 100);
     return this.#options.ballastBytes ?? Math.min(share, BALLAST_BYTES_MAX);
   }
 
   /** The ballast itself must not make the store refuse data. */
   #hasRoomFor(bytes: number): boolean {
-    const { capacityBytes, freeBytes } = this.#space;
+    const { capacityBytes, freeBytes } = this.space;
     if (rankOf(this.#level) >= rankOf('full')) return false;
     const grown = { capacityBytes, freeBytes: Math.max(0, freeBytes - bytes) };
     const judged = { thresholds: this.#options.thresholds, before: 'full' } as const;
@@ -169,8 +214,8 @@ export class DiskWatch {
   #report(): void {
     const { metrics } = this.#options.observer;
     metrics.gauge('matrixkv_node_disk_level', rankOf(this.#level));
-    metrics.gauge('matrixkv_node_disk_capacity_bytes', this.#space.capacityBytes);
-    metrics.gauge('matrixkv_node_disk_free_bytes', this.#space.freeBytes);
+    metrics.gauge('matrixkv_node_disk_capacity_bytes', this.space.capacityBytes);
+    metrics.gauge('matrixkv_node_disk_free_bytes', this.space.freeBytes);
     metrics.gauge('matrixkv_node_ballast_bytes', this.#ballastBytes);
   }
 }

@@ -107,8 +107,8 @@ export interface Health {
   readonly isLive: boolean;
   /**
    * Replicas open, store registered and not draining, member of Prophet let into its group, disk
-   * not exhausted, not stopping: what /readyz says. Whether Prophet has a majority is no part of
-   * it.
+   * with space for deletes, not stopping: what /readyz says. Whether Prophet has a majority is no
+   * part of it.
    */
   readonly isReady: boolean;
   readonly checks: readonly HealthCheck[];

@@ -6,7 +6,7 @@ import type { EntryId, ReplicaId } from '../../kernel/ids.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { metaAfter } from './conf-change.ts';
 import { decodeCommand, isSplit, type SplitCommand } from './kv/commands.ts';
-import { decodeEntryBatch, isEntryBatch } from './kv/entry-batch.ts';
+import { commandsOf } from './kv/entry-batch.ts';
 import {
   decodeHashCommand,
   encodeHashResult,
@@ -204,17 +204,6 @@ export class Applier {
 
 function isHashWanted({ kind, data }: Entry): boolean {
   return kind === 'normal' && isHashCommand(data);
-}
-
-/** Whatever cannot be taken apart is one command, which the state machine refuses. */
-function commandsOf({ data }: Entry): readonly Uint8Array[] {
-  if (!isEntryBatch(data)) return [data];
-  try {
-    return decodeEntryBatch(data);
-  } catch (error) {
-    if (error instanceof DecodeError) return [data];
-    throw error;
-  }
 }
 
 function decodeHashCommandOrUndefined(data: Uint8Array): HashCommand | undefined {

@@ -71,6 +71,10 @@ export class Proposals {
     return this.#queue.length + this.#writersInLog;
   }
 
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
   get areQueued(): boolean {
     return this.#queue.length > 0;
   }

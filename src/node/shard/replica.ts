@@ -494,6 +494,19 @@ export class Replica {
     return this.#log.bytes;
   }
 
+  /** Bytes of the keys and values of users. */
+  get sizeBytes(): number {
+    const { type, machine } = this.machine;
+    return type === 'data' ? machine.counters.sizeBytes : 0;
+  }
+
+  /** Data whose state the engine does not have yet: queued, in the log, or applied in memory. */
+  get pendingBytes(): number {
+    const { type, machine } = this.machine;
+    const unapplied = this.#raft.unapplied().reduce((sum, { data }) => sum + data.length, 0);
+    return this.#proposals.queuedBytes + unapplied + (type === 'data' ? machine.freshBytes : 0);
+  }
+
   /** The refusal that names the leader, if one is known. */
   notLeader(): MatrixError {
     const text = `Replica ${this.replicaId} does not lead shard ${this.shardId}`;

@@ -17,6 +17,8 @@ export interface SnapshotHeader {
   readonly to: ReplicaId;
   /** The sender's term. */
   readonly term: number;
+  /** About how many bytes of keys and values follow. Older senders do not say. */
+  readonly sizeBytes?: number;
 }
 
 export type SnapshotPart =
@@ -35,6 +37,7 @@ export function encodeHeader(header: SnapshotHeader): Uint8Array {
   const writer = encodeShardMeta(new ByteWriter(192), header.meta);
   writer.u64(header.last.term).u64(header.last.index);
   writer.u64(header.from).u64(header.to).u64(header.term);
+  if (header.sizeBytes !== undefined) writer.u64(header.sizeBytes);
   return sealRecord(FORMAT_VERSION, HEADER_NAME, writer.finish());
 }
 
@@ -47,6 +50,7 @@ export function decodeHeader(bytes: Uint8Array): SnapshotHeader {
     from: reader.u64(),
     to: reader.u64(),
     term: reader.u64(),
+    ...(reader.remaining() > 0 && { sizeBytes: reader.u64() }),
   };
 }
 

@@ -9,7 +9,7 @@
 // each other goes through one `StoreContext`, which is at the end of the class.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
-import { type DiskLevel, refusesData } from '../../kernel/disk-level.ts';
+import { type DiskLevel, refusesData, type SpaceAccount } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -45,6 +45,7 @@ import { Requests } from './requests/requests.ts';
 import { WriteAdmission } from './requests/write-admission.ts';
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSender, type SnapshotStream } from './snapshots/snapshot-sender.ts';
+import { AppendAdmission } from './space/append-admission.ts';
 import { checkLimits, STORE_LIMITS, type StoreLimits } from './space/limits.ts';
 import { LogBudget } from './space/log-budget.ts';
 import { SpaceReclaimer } from './space/space-reclaimer.ts';
@@ -63,6 +64,8 @@ export interface StoreOptions {
   readonly shardCapacityBytes: number;
   /** In place of the usual ones: a simulation cuts its logs early, so that snapshots are needed. */
   readonly limits?: Partial<StoreLimits>;
+  /** The disk is unlimited when left out. */
+  readonly space?: SpaceAccount;
   readonly prophetMachine?: StateMachine;
   readonly listener: StoreListener;
   /** Hands an envelope to the transport, which finds the address of the store. */
@@ -71,6 +74,8 @@ export interface StoreOptions {
 }
 
 const SAMPLE_MS = 5000;
+const SWEEP_MS = 5000;
+const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
 /** Between two attempts of replicas that have just started to elect a leader. */
 const EARLY_ELECTION_TICKS = 6;
 
@@ -87,6 +92,7 @@ export class Store implements LocalStore {
   readonly #hibernation: Hibernation;
   readonly #splitter: Splitter;
   readonly #admission: WriteAdmission;
+  readonly #appends: AppendAdmission;
   readonly #requests: Requests;
   readonly #sender: SnapshotSender;
   readonly #receiver: SnapshotReceiver;
@@ -99,7 +105,7 @@ export class Store implements LocalStore {
   #isStopped = false;
 
   constructor(options: StoreOptions) {
-    const { timing, shardCapacityBytes: capacityBytes } = options;
+    const { timing, shardCapacityBytes: capacityBytes, space = UNLIMITED } = options;
     const limits = { ...STORE_LIMITS, ...options.limits };
     checkLimits(limits);
     this.#options = options;
@@ -134,16 +140,18 @@ export class Store implements LocalStore {
     this.#messages = messages;
     this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
     const splitter = new Splitter({ ...context, capacityBytes });
-    const admission = new WriteAdmission({ ...context, splitter });
+    const health = (leader: Replica): LocalShard['health'] => this.#describe(leader).health;
+    const admission = new WriteAdmission({ ...context, splitter, space, health });
+    this.#appends = new AppendAdmission({ ...context, space });
     this.#splitter = splitter;
     this.#admission = admission;
     this.#requests = new Requests({ ...context, limits, admission, loop });
 
     // What keeps them whole and small.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
-    this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission });
+    this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission, space });
     this.#hashes = new HashChecks(context);
-    this.#reclaimer = new SpaceReclaimer(context);
+    this.#reclaimer = new SpaceReclaimer({ ...context, space });
     this.#logs = new LogBudget({ ...context, limits, loop });
   }
 
@@ -172,6 +180,7 @@ export class Store implements LocalStore {
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
     this.#timers.push(this.#logs.start());
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context)));
+    this.#timers.push(every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#borders())));
   }
 
   /** From now on this node is known under this id. */
@@ -285,12 +294,24 @@ export class Store implements LocalStore {
     this.#admission.fullStores(storeIds);
   }
 
+  /** Data that is admitted and whose state the engine does not have yet. */
+  pendingBytes(): number {
+    return [...this.#host.awake()].reduce((sum, replica) => sum + replica.pendingBytes, 0);
+  }
+
+  /** Where the data of each shard begins in the engine, in ascending order. */
+  #borders(): Uint8Array[] {
+    return this.#host.ordered().map(({ meta }) => dataRange(meta).start);
+  }
+
   /** Writes nothing and takes part in nothing until `resume`. Compactions go on. */
   hold(): void {
+    this.#admission.outOfSpace(true);
     this.#loop.hold();
   }
 
   resume(): void {
+    this.#admission.outOfSpace(false);
     this.#loop.resume();
   }
 
@@ -304,7 +325,7 @@ export class Store implements LocalStore {
   receive(envelope: Envelope): void {
     if (this.#isStopped) return;
     this.#hibernation.heard(envelope.from.storeId);
-    this.#messages.receive(envelope);
+    if (this.#appends.admits(envelope)) this.#messages.receive(envelope);
   }
 
   receiveSnapshot(header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -404,9 +425,8 @@ export class Store implements LocalStore {
       },
       maybeStale: (shardId) => listener.onMaybeStale(shardId),
       replicaDropped: (shardId) => {
-        for (const part of [this.#logs, this.#splitter, this.#hibernation, this.#hashes]) {
-          part.forget(shardId);
-        }
+        const parts = [this.#logs, this.#splitter, this.#hibernation, this.#hashes, this.#appends];
+        for (const part of parts) part.forget(shardId);
       },
       replicaDamaged: (replica, found) => this.#lifecycle.quarantine(replica, found),
       recordDamaged: (shardId, error) => this.#lifecycle.recordDamaged(shardId, error),

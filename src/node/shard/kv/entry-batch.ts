@@ -34,6 +34,17 @@ export function decodeEntryBatch(data: Uint8Array): readonly Uint8Array[] {
   return commands;
 }
 
+/** Whatever cannot be taken apart is one command, which the state machine refuses. */
+export function commandsOf({ data }: { readonly data: Uint8Array }): readonly Uint8Array[] {
+  if (!isEntryBatch(data)) return [data];
+  try {
+    return decodeEntryBatch(data);
+  } catch (error) {
+    if (error instanceof DecodeError) return [data];
+    throw error;
+  }
+}
+
 /**
  * Cuts a queue into what goes into one entry each, in order. Entries hold up to `bytesMax`; a
  * larger command has one for itself.

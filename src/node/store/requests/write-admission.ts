@@ -3,18 +3,23 @@
 // (lesson 16). In a shard that is far too large it has to wait (growth-throttle.ts). A refusal here
 // means that nothing has happened.
 
-import { type DiskLevel, refusesData } from '../../../kernel/disk-level.ts';
+import { bytesOf } from '../../../kernel/batches.ts';
+import { type DiskLevel, refusesData, type SpaceAccount } from '../../../kernel/disk-level.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
 import { type BatchCommand, type WriteCommand, writesOf } from '../../shard/kv/commands.ts';
 import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
+import type { ReplicaHealth } from '../local-store.ts';
 import type { Splitter } from '../splits/splitter.ts';
 import type { StoreContext } from '../store-context.ts';
 
 export interface WriteAdmissionOptions
   extends Pick<StoreContext, 'clock' | 'observer' | 'storeId'> {
   readonly splitter: Pick<Splitter, 'refusal'>;
+  readonly space: SpaceAccount;
+  /** How the other members respond to this leader. */
+  readonly health: (leader: Replica) => readonly ReplicaHealth[];
 }
 
 /**
@@ -24,10 +29,15 @@ export interface WriteAdmissionOptions
  */
 const WORD_COUNTS_MS = 10_000;
 const RETRY_AFTER_MS = 1000;
+/** Admitted data reaches the disk within a few turns. */
+const RESERVED_RETRY_AFTER_MS = 50;
+/** Session, lengths and checksums: about what a write takes on disk beside its key and value. */
+const WRITE_OVERHEAD_BYTES = 48;
 
 export class WriteAdmission {
   readonly #options: WriteAdmissionOptions;
   #ownDisk: DiskLevel = 'roomy';
+  #isOutOfSpace = false;
   #fullStores: ReadonlySet<StoreId> = new Set();
   #toldAt = Number.NEGATIVE_INFINITY;
 
@@ -37,6 +47,11 @@ export class WriteAdmission {
 
   ownDisk(level: DiskLevel): void {
     this.#ownDisk = level;
+  }
+
+  /** Whether the disk of this store lacks the space even for deletes. */
+  outOfSpace(isOut: boolean): void {
+    this.#isOutOfSpace = isOut;
   }
 
   /** The disk of this store takes no new data. */
@@ -52,20 +67,33 @@ export class WriteAdmission {
 
   /** Throws DISK_FULL or OVERLOADED for what must not be taken now. */
   check(replica: Replica, command: WriteCommand | BatchCommand): void {
-    if (this.#ownDisk === 'exhausted') throw this.#exhausted(replica);
-    if (writesOf(command).every(({ type }) => type === 'delete')) return;
+    const writes = writesOf(command);
+    if (writes.every(({ type }) => type === 'delete')) {
+      if (this.#isOutOfSpace) throw this.#exhausted(replica);
+      return;
+    }
     this.#checkDisks(replica);
     const tooLarge = this.#options.splitter.refusal(replica);
     if (tooLarge !== undefined) throw this.#counted(tooLarge, 'shard-too-large');
+    const { space } = this.#options;
+    if (space.check('write') !== 'free') throw this.#reserved(replica);
+    space.charge(bytesOf(writes) + writes.length * WRITE_OVERHEAD_BYTES);
   }
 
   #checkDisks(replica: Replica): void {
     const full = replica.meta.replicas.filter((one) => one.role === 'voter' && this.#isFull(one));
     if (full.length === 0) return;
     const own = full.find(({ replicaId }) => replicaId === replica.replicaId);
-    const voters = replica.meta.replicas.filter(({ role }) => role === 'voter').length;
+    const voters = replica.meta.replicas.filter(({ role }) => role === 'voter');
+    const unreachable = this.#options
+      .health(replica)
+      .filter(({ downMs }) => downMs > 0)
+      .map(({ replicaId }) => replicaId);
+    const able = voters.filter(
+      (one) => !full.includes(one) && !unreachable.includes(one.replicaId),
+    );
     // A minority that is full can stand aside; the shard goes on without it until it is moved away.
-    const hasMajority = (voters - full.length) * 2 > voters;
+    const hasMajority = able.length * 2 > voters.length;
     if (own === undefined && hasMajority) return;
     throw this.#diskFull(replica, own === undefined ? full : [own]);
   }
@@ -84,6 +112,15 @@ export class WriteAdmission {
     );
   }
 
+  /** Not DISK_FULL, because the write may fit once the data in flight is on disk. */
+  #reserved(replica: Replica): MatrixError {
+    const text =
+      `Shard ${replica.shardId} delays new data because writes in flight may fill ` +
+      `the disk of store ${this.#options.storeId()}`;
+    const error = new MatrixError('OVERLOADED', text, { retryAfterMs: RESERVED_RETRY_AFTER_MS });
+    return this.#counted(error, 'disk-reserved');
+  }
+
   #diskFull(replica: Replica, full: readonly ReplicaDescriptor[]): MatrixError {
     const stores = full.map(({ storeId }) => storeId).join(', ');
     const owners =
@@ -99,7 +136,10 @@ export class WriteAdmission {
     return this.#counted(error, 'disk-full');
   }
 
-  #counted(error: MatrixError, reason: 'disk-full' | 'shard-too-large'): MatrixError {
+  #counted(
+    error: MatrixError,
+    reason: 'disk-full' | 'disk-reserved' | 'shard-too-large',
+  ): MatrixError {
     const { metrics } = this.#options.observer;
     metrics.count('matrixkv_store_writes_refused_total', 1, { reason });
     return error;

@@ -8,6 +8,7 @@
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
+import type { SpaceAccount } from '../../../kernel/disk-level.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../kernel/ids.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
@@ -29,6 +30,7 @@ export interface SnapshotReceiverOptions
   extends SweepOptions,
     Pick<StoreContext, 'clock' | 'host' | 'storeId' | 'enqueue' | 'nextTurn'> {
   readonly admission: Pick<WriteAdmission, 'isDiskFull'>;
+  readonly space: SpaceAccount;
   readonly lifecycle: Pick<Lifecycle, 'forSnapshot' | 'installed'>;
 }
 
@@ -111,13 +113,16 @@ export class SnapshotReceiver {
   }
 
   #admit(header: SnapshotHeader): void {
-    const { host } = this.#options;
+    const { host, admission, space } = this.#options;
     const { id } = header.meta;
     if (this.#isStopped) throw refusal(header, 'the store is stopping');
     if (this.#incoming.has(id) || host.claimOf(id) !== undefined) {
       throw refusal(header, 'the shard is busy here');
     }
     this.#checkWanted(header);
+    if (admission.isDiskFull && space.check('reclaim', header.sizeBytes) !== 'free') {
+      throw refusal(header, 'the disk has no space to stage it');
+    }
   }
 
   /** Asked before the first chunk and after the last: much may happen in between. */
@@ -126,9 +131,18 @@ export class SnapshotReceiver {
     if (objection !== undefined) throw refusal(header, objection);
   }
 
-  #objection({ meta, to }: SnapshotHeader): string | undefined {
+  /** A follower that fell behind on a full disk learns of deletes in no other way. */
+  #shrinksReplica({ meta, sizeBytes }: SnapshotHeader): boolean {
+    const replica = this.#options.host.get(meta.id);
+    return replica !== undefined && sizeBytes !== undefined && sizeBytes < replica.sizeBytes;
+  }
+
+  #objection(header: SnapshotHeader): string | undefined {
+    const { meta, to } = header;
     const { host, engine, storeId, admission } = this.#options;
-    if (admission.isDiskFull) return `the disk of store ${storeId()} is nearly full`;
+    if (admission.isDiskFull && !this.#shrinksReplica(header)) {
+      return `the disk of store ${storeId()} is nearly full`;
+    }
     const replica = host.get(meta.id);
     if (replica?.isInstalling === true) return 'another one is being installed';
     if (meta.id === PROPHET_SHARD) {
@@ -175,7 +189,8 @@ export class SnapshotReceiver {
     chunks: AsyncIterable<Uint8Array>,
     operationsOf: (part: ReceivedPart) => readonly WriteOperation[],
   ): Promise<void> {
-    const { submit, host } = this.#options;
+    const { submit, host, space } = this.#options;
+    const use = this.#shrinksReplica(header) ? 'reclaim' : 'replication';
     const writes: Promise<void>[] = [];
     try {
       for await (const part of wholeParts(header, chunks)) {
@@ -184,6 +199,8 @@ export class SnapshotReceiver {
         if (host.claimOf(header.meta.id) !== 'snapshot') {
           throw refusal(header, 'the shard has moved on');
         }
+        if (space.check(use) === 'used') throw refusal(header, 'the disk has filled up');
+        space.charge(part.chunk.length);
         const write = submit(operationsOf(part));
         write.catch(() => {}); // It is waited for when its turn comes, and in the end.
         writes.push(write);

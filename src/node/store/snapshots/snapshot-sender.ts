@@ -123,6 +123,7 @@ export class SnapshotSender {
       from: replica.replicaId,
       to: receiver.replicaId,
       term: replica.term,
+      sizeBytes: replica.sizeBytes,
     });
     observer.log.info(
       { shard: shardId, to: receiver.replicaId, index: flushed.index },

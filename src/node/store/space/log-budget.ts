@@ -42,7 +42,10 @@ export class LogBudget {
     this.#options = options;
   }
 
+  /** Logs that are over the budget at the start are truncated in the first turn. */
   start(): Timer {
+    for (const replica of this.#options.host.all()) this.count(replica);
+    this.#enforce();
     return every(this.#options.clock, INTERVAL_MS, () => this.#enforce());
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KeyRange } from '../../../kernel/bytes.ts';
+import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
 import { SILENT } from '../../../kernel/observer.ts';
 import { logRange } from '../../storage/keys.ts';
 import { SpaceReclaimer } from './space-reclaimer.ts';
@@ -67,4 +67,22 @@ test('a compaction that fails is no reason to stop', async () => {
   await engine.finish(new Error('Disk is busy'));
   reclaimer.deleted(rangeOf(2), 1);
   assert.deepEqual(engine.ranges, [rangeOf(1), rangeOf(2)]);
+});
+
+test('a full disk is swept once for uncounted deletes, and counted ones go first', async () => {
+  const engine = new SlowCompaction();
+  const reclaimer = new SpaceReclaimer({ engine, observer: SILENT, worthBytes: 1 });
+  const border = Uint8Array.of(7);
+  reclaimer.sweep(() => [border]);
+  assert.equal(engine.ranges.length, 0);
+  reclaimer.spaceIsShort(true);
+  reclaimer.sweep(() => [border]);
+  reclaimer.deleted(rangeOf(1), 1);
+  for (let count = 0; count < 3; count += 1) await engine.finish();
+  reclaimer.sweep(() => [border]);
+  const ranges = [{ start: EMPTY, end: border }, rangeOf(1), { start: border, end: EMPTY }];
+  assert.deepEqual(
+    engine.ranges,
+    ranges.map((range) => ({ ...range, isSpaceShort: true })),
+  );
 });

@@ -4,13 +4,16 @@
 // once enough of it was deleted; one at a time, as each run first flushes what LevelDB holds in
 // memory and occupies one of the few threads of the pool.
 
-import type { KeyRange } from '../../../kernel/bytes.ts';
+import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
+import type { SpaceAccount } from '../../../kernel/disk-level.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Engine } from '../../storage/engine.ts';
 
 export interface SpaceReclaimerOptions {
   readonly engine: Pick<Engine, 'compact'>;
   readonly observer: Observer;
+  /** Without it a sweep assumes that a compaction has the space it needs. */
+  readonly space?: Pick<SpaceAccount, 'check'>;
   /** Deleted bytes of one range that are worth a compaction. */
   readonly worthBytes?: number;
 }
@@ -32,6 +35,8 @@ export class SpaceReclaimer {
   readonly #deleted = new Map<string, Deleted>();
   readonly #waiting = new Map<string, KeyRange>();
   #isSpaceShort = false;
+  /** What `sweep` has still to compact, last range first; undefined before the first sweep. */
+  #unswept: KeyRange[] | undefined;
   #isRunning = false;
   #isStopped = false;
 
@@ -56,6 +61,18 @@ export class SpaceReclaimer {
     }
   }
 
+  /**
+   * Compacts all keys, range by range between these ascending borders, while space is short and
+   * nothing else waits. Once per process, because what earlier ones deleted is not counted here.
+   */
+  sweep(borders: () => readonly Uint8Array[]): void {
+    if (!this.#isSpaceShort) return;
+    this.#unswept ??= [EMPTY, ...borders()]
+      .map((start, at, starts) => ({ start, end: starts[at + 1] ?? EMPTY }))
+      .reverse();
+    if (!this.#isRunning) void this.#run();
+  }
+
   stop(): void {
     this.#isStopped = true;
   }
@@ -74,18 +91,27 @@ export class SpaceReclaimer {
   /** Never rejects: space that is not given back now is given back another time. */
   async #run(): Promise<void> {
     this.#isRunning = true;
-    // A map takes in what is added while it is gone through.
-    for (const [name, range] of this.#waiting) {
-      if (this.#isStopped) break;
-      this.#waiting.delete(name);
+    for (let range = this.#next(); range !== undefined; range = this.#next()) {
       try {
         await this.#options.engine.compact(
           this.#isSpaceShort ? { ...range, isSpaceShort: true } : range,
         );
       } catch (error) {
-        this.#options.observer.log.warn({ from: name, error }, 'Deleted space was not given back');
+        const from = Buffer.from(range.start).toString('hex');
+        this.#options.observer.log.warn({ from, error }, 'Deleted space was not given back');
       }
     }
     this.#isRunning = false;
+  }
+
+  #next(): KeyRange | undefined {
+    if (this.#isStopped) return undefined;
+    for (const [name, range] of this.#waiting) {
+      this.#waiting.delete(name);
+      return range;
+    }
+    // A compaction that fails for lack of space would end the process after every start.
+    if (!this.#isSpaceShort || this.#options.space?.check('reclaim') === 'used') return undefined;
+    return this.#unswept?.pop();
   }
 }
