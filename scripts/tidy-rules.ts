@@ -36,6 +36,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
       'level-files/order-marker.ts': 'all',
       'open-storage.ts': 'all',
       'segment-log/log-files.ts': 'all',
+      'segment-log/trim-log-files.ts': 'all',
       'segment-log/segment-codec.ts': ['node:zlib'],
       'tally.ts': 'all',
       'buffer-garbage.ts': ['node:v8'],

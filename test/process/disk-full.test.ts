@@ -115,7 +115,8 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     assert.doesNotMatch(lone.output(0), /exhausted/);
     assert.ok((await walBytes(directory)) <= 21 * MIB);
     await lone.kill(0);
-    await fill(directory, 98);
+    // Without a ballast and without a free block, as older versions could leave a volume.
+    await fill(directory, 100);
     await lone.start(0);
     await lone.untilReady([0], READY_MS_MAX);
     for (const key of keys) {
@@ -161,8 +162,8 @@ function answer(code: string): object {
 }
 
 /** Through the node that has room; its value does not compress. */
-function put(nodes: PlainNodes, key: string): Promise<Reply> {
-  const body = randomBytes(VALUE_BYTES / 2).toString('hex');
+function put(nodes: PlainNodes, key: string, bytes = VALUE_BYTES): Promise<Reply> {
+  const body = randomBytes(bytes / 2).toString('hex');
   return call(`${nodes.url(nodes.count - 1)}/v1/kv/${key}`, { method: 'PUT', body });
 }
 
@@ -211,7 +212,8 @@ async function failInWrite(nodes: PlainNodes, directory: string): Promise<void> 
     await fill(directory, 100);
     const isOver = async (): Promise<string> => {
       if (!nodes.isRunning(0)) return '';
-      await put(nodes, 'none').catch(() => {});
+      // Too large for a preallocated WAL segment.
+      await put(nodes, 'none', MIB).catch(() => {});
       const { body } = await call(`${nodes.url(0)}/readyz`).catch(() => ({ body: '' }));
       return body.includes('% of the disk is used') ? '' : 'it goes on';
     };

@@ -8,6 +8,7 @@ import { SeededRandom } from '../../src/kernel/random.ts';
 import { type LogFiles, openLogFiles } from '../../src/node/storage/segment-log/log-files.ts';
 import { RECORDS_AT } from '../../src/node/storage/segment-log/segment-codec.ts';
 import { SegmentLog } from '../../src/node/storage/segment-log/segment-log.ts';
+import { trimLogFiles } from '../../src/node/storage/segment-log/trim-log-files.ts';
 import { PowerlessFiles } from './powerless-files.ts';
 
 const SEGMENT_BYTES = 4096;
@@ -148,6 +149,26 @@ test('real files keep records from one start to the next', async () => {
       for (let count = 0; count < 20; count += 1) await log.append([Buffer.alloc(700, 'a')]);
       await log.close();
     }
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+});
+
+test('trimmed files keep all records, and the evidence of a lost one', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'matrixkv-log-'));
+  try {
+    const files = await openLogFiles(directory);
+    const { log } = await open(files);
+    for (const bytes of [3000, 1500, 500, 3000, 300, 300]) await log.append([Buffer.alloc(bytes)]);
+    await trimLogFiles(directory);
+    const sizes = (await files.list()).map(({ bytes }) => bytes).sort((a, b) => a - b);
+    assert.deepEqual(sizes, [2104, 3088, SEGMENT_BYTES]);
+    assert.deepEqual(await recordsIn(files), [1, 2, 3, 4, 5, 6]);
+    await files.write(2, RECORDS_AT + 100, [Buffer.of(1)]);
+    await trimLogFiles(directory);
+    assert.equal((await files.read(2, SEGMENT_BYTES)).length, 2104);
+    assert.equal((await open(files)).losses.length, 1);
+    await files.close();
   } finally {
     await rm(directory, { recursive: true });
   }

@@ -5,7 +5,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../kernel/clock.ts';
 import { DamageError } from '../../kernel/damage.ts';
-import type { MatrixError } from '../../kernel/errors.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { SystemRandom } from '../../kernel/random.ts';
 import { BlobEngine, blobLimitsFor } from './blob-engine/blob-engine.ts';
@@ -20,6 +20,7 @@ import { LevelEngine, type LevelEngineOptions, tuningFor } from './level-engine.
 import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
 import { openLogFiles } from './segment-log/log-files.ts';
+import { trimLogFiles } from './segment-log/trim-log-files.ts';
 import { TallyFile } from './tally.ts';
 
 /**
@@ -56,7 +57,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
   const checkpointBytes = segmentBytes && segmentBytes / 2;
   const onBuffers = paceBufferCollection(options.v8Version ?? '');
   const onLoss = (reason: string): Promise<void> => writeLossNote(directory, reason);
-  const level = await LevelEngine.open({
+  const level = await openLevel({
     ...options,
     tuning,
     onLoss,
@@ -96,6 +97,19 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
 async function hasSpareSpace({ freeBytes, capacityBytes = 0 }: StorageOptions): Promise<boolean> {
   if (freeBytes === undefined) return true;
   return (await freeBytes()) >= Math.min(capacityBytes / 10, RESERVED_BYTES_MAX);
+}
+
+/** LevelDB checks its lock before it writes, so DISK_FULL means that no other process has it. */
+async function openLevel(options: LevelEngineOptions): Promise<LevelEngine> {
+  try {
+    return await LevelEngine.open(options);
+  } catch (error) {
+    if (!(error instanceof MatrixError) || error.code !== 'DISK_FULL') throw error;
+    const { directory, observer } = options;
+    observer.log.warn({ directory }, 'Disk is full; releasing the preallocated space of the WAL');
+    await trimLogFiles(directory).catch(() => Promise.reject(error));
+    return await LevelEngine.open(options);
+  }
 }
 
 /** Whoever does not know its own name any more cannot go on as itself. */

@@ -42,7 +42,7 @@ export async function openLogFiles(directory: string): Promise<LogFiles> {
     return handle;
   };
   return {
-    list: () => listNumbered(directory, PREFIX),
+    list: () => listLogFiles(directory),
     create: async ({ number, bytes }) => {
       const path = pathOf(directory, number);
       try {
@@ -72,7 +72,11 @@ export async function openLogFiles(directory: string): Promise<LogFiles> {
   };
 }
 
-function pathOf(directory: string, file: number): string {
+export function listLogFiles(directory: string): Promise<LogFile[]> {
+  return listNumbered(directory, PREFIX);
+}
+
+export function pathOf(directory: string, file: number): string {
   return join(directory, `${PREFIX}${file}`);
 }
 
