@@ -415,7 +415,7 @@ paths:
       operationId: readyz
       summary: Whether the node can serve
       description: >-
-        Its replicas are open, its store has joined the cluster and is not being drained, its disk is not exhausted, and it
+        Its replicas are open, its store has joined the cluster and is not being drained, its disk has space for deletes, and it
         is not stopping. Warnings do not make it fail. One of them says that Prophet has no leader: data is served on
         without.
       parameters:
@@ -834,8 +834,8 @@ components:
           type: string
           enum: [roomy, crowded, full, exhausted]
           description: |
-            `crowded` gets no further replicas, `full` takes no new data but deletes, `exhausted` writes
-            nothing any more until there is space.
+            `crowded` gets no further replicas, `full` takes no new data but deletes, `exhausted` has also
+            released its ballast, and stops writing when even deletes have no space.
         damagedReplicas:
           $ref: '#/components/schemas/Count'
           description: Replicas there that are out of service, as they are damaged, and not replaced yet.
