@@ -25,6 +25,11 @@ const USUAL = [
   ...['--disk-crowded-percent', '80', '--disk-full-percent', '90'],
   ...['--disk-exhausted-percent', '97'],
 ];
+/** Most of the volume can be filled before the node reacts. */
+const LATE = [
+  ...['--disk-crowded-percent', '90', '--disk-full-percent', '92'],
+  ...['--disk-exhausted-percent', '94'],
+];
 const MIB = 2 ** 20;
 const BALLAST_BYTES = 8 * 2 ** 20;
 const VALUE_BYTES = 256 * 1024;
@@ -78,7 +83,7 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     nodes = await PlainNodes.prepare({ nodes: 1 });
     const directory = nodes.dataDirectory(0);
     await mount(directory);
-    const flags = [...EARLY, '--ballast', String(BALLAST_BYTES)];
+    const flags = [...LATE, '--ballast', String(BALLAST_BYTES)];
     await nodes.start(0, ...flags);
     await nodes.untilReady([0], READY_MS_MAX);
     const ballast = join(directory, 'ballast');
@@ -209,6 +214,7 @@ async function isWarned(nodes: PlainNodes, index: number): Promise<boolean> {
 /** A look at the disk may come before the next write, so that the ballast goes: then again. */
 async function failInWrite(nodes: PlainNodes, directory: string): Promise<void> {
   for (let attempt = 0; attempt < 5; attempt += 1) {
+    await fill(directory, 89);
     await fill(directory, 100);
     const isOver = async (): Promise<string> => {
       if (!nodes.isRunning(0)) return '';

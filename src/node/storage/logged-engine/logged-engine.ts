@@ -32,7 +32,7 @@ import { DELETED, scanMerged } from '../merged-scan.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SortedMap } from '../sorted-map.ts';
 import { type LogPosition, putPosition } from './log-position.ts';
-import { type Outgrown, type RaftLayers, SEGMENTS_MAX } from './raft-layers.ts';
+import { isSpaceShort, type Outgrown, type RaftLayers, SEGMENTS_MAX } from './raft-layers.ts';
 import { operationsOf, type Recovered, type RecoveryOptions, recover } from './recovery.ts';
 import { encodeWrite, loggedOperations } from './write-codec.ts';
 
@@ -52,11 +52,6 @@ const CHECKPOINT_BYTES = 4 * MIB;
 const CHECKPOINT_MS = 1_000;
 /** The size limit of the log in segments. It leaves a checkpoint time to release the oldest. */
 const LOG_SEGMENTS_MAX = SEGMENTS_MAX + 4;
-/**
- * Share of the free space that a checkpoint may copy from the log to the database, which writes
- * the entries twice before the log can release them.
- */
-const COPY_SHARE_MAX = 1 / 4;
 const HIDDEN = { start: tallyKey(), end: keyAfter(tallyKey()) };
 
 export class LoggedEngine implements Engine {
@@ -89,14 +84,14 @@ export class LoggedEngine implements Engine {
     this.#number = recovered.number;
     this.#timer = every(options.clock, CHECKPOINT_MS, () => {
       if (this.#checkpoint === undefined && this.#isCheckpointDue()) void this.#beginCheckpoint();
-      void this.#measureFreeSpace();
+      void this.#adaptToFreeSpace();
     });
   }
 
   /** Reads what the log has beyond the database. */
   static async open(options: LoggedEngineOptions): Promise<LoggedEngine> {
     const engine = new LoggedEngine(options, await recover(options));
-    await engine.#measureFreeSpace();
+    await engine.#adaptToFreeSpace();
     return engine;
   }
 
@@ -221,13 +216,19 @@ export class LoggedEngine implements Engine {
   }
 
   #outgrown(): Outgrown | undefined {
-    return this.#raft.outgrown(this.#log, this.#freeBytes * COPY_SHARE_MAX);
+    return this.#raft.outgrown(this.#log, this.#freeBytes);
   }
 
-  /** Never rejects: the last value stays valid while the volume cannot be measured. */
-  async #measureFreeSpace(): Promise<void> {
+  /** Never rejects. */
+  async #adaptToFreeSpace(): Promise<void> {
     const { freeBytes } = this.#options;
-    if (freeBytes !== undefined) this.#freeBytes = await freeBytes().catch(() => this.#freeBytes);
+    if (freeBytes === undefined) return;
+    try {
+      this.#freeBytes = await freeBytes();
+      if (isSpaceShort(this.#freeBytes, this.#log.segmentBytes)) await this.#log.removeSpareFiles();
+    } catch {
+      // The last value stays valid, and the next write reports a disk that has failed.
+    }
   }
 
   #keep(operation: WriteOperation): void {
@@ -286,7 +287,7 @@ export class LoggedEngine implements Engine {
     if (outgrown === undefined) return;
     this.#raft.drop(outgrown);
     await this.#log.release(outgrown.next);
-    await this.#measureFreeSpace();
+    await this.#adaptToFreeSpace();
   }
 }
 

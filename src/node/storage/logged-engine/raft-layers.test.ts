@@ -8,7 +8,7 @@ const SEGMENT_BYTES = 8_000;
 /** How many segments go, when so many bytes are left of each. */
 function going(
   left: readonly number[],
-  { fileBytes = SEGMENT_BYTES, copyBytesMax = Number.POSITIVE_INFINITY } = {},
+  { fileBytes = SEGMENT_BYTES, freeBytes = Number.POSITIVE_INFINITY } = {},
 ): number {
   const layers = new RaftLayers();
   for (const [segment, bytes] of left.entries()) {
@@ -16,7 +16,7 @@ function going(
     layers.apply({ number: 0, inDatabase: 0, operations: [entry] }, { segment, isInState: true });
   }
   const bytesFrom = (first: number): number => (left.length - first) * fileBytes;
-  return layers.outgrown({ segmentBytes: SEGMENT_BYTES, bytesFrom }, copyBytesMax)?.count ?? 0;
+  return layers.outgrown({ segmentBytes: SEGMENT_BYTES, bytesFrom }, freeBytes)?.count ?? 0;
 }
 
 test('four segments stay in any case, and sixteen that are in use', () => {
@@ -37,6 +37,11 @@ test('oversized segments count by their bytes, and the newest always stays', () 
 
 test('segments in use stay when the volume has no space for a copy of their entries', () => {
   const fileBytes = 31 * SEGMENT_BYTES;
-  assert.equal(going([100, 5_000, 5_000, 0], { fileBytes, copyBytesMax: 0 }), 1);
-  assert.equal(going([100, 5_000, 5_000, 0], { fileBytes, copyBytesMax: 6_000 }), 2);
+  assert.equal(going([100, 5_000, 5_000, 0], { fileBytes, freeBytes: 0 }), 1);
+  assert.equal(going([100, 5_000, 5_000, 0], { fileBytes, freeBytes: 24_000 }), 2);
+});
+
+test('unused segments all go when space is short', () => {
+  assert.equal(going([0, 0, 0], { freeBytes: 4 * SEGMENT_BYTES }), 0);
+  assert.equal(going([0, 0, 0], { freeBytes: SEGMENT_BYTES }), 2);
 });

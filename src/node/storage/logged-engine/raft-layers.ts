@@ -16,12 +16,22 @@ interface Layer {
 
 // The limits count bytes, in units of a regular segment: a large record makes a larger file.
 
-/** Segments whose entries are kept out of the database in any case. */
+/** Segments whose entries are kept out of the database, unless space is short. */
 const SEGMENTS_MIN = 4;
 /** With many busy shards it takes longer until each has compacted its log. */
 export const SEGMENTS_MAX = 16;
 /** In between, segments go of which together no more than this share of one is left. */
 const LEFT_SHARE_MAX = 1 / 8;
+/**
+ * Share of the free space that a checkpoint may copy from segments in use to the database, which
+ * writes the entries twice before the log can release them.
+ */
+const COPY_SHARE_MAX = 1 / 4;
+
+/** True when the log should keep no file that it can do without, because deletes need the space. */
+export function isSpaceShort(freeBytes: number, segmentBytes: number): boolean {
+  return freeBytes < SEGMENTS_MIN * segmentBytes;
+}
 
 /** Whatever is here is newer than what the database has of the same key. */
 export class RaftLayers {
@@ -69,21 +79,22 @@ export class RaftLayers {
 
   /**
    * The layers that are to go: what the database has to take from them before, and the
-   * first record that is needed afterwards. Layers in use stay if the database would have to take
-   * more than `copyBytesMax` from them. The newest always stays.
+   * first record that is needed afterwards. The newest always stays.
    */
   outgrown(
     log: Pick<SegmentLog, 'segmentBytes' | 'bytesFrom'>,
-    copyBytesMax: number,
+    freeBytes: number,
   ): Outgrown | undefined {
     const { segmentBytes } = log;
+    const copyBytesMax = freeBytes * COPY_SHARE_MAX;
+    const keptMin = isSpaceShort(freeBytes, segmentBytes) ? 0 : SEGMENTS_MIN;
     let leftBytes = 0;
     const count = this.#layers.findIndex(({ first, records }, at) => {
       if (at === this.#layers.length - 1) return true;
       const kept = log.bytesFrom(first) / segmentBytes;
       leftBytes += records.bytes;
       const isInUse = leftBytes > segmentBytes * LEFT_SHARE_MAX;
-      return isInUse ? kept <= SEGMENTS_MAX || leftBytes > copyBytesMax : kept <= SEGMENTS_MIN;
+      return isInUse ? kept <= SEGMENTS_MAX || leftBytes > copyBytesMax : kept <= keptMin;
     });
     const next = this.#layers[count]?.first;
     if (count <= 0 || next === undefined) return undefined;

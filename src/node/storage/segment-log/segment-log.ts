@@ -129,6 +129,11 @@ export class SegmentLog {
     }
   }
 
+  /** Returns the space of the files that are kept for reuse to the volume. */
+  async removeSpareFiles(): Promise<void> {
+    for (const { number } of this.#spare.splice(0)) await this.#options.files.remove(number);
+  }
+
   close(): Promise<void> {
     return this.#gate.close(() => this.#options.files.close());
   }
@@ -192,13 +197,12 @@ export class SegmentLog {
 
   /** The new file replaces the spare ones, which are too small. */
   async #create(bytes: number): Promise<LogFile> {
-    const { files } = this.#options;
-    for (const { number } of this.#spare.splice(0)) await files.remove(number);
+    await this.removeSpareFiles();
     const step = Math.ceil(this.segmentBytes * SIZE_STEP);
     const excess = Math.ceil((bytes - this.segmentBytes) / step) * step;
     this.#highestNumber += 1;
     const file = { number: this.#highestNumber, bytes: this.segmentBytes + excess };
-    await files.create(file);
+    await this.#options.files.create(file);
     return file;
   }
 

@@ -73,7 +73,7 @@ export class AppendAdmission {
     return false;
   }
 
-  /** If nothing was committed since the rejection, the backlog is bounded and may end in deletes. */
+  /** Without a commit since the rejection, the backlog is bounded and may end in deletes. */
   #useOf(shardId: ShardId, { commit }: AppendRequest): SpaceUse {
     return this.#rejections.get(shardId)?.commit === commit ? 'catch-up' : 'replication';
   }
