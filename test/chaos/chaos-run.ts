@@ -6,6 +6,7 @@ import { fork, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import type { Verdict } from '../../src/verify/linearizable.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { until } from '../process/until.ts';
+import { type BulkFigures, BulkLoad, SHARD_BYTES } from './bulk-load.ts';
 import { describeFault, type Fault, type FaultKind, labelOf } from './fault.ts';
 import { type FaultFigures, FaultLog } from './fault-log.ts';
 import { FaultMaker } from './fault-maker.ts';
@@ -37,6 +38,7 @@ export interface ChaosRunOptions {
 export interface ChaosReport {
   readonly figures: readonly FaultFigures[];
   readonly outcomes: ReturnType<Load['outcomes']>;
+  readonly bulk: BulkFigures;
   readonly keysJudged: number;
   readonly operationsJudged: number;
   /**
@@ -63,7 +65,7 @@ const MEMORY_MS = 600_000;
 const FLAGS = [
   // Small shards that split, short logs so that whoever was away needs a snapshot, and an early
   // "down".
-  ...['--shard-capacity', '4KiB'],
+  ...['--shard-capacity', `${SHARD_BYTES / 1024}KiB`],
   ...['--log-entries-max', '50'],
   ...['--store-down-after', '10s'],
   ...['--prepare-after', '1s'],
@@ -80,6 +82,7 @@ export class ChaosRun {
   readonly #judge: Judge;
   readonly #keys: LiveKeys;
   readonly #load: Load;
+  readonly #bulk: BulkLoad;
   readonly #unavailability: Unavailability;
   readonly #log = new FaultLog();
   readonly #findings: string[] = [];
@@ -121,6 +124,8 @@ export class ChaosRun {
       roamers: ROAMERS,
       onBug: onFinding,
     });
+    const bulk = { nodes: this.#nodes, liveKeys: this.#keys, random: fork(random), onFinding };
+    this.#bulk = new BulkLoad(bulk);
   }
 
   /** Whatever happens, nothing runs any more afterwards. */
@@ -146,12 +151,13 @@ export class ChaosRun {
     say(`The cluster is ready: ${this.#nodes.urls().join(' ')}`);
     this.#startedMs = performance.now();
     this.#load.start();
+    this.#bulk.start();
     const progress = setInterval(() => this.#say('...'), PROGRESS_MS);
     await Promise.all(plan.map((planned) => this.#carryOut(planned)));
     await this.#sleepUntil(options.durationMs);
     const wholeAfterMs = stop.aborted ? undefined : await this.#awaitWholeness();
     clearInterval(progress);
-    await this.#load.stop();
+    await Promise.all([this.#load.stop(), this.#bulk.stop()]);
     this.#unavailability.close(this.#now());
     this.#say('Judging');
     this.#keys.retireAll();
@@ -160,6 +166,7 @@ export class ChaosRun {
     return {
       figures: this.#log.figures(),
       outcomes: this.#load.outcomes(),
+      bulk: this.#bulk.figures(),
       keysJudged: this.#keysJudged,
       operationsJudged: this.#operationsJudged,
       wholeAfterMs,

@@ -8,7 +8,7 @@ import { mustRun, runTool } from './tools.ts';
 /**
  * LevelDB and the logs of all shards stay well below it. It takes memory only as far as it is used.
  */
-export const DISK_BYTES = 128 * 2 ** 20;
+export const DISK_BYTES = 256 * 2 ** 20;
 /** The node has a ballast of its own, which it gives up. */
 const FILLER = 'filler';
 const PIECE = Buffer.alloc(2 ** 20, 0xba);

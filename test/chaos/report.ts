@@ -28,11 +28,17 @@ export function describeReport(report: ChaosReport, repeat: string): string {
     '',
     faultTable(report),
     outcomeTable(report),
+    describeBulk(report),
     ...whole,
     ...(report.wasInterrupted ? ['Interrupted: the cluster was not waited for.'] : []),
     ...verdict,
     `Repeat: ${repeat}`,
   ].join('\n');
+}
+
+function describeBulk({ bulk }: ChaosReport): string {
+  const written = `${Math.round(bulk.bytesWritten / 1e6)} MB written`;
+  return `Bulk load: ${written}, ${bulk.readsChecked} reads checked, LevelDB level ${bulk.deepestLevel} reached.`;
 }
 
 function faultTable({ figures }: ChaosReport): string {
