@@ -87,6 +87,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     builtins: {
       'first-bytes.ts': ['node:net'],
       'frame-socket.ts': ['node:net'],
+      'grpc-intake.ts': ['node:events', 'node:http2'],
       'server-ports.ts': ['node:events', 'node:http2'],
       'tcp-streams.ts': ['node:net'],
     },

@@ -41,6 +41,12 @@ function readOpenFilesMax(): number {
   return typeof limit === 'number' ? limit : Number.POSITIVE_INFINITY;
 }
 
+/** Without a limit, Node reports 0 or a number near 2^64, depending on the system. */
+function readMemoryBytesMax(): number | undefined {
+  const bytes = process.constrainedMemory();
+  return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined;
+}
+
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, onStopWanted);
 process.on('uncaughtException', (error) => die(error));
 process.on('unhandledRejection', (error) => die(error));
@@ -74,6 +80,7 @@ const observed = createObserver({
 const host = {
   die,
   openFilesMax: readOpenFilesMax(),
+  memoryBytesMax: readMemoryBytesMax(),
   v8Version: process.versions.v8,
   hasOpened: () => {
     hasOpened = true;

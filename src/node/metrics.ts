@@ -140,6 +140,14 @@ export const METRICS: MetricTable = {
     type: 'counter',
     help: 'Log lines dropped because standard output was blocked or failed.',
   },
+  matrixkv_node_request_bytes: {
+    type: 'gauge',
+    help: 'Bytes of requests that are being received or executed.',
+  },
+  matrixkv_node_response_bytes: {
+    type: 'gauge',
+    help: 'Bytes of responses that are reserved or have not left their sockets.',
+  },
   matrixkv_node_event_loop_delay_seconds: {
     type: 'gauge',
     help: 'How late the event loop was since the last scrape: median, 99th percentile and maximum.',

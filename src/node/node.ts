@@ -97,6 +97,8 @@ export interface NodeConfig {
   /** Requests in flight at this node before it answers OVERLOADED. */
   readonly requestsMax: number;
   readonly valueBytesMax: number;
+  /** The memory that the process may use; undefined if it has no limit. */
+  readonly memoryBytes?: number | undefined;
   /** The release of this program. */
   readonly version: string;
 }
@@ -129,6 +131,8 @@ export class Node {
   /** What users and operators ask of the cluster, at whichever node. */
   readonly kv: KvService & PlaceService;
   readonly admin: AdminService;
+  /** The memory budget for requests and responses, shared by all protocols. */
+  readonly admission: Admission;
   readonly #ports: NodePorts;
   readonly #config: NodeConfig;
   readonly #identity: OwnIdentity;
@@ -187,6 +191,7 @@ export class Node {
     // Names of sessions must never repeat: they need real chance, not what was forked off it.
     const limits = { requestsInFlight: config.requestsMax };
     this.kv = new Router({ ...shared, random: ports.random, limits });
+    this.admission = new Admission(serverLimits(config), ports);
     this.#health = this.#buildHealth();
     this.admin = new Admin({
       ...shared,
@@ -509,6 +514,7 @@ export class Node {
       },
       onCall: (request, from, options) =>
         probeOwnGroup(request, from, ownGroup) ?? onCall(request, from, options),
+      openBudget: () => this.admission.openPeer(),
       onClient: (link) => new ClientStream(link, clients),
       onSnapshot: (_from, header, chunks) => this.#store.receiveSnapshot(header, chunks),
       onUnreachable: (address) => {
@@ -529,7 +535,7 @@ export class Node {
       clusterId: this.#config.clusterId,
       kv: new GrpcKv({ kv: this.kv, limits }),
       places: this.kv,
-      admission: new Admission(limits),
+      admission: this.admission,
     };
   }
 }

@@ -10,6 +10,7 @@ import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
 import type { NodeObserver } from './observer.ts';
+import type { Admission } from './server/admission.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
@@ -23,6 +24,8 @@ import { TcpWire } from './transport/tcp-wire.ts';
 export interface Host {
   /** How many files it may have open, connections among them; Infinity where nobody counts. */
   readonly openFilesMax: number;
+  /** The memory limit of its control group; undefined if it has none. */
+  readonly memoryBytesMax?: number | undefined;
   readonly v8Version?: string;
   /** Ends the process and says why. */
   readonly die: (error: unknown) => never;
@@ -55,14 +58,16 @@ export async function runNode(
     opening,
   );
   host.hasOpened();
-  const limits = serverLimits(config);
+  const memoryBytes = config.memoryBytes ?? host.memoryBytesMax;
+  const limits = serverLimits({ ...config, memoryBytes });
   let node: Node | undefined;
   let grpc: KvServiceHandle | undefined;
   const wire = new TcpWire({
     clock,
     addServices: (server) => {
       if (node === undefined) return;
-      grpc = addKvService(server, { kv: node.kv, admin: node.admin, clock, observer, limits });
+      const { kv, admin, admission } = node;
+      grpc = addKvService(server, { kv, admin, admission, clock, observer, limits });
     },
   });
   const transport = new NodeTransport({
@@ -76,21 +81,18 @@ export async function runNode(
     prophetMembers: config.prophetMembers,
   });
   const ports = { clock, random, observer, engine, transport, diskSpace, ballast, onFatal };
-  const replicaLimits = storeLimitsFor(capacityBytes);
-  node = await build(ports, { ...config, replicaLimits, isUpgraded, version: await readVersion() });
-  const { kv, admin } = node;
+  const replicaLimits = { ...storeLimitsFor(capacityBytes), ...config.replicaLimits };
+  const version = await readVersion();
+  node = await build(ports, { ...config, replicaLimits, isUpgraded, memoryBytes, version });
+  const { kv, admin, admission } = node;
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
   const http = await startHttpServer({
     ...(await anyAddressOf(config.http)),
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
-    kv,
-    admin,
-    clock,
-    observer,
-    limits,
-    metricsText: () => metricsOf(observed),
+    ...{ kv, admin, admission, clock, observer, limits },
+    metricsText: () => metricsOf(observed, admission),
     openConnections,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
@@ -118,6 +120,9 @@ async function stopServing({ node, http, grpc }: Serving): Promise<void> {
   await node.stop();
 }
 
-async function metricsOf(observed: NodeObserver): Promise<MetricsText> {
+async function metricsOf(observed: NodeObserver, admission: Admission): Promise<MetricsText> {
+  const { metrics } = observed.observer;
+  metrics.gauge('matrixkv_node_request_bytes', admission.requestBytes);
+  metrics.gauge('matrixkv_node_response_bytes', admission.responseBytes);
   return { contentType: observed.metricsContentType, body: await observed.metricsText() };
 }

@@ -72,6 +72,8 @@ export class FrameReader {
   /** So much of the first chunk was handed out. */
   #offset = 0;
   #begun: Begun | undefined;
+  /** Lowered while the other end has yet to say which stream it wants. */
+  bodyBytesMax = MESSAGE_BYTES_MAX;
   readonly #onSpent: ((chunk: Buffer) => void) | undefined;
 
   /** `onSpent` is told of chunks that were copied as a whole: no frame is a view of them. */
@@ -92,6 +94,15 @@ export class FrameReader {
     this.#chunks.push(chunk);
   }
 
+  /** Removes the bytes behind the frame that was just returned. */
+  takeRest(): Buffer[] {
+    const rest = this.#chunks
+      .splice(0)
+      .map((chunk, at) => chunk.subarray(at === 0 ? this.#offset : 0));
+    this.#offset = 0;
+    return rest;
+  }
+
   /** The next frame that is whole. Throws DecodeError at what can be no frame. */
   next(): Frame | undefined {
     if (this.#begun !== undefined) return this.#continue(this.#begun);
@@ -100,7 +111,7 @@ export class FrameReader {
     const at = this.#offset;
     const kind = toKind(chunk[at]);
     const length = chunk.readUInt32BE(at + 1);
-    if (length > BODY_BYTES_MAX[kind]) {
+    if (length > Math.min(BODY_BYTES_MAX[kind], this.bodyBytesMax)) {
       throw new DecodeError(`Frame of kind ${kind} has ${length} bytes`);
     }
     const end = at + HEAD_BYTES + length;

@@ -10,9 +10,20 @@ import { DecodeError } from '../kernel/byte-codec.ts';
 import { EMPTY } from '../kernel/bytes.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { every } from '../kernel/clock.ts';
-import { FRAME_KINDS, type Frame, FrameReader, smallFrame } from './frame-reader.ts';
+import {
+  FRAME_KINDS,
+  type Frame,
+  FrameReader,
+  MESSAGE_BYTES_MAX,
+  smallFrame,
+} from './frame-reader.ts';
+import type { Intake } from './link.ts';
+import { MessageLimiter } from './message-limiter.ts';
 
 export interface FrameSocketEvents {
+  /** A larger frame breaks the connection. */
+  readonly frameBytesMax?: number;
+  readonly intake?: Intake | undefined;
   onFrame(frame: Frame): void;
   /** A frame is arriving slowly, and more of it has just come. */
   onProgress?(): void;
@@ -39,6 +50,7 @@ export class FrameSocket {
   readonly #clock: Clock;
   #events: FrameSocketEvents | undefined;
   readonly #reader = new FrameReader(free);
+  #limiter: MessageLimiter | undefined;
   readonly #beat: Timer;
   #linger: Timer | undefined;
   /** When the incomplete frame began to arrive, or was last reported. */
@@ -62,7 +74,13 @@ export class FrameSocket {
 
   /** Who hears of it from now on. The first one comes in the turn in which this was made. */
   listen(events: FrameSocketEvents): void {
+    const { intake, frameBytesMax = MESSAGE_BYTES_MAX } = events;
     this.#events = events;
+    this.#reader.bodyBytesMax = frameBytesMax;
+    if (intake === undefined) return;
+    const pass = (bytes: Buffer): void => this.#reader.push(bytes);
+    this.#limiter = new MessageLimiter({ kind: FRAME_KINDS.message, intake, pass });
+    for (const chunk of this.#reader.takeRest()) this.#push(chunk);
   }
 
   /** False asks to wait for `onDrain`. The bytes must stay as they are. */
@@ -108,7 +126,7 @@ export class FrameSocket {
   #take(chunk: Buffer): void {
     this.#silentBeats = 0;
     if (this.#isOver) return;
-    this.#reader.push(chunk);
+    this.#push(chunk);
     this.#handOut();
     this.#reportProgress();
     if (this.#isPaused && this.#reader.chunks >= CHUNKS_AHEAD_MAX) this.#socket.pause();
@@ -123,6 +141,21 @@ export class FrameSocket {
     this.#events?.onProgress?.();
   }
 
+  #push(chunk: Buffer): void {
+    try {
+      if (this.#limiter === undefined) this.#reader.push(chunk);
+      else if (!this.#isOver) this.#limiter.push(chunk);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (!(error instanceof DecodeError)) throw error;
+    this.#reason = error.message;
+    this.destroy();
+  }
+
   #handOut(): void {
     try {
       while (!this.#isPaused && !this.#isOver) {
@@ -132,9 +165,7 @@ export class FrameSocket {
         if (frame.kind !== FRAME_KINDS.beat) this.#events?.onFrame(frame);
       }
     } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.#reason = error.message;
-      this.destroy();
+      this.#fail(error);
     }
     if (!this.#isPaused && this.#socket.isPaused()) this.#socket.resume();
   }

@@ -15,6 +15,7 @@ import type {
 } from '@grpc/grpc-js';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import { MatrixError } from '../kernel/errors.ts';
+import { messageBytes } from './frame-queue.ts';
 import { fromServiceError, toServiceError } from './grpc.ts';
 import type { Link, LinkEvents } from './link.ts';
 import { OneClose } from './one-close.ts';
@@ -24,6 +25,9 @@ import { ERROR_TRAILER } from './status.ts';
 const MIB = 1024 * 1024;
 const MESSAGE_BYTES_MAX = 64 * MIB;
 const KEEPALIVE_TIMEOUT_MS = 5000;
+
+/** An accepted stream asks its writer to wait from here on, as a socket does. */
+const UNSENT_BYTES_MAX = 64 * 1024;
 
 /** Of both ends. */
 export const STREAM_OPTIONS: ChannelOptions = {
@@ -121,8 +125,23 @@ export function acceptDuplex<Received, Sent>(
   accept: (link: Link<Sent>) => LinkEvents<Received>,
 ): void {
   const close = new OneClose((error) => events.onClose(error));
+  // grpc-js counts messages and not bytes, so its own `drain` would allow 16 of any size.
+  let unsentBytes = 0;
+  let isBlocked = false;
   const events = accept({
-    write: (frame) => close.isClosed || call.writableEnded || call.write(frame),
+    write: (frame) => {
+      if (close.isClosed || call.writableEnded) return true;
+      const bytes = messageBytes(frame);
+      unsentBytes += bytes;
+      call.write(frame, () => {
+        unsentBytes -= bytes;
+        if (!isBlocked || unsentBytes > 0) return;
+        isBlocked = false;
+        close.unlessClosed(() => events.onDrain());
+      });
+      isBlocked ||= unsentBytes >= UNSENT_BYTES_MAX;
+      return !isBlocked;
+    },
     end: () => {
       if (!close.isClosed) call.end();
     },
@@ -133,7 +152,6 @@ export function acceptDuplex<Received, Sent>(
     resume: () => call.resume(),
   });
   call.on('data', (frame: Received) => close.unlessClosed(() => events.onFrame(frame)));
-  call.on('drain', () => close.unlessClosed(() => events.onDrain()));
   call.on('end', () => close.unlessClosed(() => events.onEnd()));
   call.on('finish', () => close.now(undefined));
   call.on('cancelled', () => close.now(lost()));

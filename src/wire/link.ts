@@ -11,6 +11,8 @@ export interface Link<Sent> {
   end(): void;
   /** Breaks the stream. The accepting end may say why, and the other end gets that error. */
   destroy(error: MatrixError): void;
+  /** Breaks the stream and frees what it has not sent. The other end only sees a loss. */
+  abort?(): void;
   /** Stops `onFrame` after at most a few more frames, until `resume`. The sender feels it. */
   pause(): void;
   resume(): void;
@@ -18,6 +20,8 @@ export interface Link<Sent> {
 
 /** One end of a stream, for receiving. Never called from within a method of the link. */
 export interface LinkEvents<Received> {
+  /** Of an accepting end that limits what is buffered for it. */
+  readonly intake?: Intake;
   onFrame(frame: Received): void;
   /**
    * A frame is arriving slowly, and more of it has just come. Repeats a few times a second. gRPC
@@ -36,6 +40,22 @@ export interface LinkEvents<Received> {
    * end.
    */
   onClose(error: MatrixError | undefined): void;
+}
+
+/** Decides by its length whether a large message is buffered (`message-limiter.ts`). */
+export interface Intake {
+  /** False if there is no memory for a message, or for a field of one that is being split. */
+  reserve(bytes: number): boolean;
+  /** More of the reserved bytes have arrived. */
+  onProgress(isComplete: boolean): void;
+  /** Follows the `reserve` that refused this field. */
+  onDiscarded(field: DiscardedField): void;
+}
+
+export interface DiscardedField {
+  readonly field: number;
+  /** Field 1 of the message in that field. */
+  readonly firstNumber: number;
 }
 
 /** Of an end that listens to nothing. */

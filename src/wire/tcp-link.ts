@@ -13,7 +13,7 @@ import {
   writeHead,
 } from './frame-reader.ts';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.ts';
-import type { Link, LinkEvents } from './link.ts';
+import type { Intake, Link, LinkEvents } from './link.ts';
 import type { MessageCodec } from './message-codec.ts';
 import { OneClose } from './one-close.ts';
 import { toTrailer } from './status.ts';
@@ -45,6 +45,10 @@ export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
     this.#frames.listen(this);
   }
 
+  get intake(): Intake | undefined {
+    return this.#events.intake;
+  }
+
   write(message: Sent): boolean {
     if (this.#close.isClosed || this.#hasEnded) return true;
     const parts = this.#options.sent.encodeBehind(HEAD_BYTES, message);
@@ -73,6 +77,10 @@ export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
     }
     this.#frames.write(smallFrame(FRAME_KINDS.error, toTrailer(error)));
     this.#frames.finish();
+  }
+
+  abort(): void {
+    this.#frames.destroy();
   }
 
   pause(): void {

@@ -123,6 +123,7 @@ export function served<Received, Sent>(
 
 /** Who has not said by then what he wants is sent away. */
 const OPENING_MS = 5000;
+const OPENING_BYTES_MAX = 1024;
 
 /** Takes a connection that began with our preface, which is still to be read. */
 export function acceptTcp(
@@ -134,6 +135,7 @@ export function acceptTcp(
   const frames = new FrameSocket(socket, clock);
   const timer = clock.after(OPENING_MS, () => frames.destroy());
   frames.listen({
+    frameBytesMax: OPENING_BYTES_MAX,
     onFrame: ({ kind, body }) => {
       timer.cancel();
       const take = kind === FRAME_KINDS.open ? streams.get(body.toString()) : undefined;

@@ -102,6 +102,11 @@ export const OPTIONS = {
     default: '8192',
     help: 'requests in flight before the node answers OVERLOADED',
   },
+  memory: {
+    value: 'SIZE',
+    default: 'auto',
+    help: 'memory that the budget for requests and responses is derived from; auto: the cgroup limit, or 1GiB',
+  },
   'log-level': { value: 'LEVEL', default: 'info', help: 'debug, info, warn or error' },
   'log-format': {
     value: 'FORMAT',

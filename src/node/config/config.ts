@@ -59,6 +59,8 @@ export interface Config {
   readonly valueBytesMax: number;
   /** Requests in flight at this node before it answers OVERLOADED. */
   readonly requestsMax: number;
+  /** Replaces the memory limit of the process as the basis of the budget. */
+  readonly memoryBytes?: number;
   readonly log: { readonly level: LogLevel; readonly format: LogFormat };
   /** Stop when standard input ends: the local supervisor holds the other end. */
   readonly exitWithParent: boolean;
@@ -119,12 +121,18 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     labels: readLabels(source),
     valueBytesMax: source.size('value-bytes-max', { min: 1, max: 8 * 2 ** 20 }),
     requestsMax: source.integer('max-requests', { min: 1, max: 1_000_000 }),
+    ...readMemory(source),
     log: {
       level: source.oneOf('log-level', ['debug', 'info', 'warn', 'error']),
       format: source.oneOf('log-format', ['auto', 'json', 'pretty']),
     },
     exitWithParent: source.isSet('exit-with-parent'),
   });
+}
+
+function readMemory(source: OptionSource): Pick<Config, 'memoryBytes'> {
+  if (source.text('memory') === 'auto') return {};
+  return { memoryBytes: source.size('memory', { min: 2 ** 20, max: 2 ** 50 }) };
 }
 
 function readRoles(source: OptionSource): Config['roles'] {

@@ -28,7 +28,7 @@ import { answerProphetCall, type ProphetService } from '../cluster/prophet-calls
 import { transferLocally } from '../routing/leader-transfer.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { LocalStore } from '../store/local-store.ts';
-import type { TransportHandlers } from '../transport/transport.ts';
+import type { IncomingCall, TransportHandlers } from '../transport/transport.ts';
 import { answerReplicaHash } from '../upkeep/hash-calls.ts';
 
 export interface PeerHandlersOptions {
@@ -44,10 +44,10 @@ export interface PeerHandlersOptions {
 
 /** The `onCall` of the transport. Never rejects. */
 export function createCallHandler(options: PeerHandlersOptions): TransportHandlers['onCall'] {
-  return async (request, from, { deadline }): Promise<PeerResponseInit> => {
+  return async (request, from, call): Promise<PeerResponseInit> => {
     options.addressBook.hear(from.storeId, from.address);
     try {
-      return { response: await answer(request, options, deadline) };
+      return { response: await answer(request, options, call) };
     } catch (error) {
       if (error instanceof AssertionError) options.onFatal(error);
       return { response: { case: 'error', value: toErrorMessage(MatrixError.from(error)) } };
@@ -58,13 +58,13 @@ export function createCallHandler(options: PeerHandlersOptions): TransportHandle
 async function answer(
   { request }: PeerRequest,
   options: PeerHandlersOptions,
-  deadline: number,
+  call: IncomingCall,
 ): Promise<PeerAnswer> {
   switch (request.case) {
     case 'shard':
       return {
         case: 'shard',
-        value: await execute(request.value, requireStore(options), deadline),
+        value: await execute(request.value, requireStore(options), call),
       };
     case 'probeReplica':
       return probeReplica(request.value, options.localStore());
@@ -75,7 +75,7 @@ async function answer(
     case undefined:
       throw new MatrixError('UNSUPPORTED', 'The call asks nothing that is known here');
     default:
-      return answerProphetCall(request, { prophet: options.prophet(), deadline });
+      return answerProphetCall(request, { prophet: options.prophet(), deadline: call.deadline });
   }
 }
 
@@ -105,18 +105,21 @@ function requireStore({ localStore }: PeerHandlersOptions): LocalStore {
 async function execute(
   request: ShardRequest,
   store: LocalStore,
-  deadline: number,
+  call: IncomingCall,
 ): Promise<ShardResponseInit> {
+  const { deadline, budget } = call;
   const { shardId, generation, operation } = request;
   const address = { shardId, generation };
   switch (operation.case) {
     case 'get': {
       const key = checkedKey(operation.value.key);
-      return { result: { case: 'get', value: await store.get({ ...address, key }, deadline) } };
+      const read = () => store.get({ ...address, key, budget }, deadline);
+      return { result: { case: 'get', value: await (budget?.run(read, call) ?? read()) } };
     }
     case 'scan': {
       const scan = checkedScan(operation.value);
-      return { result: { case: 'scan', value: await store.scan({ ...address, scan }, deadline) } };
+      const read = () => store.scan({ ...address, scan, budget }, deadline);
+      return { result: { case: 'scan', value: await (budget?.run(read, call) ?? read()) } };
     }
     case 'count': {
       const value = await store.count({ ...address, range: operation.value }, deadline);

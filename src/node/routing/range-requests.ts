@@ -2,6 +2,7 @@
 // shard that holds its beginning. Each part is linearizable by itself; all of them together are not
 // one snapshot.
 
+import type { ReadBudget } from '../../kernel/budget.ts';
 import {
   compareBytes,
   concatBytes,
@@ -20,6 +21,7 @@ import { countCall, type ShardCall, scanCall } from './shard-call.ts';
 export interface RangeContext<Answer> {
   readonly clock: Clock;
   readonly limits: RoutingLimits;
+  readonly budget?: ReadBudget | undefined;
   /** Finds the shard that holds the key. */
   readonly find: (key: Uint8Array) => Promise<ShardMeta>;
   /** Carries the call to the leader of its shard. */
@@ -42,7 +44,7 @@ export async function scanRange(
     const wanted: ScanRequest = { ...rest, limit: request.limit - items.length };
     const found: Part<ScanRequest, ScanResult> | MatrixError = await askFirstPart(wanted, {
       find: context.find,
-      ask: (key, part) => context.ask(scanCall(key, part)),
+      ask: (key, part) => context.ask(scanCall(key, part, context.budget)),
     });
     if (found instanceof MatrixError) {
       // What was found is a whole answer as far as it goes; the next page will meet the failure.

@@ -87,7 +87,9 @@ export class Router implements KvService, PlaceService {
   }
 
   get(key: Uint8Array, context: CallContext): Promise<GetResult> {
-    return this.#admit(() => this.#attempts(getCall(key), context).run());
+    const { budget } = context;
+    const read = () => this.#admit(() => this.#attempts(getCall(key, budget), context).run());
+    return budget?.run(read, context) ?? read();
   }
 
   put(request: PutRequest, context: CallContext): Promise<WriteResult> {
@@ -109,7 +111,8 @@ export class Router implements KvService, PlaceService {
   }
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
-    return this.#admit(() => scanRange(request, this.#rangeContext(context)));
+    const read = () => this.#admit(() => scanRange(request, this.#rangeContext(context)));
+    return context.budget?.run(read, context) ?? read();
   }
 
   async places(
@@ -133,6 +136,7 @@ export class Router implements KvService, PlaceService {
     return {
       clock,
       limits,
+      budget: context.budget,
       find: (key) => finder.find(key, context.deadline),
       ask: (call) => this.#attempts(call, context).run(),
     };

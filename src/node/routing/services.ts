@@ -2,6 +2,7 @@
 // from these calls, and the `Router` carries out those on keys. Any node answers any call; every
 // call has one absolute deadline (clock.now()).
 
+import type { ReadBudget } from '../../kernel/budget.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type {
   BatchResult,
@@ -26,6 +27,8 @@ export interface CallContext {
    * Under which the caller itself may repeat a write at another node; otherwise this node's own.
    */
   readonly session?: SessionStamp;
+  /** The memory for the result of a get or a scan. Without it the result is not counted. */
+  readonly budget?: ReadBudget | undefined;
   /** Another node carried the request out: whoever goes there next time spares a hop. */
   readonly onPassedOn?: (place: Place) => void;
 }

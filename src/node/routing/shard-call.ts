@@ -2,6 +2,7 @@
 // this node, or as a request to the store of another. The search for its leader needs to know no
 // more.
 
+import { claimPage, claimValue, type ReadBudget } from '../../kernel/budget.ts';
 import { EMPTY, type KeyRange } from '../../kernel/bytes.ts';
 import type { ShardId } from '../../kernel/ids.ts';
 import type {
@@ -46,16 +47,17 @@ export type AddressedLater<Command> = Command extends WriteCommand | BatchComman
   ? Omit<Command, 'generation'>
   : never;
 
-export function getCall(key: Uint8Array): ShardCall<GetResult> {
+export function getCall(key: Uint8Array, budget?: ReadBudget): ShardCall<GetResult> {
   return {
     key,
     isWrite: false,
-    runLocally: (store, address, deadline) => store.get({ ...address, key }, deadline),
+    runLocally: (store, address, deadline) => store.get({ ...address, key, budget }, deadline),
     question: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'get', value: { key } } },
     }),
-    read: (result) => (result.case === 'get' ? fromGetResponse(result.value) : undefined),
+    read: (result) =>
+      result.case === 'get' ? claimValue(fromGetResponse(result.value), budget) : undefined,
   };
 }
 
@@ -99,16 +101,21 @@ export function batchCall(batch: AddressedLater<BatchCommand>): ShardCall<BatchR
 }
 
 /** `key` says which shard is meant; the range must lie inside that shard. */
-export function scanCall(key: Uint8Array, scan: ScanRequest): ShardCall<ScanResult> {
+export function scanCall(
+  key: Uint8Array,
+  scan: ScanRequest,
+  budget?: ReadBudget,
+): ShardCall<ScanResult> {
   return {
     key,
     isWrite: false,
-    runLocally: (store, address, deadline) => store.scan({ ...address, scan }, deadline),
+    runLocally: (store, address, deadline) => store.scan({ ...address, scan, budget }, deadline),
     question: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'scan', value: scan } },
     }),
-    read: (result) => (result.case === 'scan' ? fromScanResponse(result.value) : undefined),
+    read: (result) =>
+      result.case === 'scan' ? claimPage(fromScanResponse(result.value), budget) : undefined,
   };
 }
 

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { Admission } from './admission.ts';
+import { SILENT } from '../../kernel/observer.ts';
+import { type Account, Admission } from './admission.ts';
+import { assertLimits, serverLimits } from './limits.ts';
+import { ManualClock } from './memory-services-suite.ts';
 
 const isOverloaded = (error: unknown): boolean =>
   error instanceof MatrixError &&
@@ -51,4 +56,159 @@ test('a ticket gives its room back only when the last holder lets go', () => {
   ticket.release();
   assert.equal(admission.requestsInFlight, 0);
   assert.throws(() => ticket.release(), { name: 'AssertionError' });
+});
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+
+function budget(): { admission: Admission; clock: ManualClock } {
+  const clock = new ManualClock();
+  const limits = {
+    requestsInFlightMax: 100,
+    bodyBytesInFlightMax: MIB,
+    responseBytesInFlightMax: 10 * MIB,
+  };
+  return { admission: new Admission(limits, { clock, observer: SILENT }), clock };
+}
+
+/** Reads a result of this size and queues it, as a server does. Resolves with `ok` or the code. */
+async function get(account: Account, bytes: number): Promise<string> {
+  const ticket = account.enter(0);
+  const reads = must(ticket.reads, 'A ticket of an account has a reservation');
+  const read = async (): Promise<void> => {
+    await Promise.resolve();
+    reads.check();
+    reads.claim(bytes);
+  };
+  try {
+    await reads.run(read, { deadline: account.clock.now() + 10_000 });
+    account.queued(bytes);
+    return 'ok';
+  } catch (error) {
+    return MatrixError.from(error).code;
+  } finally {
+    ticket.release();
+  }
+}
+
+function advanceSeconds(clock: ManualClock, seconds: number): void {
+  for (let second = 0; second < seconds; second += 1) clock.advance(1000);
+}
+
+test('large reads wait for a client that reads, even after small ones', async () => {
+  const { admission } = budget();
+  const account = admission.openClient(() => assert.fail('disconnected'));
+  await get(account, 10);
+  account.sent(10);
+  const results = Array.from({ length: 30 }, () => get(account, MIB));
+  for (const _ of results) {
+    await setImmediate();
+    assert.ok(admission.responseBytes <= 3 * MIB, `${admission.responseBytes} bytes`);
+    account.sent(MIB);
+  }
+  assert.deepEqual(new Set(await Promise.all(results)), new Set(['ok']));
+  assert.equal(admission.responseBytes, 0);
+});
+
+test('one client that does not read stays connected, and its reads end at the deadline', async () => {
+  const { admission, clock } = budget();
+  const account = admission.openClient(() => assert.fail('disconnected'));
+  const results = Array.from({ length: 90 }, () => get(account, MIB));
+  await setImmediate();
+  assert.ok(admission.requestsInFlight < 50, 'it leaves request slots to others');
+  assert.equal(
+    await get(
+      admission.openClient(() => {}),
+      MIB,
+    ),
+    'ok',
+  );
+  advanceSeconds(clock, 10);
+  assert.deepEqual(new Set(await Promise.all(results)), new Set(['ok', 'OVERLOADED']));
+});
+
+test('an exhausted budget serves small reads and peers, and closes only stalled clients', async () => {
+  const { admission, clock } = budget();
+  const closed: number[] = [];
+  const accounts = Array.from({ length: 10 }, (_, at) =>
+    admission.openClient(() => closed.push(at)),
+  );
+  for (const account of accounts) await get(account, MIB + KIB);
+  const waiting = get(
+    admission.openClient(() => {}),
+    MIB,
+  );
+  assert.equal(
+    await get(
+      admission.openClient(() => {}),
+      100,
+    ),
+    'ok',
+  );
+  assert.equal(await get(admission.openPeer(), MIB), 'ok');
+  for (let second = 0; second < 7; second += 1) {
+    accounts[0]?.sent(1);
+    clock.advance(1000);
+  }
+  assert.equal(await waiting, 'ok');
+  assert.deepEqual(closed, [1, 2, 3, 4, 5, 6, 7, 8, 9]);
+});
+
+test('a stalled upload is closed when it keeps others out, and a running write is not', () => {
+  const { admission, clock } = budget();
+  let isClosed = false;
+  const upload = admission.openClient(() => {
+    isClosed = true;
+  });
+  upload.enter(0).grow(MIB / 2);
+  const writer = admission.openClient(() => assert.fail('disconnected'));
+  const write = writer.enter(0);
+  write.grow(MIB / 2);
+  write.received();
+  advanceSeconds(clock, 20);
+  assert.equal(isClosed, false);
+  writer.enter(100);
+  for (let second = 0; second < 7; second += 1) {
+    assert.throws(() => writer.enter(2 * KIB), isOverloaded);
+    clock.advance(1000);
+  }
+  assert.equal(isClosed, true);
+});
+
+test('a read that timed out knows whether its queue was moving', async () => {
+  const { admission, clock } = budget();
+  const account = admission.openClient(() => {});
+  for (const _ of [1, 2]) await get(account, MIB);
+  const ahead = get(account, MIB);
+  const reads = must(account.enter(0).reads, 'A ticket of an account has a reservation');
+  for (const isMoving of [true, false]) {
+    const waiting = reads.run(async () => {}, { deadline: clock.now() + 500 });
+    if (isMoving) account.sent(MIB);
+    await ahead;
+    clock.advance(500);
+    await assert.rejects(waiting, { code: 'OVERLOADED', outcome: 'not-applied' });
+    assert.equal(reads.wasQueueMoving, isMoving);
+  }
+});
+
+test('close() ends the waiting reads of a connection, and frees all of its memory', async () => {
+  const { admission } = budget();
+  const account = admission.openClient(() => {});
+  const results = Array.from({ length: 10 }, () => get(account, MIB));
+  await setImmediate();
+  account.close();
+  await Promise.all(results);
+  assert.deepEqual([admission.responseBytes, admission.requestsInFlight], [0, 0]);
+});
+
+test('the budget follows the memory limit, and always holds the largest request', () => {
+  const budgetOf = (memoryBytes: number | undefined, valueBytesMax = MIB): number[] => {
+    const limits = serverLimits({ memoryBytes, valueBytesMax, requestsMax: 1 });
+    assertLimits(limits);
+    return [limits.bodyBytesInFlightMax / MIB, limits.responseBytesInFlightMax / MIB];
+  };
+  assert.deepEqual(budgetOf(undefined), [128, 32]);
+  assert.deepEqual(budgetOf(256 * MIB), [32, 8]);
+  assert.deepEqual(budgetOf(65_536 * MIB), [512, 128]);
+  assert.deepEqual(budgetOf(256 * MIB, 8 * MIB).map(Math.floor), [48, 8]);
 });

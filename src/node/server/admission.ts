@@ -1,85 +1,301 @@
-// Admission: how many requests, and how many bytes of their bodies, one API holds at a time. It is
-// asked before a body is read, so that a flood costs refusals and not memory (lesson 18). Waiting
-// would only move the queue: what does not fit is refused at once, and the client told to come
-// back.
+// The memory budget of a node, shared by all protocols (ADR 0037).
+//
+// - A request counts from its first byte until it has been executed. One that does not fit is
+//   rejected at once, so a flood costs errors and not memory (lesson 18).
+// - A response counts until it has left the socket. A read waits for memory (`budget/`). A write
+//   never does, and its response is never dropped.
+// - While the budget is exhausted, connections that hold memory without progress are closed.
 
 import { assert } from '../../kernel/assert.ts';
+import type { Admitted, ConnectionBudget } from '../../kernel/budget.ts';
+import { type Clock, SystemClock, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { type Observer, SILENT } from '../../kernel/observer.ts';
+import { Reservation, type ReservationHost } from './budget/reservation.ts';
+import { ResponsePool, Share } from './budget/response-pool.ts';
+import { Transfer } from './budget/transfer.ts';
 
 const RETRY_AFTER_MS = 1000;
+/** Bounded by the number of requests alone, so that large writes do not lock out small requests. */
+const SMALL_REQUEST_BYTES = 1024;
+/**
+ * Forwarded requests may exceed the budget by half. Otherwise two nodes that are full of requests
+ * for each other would both wait.
+ */
+const PEER_FACTOR = 1.5;
+/** The other request slots remain for requests that can run. */
+const WAITING_SHARE = 0.75;
+const SAMPLE_INTERVAL_MS = 1000;
+const STALLED_SAMPLES_MAX = 5;
+/** Sampling continues this long after a shortage, because a rejected client retries later. */
+const CALM_SAMPLES_MAX = 30;
 
 export interface AdmissionLimits {
   readonly requestsInFlightMax: number;
   readonly bodyBytesInFlightMax: number;
+  /** Half of the above when left out. */
+  readonly responseBytesInFlightMax?: number;
+}
+
+export interface AdmissionPorts {
+  readonly clock: Clock;
+  readonly observer: Observer;
 }
 
 export class Admission {
+  readonly clock: Clock;
+  readonly #observer: Observer;
   readonly #limits: AdmissionLimits;
+  readonly #responseBytesMax: number;
+  readonly #responses = new ResponsePool();
+  readonly #accounts = new Set<Account>();
   #requests = 0;
   #bytes = 0;
+  /** Since the last sample. */
+  #wasExhausted = false;
+  #calmSamples = 0;
+  #sampler: Timer | undefined;
 
-  constructor(limits: AdmissionLimits) {
+  constructor(
+    limits: AdmissionLimits,
+    { clock, observer }: AdmissionPorts = { clock: new SystemClock(), observer: SILENT },
+  ) {
+    this.clock = clock;
+    this.#observer = observer;
     this.#limits = limits;
-  }
-
-  /** Room for one request with a body of `bytes`, as far as it is here, or OVERLOADED. */
-  enter(bytes: number): Ticket {
-    const { requestsInFlightMax } = this.#limits;
-    if (this.#requests >= requestsInFlightMax) {
-      throw overloaded(`${this.#requests} requests are in flight`);
-    }
-    this.takeBytes(bytes);
-    this.#requests += 1;
-    return new Ticket(this, bytes);
+    this.#responseBytesMax = limits.responseBytesInFlightMax ?? limits.bodyBytesInFlightMax / 2;
   }
 
   get requestsInFlight(): number {
     return this.#requests;
   }
 
-  /**
-   * OVERLOADED where a body that is still to come would find no room now: then it need not be sent
-   * at all.
-   */
-  expect(bytes: number): void {
-    if (this.#bytes + bytes > this.#limits.bodyBytesInFlightMax) {
-      throw overloaded(`${this.#bytes} bytes of request bodies are in flight`);
-    }
+  get requestBytes(): number {
+    return this.#bytes;
   }
 
-  /** For a ticket that grows. */
-  takeBytes(bytes: number): void {
-    this.expect(bytes);
+  get responseBytes(): number {
+    return this.#responses.bytes;
+  }
+
+  /** For a client's connection. `disconnect` closes it at once, without flushing. */
+  openClient(disconnect: () => void): Account {
+    return this.#open(new Share(this.#responses, this.#responseBytesMax), disconnect);
+  }
+
+  /** For another node's connection. The transport limits its calls and detects when it stalls. */
+  openPeer(): Account {
+    return this.#open(new Share(this.#responses, this.#responseBytesMax * PEER_FACTOR), undefined);
+  }
+
+  /** Admits a request of which `bytes` have arrived, or throws OVERLOADED. */
+  enter(bytes: number, account?: Account): Ticket {
+    const isCounted = account?.isPeer !== true;
+    if (isCounted && this.#requests >= this.#limits.requestsInFlightMax) {
+      throw this.#reject(`${this.#requests} requests are in flight`);
+    }
+    this.takeBytes(bytes, { total: bytes, account });
+    if (isCounted) this.#requests += 1;
+    return new Ticket(this, { bytes, account });
+  }
+
+  /** Throws OVERLOADED if an announced body would not fit now, so that it need not be sent. */
+  expect(bytes: number): void {
+    if (bytes > SMALL_REQUEST_BYTES) this.#check(bytes, 1);
+  }
+
+  /** For a ticket that grows to `total`. */
+  takeBytes(bytes: number, { total, account }: { total: number; account: Account | undefined }) {
+    const isExempt = account !== undefined && total <= SMALL_REQUEST_BYTES;
+    if (!isExempt) this.#check(bytes, account?.isPeer === true ? PEER_FACTOR : 1);
     this.#bytes += bytes;
   }
 
   /** For a ticket that nobody holds any more. */
-  leave(bytes: number): void {
-    this.#requests -= 1;
+  leave(bytes: number, account: Account | undefined): void {
+    if (account?.isPeer !== true) this.#requests -= 1;
     this.#bytes -= bytes;
     assert(this.#requests >= 0 && this.#bytes >= 0, 'More requests left than entered');
+  }
+
+  /** For an account with a read that has to wait. It may take half of the remaining places. */
+  admitWaiter(share: Share): void {
+    const { waiters } = this.#responses;
+    if (share.waiters >= this.#limits.requestsInFlightMax * WAITING_SHARE - waiters) {
+      throw overloaded(`${waiters} reads are waiting for memory`);
+    }
+    this.#keepSampling();
+  }
+
+  /** For an account that has queued a response. */
+  noteResponse(): void {
+    if (this.#responses.bytes > this.#responseBytesMax) this.#keepSampling();
+  }
+
+  /** For an account that is closed. */
+  forget(account: Account): void {
+    this.#accounts.delete(account);
+    if (this.#accounts.size > 0) return;
+    this.#sampler?.cancel();
+    this.#sampler = undefined;
+  }
+
+  #open(share: Share, disconnect: (() => void) | undefined): Account {
+    const account = new Account(this, { share, disconnect });
+    this.#accounts.add(account);
+    return account;
+  }
+
+  #check(bytes: number, factor: number): void {
+    if (this.#bytes + bytes <= this.#limits.bodyBytesInFlightMax * factor) return;
+    throw this.#reject(`${this.#bytes} bytes of request bodies are in flight`);
+  }
+
+  #reject(reason: string): MatrixError {
+    this.#wasExhausted = true;
+    this.#keepSampling();
+    return overloaded(reason);
+  }
+
+  #keepSampling(): void {
+    this.#calmSamples = 0;
+    this.#sampleLater();
+  }
+
+  #sampleLater(): void {
+    if (this.#accounts.size === 0) return;
+    this.#sampler ??= this.clock.after(SAMPLE_INTERVAL_MS, () => this.#sample());
+  }
+
+  #sample(): void {
+    this.#sampler = undefined;
+    const isExhausted = this.#wasExhausted || this.#responses.bytes >= this.#responseBytesMax;
+    this.#wasExhausted = false;
+    const stalled = [...this.#accounts].filter((account) => account.sample());
+    if (isExhausted && stalled.length > 0) {
+      const text = 'Closing stalled connections because the memory budget is exhausted';
+      this.#observer.log.warn({ connections: stalled.length }, text);
+      for (const account of stalled) account.disconnect();
+    }
+    // Memory that others have released does not wake a share that holds some itself.
+    for (const { share } of this.#accounts) share.grantAll();
+    this.#calmSamples = isExhausted || this.#responses.waiters > 0 ? 0 : this.#calmSamples + 1;
+    if (this.#calmSamples < CALM_SAMPLES_MAX) this.#sampleLater();
+  }
+}
+
+/** What one connection holds of the budget. */
+export class Account implements ConnectionBudget, ReservationHost {
+  readonly clock: Clock;
+  readonly share: Share;
+  readonly receiving = new Transfer();
+  readonly #sending = new Transfer();
+  readonly #admission: Admission;
+  readonly #disconnect: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(
+    admission: Admission,
+    options: { readonly share: Share; readonly disconnect: (() => void) | undefined },
+  ) {
+    this.clock = admission.clock;
+    this.share = options.share;
+    this.#admission = admission;
+    this.#disconnect = options.disconnect;
+  }
+
+  get isPeer(): boolean {
+    return this.#disconnect === undefined;
+  }
+
+  enter(bytes: number): Ticket {
+    return this.#admission.enter(bytes, this);
+  }
+
+  /** Call this before the request's ticket is released, so that its memory stays counted. */
+  queued(bytes: number): void {
+    if (this.#isClosed) return;
+    this.#sending.pending += bytes;
+    this.share.take(bytes);
+    this.#admission.noteResponse();
+  }
+
+  sent(bytes: number): void {
+    if (this.#isClosed) return;
+    this.#sending.pending -= bytes;
+    this.#sending.moved();
+    this.share.giveBack(bytes);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.share.close();
+    this.share.giveBack(this.#sending.pending);
+    this.#admission.forget(this);
+  }
+
+  beforeWait(): void {
+    if (this.#isClosed) throw overloaded('the connection is closed');
+    this.#admission.admitWaiter(this.share);
+  }
+
+  /** True if the client has stalled for too long. */
+  sample(): boolean {
+    const samples = Math.max(this.#sending.sample(), this.receiving.sample());
+    return !this.isPeer && samples >= STALLED_SAMPLES_MAX;
+  }
+
+  disconnect(): void {
+    this.#disconnect?.();
+    this.close();
   }
 }
 
 /**
- * The room of one request, counted by reference: its connection and its work both hold it, so that
- * a client that goes away in the middle does not make room for unfinished work.
+ * The memory of one request, counted by reference: its connection and its work both hold it, so
+ * that a client that disconnects does not free the memory of unfinished work.
  */
-export class Ticket {
+export class Ticket implements Admitted {
+  /** Undefined for a request without an account. */
+  readonly reads: Reservation | undefined;
   readonly #admission: Admission;
+  readonly #account: Account | undefined;
   #bytes: number;
   #holders = 1;
+  #isReceiving = false;
 
-  constructor(admission: Admission, bytes: number) {
+  constructor(
+    admission: Admission,
+    { bytes, account }: { readonly bytes: number; readonly account: Account | undefined },
+  ) {
+    this.reads = account && new Reservation(account);
     this.#admission = admission;
+    this.#account = account;
     this.#bytes = bytes;
   }
 
-  /** Room for a body that turns out to be larger, or OVERLOADED. */
+  /** Counts more bytes of an incomplete request, or throws OVERLOADED. */
   grow(bytes: number): void {
     assert(this.#holders > 0, 'A ticket that was released grows');
-    this.#admission.takeBytes(bytes);
+    const account = this.#account;
+    this.#admission.takeBytes(bytes, { total: this.#bytes + bytes, account });
     this.#bytes += bytes;
+    this.expectMore();
+  }
+
+  /** The client has made progress, and has yet to send the rest of the request. */
+  expectMore(): void {
+    const receiving = this.#account?.receiving;
+    if (receiving === undefined) return;
+    receiving.moved();
+    if (!this.#isReceiving) receiving.pending += 1;
+    this.#isReceiving = true;
+  }
+
+  received(): void {
+    if (this.#isReceiving && this.#account !== undefined) this.#account.receiving.pending -= 1;
+    this.#isReceiving = false;
   }
 
   retain(): void {
@@ -90,7 +306,10 @@ export class Ticket {
   release(): void {
     assert(this.#holders > 0, 'A ticket is released twice');
     this.#holders -= 1;
-    if (this.#holders === 0) this.#admission.leave(this.#bytes);
+    if (this.#holders > 0) return;
+    this.received();
+    this.#admission.leave(this.#bytes, this.#account);
+    this.reads?.release();
   }
 }
 

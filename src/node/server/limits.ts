@@ -16,17 +16,25 @@ const SCAN_LIMIT_MAX = 1000;
 const VALUE_BYTES_CEILING = 8 * MIB;
 
 /** One byte of text takes at most six in JSON: a control character is written as \u00XX. */
-const JSON_BYTES_PER_BYTE = 6;
+export const JSON_BYTES_PER_BYTE = 6;
 const JSON_FRAME_BYTES = 1024;
+
+/** The budget of a process without a memory limit is that of one with this limit. */
+const MEMORY_BYTES_DEFAULT = 1024 * MIB;
+/** A larger budget would only lengthen queues. */
+const MEMORY_BYTES_MAX = 4096 * MIB;
+/** The rest is for the runtime, the storage, copies and garbage. */
+const MEMORY_PER_BODY_BYTE = 8;
+const MEMORY_PER_RESPONSE_BYTE = 32;
 
 export interface ServerLimits {
   readonly valueBytesMax: number;
-  /**
-   * Requests that are being read, worked on or answered, per API; more are refused (OVERLOADED).
-   */
+  /** Requests that are being read or executed, over all protocols; more get OVERLOADED. */
   readonly requestsInFlightMax: number;
-  /** Request bodies held in memory at once, per API; more are refused (OVERLOADED). */
+  /** Request bodies in memory at once, over all protocols; more get OVERLOADED. */
   readonly bodyBytesInFlightMax: number;
+  /** Responses that have not left their sockets; beyond this, reads wait. */
+  readonly responseBytesInFlightMax: number;
   /**
    * Open connections at the port for users; more are closed as soon as they come, and one that is
    * idle for long.
@@ -42,19 +50,31 @@ export interface ServerLimits {
 export const DEFAULT_SERVER_LIMITS: ServerLimits = {
   valueBytesMax: MIB,
   requestsInFlightMax: 4096,
-  bodyBytesInFlightMax: 128 * MIB,
+  bodyBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_BODY_BYTE,
+  responseBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_RESPONSE_BYTE,
   connectionsMax: 16_384,
   timeoutDefaultMs: 10_000,
   timeoutMaxMs: 60_000,
   closeGraceMs: 5_000,
 };
 
-/** The limits of a node that was told how much a value and how many requests it may take. */
-export function serverLimits(
-  config: Pick<ServerLimits, 'valueBytesMax'> & { readonly requestsMax: number },
-): ServerLimits {
+export interface LimitsConfig {
+  readonly valueBytesMax: number;
+  readonly requestsMax: number;
+  /** The memory that the process may use; undefined if it has no limit. */
+  readonly memoryBytes?: number | undefined;
+}
+
+export function serverLimits(config: LimitsConfig): ServerLimits {
   const { valueBytesMax, requestsMax } = config;
-  return { ...DEFAULT_SERVER_LIMITS, valueBytesMax, requestsInFlightMax: requestsMax };
+  const memoryBytes = Math.min(config.memoryBytes ?? MEMORY_BYTES_DEFAULT, MEMORY_BYTES_MAX);
+  const limits = { ...DEFAULT_SERVER_LIMITS, valueBytesMax, requestsInFlightMax: requestsMax };
+  return {
+    ...limits,
+    // The largest legal request always fits.
+    bodyBytesInFlightMax: Math.max(memoryBytes / MEMORY_PER_BODY_BYTE, batchBodyBytesMax(limits)),
+    responseBytesInFlightMax: memoryBytes / MEMORY_PER_RESPONSE_BYTE,
+  };
 }
 
 /** Limits come from the configuration's gate; what reaches this point wrong is a bug. */
@@ -83,6 +103,17 @@ export function setBodyBytesMax(limits: ServerLimits): number {
 /** The same for a batch: what stands around each write is about 90 bytes. */
 export function batchBodyBytesMax(limits: ServerLimits): number {
   return setBodyBytesMax(limits) + BATCH_WRITES_MAX * 128;
+}
+
+/** The largest protobuf message that can hold a legal request: a full batch, with preconditions. */
+export function messageBytesMax(limits: ServerLimits): number {
+  return limits.valueBytesMax + KEY_BYTES_MAX + BATCH_WRITES_MAX * 64;
+}
+
+/** For a message that is rejected by its length alone. */
+export function messageTooLarge(limits: ServerLimits): MatrixError {
+  const text = `Request is too large, a value or a batch may have at most ${limits.valueBytesMax} bytes`;
+  return new MatrixError('TOO_LARGE', text);
 }
 
 /** The largest JSON body that can hold a legal key. */

@@ -20,6 +20,7 @@ export interface MemoryNode {
   readonly port: number;
   readonly kv: MemoryKv;
   readonly admin: MemoryAdmin;
+  readonly admission: Admission;
   readonly http: HttpServer;
   close(): Promise<void>;
 }
@@ -37,7 +38,8 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
   const { admin = new MemoryAdmin(), before = (kv) => kv } = changes;
   const kv = new MemoryKv(clock);
-  const services = { kv: before(kv), admin, clock, observer: SILENT, limits };
+  const admission = new Admission(limits, { clock: changes.httpClock ?? clock, observer: SILENT });
+  const services = { kv: before(kv), admin, admission, clock, observer: SILENT, limits };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
     clock,
@@ -47,7 +49,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     },
   });
   const streams = {
-    ...{ clusterId: 'c-1', clock, observer: SILENT, limits, admission: new Admission(limits) },
+    ...{ clusterId: 'c-1', clock, observer: SILENT, limits, admission },
     kv: new GrpcKv(services),
     // One shard, whose leader nobody knows.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
@@ -63,7 +65,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
   return {
-    ...{ port: http.port, kv, admin, http },
+    ...{ port: http.port, kv, admin, admission, http },
     close: async () => {
       await Promise.all([http.close(), ...closers.map((close) => close())]);
       await wire.close();

@@ -2,6 +2,7 @@
 // stands behind it, and hands requests on keys to `Requests`. Everything is addressed to a shard at
 // a generation; a wrong address is refused with the routes that this store knows (lesson 10).
 
+import type { ReadBudget } from '../../kernel/budget.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
@@ -88,12 +89,15 @@ export interface ShardGet {
   readonly shardId: ShardId;
   readonly generation: number;
   readonly key: Uint8Array;
+  /** Charged as the value is read, because one turn may read thousands. */
+  readonly budget?: ReadBudget | undefined;
 }
 
 export interface ShardScan {
   readonly shardId: ShardId;
   readonly generation: number;
   readonly scan: ScanRequest;
+  readonly budget?: ReadBudget | undefined;
 }
 
 export interface ShardCount {

@@ -3,10 +3,11 @@
 // dropped or refused one by one; a peer that should not talk at all loses the stream.
 
 import { AssertionError } from '../../kernel/assert.ts';
+import type { Admitted, ConnectionBudget } from '../../kernel/budget.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../kernel/ids.ts';
 import { toErrorMessage } from '../../wire/error-codec.ts';
-import { FrameQueue, messageBytes } from '../../wire/frame-queue.ts';
+import { messageBytes } from '../../wire/frame-queue.ts';
 import type { PeerRequest, PeerResponseInit } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type {
   AnswerInit,
@@ -15,6 +16,7 @@ import type {
   ExchangeResponseInit,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Link, LinkEvents } from '../../wire/link.ts';
+import { ResponseQueue } from '../../wire/response-queue.ts';
 import { fromWireEnvelope } from './envelope-codec.ts';
 import { type Peer, strangerAt } from './handshake.ts';
 import { readHeartbeats } from './heartbeat-columns.ts';
@@ -37,7 +39,8 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   readonly #handlers: TransportHandlers;
   readonly #onPeer: (peer: Peer) => void;
   readonly #onClose: (link: AcceptedLink) => void;
-  readonly #answers: FrameQueue<AnswerInit>;
+  readonly #budget: ConnectionBudget | undefined;
+  readonly #answers: ResponseQueue<AnswerInit>;
   #peer: Peer | undefined;
   #openCalls = 0;
   #lastCallId = 0;
@@ -49,10 +52,10 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     this.#handlers = options.handlers;
     this.#onPeer = options.onPeer;
     this.#onClose = options.onClose;
-    this.#answers = new FrameQueue({
+    this.#budget = options.handlers.openBudget?.();
+    this.#answers = new ResponseQueue({
       clock: options.context.clock,
-      // Never full: calls are refused before, and a peer that ignores that loses its stream.
-      bytesMax: Number.MAX_SAFE_INTEGER,
+      counter: this.#budget,
       frameBytes: options.context.limits.frameBytes,
       write: (answers) => this.#isClosed || this.#link.write({ answers }),
     });
@@ -91,6 +94,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
 
   onClose(): void {
     this.#isClosed = true;
+    this.#budget?.close();
     this.#answers.clear();
     this.#onClose(this);
   }
@@ -162,10 +166,13 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   async #serve(call: Call, peer: Peer): Promise<void> {
     this.#openCalls += 1;
     let response: PeerResponseInit;
+    let admitted: Admitted | undefined;
     try {
       const request = this.#admit(call, peer);
       const deadline = this.#context.clock.now() + call.timeoutMs;
-      response = await this.#handlers.onCall(request, peer, { deadline });
+      // Calls that keep the cluster running are small, and must not fail because of users' load.
+      if (request.request.case === 'shard') admitted = this.#budget?.enter(messageBytes(request));
+      response = await this.#handlers.onCall(request, peer, { deadline, budget: admitted?.reads });
     } catch (error) {
       if (error instanceof AssertionError) throw error;
       if (!(error instanceof MatrixError)) {
@@ -175,8 +182,9 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
       response = { response: { case: 'error', value: toErrorMessage(MatrixError.from(error)) } };
     }
     this.#openCalls -= 1;
+    if (!this.#isClosed) this.#answers.push({ id: call.id, response }, messageBytes(response));
+    admitted?.release();
     if (this.#isClosed) return;
-    this.#answers.push({ id: call.id, response }, messageBytes(response));
     if (this.#answers.bytes > 2 * this.#context.limits.answerBytes) {
       this.#sendAway(new MatrixError('OVERLOADED', 'Peer takes no answers'), '');
     }

@@ -2,6 +2,7 @@
 // the faster way). Nodes are answered on connections from the port for nodes only. Users are
 // answered there, and at the port for users: who reaches only that one cannot speak as a node.
 
+import type { ServerHttp2Stream } from 'node:http2';
 import { createServer, type Socket } from 'node:net';
 import type {
   ConnectionInjector,
@@ -24,6 +25,7 @@ import {
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import { toMethodDefinition, toServiceDefinition, toServiceOfBytes } from '../../wire/grpc.ts';
+import { limitMessages, resetStream } from '../../wire/grpc-intake.ts';
 import {
   acceptDuplex,
   acceptUpload,
@@ -31,7 +33,7 @@ import {
   dialUpload,
   STREAM_OPTIONS,
 } from '../../wire/grpc-streams.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
+import type { Intake, Link, LinkEvents } from '../../wire/link.ts';
 import { interceptCalls, type NewCall } from '../../wire/server-ports.ts';
 import { widenWindows } from '../../wire/server-windows.ts';
 import { closeServer, listenOn } from './listen.ts';
@@ -40,6 +42,11 @@ import type { Acceptor, Wire } from './wire-port.ts';
 
 const EXCHANGE = toMethodDefinition(Peer, Peer.methods.exchange);
 const INSTALL = toMethodDefinition(Peer, Peer.methods.installSnapshot);
+
+/** Clients queue further calls until a stream of the connection is free. */
+const SERVER_OPTIONS = { ...STREAM_OPTIONS, 'grpc.max_concurrent_streams': 1024 };
+/** Bounds what grpc-js decompresses: the largest value that can be configured, and its request. */
+const USER_OPTIONS = { ...SERVER_OPTIONS, 'grpc.max_receive_message_length': 9 * 1024 * 1024 };
 
 /** What services can be added to. */
 interface ServiceHost extends Pick<Server, 'addService'> {
@@ -72,8 +79,8 @@ export class GrpcWire implements Wire {
 
   /** Connections may be handed in from now on. */
   serve(acceptor: Acceptor): void {
-    const forNodes = new Server(STREAM_OPTIONS);
-    const forUsers = new Server(STREAM_OPTIONS);
+    const forNodes = new Server(SERVER_OPTIONS);
+    const forUsers = new Server(USER_OPTIONS);
     this.#servers = [forNodes, forUsers];
     this.#forNodes = forNodes.createConnectionInjector(ServerCredentials.createInsecure());
     this.#forUsers = forUsers.createConnectionInjector(ServerCredentials.createInsecure());
@@ -142,9 +149,29 @@ function addPeer(host: Server, acceptor: Acceptor): void {
 }
 
 function addOperations(host: ServiceHost, acceptor: Acceptor): void {
+  // grpc-js calls the handler while it is handed the stream, but does not pass the stream on.
+  let opening: ServerHttp2Stream | undefined;
+  host.interceptCalls(({ stream, headers, handOver }) => {
+    opening = stream;
+    handOver(headers);
+    opening = undefined;
+    // Health checks and reflection.
+    if (headers[':path']?.startsWith('/grpc.') === true) limitMessages(stream);
+  });
   host.addService(toServiceOfBytes(Operations), {
-    operate: (call: ServerDuplexStream<Uint8Array, OperateResponseInit>) =>
-      acceptDuplex(call, (link) => acceptor.onOperations(link)),
+    operate: (call: ServerDuplexStream<Uint8Array, OperateResponseInit>) => {
+      const stream = opening;
+      let intake: Intake | undefined;
+      acceptDuplex(call, (link) => {
+        const events = acceptor.onOperations({
+          ...link,
+          abort: () => stream && resetStream(stream),
+        });
+        intake = events.intake;
+        return events;
+      });
+      if (stream !== undefined && intake !== undefined) limitMessages(stream, intake);
+    },
   });
 }
 

@@ -6,6 +6,7 @@
 // 12).
 
 import type { Attempt } from '../../kernel/attempt.ts';
+import type { ConnectionBudget, ReadBudget } from '../../kernel/budget.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
@@ -55,15 +56,22 @@ export type SnapshotHandler = (
   chunks: AsyncIterable<Uint8Array>,
 ) => Promise<void>;
 
+export interface IncomingCall {
+  /** The caller's, on this node's clock: afterwards nobody waits for the response. */
+  readonly deadline: number;
+  readonly budget?: ReadBudget | undefined;
+}
+
 export interface TransportHandlers {
   onEnvelope(envelope: Envelope, from: { storeId: number; address: string }): void;
-  /** The deadline is the caller's, on this node's clock: afterwards nobody waits for the answer. */
   onCall(
     request: PeerRequest,
     from: { storeId: number; address: string },
-    context: { readonly deadline: number },
+    context: IncomingCall,
   ): Promise<PeerResponseInit>;
   onSnapshot: SnapshotHandler;
+  /** Counts the forwarded requests and the responses of one incoming stream. */
+  openBudget?(): ConnectionBudget;
   /** A client has opened a stream; frames begin after this has returned. */
   onClient(link: Link<OperateResponseInit>): LinkEvents<Uint8Array>;
   /** The connection to this address broke or cannot be made: its process may be gone. */

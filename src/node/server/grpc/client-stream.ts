@@ -7,7 +7,6 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Place } from '../../../kernel/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { toErrorMessage } from '../../../wire/error-codec.ts';
-import { FrameQueue } from '../../../wire/frame-queue.ts';
 import type { BatchWrite } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   OperateResponseInit,
@@ -17,12 +16,14 @@ import type {
 import { fromSession } from '../../../wire/kv-codec.ts';
 import type { Link, LinkEvents } from '../../../wire/link.ts';
 import type { OperationSlice, ReadOperation } from '../../../wire/operation-slices.ts';
+import { ResponseQueue } from '../../../wire/response-queue.ts';
 import type { CallContext, PlaceService } from '../../routing/services.ts';
-import type { Admission, Ticket } from '../admission.ts';
+import type { Account, Admission, Ticket } from '../admission.ts';
 import { toFailure } from '../failure.ts';
 import { checkBound, type ServerLimits } from '../limits.ts';
 import type { GrpcKv } from './grpc-kv.ts';
 import { OperationFeed } from './operation-feed.ts';
+import { StreamIntake } from './stream-intake.ts';
 
 export interface ClientStreamOptions {
   readonly clusterId: string;
@@ -44,10 +45,12 @@ const ERROR_BYTES = 512;
 type Result = NonNullable<OperationAnswerInit['result']>;
 
 export class ClientStream implements LinkEvents<Uint8Array> {
+  readonly intake: StreamIntake;
   readonly #options: ClientStreamOptions;
   readonly #link: Link<OperateResponseInit>;
   readonly #feed: OperationFeed;
-  readonly #answers: FrameQueue<OperationAnswerInit>;
+  readonly #account: Account;
+  readonly #answers: ResponseQueue<OperationAnswerInit>;
   /**
    * Where operations were carried out that this node had to pass on; told with the next answers,
    * once a range.
@@ -66,11 +69,19 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       clock: options.clock,
       take: (slice) => this.#takeSlice(slice),
     });
-    this.#answers = new FrameQueue({
+    this.#account = options.admission.openClient(() => link.abort?.());
+    this.#answers = new ResponseQueue({
       clock: options.clock,
-      bytesMax: Number.MAX_SAFE_INTEGER,
+      counter: this.#account,
       frameBytes: FRAME_BYTES,
       write: (answers) => this.#send(answers),
+    });
+    // An operation can be discarded before the first message is read, but the greeting comes first.
+    this.#answers.hold();
+    this.intake = new StreamIntake({
+      account: this.#account,
+      limits: options.limits,
+      reject: (id, error) => this.#reject({ id }, error),
     });
   }
 
@@ -95,6 +106,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   onClose(): void {
     this.#isClosed = true;
     this.#feed.close();
+    this.intake.release();
+    this.#account.close();
     this.#answers.clear();
   }
 
@@ -116,39 +129,39 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
     this.#hasGreeted = true;
     this.#link.write({ clusterId });
+    this.#answers.resume();
     return true;
   }
 
   #take(operation: ReadOperation): void {
-    const { admission, clock, observer } = this.#options;
+    const { clock, observer } = this.#options;
     const { request } = operation;
     let ticket: Ticket | undefined;
     const fail = (error: unknown): void => {
-      ticket?.release();
       const route = `operation ${request.case ?? 'unknown'}`;
-      const failure = toFailure(error, { clock, observer, route });
-      this.#answer(operation, { case: 'error', value: toErrorMessage(failure) }, ERROR_BYTES);
+      this.#reject(operation, toFailure(error, { clock, observer, route }));
+      ticket?.release();
     };
     const answer = (value: unknown): void => {
-      ticket?.release();
       // An answer has the name of its question.
       const result = { case: request.case, value } as Result;
       this.#answer(operation, result, answerBytes(result));
+      ticket?.release();
     };
     try {
       if (operation.error !== undefined) throw operation.error;
-      ticket = admission.enter(bytesOf(operation));
-      this.#perform(operation).then(answer, fail);
+      ticket = this.#account.enter(bytesOf(operation));
+      this.#perform(operation, ticket).then(answer, fail);
     } catch (error) {
       fail(error);
     }
   }
 
   /** Throws what is refused at once. */
-  #perform(operation: Operation): Promise<Result['value']> {
+  #perform(operation: Operation, ticket: Ticket): Promise<Result['value']> {
     const { kv, places } = this.#options;
     const { request } = operation;
-    const context = this.#contextOf(operation);
+    const context = this.#contextOf(operation, ticket);
     switch (request.case) {
       case 'get':
         return kv.get(request.value, context);
@@ -171,17 +184,22 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
   }
 
-  #contextOf({ timeoutMs, session }: Operation): CallContext {
+  #contextOf({ timeoutMs, session }: Operation, { reads }: Ticket): CallContext {
     const { clock, limits } = this.#options;
     const wanted = timeoutMs === 0 ? limits.timeoutDefaultMs : timeoutMs;
     return {
       deadline: clock.now() + Math.min(wanted, limits.timeoutMaxMs),
+      budget: reads,
       onPassedOn: (place) => this.#placesToTell.set(place.start, place),
       ...(session === undefined ? {} : { session: fromSession(session) }),
     };
   }
 
-  #answer({ id }: Operation, result: Result, bytes: number): void {
+  #reject(operation: Pick<Operation, 'id'>, error: MatrixError): void {
+    this.#answer(operation, { case: 'error', value: toErrorMessage(error) }, ERROR_BYTES);
+  }
+
+  #answer({ id }: Pick<Operation, 'id'>, result: Result, bytes: number): void {
     if (this.#isClosed) return;
     this.#answers.push({ id, result }, ANSWER_BYTES + bytes);
     if (this.#isPaused || this.#answers.bytes <= ANSWER_BYTES_MAX) return;

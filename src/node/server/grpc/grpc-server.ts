@@ -1,6 +1,6 @@
 // The gRPC server: adds the public KV service, the standard health service and server reflection to
-// the grpc-js servers of both ports, the one for users and the one for nodes. Most calls of the KV
-// service never come to grpc-js: `plain-call.ts` gives them to the `UnaryRunner` at once.
+// the grpc-js servers of both ports, the one for users and the one for nodes. Well-formed calls of
+// the KV service never reach grpc-js: `plain-call.ts` gives them to the `UnaryRunner` at once.
 
 import type { handleUnaryCall, Server } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
@@ -14,6 +14,7 @@ import type { MessageCodec } from '../../../wire/message-codec.ts';
 import type { NewCall } from '../../../wire/server-ports.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/service.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
+import { Admission } from '../admission.ts';
 import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
 import { GrpcKv } from './grpc-kv.ts';
@@ -27,6 +28,8 @@ export interface KvServiceOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly limits: ServerLimits;
+  /** The node's budget. A server that stands alone has one of its own. */
+  readonly admission?: Admission;
 }
 
 /** One server, or several that serve the same. */
@@ -49,13 +52,14 @@ const HEALTH_INTERVAL_MS = 1000;
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
   const { clock, limits } = options;
   assertLimits(limits);
+  const admission = options.admission ?? new Admission(limits, options);
   const runner = new UnaryRunner(options);
   const named = Object.entries(rpcsOf(new GrpcKv(options)));
-  const handlers = named.map(([name, rpc]) => [name, unary(rpc, { runner, clock })]);
+  const handlers = named.map(([name, rpc]) => [name, unary(rpc, { runner, admission })]);
   server.addService(toServiceOfBytes(KV), Object.fromEntries(handlers));
   const rpcs = new Map(named.map(([, rpc]) => [toMethodDefinition(KV, rpc.method).path, rpc]));
-  const streams = new OpenStreams();
-  const service = { clock, runner, rpcs, streams };
+  const streams = new OpenStreams(admission);
+  const service = { clock, limits, runner, rpcs, streams };
   server.interceptCalls?.((call) => takeCall(call, service));
   addReflection(server);
   const health = new HealthImplementation();
@@ -108,10 +112,10 @@ function rpcOf<Request>(
   };
 }
 
-/** For the calls that grpc-js has read. */
+/** For a host that cannot intercept calls: grpc-js reads them, and only then are they counted. */
 function unary(
   rpc: Rpc,
-  { runner, clock }: { readonly runner: UnaryRunner; readonly clock: Clock },
+  { runner, admission }: { readonly runner: UnaryRunner; readonly admission: Admission },
 ): handleUnaryCall<Uint8Array, object> {
   return (call, answer) => {
     const abort = new AbortController();
@@ -124,8 +128,9 @@ function unary(
     call.on('cancelled', giveUp);
     runner.run(rpc, {
       request: call.request,
+      admit: () => admission.enter(call.request.length),
       // gRPC gives wall-clock time, or Infinity.
-      timeoutMs: Number(call.getDeadline()) - clock.wallNow(),
+      timeoutMs: Number(call.getDeadline()) - admission.clock.wallNow(),
       abort,
       answer: (response) => end(null, response),
       fail: (failure) => end(toServiceError(failure)),

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { after, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
+import { deflateSync, gzipSync } from 'node:zlib';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { type Clock, SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -129,9 +129,6 @@ const PLAIN: Readonly<Record<string, Sent>> = {
   'bytes that are no request': { pieces: [framed(Buffer.of(0xff))] },
   'no message': { pieces: [] },
   'half a message': { pieces: [PUT.subarray(0, 9)] },
-};
-
-const OTHERS: Readonly<Record<string, Sent>> = {
   'a prefix in two pieces': { pieces: [PUT.subarray(0, 3), PUT.subarray(3)] },
   crumbs: { pieces: [PUT.subarray(0, 5), ...[...PUT.subarray(5)].map((byte) => Buffer.of(byte))] },
   'a value of 1 MiB': { pieces: [framed(putOf(1024 * 1024))] },
@@ -141,6 +138,21 @@ const OTHERS: Readonly<Record<string, Sent>> = {
   gzip: { headers: { 'grpc-encoding': 'gzip' }, pieces: [GZIPPED] },
   'gzip that is not named': { pieces: [GZIPPED] },
   'an unknown compression': { headers: { 'grpc-encoding': 'zip' }, pieces: [GZIPPED] },
+  deflate: {
+    headers: { 'grpc-encoding': 'deflate' },
+    pieces: [framed(deflateSync(putOf(20)), { flag: 1 })],
+  },
+  'gzip that is corrupt': {
+    headers: { 'grpc-encoding': 'gzip' },
+    pieces: [framed(putOf(20), { flag: 1 })],
+  },
+  'a compression that is named and not used': {
+    headers: { 'grpc-encoding': 'zip' },
+    pieces: [PUT],
+  },
+};
+
+const OTHERS: Readonly<Record<string, Sent>> = {
   'a deadline that is nonsense': { headers: { 'grpc-timeout': 'soon' }, pieces: [PUT] },
   'another content type': { headers: { 'content-type': 'text/plain' }, pieces: [PUT] },
   'an unknown method': { method: 'Watch', pieces: [PUT] },
@@ -209,7 +221,7 @@ test('a call that is never whole ends at its deadline, and what follows is not s
   }
 });
 
-test('a call that is handed over has only the time that is left of it', async () => {
+test('a call that arrives slowly has only the time that is left of it', async () => {
   const clock = new ManualClock();
   const served = await serve(true, clock);
   const stream = open(served, { headers: { 'grpc-timeout': '50S' }, pieces: [] });
@@ -218,7 +230,6 @@ test('a call that is handed over has only the time that is left of it', async ()
   const called = served.kv.nextCall();
   stream.end(framed(putOf(200_000)));
   const leftMs = (await called).deadline - clock.now();
-  assert.equal(served.handedOver(), 1);
   assert.ok(leftMs > 0 && leftMs <= 30_000, `${leftMs} ms are left`);
 });
 
@@ -242,7 +253,7 @@ test('a deadline of more milliseconds than 31 bits hold has not passed', async (
 
 for (const [name, headers, piece] of [
   ['a plain call', {}, PUT],
-  ['a call that grpc-js reads', { 'grpc-encoding': 'gzip' }, GZIPPED],
+  ['a compressed call', { 'grpc-encoding': 'gzip' }, GZIPPED],
 ] as const) {
   test(`a node that stops answers ${name} in full, and sends its client away`, async () => {
     const node = await startMemoryNode();

@@ -1,31 +1,28 @@
-// Unary calls of the plain form that nearly all have: one message, neither compressed nor large.
-// They are served straight from Node's stream of HTTP/2, as grpc-js adds a third to what a read
-// costs (ADR 0035). Any other call is given to grpc-js with every byte that was read, and is judged
-// there.
+// Unary calls of the KV service, served straight from Node's HTTP/2 stream. grpc-js adds a third to
+// the cost of a read (ADR 0035), and buffers a whole message before it can be counted (ADR 0037).
+// A call with malformed headers is handed to grpc-js, which rejects it without reading it.
 
-import type { IncomingHttpHeaders } from 'node:http2';
+import type { ServerHttp2Stream } from 'node:http2';
 import { view } from '../../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../../kernel/clock.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
 import type { NewCall } from '../../../wire/server-ports.ts';
 import { ERROR_TRAILER, type Status, toStatus } from '../../../wire/status.ts';
+import type { Account, Ticket } from '../admission.ts';
+import type { ServerLimits } from '../limits.ts';
 import { timeoutOf, withTimeout } from './grpc-timeout.ts';
 import type { OpenStreams } from './open-streams.ts';
+import { PREFIX_BYTES, ProtocolError, RequestMessage } from './request-message.ts';
 import type { Rpc, UnaryRunner } from './unary-runner.ts';
 
 export interface PlainCallService {
   readonly clock: Clock;
+  readonly limits: ServerLimits;
   readonly runner: UnaryRunner;
   readonly streams: OpenStreams;
   /** By path. */
   readonly rpcs: ReadonlyMap<string, Rpc>;
 }
-
-/** Before each message: whether it is compressed in one byte, and its length in four. */
-const PREFIX_BYTES = 5;
-/** Beside the bytes of a larger message, its call costs little. */
-const MESSAGE_BYTES_MAX = 128 * 1024;
-/** They have 16 KiB as a rule. A small one takes far more memory than it holds. */
-const PIECES_MAX = 16;
 
 /** The words of grpc-js, so that no client can tell who has answered. */
 const HEAD = { ':status': 200, 'content-type': 'application/grpc+proto' };
@@ -35,157 +32,169 @@ const ANSWER_HEAD = {
   'grpc-encoding': 'identity',
 };
 const OK = { 'grpc-status': 0, 'grpc-message': 'OK' };
-const NO_MESSAGE = 'Received no request message for server streaming method';
-const TOO_LATE = 'Deadline exceeded';
-const DEADLINE_EXCEEDED = 4;
-const UNIMPLEMENTED = 12;
+const TOO_LATE: Status = { code: 4, details: 'Deadline exceeded' };
 
 export function takeCall(call: NewCall, service: PlainCallService): void {
-  const { headers } = call;
-  const rpc = service.rpcs.get(headers[':path'] ?? '');
-  if (rpc !== undefined) service.streams.add(call.stream);
+  const { headers, stream } = call;
+  const path = headers[':path'] ?? '';
+  const rpc = service.rpcs.get(path);
+  const account = rpc && service.streams.add(stream);
   const timeoutMs = timeoutOf(headers);
-  if (rpc === undefined || timeoutMs === undefined || !isPlain(headers)) {
-    call.handOver(withTimeout(headers, timeoutMs));
-  } else new PlainCall(call, { service, rpc, timeoutMs }).read();
-}
-
-function isPlain(headers: IncomingHttpHeaders): boolean {
   const isGrpc = headers['content-type']?.startsWith('application/grpc') === true;
-  return isGrpc && (headers['grpc-encoding'] ?? 'identity') === 'identity';
+  if (rpc === undefined || account === undefined || timeoutMs === undefined || !isGrpc) {
+    call.handOver(withTimeout(headers, timeoutMs));
+    return;
+  }
+  stream.on('error', ignore);
+  let ticket: Ticket;
+  try {
+    ticket = account.enter(0);
+  } catch (error) {
+    reject(stream, statusOf(error));
+    return;
+  }
+  const encoding = String(headers['grpc-encoding'] ?? 'identity');
+  const message = new RequestMessage({ path, encoding, limits: service.limits, ticket });
+  new PlainCall(stream, { service, rpc, timeoutMs, account, ticket }).read(message);
 }
 
 interface PlainCallOptions {
   readonly service: PlainCallService;
   readonly rpc: Rpc;
   readonly timeoutMs: number;
+  readonly account: Account;
+  /** Released here if the call ends early, otherwise by the runner. */
+  readonly ticket: Ticket;
 }
 
 class PlainCall {
-  readonly #call: NewCall;
+  readonly #stream: ServerHttp2Stream;
   readonly #options: PlainCallOptions;
   readonly #deadline: number;
   /** While the request is being read. After that, who serves it keeps the deadline. */
   #timer: Timer | undefined;
-  readonly #pieces: Buffer[] = [];
-  #readBytes = 0;
-  /** Of the message with its prefix, as far as is known. */
-  #bytes = PREFIX_BYTES;
+  /** While the request is being read. */
+  #message: RequestMessage | undefined;
   /** While the call is being served. */
   #abort: AbortController | undefined;
+  #unsentBytes = 0;
 
-  constructor(call: NewCall, options: PlainCallOptions) {
-    this.#call = call;
+  constructor(stream: ServerHttp2Stream, options: PlainCallOptions) {
+    this.#stream = stream;
     this.#options = options;
     this.#deadline = options.service.clock.now() + options.timeoutMs;
   }
 
-  read(): void {
-    const { stream } = this.#call;
-    stream.on('data', this.#take).on('end', this.#end).on('close', this.#close);
-    stream.on('error', ignore);
-    const { service, timeoutMs } = this.#options;
-    if (Number.isFinite(timeoutMs)) this.#timer = service.clock.after(timeoutMs, this.#expire);
+  read(message: RequestMessage): void {
+    const { service, timeoutMs, ticket } = this.#options;
+    this.#message = message;
+    ticket.expectMore();
+    this.#stream.on('data', this.#take).on('end', this.#end).on('close', this.#close);
+    if (!Number.isFinite(timeoutMs)) return;
+    this.#timer = service.clock.after(timeoutMs, () => this.#endEarly(TOO_LATE));
   }
 
-  readonly #take = (piece: Buffer): void => {
-    if (this.#pieces.length === 0) this.#bytes = announcedBytes(piece);
-    this.#pieces.push(piece);
-    this.#readBytes += piece.length;
-    const isTooMuch = this.#readBytes > this.#bytes || this.#pieces.length > PIECES_MAX;
-    if (isTooMuch) this.#handOver();
-  };
-
-  #handOver(): void {
-    const { stream, headers, handOver } = this.#call;
-    const leftMs = this.#leftMs();
-    if (leftMs <= 0) {
-      this.#expire();
-      return;
+  readonly #take = (chunk: Buffer): void => {
+    try {
+      this.#message?.add(chunk);
+    } catch (error) {
+      this.#endEarly(statusOf(error));
     }
-    this.#stopReading();
-    stream.pause();
-    stream.unshift(Buffer.concat(this.#pieces));
-    handOver(withTimeout(headers, leftMs));
-  }
+  };
 
   /** The client says no more. */
   readonly #end = (): void => {
-    this.#timer?.cancel();
-    if (this.#isGone) return;
-    const leftMs = this.#leftMs();
-    if (this.#readBytes < this.#bytes) {
-      this.#fail({ code: UNIMPLEMENTED, details: `${NO_MESSAGE} ${this.#call.headers[':path']}` });
-    } else if (leftMs <= 0) this.#expire();
-    else this.#serve(leftMs);
+    const message = this.#message;
+    if (message === undefined || isGone(this.#stream)) return;
+    this.#stopReading();
+    let request: Buffer | Promise<Buffer>;
+    try {
+      request = message.finish();
+    } catch (error) {
+      this.#endEarly(statusOf(error));
+      return;
+    }
+    if (request instanceof Promise) {
+      request.then(this.#serve, (error: unknown) => this.#endEarly(statusOf(error)));
+    } else this.#serve(request);
   };
 
-  readonly #expire = (): void => {
+  /** Before the runner has the call. The rest of the request is discarded as it arrives. */
+  #endEarly(status: Status): void {
     this.#stopReading();
-    this.#fail({ code: DEADLINE_EXCEEDED, details: TOO_LATE });
-  };
+    this.#options.ticket.release();
+    reject(this.#stream, status);
+  }
 
   #stopReading(): void {
     this.#timer?.cancel();
-    this.#call.stream.off('data', this.#take).off('end', this.#end).off('close', this.#close);
+    this.#message = undefined;
   }
 
-  #leftMs(): number {
-    const { service, timeoutMs } = this.#options;
+  readonly #serve = (request: Buffer): void => {
+    const { service, rpc, ticket, timeoutMs } = this.#options;
     // Rounding must not add to it.
-    return Math.min(Math.ceil(this.#deadline - service.clock.now()), timeoutMs);
-  }
-
-  #serve(timeoutMs: number): void {
-    const { service, rpc } = this.#options;
+    const leftMs = Math.min(Math.ceil(this.#deadline - service.clock.now()), timeoutMs);
+    if (leftMs <= 0 || isGone(this.#stream)) {
+      this.#endEarly(TOO_LATE);
+      return;
+    }
     this.#abort = new AbortController();
     service.runner.run(rpc, {
-      request: joined(this.#pieces).subarray(PREFIX_BYTES),
-      timeoutMs,
+      request,
+      admit: () => ticket,
+      timeoutMs: leftMs,
       abort: this.#abort,
       answer: (response) => this.#answer(response),
-      fail: (failure) => this.#fail(toStatus(failure)),
+      fail: (failure) => {
+        this.#abort = undefined;
+        reject(this.#stream, toStatus(failure));
+      },
     });
-  }
+  };
 
   #answer(response: object): void {
     this.#abort = undefined;
-    if (this.#isGone) return;
-    const { stream } = this.#call;
-    const parts = this.#options.rpc.method.response.encodeBehind(PREFIX_BYTES, response);
-    const bytes = joined(parts);
+    const stream = this.#stream;
+    if (isGone(stream)) return;
+    const { rpc, account } = this.#options;
+    const bytes = joined(rpc.method.response.encodeBehind(PREFIX_BYTES, response));
     bytes.writeUInt8(0, 0);
     bytes.writeUInt32BE(bytes.length - PREFIX_BYTES, 1);
+    this.#unsentBytes = bytes.length;
+    account.queued(bytes.length);
     stream.respond(ANSWER_HEAD, { waitForTrailers: true });
     stream.on('wantTrailers', () => stream.sendTrailers(OK));
     stream.end(bytes);
   }
 
-  #fail({ code, details, trailer }: Status): void {
-    this.#abort = undefined;
-    if (this.#isGone) return;
-    const status = { 'grpc-status': code, 'grpc-message': encodeURI(details) };
-    const error = trailer && { [ERROR_TRAILER]: view(trailer).toString('base64') };
-    this.#call.stream.respond({ ...HEAD, ...status, ...error }, { endStream: true });
-  }
-
   readonly #close = (): void => {
-    this.#timer?.cancel();
+    const { account, ticket } = this.#options;
+    if (this.#message !== undefined) ticket.release();
+    this.#stopReading();
     this.#abort?.abort();
+    if (this.#unsentBytes > 0) account.sent(this.#unsentBytes);
   };
-
-  /** The client has cancelled the call, or its connection is lost. */
-  get #isGone(): boolean {
-    const { stream } = this.#call;
-    return stream.destroyed || stream.closed;
-  }
 }
 
-/** With its prefix. 0 when this piece does not begin a plain message. */
-function announcedBytes(first: Buffer): number {
-  if (first.length < PREFIX_BYTES || first[0] !== 0) return 0;
-  const length = first.readUInt32BE(1);
-  return length > MESSAGE_BYTES_MAX ? 0 : PREFIX_BYTES + length;
+function reject(stream: ServerHttp2Stream, { code, details, trailer }: Status): void {
+  if (isGone(stream)) return;
+  const status = { 'grpc-status': code, 'grpc-message': encodeURI(details) };
+  const error = trailer && { [ERROR_TRAILER]: view(trailer).toString('base64') };
+  stream.respond({ ...HEAD, ...status, ...error }, { endStream: true });
+  stream.resume();
+}
+
+/** Rethrows what is neither, because that is a bug. */
+function statusOf(error: unknown): Status {
+  if (error instanceof ProtocolError) return error.status;
+  if (error instanceof MatrixError) return toStatus(error);
+  throw error;
+}
+
+/** The client has cancelled the call, or its connection is lost. */
+function isGone(stream: ServerHttp2Stream): boolean {
+  return stream.destroyed || stream.closed;
 }
 
 function joined(pieces: readonly Uint8Array[]): Buffer {

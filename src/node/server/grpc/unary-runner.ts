@@ -1,12 +1,12 @@
-// Runs one unary call of gRPC, whoever has read it: takes room for it, sets its deadline, and makes
-// whatever is thrown fit for an answer.
+// Runs one unary call of gRPC, whoever has read it: sets its deadline, and makes whatever
+// is thrown fit for an answer.
 
 import type { Clock } from '../../../kernel/clock.ts';
-import type { MatrixError } from '../../../kernel/errors.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { Method } from '../../../wire/service.ts';
 import type { CallContext } from '../../routing/services.ts';
-import { Admission, type Ticket } from '../admission.ts';
+import type { Ticket } from '../admission.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 
@@ -26,6 +26,8 @@ export interface Rpc {
 /** A call whose request has come in whole. Either `answer` or `fail` is called, once. */
 export interface UnaryCall {
   readonly request: Uint8Array;
+  /** Returns the ticket, which the runner releases after the response. May throw OVERLOADED. */
+  admit(): Ticket;
   /** What the client has left; Infinity when it named no deadline. */
   readonly timeoutMs: number;
   /** Aborted by the server when the client goes away, and here when waiting ends. */
@@ -36,13 +38,11 @@ export interface UnaryCall {
 
 export class UnaryRunner {
   readonly #options: UnaryRunnerOptions;
-  readonly #admission: Admission;
   /** Calls on their way; none of these promises is ever rejected. */
   readonly #running = new Set<Promise<void>>();
 
   constructor(options: UnaryRunnerOptions) {
     this.#options = options;
-    this.#admission = new Admission(options.limits);
   }
 
   run(rpc: Rpc, call: UnaryCall): void {
@@ -61,21 +61,41 @@ export class UnaryRunner {
     const { clock, observer } = this.#options;
     let ticket: Ticket | undefined;
     try {
-      // The message was read already; it counts until it is answered.
-      ticket = this.#admission.enter(call.request.length);
-      const timeoutMs = this.#bounded(call.timeoutMs);
-      const context = { deadline: clock.now() + timeoutMs, signal: call.abort.signal };
-      const response = await withinDeadline(rpc.run(call.request, context), {
-        clock,
-        timeoutMs,
-        outcome: rpc.isWrite ? 'unknown' : 'not-applied',
-        giveUp: () => call.abort.abort(),
-      });
-      call.answer(response);
+      ticket = call.admit();
+      call.answer(await this.#attempt(rpc, call, ticket));
     } catch (error) {
       call.fail(toFailure(error, { clock, observer, route: `gRPC ${rpc.method.name}` }));
     } finally {
       ticket?.release();
+    }
+  }
+
+  /**
+   * The node's own timeout does not end a read in a moving queue: a client that reads its responses
+   * waits as long as its own deadline allows.
+   */
+  async #attempt(rpc: Rpc, call: UnaryCall, { reads }: Ticket): Promise<object> {
+    const { clock } = this.#options;
+    const { signal } = call.abort;
+    let now = clock.now();
+    const clientDeadline = now + call.timeoutMs;
+    let timeoutMs = this.#bounded(call.timeoutMs);
+    for (;;) {
+      try {
+        const context = { deadline: now + timeoutMs, signal, budget: reads };
+        return await withinDeadline(rpc.run(call.request, context), {
+          clock,
+          timeoutMs,
+          outcome: rpc.isWrite ? 'unknown' : 'not-applied',
+          giveUp: () => call.abort.abort(),
+        });
+      } catch (error) {
+        now = clock.now();
+        timeoutMs = this.#bounded(clientDeadline - now);
+        const isLate = error instanceof MatrixError && error.retry === 'later';
+        if (!isLate || reads?.wasQueueMoving !== true || signal.aborted || timeoutMs === 0)
+          throw error;
+      }
     }
   }
 

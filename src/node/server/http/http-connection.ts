@@ -24,6 +24,8 @@ interface Exchange {
 type Serve = (exchange: Exchange) => void;
 
 const SAFE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
+/** Pipelined requests of one connection that run, or whose responses wait, at one time. */
+const RUNNING_MAX = 32;
 /** How often a half-open connection is probed: is the client still there to read? */
 export const PROBE_INTERVAL_MS = 1_000;
 /** Means nothing to a client (RFC 9110, 15.2), and makes the machine of one that is gone object. */
@@ -108,6 +110,9 @@ class HttpConnection {
     socket.once('close', () => {
       this.#waiting = [];
       this.#probe?.cancel();
+      // Older versions of Node never close a pipelined response that has not had the socket.
+      for (const { response } of this.#running)
+        if (response.socket === null) response.emit('close');
     });
   }
 
@@ -154,6 +159,7 @@ class HttpConnection {
 
   #mayRun(next: Exchange): boolean {
     if (this.#running.size === 0) return true;
+    if (this.#running.size >= RUNNING_MAX) return false;
     const [other] = this.#running;
     return isSafe(next) && other !== undefined && isSafe(other);
   }

@@ -12,6 +12,7 @@
 // What a request means is decided by its route; all routes are listed in `route-table.ts`.
 
 import type { ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { fastify } from 'fastify';
 import { must } from '../../../kernel/assert.ts';
@@ -19,7 +20,7 @@ import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { Ticket } from '../admission.ts';
+import type { Account, Ticket } from '../admission.ts';
 import { Admission } from '../admission.ts';
 import { assertLimits } from '../limits.ts';
 import { errorAnswer, optionsAnswer, translateFrameworkError } from '../routes/http-errors.ts';
@@ -34,6 +35,7 @@ import { idleSearch } from './idle-connections.ts';
 import type { OpenConnections } from './open-connections.ts';
 import { PlainConnections } from './plain-connections.ts';
 import { announcedBytes, readBody, skipBody } from './request-body.ts';
+import { socketAccounts } from './socket-accounts.ts';
 
 export interface HttpServerOptions extends RouteOptions {
   readonly host: string;
@@ -41,6 +43,8 @@ export interface HttpServerOptions extends RouteOptions {
   readonly port: number;
   readonly clock: Clock;
   readonly observer: Observer;
+  /** The node's budget. A server that stands alone has one of its own. */
+  readonly admission?: Admission;
   /** Who takes connections that speak HTTP/2. Without it they are refused. */
   readonly acceptHttp2?: SharedPortOptions['acceptHttp2'];
   /** Counts all connections of the process. */
@@ -84,7 +88,10 @@ interface Admitted {
   readonly route: Route;
   readonly response: ServerResponse;
   readonly abort: AbortController;
+  readonly account: Account;
   readonly ticket: Ticket | undefined;
+  /** Releases the connection's hold on the ticket. Idempotent. */
+  readonly release: () => void;
 }
 
 declare module 'fastify' {
@@ -100,10 +107,12 @@ declare module 'fastify' {
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
   const { host, port, clock, observer, limits, acceptHttp2 } = options;
   assertLimits(limits);
+  const admission = options.admission ?? new Admission(limits, options);
   const service = {
     routes: allRoutes(options),
     runner: new RouteRunner(options),
-    admission: new Admission(limits),
+    admission,
+    accountOf: socketAccounts(admission),
   };
   const app = buildApp(service);
   const { server } = app;
@@ -185,6 +194,7 @@ interface Service {
   readonly routes: readonly Route[];
   readonly runner: RouteRunner;
   readonly admission: Admission;
+  readonly accountOf: (socket: Socket) => Account;
 }
 
 function buildApp(service: Service): FastifyInstance {
@@ -212,7 +222,8 @@ function buildApp(service: Service): FastifyInstance {
   return app;
 }
 
-function addRoutes(app: FastifyInstance, { routes, runner, admission }: Service): void {
+function addRoutes(app: FastifyInstance, service: Service): void {
+  const { routes, runner } = service;
   for (const route of routes) {
     app.route({
       method: route.method,
@@ -222,7 +233,7 @@ function addRoutes(app: FastifyInstance, { routes, runner, admission }: Service)
       },
       onRequest: (request, reply, done) => {
         try {
-          admit({ request, reply, route, admission });
+          admit({ request, reply, route }, service);
           done();
         } catch (error) {
           // The body will not be read, and neither will what may follow it.
@@ -252,23 +263,32 @@ interface Exchange {
 }
 
 /** Before the body is read: takes room for the request, and watches for the client going away. */
-function admit(options: Exchange & { readonly admission: Admission }): void {
-  const { request, reply, route, admission } = options;
+function admit({ request, reply, route }: Exchange, { admission, accountOf }: Service): void {
   if (request.raw.httpVersion === '1.1' && request.headers.host === undefined) {
     throw new MatrixError('INVALID_ARGUMENT', 'Header Host is missing, as no HTTP/1.1 request may');
   }
   // Every body is bytes; what the client calls it, even wrongly, is no reason to refuse it.
   request.headers['content-type'] = undefined;
+  const account = accountOf(request.raw.socket);
   let ticket: Ticket | undefined;
   if (route.kind !== 'probe') {
     admission.expect(Math.min(announcedBytes(request.headers) ?? 0, route.bodyBytesMax));
-    ticket = admission.enter(0);
+    ticket = account.enter(0);
   }
+  // Node gives a pipelined response the socket when those before it have left.
+  if (reply.raw.socket === null) {
+    ticket?.reads?.sendAfter(new Promise((go) => reply.raw.once('socket', go).once('close', go)));
+  }
+  let held = ticket;
+  const release = (): void => {
+    held?.release();
+    held = undefined;
+  };
   const abort = new AbortController();
-  request.admitted = { route, response: reply.raw, abort, ticket };
+  request.admitted = { route, response: reply.raw, abort, account, ticket, release };
   reply.raw.once('close', () => {
     if (!reply.raw.writableFinished) abort.abort();
-    ticket?.release();
+    release();
   });
 }
 
@@ -295,8 +315,10 @@ function takeBody(
 
 async function serve(options: Exchange & { readonly runner: RouteRunner }): Promise<void> {
   const { request, reply, route, runner } = options;
-  const { abort, ticket } = must(request.admitted, 'A request is served that was not admitted');
+  const admitted = must(request.admitted, 'A request is served that was not admitted');
+  const { abort, account, ticket } = admitted;
   ticket?.retain();
+  ticket?.received();
   const answer = await runner.run(route, {
     rawUrl: originForm(request.originalUrl),
     // What the router found in the path: always an object of strings.
@@ -304,7 +326,13 @@ async function serve(options: Exchange & { readonly runner: RouteRunner }): Prom
     headers: request.headers,
     body: request.body instanceof Uint8Array ? request.body : EMPTY,
     abort,
+    budget: ticket?.reads,
   });
+  const { body } = answer;
+  const bytes = typeof body === 'string' ? Buffer.byteLength(body) : (body?.length ?? 0);
+  account.queued(bytes);
+  reply.raw.once('close', () => account.sent(bytes));
+  admitted.release();
   ticket?.release();
   // An open connection without a request would hold up the end until its time is over.
   if (request.server.isClosing) reply.header('connection', 'close');

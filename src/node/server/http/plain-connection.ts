@@ -6,7 +6,7 @@
 import type { Socket } from 'node:net';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
-import type { Admission, Ticket } from '../admission.ts';
+import type { Account, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import type { Answer, Route } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
@@ -18,7 +18,7 @@ import { LastHeaders, type PlainRequest, readPlainRequest } from './plain-reques
 export interface PlainService {
   readonly clock: Clock;
   readonly runner: RouteRunner;
-  readonly admission: Admission;
+  accountOf(socket: Socket): Account;
   /** From now on every answer is the last of its connection. */
   readonly isClosing: boolean;
   /** Undefined where only the framework's router knows. */
@@ -43,6 +43,7 @@ const PIECE_BYTES_MIN = 1024;
 export class PlainConnection {
   readonly #socket: Socket;
   readonly #service: PlainService;
+  readonly #account: Account;
   readonly #lastHeaders = new LastHeaders();
   /** What came and was not served yet. */
   #pieces: Buffer[] = [];
@@ -53,6 +54,8 @@ export class PlainConnection {
   /** Of the request that is being served, until its answer has left. */
   #abort: AbortController | undefined;
   #answers = 0;
+  /** Of the response that is leaving. */
+  #unsentBytes = 0;
   #isEnding = false;
   #probe: Timer | undefined;
   /** What was found when somebody last looked whether anything happens here. */
@@ -61,6 +64,7 @@ export class PlainConnection {
   constructor(socket: Socket, service: PlainService) {
     this.#socket = socket;
     this.#service = service;
+    this.#account = service.accountOf(socket);
     socket.on('data', this.#read).on('end', this.#end).on('close', this.#close).on('error', ignore);
   }
 
@@ -147,7 +151,8 @@ export class PlainConnection {
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
     this.#missingBytes = request.headBytes + request.bodyBytes;
     const bodyBytes = chunk.length - request.headBytes;
-    const ticket = route.kind === 'probe' ? undefined : this.#service.admission.enter(bodyBytes);
+    const ticket = route.kind === 'probe' ? undefined : this.#account.enter(bodyBytes);
+    if (bodyBytes < request.bodyBytes) ticket?.expectMore();
     return { request, route, ticket };
   }
 
@@ -156,13 +161,15 @@ export class PlainConnection {
     const bytes = first === undefined || others.length > 0 ? Buffer.concat(this.#pieces) : first;
     this.#pieces = [];
     this.#abort = new AbortController();
-    // Held by the connection until the answer has left, and by the work until it is done.
+    // Held by the connection until the response is counted, and by the work until it is done.
     ticket?.retain();
+    ticket?.received();
     const call = {
       rawUrl: request.url,
       params: {},
       headers: request.headers,
       abort: this.#abort,
+      budget: ticket?.reads,
       body: request.bodyBytes === 0 ? EMPTY : bytes.subarray(request.headBytes),
     };
     void this.#service.runner.run(route, call).then((answer) => {
@@ -177,6 +184,9 @@ export class PlainConnection {
     this.#probe?.cancel();
     const isLast = this.#service.isClosing || socket.readableEnded;
     const bytes = answerBytes(answer, this.#service.connectionLines(isLast));
+    this.#unsentBytes = bytes.length;
+    this.#account.queued(bytes.length);
+    this.#releaseTicket();
     if (isLast) this.#endWith(bytes);
     else socket.write(bytes, this.#finish);
   }
@@ -220,6 +230,12 @@ export class PlainConnection {
   };
 
   #release(): void {
+    this.#releaseTicket();
+    if (this.#unsentBytes > 0) this.#account.sent(this.#unsentBytes);
+    this.#unsentBytes = 0;
+  }
+
+  #releaseTicket(): void {
     this.#incoming?.ticket?.release();
     this.#incoming = undefined;
   }

@@ -5,7 +5,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Clock, every, formatHttpDate, type Timer } from '../../../kernel/clock.ts';
-import type { Admission } from '../admission.ts';
+import type { Account } from '../admission.ts';
 import { KEY_PATH, KV_PREFIX } from '../routes/kv-routes.ts';
 import type { Route } from '../routes/route.ts';
 import { pathOf, type RouteRunner } from '../routes/route-runner.ts';
@@ -18,7 +18,7 @@ export interface PlainConnectionsOptions {
   readonly clock: Clock;
   readonly routes: readonly Route[];
   readonly runner: RouteRunner;
-  readonly admission: Admission;
+  readonly accountOf: (socket: Socket) => Account;
 }
 
 /** How often silent connections are looked for, and how long a request may take to come in. */
@@ -27,7 +27,7 @@ const WATCH_INTERVAL_MS = 5_000;
 export class PlainConnections implements PlainService, ClosesIdle {
   readonly clock: Clock;
   readonly runner: RouteRunner;
-  readonly admission: Admission;
+  readonly accountOf: (socket: Socket) => Account;
   readonly #server: Server;
   /** What Node's server does with a connection. */
   readonly #listeners: ReturnType<Server['listeners']>;
@@ -42,10 +42,10 @@ export class PlainConnections implements PlainService, ClosesIdle {
   #date = '';
 
   /** Stands between the server and its connections from now on. */
-  constructor({ server, clock, routes, runner, admission }: PlainConnectionsOptions) {
+  constructor({ server, clock, routes, runner, accountOf }: PlainConnectionsOptions) {
     this.clock = clock;
     this.runner = runner;
-    this.admission = admission;
+    this.accountOf = accountOf;
     this.#server = server;
     this.#routes = Map.groupBy(routes, ({ path }) => path);
     this.#listeners = server.listeners('connection');

@@ -5,6 +5,7 @@ import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Ticket } from '../admission.ts';
+import { Pieces } from '../pieces.ts';
 
 export interface BodyOptions {
   readonly request: IncomingMessage;
@@ -16,11 +17,6 @@ export interface BodyOptions {
 
 type BodyTaker = (error: Error | null, body?: Uint8Array) => void;
 
-/** So many pieces of any size are kept as they came. Most bodies have one. */
-const PIECES_MIN = 16;
-/** Smaller ones are joined then: each costs more than it holds. */
-const PIECE_BYTES_MIN = 1024;
-const JOINED_BYTES = 16 * 1024;
 /** A body that nobody wants is read to its end if it is no longer than this. */
 const UNWANTED_BYTES_MAX = 64 * 1024;
 
@@ -78,40 +74,4 @@ function awaitsContinue({ httpVersion, headers }: IncomingMessage): boolean {
 function tooLarge(bytesMax: number): MatrixError {
   const text = `Body is too large, at most ${bytesMax} bytes are allowed here`;
   return new MatrixError('TOO_LARGE', text);
-}
-
-/** Bytes in the order of coming, put together once, in the end. */
-class Pieces {
-  readonly #pieces: Buffer[] = [];
-  #joined = Buffer.alloc(0);
-  #joinedLength = 0;
-  length = 0;
-
-  add(chunk: Buffer): void {
-    this.length += chunk.length;
-    if (this.#pieces.length < PIECES_MIN || chunk.length >= PIECE_BYTES_MIN) {
-      this.#closeJoined();
-      this.#pieces.push(chunk);
-      return;
-    }
-    if (this.#joinedLength + chunk.length > this.#joined.length) {
-      this.#closeJoined();
-      this.#joined = Buffer.allocUnsafe(JOINED_BYTES);
-    }
-    chunk.copy(this.#joined, this.#joinedLength);
-    this.#joinedLength += chunk.length;
-  }
-
-  /** Always a copy: what came is a view of all that the socket has read. */
-  join(): Buffer {
-    this.#closeJoined();
-    return Buffer.concat(this.#pieces, this.length);
-  }
-
-  #closeJoined(): void {
-    if (this.#joinedLength === 0) return;
-    this.#pieces.push(this.#joined.subarray(0, this.#joinedLength));
-    this.#joined = this.#joined.subarray(this.#joinedLength);
-    this.#joinedLength = 0;
-  }
 }

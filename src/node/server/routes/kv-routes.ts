@@ -24,6 +24,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
       kind: 'read',
       bodyBytesMax: 0,
       query: [],
+      isRaw: true,
       handle: (request) => get(kv, request),
     },
     {

@@ -5,8 +5,9 @@
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
+import { NOT_YET, type Reservation } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
-import type { ServerLimits } from '../limits.ts';
+import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
 import { errorAnswer } from './http-errors.ts';
 import { type OwnNames, originObjection } from './origin-check.ts';
 import { parseInteger, Query } from './query.ts';
@@ -30,6 +31,7 @@ export interface IncomingCall {
   readonly body: Uint8Array;
   /** Aborted by the server when the client goes away, and here when waiting ends. */
   readonly abort: AbortController;
+  readonly budget?: Reservation | undefined;
 }
 
 interface FailureDetails {
@@ -63,13 +65,15 @@ export class RouteRunner {
       if (route.query !== 'any') query.allowOnly([...route.query, 'timeout']);
       if (route.kind === 'write') checkWholeBody(call.headers, call.body);
       const timeoutMs = timeoutOf(query, call.headers, limits);
+      const { budget } = call;
+      if (budget !== undefined && route.isRaw !== true) budget.expansion = JSON_BYTES_PER_BYTE;
       request = {
         rawPath: pathOf(call.rawUrl),
         params: call.params,
         query,
         headers: call.headers,
         body: call.body,
-        context: { deadline: startedAt + timeoutMs, signal: call.abort.signal },
+        context: { deadline: startedAt + timeoutMs, signal: call.abort.signal, budget },
       };
       answer = await withinDeadline(Promise.resolve(route.handle(request)), {
         clock,
@@ -78,6 +82,11 @@ export class RouteRunner {
         giveUp: () => call.abort.abort(),
       });
     } catch (error) {
+      if (error === NOT_YET) {
+        // The time that the client takes to read earlier responses is not part of the timeout.
+        await call.budget?.turn;
+        return this.run(route, call);
+      }
       answer = this.#failure(route, error, { request });
     }
     this.#measure(route, answer.status, clock.now() - startedAt);

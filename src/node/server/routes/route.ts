@@ -23,6 +23,8 @@ export interface Route {
    * Answered whatever page asks, and under whatever name: balancers probe with names of their own.
    */
   readonly isForAll?: true;
+  /** Responds with a value as it is stored. In JSON it can take several times the memory. */
+  readonly isRaw?: true;
   handle(request: RouteRequest): Promise<Answer> | Answer;
   /** What an error body carries besides the error; the request is absent when it was never read. */
   errorFields?(request?: RouteRequest): Readonly<Record<string, string>>;

@@ -1,6 +1,7 @@
 // Pages of user keys with their values, as scans want them: from memory where all of a page is
 // there, else from a snapshot of the moment in which they are asked for.
 
+import type { ReadBudget } from '../../../kernel/budget.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ScanItem } from '../../../kernel/kv-types.ts';
@@ -14,6 +15,8 @@ export interface WantedPage extends KeyRange {
   readonly reverse: boolean;
   /** Asked of a page that had to wait: it is not read for a caller whose time is over. */
   readonly isLate?: () => boolean;
+  /** Nor is it read for a caller that has no memory for it by then. */
+  readonly budget?: ReadBudget | undefined;
 }
 
 type DecodeRecord = (key: Uint8Array, record: Uint8Array) => StoredValue;
@@ -88,7 +91,7 @@ export class ItemPages {
     }
   }
 
-  async #scanInTurn({ isLate }: WantedPage, options: ScanOptions): Promise<ScanPage> {
+  async #scanInTurn({ isLate, budget }: WantedPage, options: ScanOptions): Promise<ScanPage> {
     if (this.#waiting.length >= WAITING_MAX) {
       throw new MatrixError('OVERLOADED', `${WAITING_MAX} scans wait for the disk`);
     }
@@ -100,6 +103,7 @@ export class ItemPages {
         const text = 'Scan was not begun before its deadline';
         throw new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
       }
+      if (mustWait) budget?.check();
       return await this.#engine.scan(options);
     } finally {
       const next = this.#waiting.shift();

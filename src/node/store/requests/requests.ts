@@ -3,6 +3,7 @@
 // change of leaders may come in between.
 
 import { describeKey } from '../../../kernel/batches.ts';
+import { claimPage, claimValue } from '../../../kernel/budget.ts';
 import {
   compareBytes,
   EMPTY,
@@ -161,29 +162,34 @@ export class Requests {
 
   get(request: ShardGet, deadline: number): Promise<GetResult> {
     const address = { ...request, range: pointRange(request.key) };
-    return this.#whenReadable(address, { deadline }, ({ machine }) => {
-      const fresh = machine.type === 'data' ? machine.machine.fresh(request.key) : undefined;
-      if (fresh !== undefined) return foundOf(fresh);
-      const key = dataKey(request.key);
-      const record = this.#options.loop.read(key);
-      if (record === undefined) return { found: false };
-      const stored = this.#decode(request.shardId, key, record);
-      return { found: true, value: stored.value, version: stored.version };
+    return this.#whenReadable(address, { deadline }, (replica) => {
+      request.budget?.check();
+      return claimValue(this.#readValue(replica, request), request.budget);
     });
   }
 
-  scan({ shardId, generation, scan }: ShardScan, deadline: number): Promise<ScanResult> {
+  #readValue({ machine }: Replica, request: ShardGet): GetResult {
+    const fresh = machine.type === 'data' ? machine.machine.fresh(request.key) : undefined;
+    if (fresh !== undefined) return foundOf(fresh);
+    const key = dataKey(request.key);
+    const record = this.#options.loop.read(key);
+    if (record === undefined) return { found: false };
+    const stored = this.#decode(request.shardId, key, record);
+    return { found: true, value: stored.value, version: stored.version };
+  }
+
+  scan({ shardId, generation, scan, budget }: ShardScan, deadline: number): Promise<ScanResult> {
     const range = { start: scan.start, end: scan.end };
     const address = { shardId, generation, range, isReverse: scan.reverse };
     return this.#whenReadable(address, { deadline, wantsEngine: true }, async ({ meta }) => {
       const { limit, reverse } = scan;
       const isLate = (): boolean => this.#options.clock.now() >= deadline;
-      const wanted = { ...intersectRanges(meta, scan), limit, reverse, isLate };
+      const wanted = { ...intersectRanges(meta, scan), limit, reverse, isLate, budget };
       const decode = this.#decode.bind(this, shardId);
       const { entries, hasMore } = await this.#pages.read(wanted, decode);
       const items = scan.keysOnly ? entries.map(withoutValue) : entries;
       const next = nextStart({ scan, meta, hasMore, last: items.at(-1)?.key });
-      return next === undefined ? { items } : { items, next };
+      return claimPage(next === undefined ? { items } : { items, next }, budget);
     });
   }
 

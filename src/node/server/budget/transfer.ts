@@ -1,0 +1,21 @@
+// One direction of a connection: whether bytes are waiting for the client, and whether they move.
+// Progress is sampled, so that no request has to read the clock.
+
+export class Transfer {
+  /** Bytes that the client has yet to read, or requests that it has yet to complete. */
+  pending = 0;
+  #hasMoved = true;
+  #stalledSamples = 0;
+
+  moved(): void {
+    this.#hasMoved = true;
+  }
+
+  /** The number of consecutive samples, including this one, that found no progress. */
+  sample(): number {
+    const isStalled = this.pending > 0 && !this.#hasMoved;
+    this.#stalledSamples = isStalled ? this.#stalledSamples + 1 : 0;
+    this.#hasMoved = this.pending === 0;
+    return this.#stalledSamples;
+  }
+}

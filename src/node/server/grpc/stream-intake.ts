@@ -1,0 +1,60 @@
+// Counts the large message that is arriving on a client's stream, and says why an operation was
+// discarded without being buffered.
+
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { DiscardedField, Intake } from '../../../wire/link.ts';
+import type { Account, Ticket } from '../admission.ts';
+import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
+
+/** The number of `OperateRequest.operations`. */
+const OPERATIONS_FIELD = 2;
+
+export interface StreamIntakeOptions {
+  readonly account: Account;
+  readonly limits: ServerLimits;
+  readonly reject: (operationId: number, error: MatrixError) => void;
+}
+
+export class StreamIntake implements Intake {
+  readonly #options: StreamIntakeOptions;
+  #ticket: Ticket | undefined;
+  /** Why `reserve` last returned false. */
+  #rejection: MatrixError | undefined;
+
+  constructor(options: StreamIntakeOptions) {
+    this.#options = options;
+  }
+
+  reserve(bytes: number): boolean {
+    const { account, limits } = this.#options;
+    if (bytes > messageBytesMax(limits)) {
+      this.#rejection = messageTooLarge(limits);
+      return false;
+    }
+    try {
+      this.#ticket = account.enter(bytes);
+    } catch (error) {
+      if (!(error instanceof MatrixError)) throw error;
+      this.#rejection = error;
+      return false;
+    }
+    this.#ticket.expectMore();
+    return true;
+  }
+
+  onProgress(isComplete: boolean): void {
+    // Each operation of a complete message is admitted by itself.
+    if (isComplete) this.release();
+    else this.#ticket?.expectMore();
+  }
+
+  onDiscarded({ field, firstNumber }: DiscardedField): void {
+    if (field !== OPERATIONS_FIELD || this.#rejection === undefined) return;
+    this.#options.reject(firstNumber, this.#rejection);
+  }
+
+  release(): void {
+    this.#ticket?.release();
+    this.#ticket = undefined;
+  }
+}
