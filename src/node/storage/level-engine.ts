@@ -21,6 +21,7 @@ import {
 } from './level-db/level-database.ts';
 import { LevelSnapshots } from './level-db/level-snapshots.ts';
 import { type OpenOptions, openDatabase } from './level-db/open-database.ts';
+import { scanAt } from './scan-at.ts';
 import { SnapshotGate } from './snapshot-gate.ts';
 
 export interface LevelEngineOptions extends OpenOptions {
@@ -107,15 +108,12 @@ export class LevelEngine implements Engine {
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
-    return this.#gate.run(async () => {
-      const snapshot = options.snapshot ?? this.snapshot([options]);
-      assert(snapshot instanceof SnapshotGate, 'The snapshot of another engine');
-      try {
-        return await snapshot.read((inner) => inner.scan(options));
-      } finally {
-        if (options.snapshot === undefined) await snapshot.close();
-      }
-    });
+    return this.#gate.run(() =>
+      scanAt(this, options, (snapshot) => {
+        assert(snapshot instanceof SnapshotGate, 'The snapshot of another engine');
+        return snapshot.read((inner) => inner.scan(options));
+      }),
+    );
   }
 
   compact(range: KeyRange): Promise<void> {

@@ -24,6 +24,7 @@ import type {
 import { readFailure, writeFailure } from '../engine-errors.ts';
 import { EngineGate } from '../engine-gate.ts';
 import { dataRange, isDataKey } from '../keys.ts';
+import { scanAt } from '../scan-at.ts';
 import { SnapshotGate } from '../snapshot-gate.ts';
 import { BlobBatch } from './blob-batch.ts';
 import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
@@ -141,17 +142,12 @@ export class BlobEngine implements Engine {
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
-    return this.#gate.run(async () => {
-      const moment = options.snapshot ?? this.snapshot([options]);
-      assert(moment instanceof SnapshotGate, 'The snapshot of another engine');
-      try {
-        return await moment.read((snapshot) =>
-          scanWithBlobs(this.#options, { ...options, snapshot }),
-        );
-      } finally {
-        if (options.snapshot === undefined) await moment.close();
-      }
-    });
+    return this.#gate.run(() =>
+      scanAt(this, options, (moment) => {
+        assert(moment instanceof SnapshotGate, 'The snapshot of another engine');
+        return moment.read((snapshot) => scanWithBlobs(this.#options, { ...options, snapshot }));
+      }),
+    );
   }
 
   /** Files know no ranges. To go through all of them may take long: nobody waits for that. */

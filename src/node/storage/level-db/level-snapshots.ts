@@ -106,10 +106,11 @@ export class LevelSnapshots {
 
   /** Spills the generation that holds the most memory, or expires it on a full volume. */
   async #freeMemory(): Promise<void> {
-    const { maySpill, observer } = this.#options;
+    const { maySpill, observer, memoryBytesMax } = this.#options;
     const hasSpace = await maySpill();
     const [largest] = [...this.#sealed].sort((a, b) => b.images.memoryBytes - a.images.memoryBytes);
-    if (largest === undefined) return;
+    // A snapshot may have closed in the meantime.
+    if (largest === undefined || this.#memoryBytes() <= memoryBytesMax) return;
     if (hasSpace) {
       const spilling = largest.images.spill();
       // A purge that overtook this write would leave its images behind.

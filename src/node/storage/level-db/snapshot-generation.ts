@@ -2,11 +2,11 @@
 // share one set of before-images, however many they are.
 
 import { compareBytes, earlierEnd, isEmptyRange, type KeyRange } from '../../../kernel/bytes.ts';
-import { MatrixError } from '../../../kernel/errors.ts';
 import { RangeList } from '../../../kernel/range-list.ts';
 import type { EngineSnapshot, ScanOptions, ScanPage } from '../engine.ts';
 import { beforeImagesRange } from '../keys.ts';
 import { scanMerged } from '../merged-scan.ts';
+import { SnapshotExpiredError } from '../scan-at.ts';
 import { assertCovered } from '../snapshot-gate.ts';
 import { BeforeImages } from './before-images.ts';
 import type { LevelDatabase } from './level-database.ts';
@@ -84,9 +84,8 @@ export class SnapshotGeneration {
       overlay: (range) => this.images.overlay(range, options.reverse ?? false),
       hidden: HIDDEN,
     });
-    if (!this.#isExpired) return page;
-    const text = 'The snapshot expired because the volume has no space for its before-images';
-    throw new MatrixError('UNAVAILABLE', text);
+    if (this.#isExpired) throw new SnapshotExpiredError();
+    return page;
   }
 }
 

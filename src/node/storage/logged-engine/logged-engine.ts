@@ -29,6 +29,7 @@ import { writeFailure } from '../engine-errors.ts';
 import { EngineGate } from '../engine-gate.ts';
 import { isRaftKey, mayHoldRaft, tallyKey } from '../keys.ts';
 import { DELETED, scanMerged } from '../merged-scan.ts';
+import { scanAt } from '../scan-at.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
 import { SortedMap } from '../sorted-map.ts';
 import { type LogPosition, putPosition } from './log-position.ts';
@@ -119,24 +120,24 @@ export class LoggedEngine implements Engine {
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
     this.#gate.requireOpen();
-    return this.#snapshotOf(ranges, [...this.#raft.records(), ...this.#state()]);
+    const raft = ranges.some(mayHoldRaft) ? this.#raft.records() : [];
+    const layers = [...raft, ...this.#state()].filter(({ bytes }) => bytes > 0);
+    const copies = layers.map((layer) => layer.copy());
+    return new MomentOfLog(this.#database.snapshot(ranges), copies);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
-    return this.#gate.run(async () => {
-      const given = options.snapshot;
-      if (given !== undefined) {
-        assert(given instanceof MomentOfLog, 'The snapshot of another engine');
-        return this.#scanAt(given, options);
-      }
-      const raft = mayHoldRaft(options) ? this.#raft.records() : [];
-      const own = this.#snapshotOf([options], [...raft, ...this.#state()]);
-      try {
-        return await this.#scanAt(own, options);
-      } finally {
-        await own.close();
-      }
-    });
+    return this.#gate.run(() =>
+      scanAt(this, options, (moment) => {
+        assert(moment instanceof MomentOfLog, 'The snapshot of another engine');
+        const { database: snapshot, layers } = moment;
+        return scanMerged(options, {
+          base: (range) => this.#database.scan({ ...options, ...range, snapshot }),
+          overlay: () => ({ layers }),
+          hidden: HIDDEN,
+        });
+      }),
+    );
   }
 
   /** What was deleted lately is there for the database only after a checkpoint. */
@@ -167,19 +168,6 @@ export class LoggedEngine implements Engine {
   /** Newest first. */
   #state(): SortedMap[] {
     return this.#leaving === undefined ? [this.#fresh] : [this.#fresh, this.#leaving];
-  }
-
-  #snapshotOf(ranges: readonly KeyRange[], layers: readonly SortedMap[]): MomentOfLog {
-    const copies = layers.filter(({ bytes }) => bytes > 0).map((layer) => layer.copy());
-    return new MomentOfLog(this.#database.snapshot(ranges), copies);
-  }
-
-  #scanAt({ database: snapshot, layers }: MomentOfLog, options: ScanOptions): Promise<ScanPage> {
-    return scanMerged(options, {
-      base: (range) => this.#database.scan({ ...options, ...range, snapshot }),
-      overlay: () => ({ layers }),
-      hidden: HIDDEN,
-    });
   }
 
   async #append(operations: readonly WriteOperation[]): Promise<void> {

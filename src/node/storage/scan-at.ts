@@ -1,0 +1,29 @@
+// Every scan reads a snapshot: the caller's, or one that lasts for the page.
+
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Engine, EngineSnapshot, ScanOptions, ScanPage } from './engine.ts';
+
+export class SnapshotExpiredError extends MatrixError {
+  constructor() {
+    super('UNAVAILABLE', 'The snapshot expired because the volume has no space to preserve it');
+  }
+}
+
+/** A scan of the newest state starts again when its snapshot expires: any later state will do. */
+export async function scanAt(
+  engine: Pick<Engine, 'snapshot'>,
+  options: ScanOptions,
+  read: (snapshot: EngineSnapshot) => Promise<ScanPage>,
+): Promise<ScanPage> {
+  if (options.snapshot !== undefined) return read(options.snapshot);
+  for (;;) {
+    const snapshot = engine.snapshot([options]);
+    try {
+      return await read(snapshot);
+    } catch (error) {
+      if (!(error instanceof SnapshotExpiredError)) throw error;
+    } finally {
+      await snapshot.close();
+    }
+  }
+}
