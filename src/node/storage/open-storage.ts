@@ -52,6 +52,8 @@ export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss' | 'may
  */
 export async function openStorage(options: StorageOptions): Promise<Engine> {
   const { directory, clock, onFailure, capacityBytes = 0 } = options;
+  // Some network mounts report zeros, which does not mean that they are full.
+  const freeBytes = capacityBytes === 0 ? undefined : options.freeBytes;
   const { tuning = tuningFor(capacityBytes) } = options;
   const { fileBytes: segmentBytes } = tuning;
   const checkpointBytes = segmentBytes && segmentBytes / 2;
@@ -61,7 +63,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     ...options,
     tuning,
     onLoss,
-    maySpill: () => hasSpareSpace(options),
+    maySpill: () => hasSpareSpace(freeBytes, capacityBytes),
   });
   const opened: { close(): Promise<void> }[] = [level];
   try {
@@ -78,7 +80,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     const engine = await LoggedEngine.open({
       ...{ name: directory, database, files, tally, clock, random: new SystemRandom(), onLoss },
       onLogged: onBuffers,
-      ...(options.freeBytes !== undefined && { freeBytes: options.freeBytes }),
+      ...(freeBytes !== undefined && { freeBytes }),
       ...(onFailure !== undefined && { onFailure }),
       ...(segmentBytes !== undefined && { segmentBytes }),
       ...(checkpointBytes !== undefined && { checkpointBytes }),
@@ -94,9 +96,13 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
   }
 }
 
-async function hasSpareSpace({ freeBytes, capacityBytes = 0 }: StorageOptions): Promise<boolean> {
-  if (freeBytes === undefined) return true;
-  return (await freeBytes()) >= Math.min(capacityBytes / 10, RESERVED_BYTES_MAX);
+/** Unknown free space counts as enough. */
+async function hasSpareSpace(
+  freeBytes: StorageOptions['freeBytes'],
+  capacityBytes: number,
+): Promise<boolean> {
+  const free = await freeBytes?.().catch(() => undefined);
+  return free === undefined || free >= Math.min(capacityBytes / 10, RESERVED_BYTES_MAX);
 }
 
 /** LevelDB checks its lock before it writes, so DISK_FULL means that no other process has it. */
