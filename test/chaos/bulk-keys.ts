@@ -57,7 +57,7 @@ export class BulkKeys {
     return digits === undefined ? undefined : Number(digits);
   }
 
-  /** Rewrites the group of this key. A group that spans two shards is rejected, and stays as it is. */
+  /** Rewrites the group of this key. A group that spans two shards is rejected. */
   async write(node: string, index: number): Promise<void> {
     const { groupKeys } = this.#options;
     await this.#withGroup(index, async (group) => {
