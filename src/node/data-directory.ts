@@ -10,14 +10,14 @@ import { BallastFile } from './disk/ballast-file.ts';
 import { diskSpaceOf } from './disk/disk-space.ts';
 import { makeRoomToOpen } from './disk/disk-watch.ts';
 import type { Engine } from './storage/engine.ts';
-import { openStorage, type StorageOptions } from './storage/open-storage.ts';
+import { isRecentlyUpgraded, openStorage, type StorageOptions } from './storage/open-storage.ts';
 
 export interface DataDirectory {
   readonly engine: Engine;
   readonly diskSpace: () => Promise<DiskSpace>;
   readonly ballast: BallastFile;
   readonly capacityBytes: number;
-  /** An older version used the directory last (ADR 0036). */
+  /** An older version used the directory recently (ADR 0036). */
   readonly isUpgraded: boolean;
 }
 
@@ -35,16 +35,14 @@ export async function openDataDirectory(
   const { observer } = options;
   await makeRoomToOpen({ diskSpace, thresholds: diskThresholds, ballast, observer });
   const { capacityBytes } = await diskSpace();
-  let isUpgraded = false;
+  const directory = join(dataDirectory, 'db');
   const engine = await openStorage({
     ...options,
-    directory: join(dataDirectory, 'db'),
+    directory,
     capacityBytes,
     freeBytes: async () => (await diskSpace()).freeBytes,
-    onUpgrade: () => {
-      isUpgraded = true;
-    },
   });
+  const isUpgraded = await isRecentlyUpgraded(directory, options.clock);
   return { engine, diskSpace, ballast, capacityBytes, isUpgraded };
 }
 

@@ -91,7 +91,7 @@ export interface NodeConfig {
   readonly copyBytesPerSecond?: number;
   /** How often the replicas of each shard are compared; never when 0. */
   readonly hashCheckIntervalMs: number;
-  /** An older version used the data directory last, so the replicas are compared soon. */
+  /** An older version used the data directory recently, so the replicas are compared soon. */
   readonly isUpgraded?: boolean;
   readonly labels: Readonly<Record<string, string>>;
   /** Requests in flight at this node before it answers OVERLOADED. */

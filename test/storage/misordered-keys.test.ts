@@ -2,12 +2,16 @@
 // split the versions of a key between two tables.
 
 import assert from 'node:assert/strict';
+import { utimes } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import { SystemClock } from '../../src/kernel/clock.ts';
 import { SILENT } from '../../src/kernel/observer.ts';
 import { drawBytes, SeededRandom } from '../../src/kernel/random.ts';
 import { LevelEngine } from '../../src/node/storage/level-engine.ts';
+import { isRecentlyUpgraded } from '../../src/node/storage/open-storage.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
 type Database = ClassicLevel<string, string>;
@@ -64,22 +68,22 @@ async function directoryFor(context: TestContext): Promise<string> {
 
 /** Reads KEY at the start, and again after compactions that would drop a misplaced tombstone. */
 async function start(directory: string) {
-  let [repaired, isUpgraded] = [0, false];
+  let [repaired, isChecked] = [0, false];
   const warn = (fields: object) => {
     repaired = (fields as { keys: number }).keys;
   };
-  const onUpgrade = () => {
-    isUpgraded = true;
+  const info = (_fields: object, message: string) => {
+    isChecked ||= message.startsWith('Checking');
   };
-  const observer = { ...SILENT, log: { ...SILENT.log, warn } };
-  const engine = await LevelEngine.open({ directory, observer, onUpgrade });
+  const observer = { ...SILENT, log: { ...SILENT.log, info, warn } };
+  const engine = await LevelEngine.open({ directory, observer });
   const value = engine.get(utf8(KEY))?.toString();
   await engine.compact({ start: utf8('a'), end: utf8('b') });
   await engine.compact({ start: EMPTY, end: EMPTY });
   assert.equal(engine.get(utf8(KEY))?.toString(), value);
   assert.equal(engine.get(utf8('z'))?.toString(), 'last');
   await engine.close();
-  return { value, repaired, isUpgraded };
+  return { value, repaired, isChecked };
 }
 
 for (const state of ['split', 'inverted'] as const) {
@@ -87,8 +91,8 @@ for (const state of ['split', 'inverted'] as const) {
     test(`the first start repairs a ${state} ${value ? 'put' : 'delete'}, once`, async (t) => {
       const directory = await directoryFor(t);
       await withLevel(directory, (database) => misorder(database, state, value));
-      assert.deepEqual(await start(directory), { value, repaired: 1, isUpgraded: true });
-      assert.deepEqual(await start(directory), { value, repaired: 0, isUpgraded: false });
+      assert.deepEqual(await start(directory), { value, repaired: 1, isChecked: true });
+      assert.deepEqual(await start(directory), { value, repaired: 0, isChecked: false });
     });
   }
 }
@@ -101,7 +105,7 @@ for (const place of ['log', 'level 0']) {
       await database.put(KEY, 'latest', SYNC);
       if (place === 'level 0') await flush(database);
     });
-    assert.deepEqual(await start(directory), { value: 'latest', repaired: 0, isUpgraded: true });
+    assert.deepEqual(await start(directory), { value: 'latest', repaired: 0, isChecked: true });
   });
 }
 
@@ -110,5 +114,20 @@ test('the check runs again after a rollback to an older version', async (t) => {
   await withLevel(directory, (database) => misorder(database, 'inverted', 'new'));
   await start(directory);
   await withLevel(directory, async () => {});
-  assert.equal((await start(directory)).isUpgraded, true);
+  assert.equal((await start(directory)).isChecked, true);
+});
+
+test('a directory counts as recently upgraded for a day, across restarts', async (t) => {
+  const directory = await directoryFor(t);
+  const isRecentAfterStart = async () => {
+    await (await LevelEngine.open({ directory, observer: SILENT })).close();
+    return isRecentlyUpgraded(directory, new SystemClock());
+  };
+  assert.equal(await isRecentAfterStart(), false);
+  await withLevel(directory, async () => {});
+  assert.equal(await isRecentAfterStart(), true);
+  assert.equal(await isRecentAfterStart(), true);
+  const yesterday = new Date(Date.now() - 25 * 3_600_000);
+  await utimes(join(directory, 'UPGRADED'), yesterday, yesterday);
+  assert.equal(await isRecentAfterStart(), false);
 });

@@ -17,6 +17,7 @@ import { openFailure } from './engine-errors.ts';
 import { isMissing, writeDurably } from './files.ts';
 import { identKey } from './keys.ts';
 import { LevelEngine, type LevelEngineOptions, tuningFor } from './level-engine.ts';
+import { upgradedAt } from './level-files/order-marker.ts';
 import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
 import { openLogFiles } from './segment-log/log-files.ts';
@@ -31,6 +32,7 @@ import { TallyFile } from './tally.ts';
 const LOSS_NOTE = 'LOSS';
 /** Before-images leave a tenth of the volume free, or this much of a larger one. */
 const RESERVED_BYTES_MAX = 1024 * 1024 * 1024;
+const RECENT_MS = 24 * 3_600_000;
 
 export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss' | 'maySpill'> {
   readonly clock: Clock;
@@ -94,6 +96,15 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     for (const part of opened) await part.close();
     throw openFailure(directory, cause);
   }
+}
+
+/**
+ * True for a day after an older version last used the directory. What that version misread shows
+ * only when replicas are compared, and a restart must not cancel the comparison (ADR 0036).
+ */
+export async function isRecentlyUpgraded(directory: string, clock: Clock): Promise<boolean> {
+  const wallMs = await upgradedAt(directory);
+  return wallMs !== undefined && clock.wallNow() - wallMs < RECENT_MS;
 }
 
 /** Unknown free space counts as enough. */

@@ -15,7 +15,7 @@ import { leftoversOfFirstStart } from '../level-files/first-start.ts';
 import { keepInfoLogs } from '../level-files/info-log.ts';
 import { inspectFiles } from '../level-files/inspection.ts';
 import { findRepairs } from '../level-files/misordered-keys.ts';
-import { isMarkedOrdered, markOrdered } from '../level-files/order-marker.ts';
+import { isMarkedOrdered, markOrdered, markUpgraded } from '../level-files/order-marker.ts';
 import { LevelDatabase, type LevelDatabaseOptions } from './level-database.ts';
 
 export interface OpenOptions extends LevelDatabaseOptions {
@@ -25,11 +25,6 @@ export interface OpenOptions extends LevelDatabaseOptions {
    * opened, which removes the traces. Without it such a database is refused as damaged.
    */
   readonly onLoss?: (reason: string) => Promise<void>;
-  /**
-   * The directory was last used by a version that could misorder keys. What it misread, or a delete
-   * that it lost, shows only when replicas are compared.
-   */
-  readonly onUpgrade?: () => void;
 }
 
 /** Fails with a MatrixError that tells the operator what to do. */
@@ -85,13 +80,13 @@ async function requireIntact(files: DatabaseFiles, { onLoss }: OpenOptions): Pro
 
 async function repairsFor(files: DatabaseFiles, options: OpenOptions): Promise<WriteOperation[]> {
   if (await isMarkedOrdered(files)) return [];
-  const { directory, observer, onUpgrade } = options;
+  const { directory, observer } = options;
   const bytes = files.manifest.tables.reduce((sum, { size }) => sum + size, 0);
   observer.log.info({ directory, bytes }, 'Checking LevelDB for misordered keys');
   const repairs = await findRepairs(files);
   if (repairs.length > 0) {
     observer.log.warn({ directory, keys: repairs.length }, 'Repairing misordered keys');
   }
-  onUpgrade?.();
+  await markUpgraded(directory);
   return repairs;
 }

@@ -1,27 +1,44 @@
-// A file that says that the database has no misordered keys (ADR 0036). It names the manifest that
-// was current then. LevelDB starts a new manifest whenever it is opened, so the marker becomes
-// invalid when an older version of MatrixKV runs on the directory.
+// Two files that record the check for misordered keys (ADR 0036).
 
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMissing, writeDurably } from '../files.ts';
 import { currentManifest, type DatabaseFiles } from './database-files.ts';
 
-const NAME = 'ORDERED';
+/**
+ * Names the manifest that is known to be in order. LevelDB starts a new manifest whenever it is
+ * opened, so the marker becomes invalid when an older version of MatrixKV runs on the directory.
+ */
+const ORDERED = 'ORDERED';
+/** Its modification time is that of the last check. */
+const UPGRADED = 'UPGRADED';
 
 export async function isMarkedOrdered({
   directory,
   manifestName,
 }: DatabaseFiles): Promise<boolean> {
-  try {
-    return (await readFile(join(directory, NAME), 'latin1')) === manifestName;
-  } catch (error) {
-    if (isMissing(error)) return false;
-    throw error;
-  }
+  return (await unlessMissing(readFile(join(directory, ORDERED), 'latin1'))) === manifestName;
 }
 
 /** Call this after each open. A crash before it only repeats the check. */
 export async function markOrdered(directory: string): Promise<void> {
-  await writeDurably(join(directory, NAME), await currentManifest(directory));
+  await writeDurably(join(directory, ORDERED), await currentManifest(directory));
+}
+
+export function markUpgraded(directory: string): Promise<void> {
+  return writeDurably(join(directory, UPGRADED), '');
+}
+
+/** The wall time at which the directory was taken over from an older version, if it ever was. */
+export async function upgradedAt(directory: string): Promise<number | undefined> {
+  return (await unlessMissing(stat(join(directory, UPGRADED))))?.mtimeMs;
+}
+
+async function unlessMissing<Result>(reading: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (isMissing(error)) return undefined;
+    throw error;
+  }
 }
