@@ -257,3 +257,20 @@ for (const [way, logEntriesMax] of [
     assert.deepEqual(cluster.failures, []);
   });
 }
+
+test('a full follower aborts a smaller snapshot that does not fit, and accepts a later one', async () => {
+  const { cluster, measure, followers } = await onVolumes({ logEntriesMax: 20 });
+  const [full] = followers;
+  assert.ok(full);
+  const keys = Array.from({ length: 60 }, (_, n) => `k${n}`);
+  await cluster.fill(keys, VALUE);
+  await cluster.until(() => full.store.shard(1)?.keys === 61, 'it has all keys');
+  await measure(full, 94);
+  await cluster.put('b', 'v');
+  for (const key of keys.slice(0, 30)) assert.equal(await write(cluster, key, undefined), 'done');
+  await cluster.run(10_000);
+  assert.equal(full.store.shard(1)?.keys, 61);
+  assert.equal(await cluster.stagedKeys(full.storeId), 0);
+  for (const key of keys.slice(30)) assert.equal(await write(cluster, key, undefined), 'done');
+  await cluster.until(() => full.store.shard(1)?.keys === 2, 'it has the deletes');
+});

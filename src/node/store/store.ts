@@ -48,6 +48,7 @@ import { SnapshotSender, type SnapshotStream } from './snapshots/snapshot-sender
 import { AppendAdmission } from './space/append-admission.ts';
 import { checkLimits, STORE_LIMITS, type StoreLimits } from './space/limits.ts';
 import { LogBudget } from './space/log-budget.ts';
+import { SnapshotAdmission } from './space/snapshot-admission.ts';
 import { SpaceReclaimer } from './space/space-reclaimer.ts';
 import { Splitter } from './splits/splitter.ts';
 import type { StoreContext } from './store-context.ts';
@@ -95,6 +96,7 @@ export class Store implements LocalStore {
   readonly #appends: AppendAdmission;
   readonly #requests: Requests;
   readonly #sender: SnapshotSender;
+  readonly #incoming: SnapshotAdmission;
   readonly #receiver: SnapshotReceiver;
   readonly #hashes: HashChecks;
   readonly #reclaimer: SpaceReclaimer;
@@ -149,7 +151,8 @@ export class Store implements LocalStore {
 
     // What keeps them whole and small.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
-    this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission, space });
+    this.#incoming = new SnapshotAdmission({ ...context, admission, space });
+    this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission: this.#incoming });
     this.#hashes = new HashChecks(context);
     this.#reclaimer = new SpaceReclaimer({ ...context, space });
     this.#logs = new LogBudget({ ...context, limits, loop });
@@ -425,8 +428,8 @@ export class Store implements LocalStore {
       },
       maybeStale: (shardId) => listener.onMaybeStale(shardId),
       replicaDropped: (shardId) => {
-        const parts = [this.#logs, this.#splitter, this.#hibernation, this.#hashes, this.#appends];
-        for (const part of parts) part.forget(shardId);
+        const parts = [this.#logs, this.#splitter, this.#hibernation, this.#hashes];
+        for (const part of [...parts, this.#appends, this.#incoming]) part.forget(shardId);
       },
       replicaDamaged: (replica, found) => this.#lifecycle.quarantine(replica, found),
       recordDamaged: (shardId, error) => this.#lifecycle.recordDamaged(shardId, error),

@@ -8,7 +8,6 @@
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
-import type { SpaceAccount } from '../../../kernel/disk-level.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../kernel/ids.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
@@ -23,14 +22,13 @@ import { requireRemembered } from '../replicas/forgotten-replicas.ts';
 import type { Lifecycle } from '../replicas/lifecycle.ts';
 import { type SweepOptions, sweepRanges } from '../replicas/range-sweep.ts';
 import { clearStaging, putFilling, putStaging } from '../replicas/staging.ts';
-import type { WriteAdmission } from '../requests/write-admission.ts';
+import type { SnapshotAdmission } from '../space/snapshot-admission.ts';
 import type { StoreContext } from '../store-context.ts';
 
 export interface SnapshotReceiverOptions
   extends SweepOptions,
     Pick<StoreContext, 'clock' | 'host' | 'storeId' | 'enqueue' | 'nextTurn'> {
-  readonly admission: Pick<WriteAdmission, 'isDiskFull'>;
-  readonly space: SpaceAccount;
+  readonly admission: Pick<SnapshotAdmission, 'admits' | 'admitsChunk'>;
   readonly lifecycle: Pick<Lifecycle, 'forSnapshot' | 'installed'>;
 }
 
@@ -113,16 +111,13 @@ export class SnapshotReceiver {
   }
 
   #admit(header: SnapshotHeader): void {
-    const { host, admission, space } = this.#options;
+    const { host } = this.#options;
     const { id } = header.meta;
     if (this.#isStopped) throw refusal(header, 'the store is stopping');
     if (this.#incoming.has(id) || host.claimOf(id) !== undefined) {
       throw refusal(header, 'the shard is busy here');
     }
     this.#checkWanted(header);
-    if (admission.isDiskFull && space.check('reclaim', header.sizeBytes) !== 'free') {
-      throw refusal(header, 'the disk has no space to stage it');
-    }
   }
 
   /** Asked before the first chunk and after the last: much may happen in between. */
@@ -131,18 +126,10 @@ export class SnapshotReceiver {
     if (objection !== undefined) throw refusal(header, objection);
   }
 
-  /** A follower that fell behind on a full disk learns of deletes in no other way. */
-  #shrinksReplica({ meta, sizeBytes }: SnapshotHeader): boolean {
-    const replica = this.#options.host.get(meta.id);
-    return replica !== undefined && sizeBytes !== undefined && sizeBytes < replica.sizeBytes;
-  }
-
   #objection(header: SnapshotHeader): string | undefined {
     const { meta, to } = header;
     const { host, engine, storeId, admission } = this.#options;
-    if (admission.isDiskFull && !this.#shrinksReplica(header)) {
-      return `the disk of store ${storeId()} is nearly full`;
-    }
+    if (!admission.admits(header)) return `the disk of store ${storeId()} is nearly full`;
     const replica = host.get(meta.id);
     if (replica?.isInstalling === true) return 'another one is being installed';
     if (meta.id === PROPHET_SHARD) {
@@ -189,8 +176,8 @@ export class SnapshotReceiver {
     chunks: AsyncIterable<Uint8Array>,
     operationsOf: (part: ReceivedPart) => readonly WriteOperation[],
   ): Promise<void> {
-    const { submit, host, space } = this.#options;
-    const use = this.#shrinksReplica(header) ? 'reclaim' : 'replication';
+    const { submit, host, admission } = this.#options;
+    let receivedBytes = 0;
     const writes: Promise<void>[] = [];
     try {
       for await (const part of wholeParts(header, chunks)) {
@@ -199,8 +186,10 @@ export class SnapshotReceiver {
         if (host.claimOf(header.meta.id) !== 'snapshot') {
           throw refusal(header, 'the shard has moved on');
         }
-        if (space.check(use) === 'used') throw refusal(header, 'the disk has filled up');
-        space.charge(part.chunk.length);
+        receivedBytes += part.chunk.length;
+        if (!admission.admitsChunk(header, { chunkBytes: part.chunk.length, receivedBytes })) {
+          throw refusal(header, 'the disk has no space for it');
+        }
         const write = submit(operationsOf(part));
         write.catch(() => {}); // It is waited for when its turn comes, and in the end.
         writes.push(write);
