@@ -14,7 +14,7 @@ const EXPECTED: readonly string[] = [
   'Many stores are down, replicas are not made up',
   // Disks are filled.
   'Disk is nearly full: delete keys or enlarge the volume',
-  'Disk has no space even for deletes: enlarge the volume',
+  'Disk is too full for deletes: enlarge the volume',
 ];
 
 const nothing = (): void => {};

@@ -155,7 +155,7 @@ export class DiskWatch {
     this.#isOutOfSpace = isOut;
     const { observer, onOutOfSpace } = this.#options;
     const fields = { ...this.space };
-    if (isOut) observer.log.error(fields, 'Disk has no space even for deletes: enlarge the volume');
+    if (isOut) observer.log.error(fields, 'Disk is too full for deletes: enlarge the volume');
     else observer.log.info(fields, 'Disk has space for deletes again');
     onOutOfSpace(isOut);
   }
