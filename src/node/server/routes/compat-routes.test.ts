@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { queryObjects } from 'node:v8';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { startTestServer } from '../memory-services-suite.ts';
@@ -197,4 +198,18 @@ test('local is set by any text but the empty one, and no shards are an empty lis
   }
   const all = await (await fetch('/shards?local=')).json();
   assert.partialDeepStrictEqual(all, { shards: [{ 'shard-id': 4, start: '', end: '' }] });
+});
+
+test('/set does not keep the ignored fields of its body while it waits', async () => {
+  const { fetch, kv } = await startTestServer();
+  const release = kv.hold();
+  const before = queryObjects(Object, { format: 'count' });
+  const called = kv.nextCall();
+  const body = `{"key":"k","value":"v","ignored":[${'{},'.repeat(30_000)}{}]}`;
+  const response = fetch('/set', { method: 'POST', body });
+  await called;
+  const added = queryObjects(Object, { format: 'count' }) - before;
+  release();
+  assert.equal((await response).status, 200);
+  assert.ok(added < 20_000, `${added} objects`);
 });

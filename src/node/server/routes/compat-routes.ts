@@ -66,16 +66,20 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
 }
 
 async function set(kv: KvService, limits: ServerLimits, request: RouteRequest): Promise<Answer> {
-  const body = parseJsonObject(request.body);
-  const text = stringField(body, 'key');
+  const { text, value } = readSetBody(request.body);
   const key = utf8(text);
-  const value = utf8(stringField(body, 'value'));
   checkKey(key);
   checkValue(value, limits);
   refuseUnlessApplied(
     await kv.put({ key, value, ...preconditionIn(request.headers) }, request.context),
   );
   return jsonAnswer({ key: text, error: '' });
+}
+
+/** Separate from `set`, which would keep the ignored fields in memory while it waits. */
+function readSetBody(bytes: Uint8Array): { readonly text: string; readonly value: Uint8Array } {
+  const body = parseJsonObject(bytes);
+  return { text: stringField(body, 'key'), value: utf8(stringField(body, 'value')) };
 }
 
 async function remove(kv: KvService, request: RouteRequest): Promise<Answer> {
