@@ -1,16 +1,16 @@
 // Filters the bytes of a stream of length-prefixed messages before anything buffers them. Frames
 // and gRPC have the same prefix: a kind in one byte and a length in four.
 //
-// A message that the receiver has no memory for is split into one message for each top-level
-// protobuf field, which means the same for a list of operations. A field that is still too large is
-// discarded as it arrives, so it fails alone and the stream continues.
+// A message that the receiver has no memory for is split between its top-level protobuf fields,
+// which means the same for a list of operations. A field that is still too large is discarded as it
+// arrives, so it fails alone and the stream continues.
 
 import { DecodeError } from '../kernel/byte-codec.ts';
 import { HEAD_BYTES, MESSAGE_BYTES_MAX } from './frame-reader.ts';
 import type { Intake } from './link.ts';
 
 /** Smaller messages pass without asking. */
-const SMALL_BYTES = 8 * 1024;
+export const SMALL_BYTES = 8 * 1024;
 /** Enough for a field's tag and length, and for a number at the start of its content. */
 const FIELD_START_BYTES = 32;
 const VARINT_BYTES_MAX = 10;
@@ -58,7 +58,7 @@ export class MessageLimiter {
         break;
       } else if (this.#splitBytes > 0) {
         flush();
-        this.#beginField(bytes.subarray(at, at + this.#startBytes()));
+        this.#beginField(bytes.subarray(at, at + this.#splitBytes));
       } else if (!this.#beginMessage(bytes, at)) {
         flush();
         at += HEAD_BYTES;
@@ -97,7 +97,8 @@ export class MessageLimiter {
 
   #beginField(start: Buffer): void {
     const { kind, intake, pass } = this.#options;
-    const { headBytes, bytes } = measureField(start);
+    const { headBytes, bytes: firstBytes } = measureField(start);
+    const bytes = withSmallFields(start, firstBytes);
     if (bytes > this.#splitBytes) throw new DecodeError('A field is longer than its message');
     this.#splitBytes -= bytes;
     this.#leftBytes = bytes;
@@ -118,19 +119,37 @@ export class MessageLimiter {
   }
 }
 
+/**
+ * Adds the fields that follow while the total stays small. A message for each field of two bytes
+ * would take a hundred times their memory.
+ */
+function withSmallFields(arrived: Buffer, firstBytes: number): number {
+  let bytes = firstBytes;
+  while (bytes < SMALL_BYTES && bytes + FIELD_START_BYTES <= arrived.length) {
+    const next = bytes + measureField(arrived, bytes).bytes;
+    if (next > Math.min(SMALL_BYTES, arrived.length)) break;
+    bytes = next;
+  }
+  return bytes;
+}
+
 /** The size of the field that starts here, and of the part before its content. */
-function measureField(start: Buffer): { readonly headBytes: number; readonly bytes: number } {
-  const tag = readVarint(start, 0);
+function measureField(
+  start: Buffer,
+  at = 0,
+): { readonly headBytes: number; readonly bytes: number } {
+  const tag = readVarint(start, at);
+  const tagBytes = tag.end - at;
   switch (tag.value % 8) {
     case WIRE_TYPES.varint:
-      return { headBytes: tag.end, bytes: readVarint(start, tag.end).end };
+      return { headBytes: tagBytes, bytes: readVarint(start, tag.end).end - at };
     case WIRE_TYPES.fixed64:
-      return { headBytes: tag.end, bytes: tag.end + 8 };
+      return { headBytes: tagBytes, bytes: tagBytes + 8 };
     case WIRE_TYPES.fixed32:
-      return { headBytes: tag.end, bytes: tag.end + 4 };
+      return { headBytes: tagBytes, bytes: tagBytes + 4 };
     case WIRE_TYPES.bytes: {
       const { value, end } = readVarint(start, tag.end);
-      return { headBytes: end, bytes: end + value };
+      return { headBytes: end - at, bytes: end - at + value };
     }
     default:
       throw new DecodeError(`Unknown wire type ${tag.value % 8}`);
@@ -147,7 +166,8 @@ function firstNumberOf(content: Buffer): number {
 
 function readVarint(bytes: Buffer, at: number): { readonly value: number; readonly end: number } {
   let value = 0;
-  for (const [index, byte] of bytes.subarray(at, at + VARINT_BYTES_MAX).entries()) {
+  for (let index = 0; index < VARINT_BYTES_MAX && at + index < bytes.length; index += 1) {
+    const byte = bytes[at + index] ?? 0;
     value += (byte & 0x7f) * 2 ** (7 * index);
     if (byte < 0x80) return { value, end: at + index + 1 };
   }
