@@ -88,6 +88,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
       'first-bytes.ts': ['node:net'],
       'frame-socket.ts': ['node:net'],
       'grpc-intake.ts': ['node:events', 'node:http2'],
+      'inflation-check.ts': ['node:zlib'],
       'server-ports.ts': ['node:events', 'node:http2'],
       'tcp-streams.ts': ['node:net'],
     },

@@ -4,6 +4,7 @@
 import type { EventEmitter } from 'node:events';
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import { DecodeError } from '../kernel/byte-codec.ts';
+import { InflationCheck } from './inflation-check.ts';
 import type { Intake } from './link.ts';
 import { MessageLimiter } from './message-limiter.ts';
 
@@ -18,10 +19,12 @@ export function limitMessages(stream: ServerHttp2Stream, intake?: Intake): void 
   const emitter: EventEmitter = stream;
   const listeners = emitter.listeners('data');
   if (listeners.length === 0) return;
+  const inflation = intake === undefined ? new InflationCheck() : undefined;
   const limiter = new MessageLimiter({
     intake: intake ?? NO_MEMORY,
     kind: intake && UNCOMPRESSED,
     pass: (bytes) => {
+      inflation?.push(bytes);
       for (const listener of listeners) listener.call(stream, bytes);
     },
   });
