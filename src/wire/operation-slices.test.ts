@@ -37,7 +37,11 @@ test('the slices of a frame together are what the generated codec decodes', () =
   assert.ok(slices.every((slice) => slice.operations.length < 1500));
   assert.deepEqual(
     slices.flatMap((slice) => slice.operations),
-    OperateRequest.decode(frame).operations.map((one) => ({ ...one, error: undefined })),
+    OperateRequest.decode(frame).operations.map((one) => ({
+      ...one,
+      bytes: Operation.encode(one).length,
+      error: undefined,
+    })),
   );
 });
 

@@ -29,6 +29,8 @@ export interface OperationSlice {
 }
 
 export interface ReadOperation extends Operation {
+  /** Its encoded size. Keys and values are views that keep these bytes in memory. */
+  readonly bytes: number;
   /** Set when decoding stopped at a limit. The operation is incomplete and must not run. */
   error: MatrixError | undefined;
 }
@@ -66,6 +68,7 @@ function readLimitedOperation(reader: MessageReader): ReadOperation {
     timeoutMs: 0,
     request: { case: undefined },
     session: undefined,
+    bytes: end - reader.position,
     error: undefined,
   };
   reader.beginRequest();

@@ -43,33 +43,42 @@ export function http(url: string, line: string, body = ''): Promise<string> {
   });
 }
 
+export function framed(message: Uint8Array, { isCompressed = false } = {}): Buffer {
+  const body = isCompressed ? gzipSync(message, { level: 1 }) : message;
+  const prefix = Buffer.from([Number(isCompressed), 0, 0, 0, 0]);
+  prefix.writeUInt32BE(body.length, 1);
+  return Buffer.concat([prefix, body]);
+}
+
 /** One HTTP/2 connection for unary gRPC calls. */
 export class GrpcConnection {
   readonly #session;
 
   constructor(url: string) {
-    this.#session = connect(url, { maxSessionMemory: 1024 });
+    this.#session = connect(url, { maxSessionMemory: 4096 });
     this.#session.on('error', () => {}); // Each open call reports it.
   }
 
   /** An error without the trailer of MatrixKV is reported as `status N`. */
   call(path: string, message: Uint8Array, { isCompressed = false } = {}): Promise<string> {
+    return this.send(path, framed(message, { isCompressed }));
+  }
+
+  /** The same for a message that has its prefix. */
+  send(path: string, body: Buffer): Promise<string> {
     const stream = this.#session.request({
       ':method': 'POST',
       ':path': path,
       'content-type': 'application/grpc',
       te: 'trailers',
-      ...(isCompressed ? { 'grpc-encoding': 'gzip' } : {}),
+      ...(body[0] === 1 ? { 'grpc-encoding': 'gzip' } : {}),
     });
-    const body = isCompressed ? gzipSync(message, { level: 1 }) : message;
-    const prefix = Buffer.from([Number(isCompressed), 0, 0, 0, 0]);
-    prefix.writeUInt32BE(body.length, 1);
-    stream.end(Buffer.concat([prefix, body]));
+    stream.end(body);
     return new Promise((resolve, reject) => {
       const take = (headers: IncomingHttpHeaders): void => {
         if (headers['grpc-status'] === undefined) return;
         resolve(resultOf(headers));
-        stream.close();
+        stream.destroy();
       };
       stream.on('response', take).on('trailers', take).on('error', reject).resume();
       stream.on('close', () => reject(new Error('Stream closed without a status')));

@@ -29,6 +29,8 @@ export interface CallContext {
   readonly session?: SessionStamp;
   /** The memory for the result of a get or a scan. Without it the result is not counted. */
   readonly budget?: ReadBudget | undefined;
+  /** Counts memory that the decoded request takes beyond its bytes, or throws OVERLOADED. */
+  readonly ticket?: { charge(bytes: number): void } | undefined;
   /** Another node carried the request out: whoever goes there next time spares a hop. */
   readonly onPassedOn?: (place: Place) => void;
 }

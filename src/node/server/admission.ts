@@ -277,11 +277,16 @@ export class Ticket implements Admitted {
 
   /** Counts more bytes of an incomplete request, or throws OVERLOADED. */
   grow(bytes: number): void {
+    this.charge(bytes);
+    this.expectMore();
+  }
+
+  /** Counts more memory for this request, or throws OVERLOADED. */
+  charge(bytes: number): void {
     assert(this.#holders > 0, 'A ticket that was released grows');
     const account = this.#account;
     this.#admission.takeBytes(bytes, { total: this.#bytes + bytes, account });
     this.#bytes += bytes;
-    this.expectMore();
   }
 
   /** The client has made progress, and has yet to send the rest of the request. */

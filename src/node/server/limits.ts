@@ -19,6 +19,9 @@ const VALUE_BYTES_CEILING = 8 * MIB;
 export const JSON_BYTES_PER_BYTE = 6;
 const JSON_FRAME_BYTES = 1024;
 
+/** The heap that a write of a batch takes while it is in flight. Its encoding can have 7 bytes. */
+export const BATCH_WRITE_BYTES = 256;
+
 /** The budget of a process without a memory limit is that of one with this limit. */
 const MEMORY_BYTES_DEFAULT = 1024 * MIB;
 /** A larger budget would only lengthen queues. */
@@ -69,10 +72,11 @@ export function serverLimits(config: LimitsConfig): ServerLimits {
   const { valueBytesMax, requestsMax } = config;
   const memoryBytes = Math.min(config.memoryBytes ?? MEMORY_BYTES_DEFAULT, MEMORY_BYTES_MAX);
   const limits = { ...DEFAULT_SERVER_LIMITS, valueBytesMax, requestsInFlightMax: requestsMax };
+  const largest = batchBodyBytesMax(limits) + BATCH_WRITES_MAX * BATCH_WRITE_BYTES;
   return {
     ...limits,
     // The largest legal request always fits.
-    bodyBytesInFlightMax: Math.max(memoryBytes / MEMORY_PER_BODY_BYTE, batchBodyBytesMax(limits)),
+    bodyBytesInFlightMax: Math.max(memoryBytes / MEMORY_PER_BODY_BYTE, largest),
     responseBytesInFlightMax: memoryBytes / MEMORY_PER_RESPONSE_BYTE,
   };
 }

@@ -7,7 +7,6 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Place } from '../../../kernel/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { toErrorMessage } from '../../../wire/error-codec.ts';
-import type { BatchWrite } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   OperateResponseInit,
   Operation,
@@ -150,7 +149,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     };
     try {
       if (operation.error !== undefined) throw operation.error;
-      ticket = this.#account.enter(bytesOf(operation));
+      ticket = this.#account.enter(operation.bytes);
       this.#perform(operation, ticket).then(answer, fail);
     } catch (error) {
       fail(error);
@@ -184,12 +183,13 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
   }
 
-  #contextOf({ timeoutMs, session }: Operation, { reads }: Ticket): CallContext {
+  #contextOf({ timeoutMs, session }: Operation, ticket: Ticket): CallContext {
     const { clock, limits } = this.#options;
     const wanted = timeoutMs === 0 ? limits.timeoutDefaultMs : timeoutMs;
     return {
       deadline: clock.now() + Math.min(wanted, limits.timeoutMaxMs),
-      budget: reads,
+      budget: ticket.reads,
+      ticket,
       onPassedOn: (place) => this.#placesToTell.set(place.start, place),
       ...(session === undefined ? {} : { session: fromSession(session) }),
     };
@@ -218,26 +218,6 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
     return isFree;
   }
-}
-
-/** What the operation holds in memory until it is answered. */
-function bytesOf({ request }: Operation): number {
-  switch (request.case) {
-    case 'put':
-    case 'delete':
-      return writeBytes(request);
-    case 'get':
-      return request.value.key.length;
-    case 'batch':
-      return request.value.writes.reduce((sum, { write }) => sum + writeBytes(write), 0);
-    default:
-      return 0;
-  }
-}
-
-function writeBytes(write: BatchWrite['write']): number {
-  if (write.case === undefined) return 0;
-  return write.value.key.length + (write.case === 'put' ? write.value.value.length : 0);
 }
 
 function answerBytes(result: Result): number {

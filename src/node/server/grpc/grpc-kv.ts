@@ -21,6 +21,7 @@ import { fromBatchWrite, fromPutRequest, fromWriteRequest } from '../../../wire/
 import type { CallContext, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
 import {
+  BATCH_WRITE_BYTES,
   checkBatch,
   checkBound,
   checkKey,
@@ -57,6 +58,7 @@ export class GrpcKv {
   batch({ writes }: BatchRequest, context: CallContext): Promise<BatchResult> {
     const plain = writes.map(fromBatchWrite);
     checkBatch(plain, this.#limits);
+    context.ticket?.charge(plain.length * BATCH_WRITE_BYTES);
     return this.#kv.batch(plain, context);
   }
 

@@ -74,7 +74,8 @@ export class UnaryRunner {
    * The node's own timeout does not end a read in a moving queue: a client that reads its responses
    * waits as long as its own deadline allows.
    */
-  async #attempt(rpc: Rpc, call: UnaryCall, { reads }: Ticket): Promise<object> {
+  async #attempt(rpc: Rpc, call: UnaryCall, ticket: Ticket): Promise<object> {
+    const { reads } = ticket;
     const { clock } = this.#options;
     const { signal } = call.abort;
     let now = clock.now();
@@ -82,7 +83,7 @@ export class UnaryRunner {
     let timeoutMs = this.#bounded(call.timeoutMs);
     for (;;) {
       try {
-        const context = { deadline: now + timeoutMs, signal, budget: reads };
+        const context = { deadline: now + timeoutMs, signal, budget: reads, ticket };
         return await withinDeadline(rpc.run(call.request, context), {
           clock,
           timeoutMs,

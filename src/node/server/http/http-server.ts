@@ -326,7 +326,7 @@ async function serve(options: Exchange & { readonly runner: RouteRunner }): Prom
     headers: request.headers,
     body: request.body instanceof Uint8Array ? request.body : EMPTY,
     abort,
-    budget: ticket?.reads,
+    ticket,
   });
   const { body } = answer;
   const bytes = typeof body === 'string' ? Buffer.byteLength(body) : (body?.length ?? 0);

@@ -169,7 +169,7 @@ export class PlainConnection {
       params: {},
       headers: request.headers,
       abort: this.#abort,
-      budget: ticket?.reads,
+      ticket,
       body: request.bodyBytes === 0 ? EMPTY : bytes.subarray(request.headBytes),
     };
     void this.#service.runner.run(route, call).then((answer) => {

@@ -8,7 +8,7 @@ import type { JsonObject } from '../../../kernel/json-reader.ts';
 import type { BatchResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
 import { describeVersion } from '../../../kernel/kv-types.ts';
 import type { KvService } from '../../routing/services.ts';
-import { batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
+import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
 import { bytesFromJson } from './byte-text.ts';
 import { errorAnswer } from './http-errors.ts';
 import { allowFields, idField, objectsField, parseJsonObject, stringField } from './json-body.ts';
@@ -33,6 +33,7 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
         }
         const writes = parseBatch(body);
         checkBatch(writes, limits);
+        context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
         const result = await kv.batch(writes, context);
         return result.applied ? jsonAnswer(result) : preconditionFailed(result);
       },

@@ -5,7 +5,8 @@
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import { NOT_YET, type Reservation } from '../budget/reservation.ts';
+import type { Ticket } from '../admission.ts';
+import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
 import { errorAnswer } from './http-errors.ts';
@@ -31,7 +32,7 @@ export interface IncomingCall {
   readonly body: Uint8Array;
   /** Aborted by the server when the client goes away, and here when waiting ends. */
   readonly abort: AbortController;
-  readonly budget?: Reservation | undefined;
+  readonly ticket?: Ticket | undefined;
 }
 
 interface FailureDetails {
@@ -65,7 +66,8 @@ export class RouteRunner {
       if (route.query !== 'any') query.allowOnly([...route.query, 'timeout']);
       if (route.kind === 'write') checkWholeBody(call.headers, call.body);
       const timeoutMs = timeoutOf(query, call.headers, limits);
-      const { budget } = call;
+      const { ticket } = call;
+      const budget = ticket?.reads;
       if (budget !== undefined && route.isRaw !== true) budget.expansion = JSON_BYTES_PER_BYTE;
       request = {
         rawPath: pathOf(call.rawUrl),
@@ -73,7 +75,7 @@ export class RouteRunner {
         query,
         headers: call.headers,
         body: call.body,
-        context: { deadline: startedAt + timeoutMs, signal: call.abort.signal, budget },
+        context: { deadline: startedAt + timeoutMs, signal: call.abort.signal, budget, ticket },
       };
       answer = await withinDeadline(Promise.resolve(route.handle(request)), {
         clock,
@@ -84,7 +86,7 @@ export class RouteRunner {
     } catch (error) {
       if (error === NOT_YET) {
         // The time that the client takes to read earlier responses is not part of the timeout.
-        await call.budget?.turn;
+        await call.ticket?.reads?.turn;
         return this.run(route, call);
       }
       answer = this.#failure(route, error, { request });
