@@ -10,12 +10,20 @@ import { MatrixError } from '../../src/kernel/errors.ts';
 import { ScanRequest } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
 import { Operation } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
 import { PlainNodes } from './plain-nodes.ts';
-import { type Carrier, field, GrpcConnection, http, operate, repeat } from './raw-protocols.ts';
+import {
+  type Carrier,
+  field,
+  framed,
+  GrpcConnection,
+  http,
+  operate,
+  repeat,
+} from './raw-protocols.ts';
 
 const MIB = 1024 * 1024;
 const HEAP_MEGABYTES = 96;
-/** What one row may add to the resident size. Garbage counts until it is collected. */
-const GROWTH_BYTES_MAX = 128 * MIB;
+/** An idle node has about 140 MiB. Garbage counts until it is collected. */
+const RESIDENT_BYTES_MAX = 320 * MIB;
 const REQUESTS_MAX = 100;
 
 const KEY = 'k'.repeat(10 * 4096);
@@ -143,7 +151,7 @@ describe('ten times each limit', { timeout: 600_000 }, () => {
   before(async () => {
     nodes = await PlainNodes.prepare({
       nodes: 1,
-      flags: ['--max-requests', String(REQUESTS_MAX)],
+      flags: ['--max-requests', String(REQUESTS_MAX), '--memory', '64MiB'],
       start: { heapMegabytes: HEAP_MEGABYTES },
     });
     ({ pid } = await nodes.start(0));
@@ -158,11 +166,10 @@ describe('ten times each limit', { timeout: 600_000 }, () => {
     test(name, async (t) => {
       assert.ok(nodes.isRunning(0), 'The node has exited');
       await resetPeakBytes(pid);
-      const start = await readPeakBytes(pid);
       await run(t);
-      const growth = (await readPeakBytes(pid)) - start;
+      const peak = await readPeakBytes(pid);
       // NaN where the system does not report it.
-      assert.ok(!(growth > GROWTH_BYTES_MAX), `The node grew by ${Math.round(growth / MIB)} MiB`);
+      assert.ok(!(peak > RESIDENT_BYTES_MAX), `The node had ${Math.round(peak / MIB)} MiB`);
       assert.equal(await http(url, 'GET /v1/kv/k0'), '404 NOT_FOUND');
     });
   }
@@ -212,6 +219,37 @@ describe('ten times each limit', { timeout: 600_000 }, () => {
       assert.deepEqual(Object.keys(answers).sort(), ['1 OK', '1 OVERLOADED']);
     });
   }
+
+  row('frames: one frame with more tiny fields than fit into a request', async () => {
+    const frames = [Buffer.concat([repeat(field(15), 5e6), operation(1, 'Get', GET)])];
+    const answers = await operate({ address, carrier: 'frames', frames, answerCount: 1 });
+    assert.deepEqual(answers, { '1 OK': 1 });
+  });
+
+  row('gRPC: thirty values of 50 MiB at once, plain and with gzip', async (t) => {
+    const grpc = openGrpc(t);
+    const message = put('k0', 'v'.repeat(50 * MIB));
+    const bodies = [framed(message), framed(message, { isCompressed: true })];
+    for (const body of bodies) {
+      const calls = Array.from({ length: 30 }, () => grpc.send('/matrixkv.v1.KV/Put', body));
+      for (const result of await Promise.all(calls)) assert.match(result, /TOO_LARGE|OVERLOADED/);
+    }
+  });
+
+  row('gRPC: a prefix that announces ten times 64 MiB', async (t) => {
+    const prefix = Buffer.of(0, 0x28, 0, 0, 0);
+    assert.equal(await openGrpc(t).send('/matrixkv.v1.KV/Put', prefix), 'status 8');
+  });
+
+  row('gRPC: a health check, plain and with gzip', async (t) => {
+    const grpc = openGrpc(t);
+    const path = '/grpc.health.v1.Health/Check';
+    for (const isCompressed of [false, true]) {
+      const large = grpc.call(path, text(1, 'k'.repeat(10 * 8192)), { isCompressed });
+      await assert.rejects(large, /ENHANCE_YOUR_CALM/);
+      assert.equal(await grpc.call(path, text(1, 'matrixkv.v1.KV'), { isCompressed }), 'OK');
+    }
+  });
 
   row('HTTP and gRPC: requests in flight', async (t) => {
     const grpc = openGrpc(t);
