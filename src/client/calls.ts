@@ -19,6 +19,7 @@ import type { Question } from './requests.ts';
 
 interface CallContext {
   readonly clock: Clock;
+  readonly timers: Pick<Clock, 'after'>;
   readonly random: Random;
   readonly limits: ClientLimits;
   readonly nodes: Nodes;

@@ -12,6 +12,7 @@ import type {
   WriteResult,
 } from '../kernel/kv-types.ts';
 import { promised } from '../kernel/promised.ts';
+import { SharedTimers } from '../kernel/shared-timers.ts';
 import { Calls } from './calls.ts';
 import {
   type Bytes,
@@ -103,7 +104,8 @@ export class Client implements AsyncDisposable {
     const known = discover ? {} : { nodes: endpoints.length, places: 0 };
     const limits = { ...CLIENT_LIMITS, timeoutMs, ...given, ...known };
     const nodes = new Nodes({ endpoints, clock, dial, limits });
-    this.#calls = new Calls({ clock, random, limits, nodes, waitForReady });
+    const timers = new SharedTimers(clock);
+    this.#calls = new Calls({ clock, timers, random, limits, nodes, waitForReady });
     this.#pageItems = limits.scanPage;
   }
 

@@ -42,6 +42,8 @@ export interface RetryPolicy<Target, Answer> {
 
 export interface RetryContext {
   readonly clock: Clock;
+  /** For attempt timeouts, where a timer of the clock for each request costs too much. */
+  readonly timers?: Pick<Clock, 'after'>;
   readonly random: Random;
   readonly limits: RetryLimits;
 }
@@ -62,11 +64,13 @@ interface OpenAttempt<Target> extends Attempt {
   readonly target: Target;
 }
 
+const NONE: readonly never[] = [];
+
 export class Retry<Target, Answer> implements Attempts<Answer> {
   readonly #context: RetryContext;
   readonly #policy: RetryPolicy<Target, Answer>;
   /** Attempts without a result. Frozen when the request is over. */
-  #open: readonly OpenAttempt<Target>[] = [];
+  #open: readonly OpenAttempt<Target>[] = NONE;
   /** The open attempt that the loop waits for; the others are overdue. */
   #awaited: OpenAttempt<Target> | undefined;
   #overdueTimer: Timer | undefined;
@@ -138,7 +142,7 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
       call: undefined,
       interrupt: () => this.#moveOn(attempt),
     };
-    this.#open = [...this.#open, attempt];
+    this.#open = this.#open.length === 0 ? [attempt] : [...this.#open, attempt];
     promised(() => this.#policy.attempt(target, attempt)).then(
       (answer) => {
         this.#close(attempt);
@@ -152,10 +156,10 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
 
   /** Moves on when the attempt has made no progress for its timeout. */
   #watch(attempt: OpenAttempt<Target>, delayMs: number): void {
-    const { clock } = this.#context;
+    const { clock, timers = clock } = this.#context;
     // At the deadline the attempt fails by itself, and knows best what became of a write.
     if (clock.now() + delayMs >= attempt.deadline) return;
-    this.#overdueTimer = clock.after(delayMs, () => {
+    this.#overdueTimer = timers.after(delayMs, () => {
       const progressAt = attempt.call?.progressAt() ?? Number.NEGATIVE_INFINITY;
       const leftMs = Math.floor(progressAt + this.#attemptTimeoutMs - clock.now());
       if (leftMs > 0 && this.#isWanted()) this.#watch(attempt, leftMs);
@@ -198,7 +202,8 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
   }
 
   #close(attempt: OpenAttempt<Target>): void {
-    if (!this.#isOver) this.#open = this.#open.filter((open) => open !== attempt);
+    if (this.#isOver) return;
+    this.#open = this.#open.length === 1 ? NONE : this.#open.filter((open) => open !== attempt);
   }
 
   #stopWaiting(): void {

@@ -2,7 +2,7 @@
 // order answers come, by its deadline, or by the loss of the connection. Only a call whose frame
 // was never handed to the stream can say that nothing happened.
 
-import type { Attempt } from '../kernel/attempt.ts';
+import type { Attempt, RemoteCall } from '../kernel/attempt.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 
@@ -10,7 +10,7 @@ interface OpenCall<Answer> {
   readonly deadline: number;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: MatrixError) => void;
-  readonly attempt: Attempt | undefined;
+  attempt: Attempt | undefined;
   isSent: boolean;
 }
 
@@ -40,6 +40,10 @@ export class OpenCalls<Answer> {
     this.#address = options.address;
   }
 
+  get address(): string {
+    return this.#address;
+  }
+
   get size(): number {
     return this.#calls.size;
   }
@@ -53,13 +57,7 @@ export class OpenCalls<Answer> {
     const answer = new Promise<Answer>((resolve, reject) => {
       this.#calls.set(id, { deadline, resolve, reject, attempt, isSent: false });
     });
-    if (attempt !== undefined) {
-      attempt.call = {
-        address: this.#address,
-        progressAt: () => this.#progressAt(id),
-        cancel: () => this.#giveUp(id),
-      };
-    }
+    if (attempt !== undefined) attempt.call = new CallHandle(this, id);
     this.#expectExpiry(deadline);
     return { id, answer };
   }
@@ -116,6 +114,19 @@ export class OpenCalls<Answer> {
     this.#remove(id)?.reject(error);
   }
 
+  /** When the connection last moved data ahead of this call. */
+  progressAt(id: number): number {
+    return this.#progress.findLast(({ afterId }) => afterId < id)?.at ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** Rejects the call with TIMEOUT, unless it is settled. */
+  giveUp(id: number): void {
+    const call = this.#remove(id);
+    if (call === undefined) return;
+    const outcome = call.isSent ? 'unknown' : 'not-applied';
+    call.reject(new MatrixError('TIMEOUT', `No answer from ${this.#address}`, { outcome }));
+  }
+
   /** The connection is gone. `refusal` is why nothing that was not sent ever will be. */
   failAll(refusal: MatrixError): void {
     const calls = [...this.#calls.values()];
@@ -131,22 +142,15 @@ export class OpenCalls<Answer> {
 
   #remove(id: number): OpenCall<Answer> | undefined {
     const call = this.#calls.get(id);
-    if (this.#calls.delete(id) && this.#calls.size === 0) {
+    if (call === undefined) return undefined;
+    this.#calls.delete(id);
+    // Outgrown tables of the map outlive young collections, and would keep the whole request alive.
+    call.attempt = undefined;
+    if (this.#calls.size === 0) {
       this.#cancelExpiry();
       this.#onIdle?.();
     }
     return call;
-  }
-
-  #progressAt(id: number): number {
-    return this.#progress.findLast(({ afterId }) => afterId < id)?.at ?? Number.NEGATIVE_INFINITY;
-  }
-
-  #giveUp(id: number): void {
-    const call = this.#remove(id);
-    if (call === undefined) return;
-    const outcome = call.isSent ? 'unknown' : 'not-applied';
-    call.reject(new MatrixError('TIMEOUT', `No answer from ${this.#address}`, { outcome }));
   }
 
   #expectExpiry(at: number): void {
@@ -169,8 +173,31 @@ export class OpenCalls<Answer> {
     let next = Number.POSITIVE_INFINITY;
     for (const [id, call] of this.#calls) {
       if (call.deadline > now) next = Math.min(next, call.deadline);
-      else this.#giveUp(id);
+      else this.giveUp(id);
     }
     if (next !== Number.POSITIVE_INFINITY) this.#expectExpiry(next);
+  }
+}
+
+/** A class, because closures for each call cost more. */
+class CallHandle<Answer> implements RemoteCall {
+  readonly #calls: OpenCalls<Answer>;
+  readonly #id: number;
+
+  constructor(calls: OpenCalls<Answer>, id: number) {
+    this.#calls = calls;
+    this.#id = id;
+  }
+
+  get address(): string {
+    return this.#calls.address;
+  }
+
+  progressAt(): number {
+    return this.#calls.progressAt(this.#id);
+  }
+
+  cancel(): void {
+    this.#calls.giveUp(this.#id);
   }
 }

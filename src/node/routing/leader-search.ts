@@ -24,6 +24,7 @@ import type { ShardCall } from './shard-call.ts';
 /** What all operations of a node share. */
 export interface RoutingContext {
   readonly clock: Clock;
+  readonly timers: Pick<Clock, 'after'>;
   readonly random: Random;
   readonly limits: RoutingLimits;
   readonly localStore: () => LocalStore | undefined;

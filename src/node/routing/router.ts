@@ -20,6 +20,7 @@ import type { Observer } from '../../kernel/observer.ts';
 import { promised } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
 import { Retry } from '../../kernel/retry.ts';
+import { SharedTimers } from '../../kernel/shared-timers.ts';
 import { type Attempts, type SessionStamp, WriteSession } from '../../kernel/write-session.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
@@ -64,6 +65,7 @@ export class Router implements KvService, PlaceService {
     this.#prophet = prophet;
     this.#context = {
       clock,
+      timers: new SharedTimers(clock),
       random,
       limits,
       localStore,
