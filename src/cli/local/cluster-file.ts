@@ -20,7 +20,7 @@ import { CliError } from '../exit-codes.ts';
 const FORMAT = 1;
 const PEER_PORT_OFFSET = 1_000;
 const PORT_MAX = 65_535;
-const PROPHET_NODES_MAX = 3;
+export const PROPHET_NODES_MAX = 3;
 export const NODES_MAX = 32;
 
 export interface LocalNode {
@@ -35,6 +35,8 @@ export interface LocalCluster {
   readonly shardCapacityBytes: number;
   /** node0, node1, ... in this order. */
   readonly nodes: readonly LocalNode[];
+  /** The record that edited roles are compared with; undefined in files of earlier versions. */
+  readonly prophetMembers?: readonly string[] | undefined;
 }
 
 /** What was asked for; undefined: as it is, or the default. */
@@ -66,19 +68,25 @@ export function planCluster(wish: ClusterWish, existing: LocalCluster | undefine
   }
   // Prophet's members are fixed when the cluster is born: later nodes hold data only.
   const prophetCount = Math.min(PROPHET_NODES_MAX, known.length === 0 ? count : known.length);
+  const nodes = Array.from({ length: count }, (_, index) => ({
+    name: `node${index}`,
+    httpPort: port + index,
+    peerPort: port + PEER_PORT_OFFSET + index,
+    isProphet: known[index]?.isProphet ?? index < prophetCount,
+  }));
   return {
     clusterId: existing?.clusterId ?? newClusterId(),
     shardCapacityBytes:
       wish.shardCapacityBytes ??
       existing?.shardCapacityBytes ??
       CLUSTER_DEFAULTS.shardCapacityBytes,
-    nodes: Array.from({ length: count }, (_, index) => ({
-      name: `node${index}`,
-      httpPort: port + index,
-      peerPort: port + PEER_PORT_OFFSET + index,
-      isProphet: known[index]?.isProphet ?? index < prophetCount,
-    })),
+    nodes,
+    prophetMembers: existing === undefined ? prophetNamesOf(nodes) : existing.prophetMembers,
   };
+}
+
+export function prophetNamesOf(nodes: readonly LocalNode[]): readonly string[] {
+  return nodes.filter(({ isProphet }) => isProphet).map(({ name }) => name);
 }
 
 /** A new cluster in the place of another, of which it keeps the options and nothing else. */
@@ -156,7 +164,15 @@ function decodeCluster(json: JsonObject): LocalCluster {
     clusterId: stringIn(json, 'clusterId'),
     shardCapacityBytes: numberIn(json, 'shardCapacityBytes'),
     nodes,
+    prophetMembers: prophetMembersIn(json),
   };
+}
+
+function prophetMembersIn(json: JsonObject): readonly string[] | undefined {
+  const names: unknown = json['prophetMembers'];
+  if (names === undefined) return undefined;
+  if (Array.isArray(names) && names.every((name) => typeof name === 'string')) return names;
+  throw new Error('"prophetMembers" is not a list of node names');
 }
 
 function portIn(node: JsonObject, name: string): number {
@@ -205,6 +221,7 @@ function encodeCluster(cluster: LocalCluster) {
     format: FORMAT,
     clusterId: cluster.clusterId,
     shardCapacityBytes: cluster.shardCapacityBytes,
+    prophetMembers: cluster.prophetMembers,
     nodes: cluster.nodes.map(({ name, httpPort, peerPort, isProphet }) => ({
       name,
       httpPort,

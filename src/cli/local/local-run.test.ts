@@ -2,7 +2,7 @@
 // ends as the node's contract says.
 
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -408,4 +408,18 @@ test('of two starts at the same instant one runs and the other is refused', asyn
   winner?.interrupt();
   await winner?.ended;
   assert.ok(!(await readdir(join(directory, 'local'))).includes('supervisor.lock'));
+});
+
+test('an edit of the role prophet is rejected before any node starts', async () => {
+  const path = join(directory, 'local');
+  await mkdir(path);
+  await writeCluster(path, planCluster({ nodes: 2 }, undefined));
+  const file = join(path, 'cluster.json');
+  const edited = (await readFile(file, 'utf8')).replace('"prophet,data"', '"data"');
+  await writeFile(file, edited);
+  const running = await run();
+  running.interrupt();
+  await assert.rejects(running.ended, /set "roles" of node0 to "prophet,data"/);
+  assert.deepEqual(await readdir(path), ['cluster.json']);
+  assert.equal(await readFile(file, 'utf8'), edited);
 });

@@ -29,6 +29,7 @@ import {
 } from './messages.ts';
 import { describeExit, type NodeExit } from './node-process.ts';
 import { checkPorts } from './ports.ts';
+import { checkProphetMembers } from './prophet-members.ts';
 import { waitUntilReady } from './readiness.ts';
 import { waitForLeftovers } from './run-file.ts';
 import { STOP_GRACE_MS, Supervisor } from './supervisor.ts';
@@ -122,7 +123,10 @@ async function prepare(wish: LocalWish, terminal: Terminal): Promise<LocalRun> {
     );
   }
   const existing = await claimDirectory(directory);
-  const cluster = wish.isReset ? replaceCluster(wish, existing) : planCluster(wish, existing);
+  const planned = wish.isReset ? replaceCluster(wish, existing) : planCluster(wish, existing);
+  const { prophetMembers, warning } = checkProphetMembers(planned, clusterFileOf(directory));
+  if (warning !== undefined) terminal.note(warning);
+  const cluster = { ...planned, prophetMembers };
   const edits = wish.isReset ? [] : await findIgnoredEdits(directory, wish);
   for (const edit of edits) terminal.note(`${clusterFileOf(directory)}: ${edit}`);
   await checkPorts(cluster);
