@@ -11,6 +11,7 @@ import type { Random } from '../kernel/random.ts';
 import { Retry, type RetryPolicy } from '../kernel/retry.ts';
 import { Semaphore } from '../kernel/semaphore.ts';
 import { type SessionStamp, WriteSession } from '../kernel/write-session.ts';
+import { MESSAGE_BYTES_MAX } from '../wire/frame-reader.ts';
 import { type CallOptions, toNumber } from './item.ts';
 import type { ClientLimits } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';
@@ -39,6 +40,9 @@ interface Operation {
 
 /** No timer waits longer: more is as good as for ever. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
+/** Upper bounds of what the encoding adds to keys and values. */
+const CALL_OVERHEAD_BYTES = 256;
+const BATCH_WRITE_OVERHEAD_BYTES = 64;
 
 export class Calls {
   readonly #context: CallContext;
@@ -64,6 +68,7 @@ export class Calls {
     if (this.#closing !== undefined) {
       throw new MatrixError('UNAVAILABLE', 'The client is closed', { retry: 'no' });
     }
+    checkFitsInFrame(question);
     const { clock, limits } = this.#context;
     const { timeoutMs = limits.timeoutMs, signal } = options;
     const deadline = clock.now() + Math.min(toNumber('timeoutMs', timeoutMs), TIMER_MS_MAX);
@@ -113,6 +118,15 @@ export class Calls {
       },
     );
   }
+}
+
+/** Nodes reject smaller calls by their own limits. This one would only break each connection. */
+function checkFitsInFrame({ request, bytes }: Question<unknown>): void {
+  const writes = request.case === 'batch' ? (request.value.writes?.length ?? 0) : 0;
+  const callBytes = bytes + CALL_OVERHEAD_BYTES + writes * BATCH_WRITE_OVERHEAD_BYTES;
+  if (callBytes <= MESSAGE_BYTES_MAX) return;
+  const text = `Request has about ${callBytes} bytes, more than any node accepts`;
+  throw new MatrixError('TOO_LARGE', text);
 }
 
 const NOBODY: ReadonlySet<string> = new Set();

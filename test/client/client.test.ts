@@ -42,6 +42,22 @@ describe('Client', () => {
     assert.equal((await cluster.settle(kv.get('key')))?.text, 'a'.repeat(20_000));
   });
 
+  test('a call that cannot fit in a frame fails without being sent', async () => {
+    const cluster = await NodeCluster.start(1);
+    const kv = cluster.client('client', ['n1']);
+    const huge = Buffer.alloc(64 << 20);
+    const value = huge.subarray(32 << 20);
+    const calls: readonly (() => Promise<unknown>)[] = [
+      () => kv.put('x', huge),
+      () => kv.put('x', huge.subarray(8)),
+      () => kv.get(huge),
+      () => kv.batch(['a', 'b'].map((key) => ({ type: 'put', key, value }))),
+    ];
+    const expected = { code: 'TOO_LARGE', outcome: 'not-applied', retry: 'no', text: /any node/ };
+    for (const call of calls) await assert.rejects(cluster.settle(call()), expected);
+    assert.equal((await cluster.settle(kv.put('x', 'small'))).applied, true);
+  });
+
   test('compareAndSet() writes for the first and tells the second what is there', async () => {
     const cluster = await NodeCluster.start(3);
     const kv = cluster.client('client', ['n1']);
