@@ -7,6 +7,7 @@ const SIZE_UNITS: Readonly<Record<string, number>> = {
   kib: 2 ** 10,
   mib: 2 ** 20,
   gib: 2 ** 30,
+  tib: 2 ** 40,
   kb: 1e3,
   mb: 1e6,
   gb: 1e9,

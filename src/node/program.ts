@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { SystemClock } from '../kernel/clock.ts';
-import { formatHostPort } from '../kernel/quantity.ts';
+import { formatHostPort, formatSize } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
@@ -14,7 +14,7 @@ import type { Admission } from './server/admission.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
-import { serverLimits } from './server/limits.ts';
+import { budgetMemoryBytes, type ServerLimits, serverLimits } from './server/limits.ts';
 import type { MetricsText } from './server/routes/health-routes.ts';
 import { storeLimitsFor } from './store/space/limits.ts';
 import { NodeTransport } from './transport/node-transport.ts';
@@ -96,7 +96,8 @@ export async function runNode(
     openConnections,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
-  observer.log.info({ http: config.httpAdvertise, peers: config.advertise }, 'Node has started');
+  const addresses = { http: config.httpAdvertise, peers: config.advertise };
+  observer.log.info({ ...addresses, ...describeBudget(memoryBytes, limits) }, 'Node has started');
   await host.stopWanted;
   observer.log.info({}, 'Node is stopping');
   await stopServing({ node, http, grpc });
@@ -104,6 +105,17 @@ export async function runNode(
   openConnections.close();
   observed.close();
   observer.log.info({}, 'Node has stopped');
+}
+
+function describeBudget(
+  memoryBytes: number | undefined,
+  limits: ServerLimits,
+): Readonly<Record<string, string>> {
+  return {
+    memory: formatSize(budgetMemoryBytes(memoryBytes)),
+    requestBudget: formatSize(limits.bodyBytesInFlightMax),
+    responseBudget: formatSize(limits.responseBytesInFlightMax),
+  };
 }
 
 interface Serving {

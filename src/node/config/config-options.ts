@@ -105,7 +105,7 @@ export const OPTIONS = {
   memory: {
     value: 'SIZE',
     default: 'auto',
-    help: 'memory that the budget for requests and responses is derived from; auto: the cgroup limit, or 1GiB',
+    help: 'memory that the budget for requests and responses is derived from, capped at 4GiB; auto: the cgroup limit, or 1GiB',
   },
   'log-level': { value: 'LEVEL', default: 'info', help: 'debug, info, warn or error' },
   'log-format': {

@@ -3,7 +3,13 @@
 
 import { parseArgs } from 'node:util';
 import { MatrixError } from '../../kernel/errors.ts';
-import { type HostPort, parseDuration, parseHostPort, parseSize } from '../../kernel/quantity.ts';
+import {
+  formatSize,
+  type HostPort,
+  parseDuration,
+  parseHostPort,
+  parseSize,
+} from '../../kernel/quantity.ts';
 import { OPTIONS, type Option, type OptionName } from './config-options.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -62,7 +68,7 @@ export class OptionSource {
     const bytes = parseSize(value);
     if (bytes !== undefined && bytes >= range.min && bytes <= range.max) return bytes;
     return refuse(
-      `--${name} ${value} is not a size from ${range.min} to ${range.max} bytes: ` +
+      `--${name} ${value} is not a size from ${formatSize(range.min)} to ${formatSize(range.max)}: ` +
         'use bytes or a unit, such as 64MiB',
     );
   }

@@ -136,19 +136,20 @@ test('parseConfig() refuses each bad value with the value and a remedy', () => {
     [{ 'max-replicas': '0' }, /^--max-replicas 0 is out of range: use .* from 1 to 7$/],
     [{ 'max-replicas': '1e0' }, /^--max-replicas 1e0 is out of range/],
     [{ 'bootstrap-expect': '-0' }, /bootstrap-expect/],
-    [{ 'shard-capacity': '1' }, /^--shard-capacity 1 is not a size from 512 to /],
+    [{ 'shard-capacity': '1' }, /^--shard-capacity 1 is not a size from 512 B to 4 GiB/],
     [
       { 'log-entries-max': '9' },
       /^--log-entries-max 9 is out of range: use .* from 10 to 1000000$/,
     ],
-    [{ 'value-bytes-max': '9MiB' }, /^--value-bytes-max 9MiB is not a size from 1 to 8388608/],
+    [{ 'value-bytes-max': '9MiB' }, /^--value-bytes-max 9MiB is not a size from 1 B to 8 MiB/],
     [{ 'store-down-after': '10' }, /^--store-down-after 10 is not a duration .* such as 5m$/],
     [{ 'store-down-after': '1000h' }, /^--store-down-after 1000h is not a duration/],
     [{ 'disk-full-percent': '101' }, /^--disk-full-percent 101 is out of range/],
     [{ 'disk-full-percent': '80' }, /percent 80 and --disk-exhausted-percent 97 do not rise: give/],
     [{ 'disk-exhausted-percent': '90' }, /do not rise/],
-    [{ 'copy-rate': '1KiB' }, /^--copy-rate 1KiB is not a size from 1048576 to /],
-    [{ ballast: 'much' }, /^--ballast much is not a size from 0 to /],
+    [{ 'copy-rate': '1KiB' }, /^--copy-rate 1KiB is not a size from 1 MiB to 1 TiB/],
+    [{ ballast: 'much' }, /^--ballast much is not a size from 0 B to /],
+    [{ memory: '512' }, /^--memory 512 is not a size from 1 MiB to 1024 TiB: use bytes or a unit/],
     [{ labels: 'zone' }, /^--labels zone is not a list of labels: use KEY=VALUE/],
     [{ labels: 'a=1,a=2' }, /has the same key twice/],
     [{ labels: 'a=,a=2' }, /has the same key twice/],
@@ -176,6 +177,7 @@ test('helpText() says what each exit code means', () => {
 test('helpText() names every option and its default', () => {
   for (const name of Object.keys(OPTIONS)) assert.ok(helpText().includes(`--${name}`), name);
   assert.match(helpText(), /--shard-capacity SIZE .*default 64MiB/);
+  assert.match(helpText(), /--memory SIZE .*capped at 4GiB/);
 });
 
 test('parseConfig() takes variables from a file that was saved on Windows', () => {

@@ -68,9 +68,14 @@ export interface LimitsConfig {
   readonly memoryBytes?: number | undefined;
 }
 
+/** The memory size that the budgets are derived from. */
+export function budgetMemoryBytes(memoryBytes: number | undefined): number {
+  return Math.min(memoryBytes ?? MEMORY_BYTES_DEFAULT, MEMORY_BYTES_MAX);
+}
+
 export function serverLimits(config: LimitsConfig): ServerLimits {
   const { valueBytesMax, requestsMax } = config;
-  const memoryBytes = Math.min(config.memoryBytes ?? MEMORY_BYTES_DEFAULT, MEMORY_BYTES_MAX);
+  const memoryBytes = budgetMemoryBytes(config.memoryBytes);
   const limits = { ...DEFAULT_SERVER_LIMITS, valueBytesMax, requestsInFlightMax: requestsMax };
   const largest = batchBodyBytesMax(limits) + BATCH_WRITES_MAX * BATCH_WRITE_BYTES;
   return {
