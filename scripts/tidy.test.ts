@@ -62,7 +62,7 @@ const RIGHT_IMPORTS: readonly (readonly [string, string])[] = [
   ['src/node/raft/a.ts', './leader.ts'],
   ['src/node/storage/checksum.ts', 'node:zlib'],
   ['src/node/storage/level-files/inspection.ts', 'node:fs/promises'],
-  ['src/node/storage/level-engine.ts', 'classic-level'],
+  ['src/node/storage/level-db/level-database.ts', 'classic-level'],
   ['src/node/prophet/a.ts', '../shard/model/state-machine.ts'],
   ['src/node/store/a.ts', '../raft/raft.ts'],
   ['src/node/node.ts', './store/loop.ts'],
