@@ -154,6 +154,18 @@ test('an exhausted budget serves small reads and peers, and closes only stalled 
   assert.deepEqual(closed, [1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
 
+test('a peer is served however much clients hold, so forwarding nodes cannot deadlock', async () => {
+  const { admission } = budget();
+  for (const bytes of [9 * MIB, 9 * MIB]) {
+    await get(
+      admission.openClient(() => {}),
+      bytes,
+    );
+  }
+  const served = get(admission.openPeer(), MIB);
+  assert.equal(await Promise.race([served, setImmediate('waiting')]), 'ok');
+});
+
 test('a stalled upload is closed when it keeps others out, and a running write is not', () => {
   const { admission, clock } = budget();
   let isClosed = false;

@@ -19,7 +19,7 @@ const RETRY_AFTER_MS = 1000;
 /** Bounded by the number of requests alone, so that large writes do not lock out small requests. */
 const SMALL_REQUEST_BYTES = 1024;
 /**
- * Forwarded requests may exceed the budget by half. Otherwise two nodes that are full of requests
+ * Forwarded requests may exceed the request budget by half. Otherwise two nodes that are full of requests
  * for each other would both wait.
  */
 const PEER_FACTOR = 1.5;
@@ -46,8 +46,9 @@ export class Admission {
   readonly clock: Clock;
   readonly #observer: Observer;
   readonly #limits: AdmissionLimits;
-  readonly #responseBytesMax: number;
-  readonly #responses = new ResponsePool();
+  readonly #responses: ResponsePool;
+  /** Separate, because a client's read holds its memory while it waits for another node. */
+  readonly #peerResponses: ResponsePool;
   readonly #accounts = new Set<Account>();
   #requests = 0;
   #bytes = 0;
@@ -63,7 +64,9 @@ export class Admission {
     this.clock = clock;
     this.#observer = observer;
     this.#limits = limits;
-    this.#responseBytesMax = limits.responseBytesInFlightMax ?? limits.bodyBytesInFlightMax / 2;
+    const { responseBytesInFlightMax = limits.bodyBytesInFlightMax / 2 } = limits;
+    this.#responses = new ResponsePool(responseBytesInFlightMax);
+    this.#peerResponses = new ResponsePool(responseBytesInFlightMax);
   }
 
   get requestsInFlight(): number {
@@ -75,17 +78,17 @@ export class Admission {
   }
 
   get responseBytes(): number {
-    return this.#responses.bytes;
+    return this.#responses.bytes + this.#peerResponses.bytes;
   }
 
   /** For a client's connection. `disconnect` closes it at once, without flushing. */
   openClient(disconnect: () => void): Account {
-    return this.#open(new Share(this.#responses, this.#responseBytesMax), disconnect);
+    return this.#open(new Share(this.#responses), disconnect);
   }
 
   /** For another node's connection. The transport limits its calls and detects when it stalls. */
   openPeer(): Account {
-    return this.#open(new Share(this.#responses, this.#responseBytesMax * PEER_FACTOR), undefined);
+    return this.#open(new Share(this.#peerResponses), undefined);
   }
 
   /** Admits a request of which `bytes` have arrived, or throws OVERLOADED. */
@@ -120,7 +123,7 @@ export class Admission {
 
   /** For an account with a read that has to wait. It may take half of the remaining places. */
   admitWaiter(share: Share): void {
-    const { waiters } = this.#responses;
+    const { waiters } = share.pool;
     if (share.waiters >= this.#limits.requestsInFlightMax * WAITING_SHARE - waiters) {
       throw overloaded(`${waiters} reads are waiting for memory`);
     }
@@ -129,7 +132,7 @@ export class Admission {
 
   /** For an account that has queued a response. */
   noteResponse(): void {
-    if (this.#responses.bytes > this.#responseBytesMax) this.#keepSampling();
+    if (this.#responses.isExhausted) this.#keepSampling();
   }
 
   /** For an account that is closed. */
@@ -169,7 +172,7 @@ export class Admission {
 
   #sample(): void {
     this.#sampler = undefined;
-    const isExhausted = this.#wasExhausted || this.#responses.bytes >= this.#responseBytesMax;
+    const isExhausted = this.#wasExhausted || this.#responses.isExhausted;
     this.#wasExhausted = false;
     const stalled = [...this.#accounts].filter((account) => account.sample());
     if (isExhausted && stalled.length > 0) {
@@ -179,7 +182,8 @@ export class Admission {
     }
     // Memory that others have released does not wake a share that holds some itself.
     for (const { share } of this.#accounts) share.grantAll();
-    this.#calmSamples = isExhausted || this.#responses.waiters > 0 ? 0 : this.#calmSamples + 1;
+    const waiters = this.#responses.waiters + this.#peerResponses.waiters;
+    this.#calmSamples = isExhausted || waiters > 0 ? 0 : this.#calmSamples + 1;
     if (this.#calmSamples < CALM_SAMPLES_MAX) this.#sampleLater();
   }
 }

@@ -17,10 +17,19 @@ export interface Waiter {
 }
 
 export class ResponsePool {
+  readonly bytesMax: number;
   bytes = 0;
   waiters = 0;
   /** Shares that wait although they hold next to nothing, oldest first. */
   readonly starved = new Set<Share>();
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax;
+  }
+
+  get isExhausted(): boolean {
+    return this.bytes >= this.bytesMax;
+  }
 
   /** Gives each starved share one turn, while memory lasts. */
   serveStarved(): void {
@@ -34,9 +43,7 @@ export class ResponsePool {
 
 /** A share that holds memory is woken by its own releases, a starved one by the pool. */
 export class Share {
-  readonly #pool: ResponsePool;
-  /** The size of the pool for this connection. */
-  readonly #poolBytesMax: number;
+  readonly pool: ResponsePool;
   #waiters: Set<Waiter> | undefined;
   #bytes = 0;
   /** The likely size of the next result; undefined before the first. */
@@ -46,9 +53,8 @@ export class Share {
   /** Waiters served so far. */
   grants = 0;
 
-  constructor(pool: ResponsePool, poolBytesMax: number) {
-    this.#pool = pool;
-    this.#poolBytesMax = poolBytesMax;
+  constructor(pool: ResponsePool) {
+    this.pool = pool;
   }
 
   get waiters(): number {
@@ -61,32 +67,32 @@ export class Share {
 
   fits(bytes: number): boolean {
     if (this.isGuaranteed(bytes)) return true;
-    const free = this.#poolBytesMax - this.#pool.bytes;
+    const free = this.pool.bytesMax - this.pool.bytes;
     return free > (this.isGuaranteed(0) ? 0 : this.#bytes * FREE_PER_HELD);
   }
 
   take(bytes: number): void {
     this.#bytes += bytes;
-    this.#pool.bytes += bytes;
+    this.pool.bytes += bytes;
   }
 
   giveBack(bytes: number): void {
     this.take(-bytes);
-    if (this.#pool.waiters === 0) return;
-    this.#pool.serveStarved();
+    if (this.pool.waiters === 0) return;
+    this.pool.serveStarved();
     this.grantAll();
   }
 
   wait(waiter: Waiter): void {
     this.#waiters ??= new Set();
     this.#waiters.add(waiter);
-    this.#pool.waiters += 1;
+    this.pool.waiters += 1;
     this.grantAll();
   }
 
   stopWaiting(waiter: Waiter): void {
-    if (this.#waiters?.delete(waiter) === true) this.#pool.waiters -= 1;
-    if (this.waiters === 0) this.#pool.starved.delete(this);
+    if (this.#waiters?.delete(waiter) === true) this.pool.waiters -= 1;
+    if (this.waiters === 0) this.pool.starved.delete(this);
   }
 
   close(): void {
@@ -96,8 +102,8 @@ export class Share {
   grantAll(): void {
     let isGranted = true;
     while (isGranted) isGranted = this.grantNext();
-    if (this.waiters > 0 && this.isGuaranteed(0)) this.#pool.starved.add(this);
-    else this.#pool.starved.delete(this);
+    if (this.waiters > 0 && this.isGuaranteed(0)) this.pool.starved.add(this);
+    else this.pool.starved.delete(this);
   }
 
   /** False if nobody waits, or the oldest waiter does not fit. */
