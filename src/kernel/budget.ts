@@ -23,6 +23,8 @@ export interface ReadBudget {
   check(): void;
   /** Counts a result, or one more part of it. Throws if it does not fit: the caller drops it. */
   claim(bytes: number): void;
+  /** No result is expected soon: releases what is reserved and not claimed, for other reads. */
+  unreserve(): void;
 }
 
 /** Counts the responses of one connection until they have left its socket. */

@@ -85,11 +85,12 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
 
   attempt({ meta, storeId }: Target, attempt: Attempt): Promise<Answer> {
     const store = this.#context.localStore();
+    const isLocal = store?.storeId === storeId;
+    if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
     const address = { shardId: meta.id, generation: meta.epoch.generation };
-    const answer =
-      store?.storeId === storeId
-        ? this.#call.runLocally(store, address, attempt.deadline)
-        : this.#askPeer({ meta, storeId }, attempt);
+    const answer = isLocal
+      ? this.#call.runLocally(store, address, attempt.deadline)
+      : this.#askPeer({ meta, storeId }, attempt);
     const { signal } = this.request;
     if (signal === undefined) return answer;
     const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
@@ -101,6 +102,7 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     const { finder, suspects, limits } = this.#context;
     const { code, hint } = refusal;
     this.#attempts += 1;
+    if (code === 'TIMEOUT') this.request.budget?.unreserve();
     const isNews = finder.learn(meta.id, hint);
     // Nobody answered there: others may, at once.
     if (['UNAVAILABLE', 'TIMEOUT', 'STORE_MISMATCH'].includes(code)) suspects.add(storeId);
@@ -119,6 +121,8 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
   }
 
   async wait(retry: Retry<Target, Answer>): Promise<void> {
+    // A read of an unavailable shard must not keep memory from the reads of other shards.
+    this.request.budget?.unreserve();
     if (this.#attempts === 0) {
       const trouble = await this.#findRoute();
       if (trouble === undefined) return;

@@ -3,7 +3,9 @@ import { describe, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { KeyWrite, Place } from '../../kernel/kv-types.ts';
+import { SILENT } from '../../kernel/observer.ts';
 import { AddressBook } from '../cluster/address-book.ts';
+import { Admission } from '../server/admission.ts';
 import { descriptorOf, TestCluster } from './cluster-suite.ts';
 
 const KEY = utf8('key');
@@ -169,6 +171,26 @@ describe('Router', () => {
     cluster.calls.length = 0;
     await cluster.settle(router.get(KEY, { deadline: cluster.clock.now() + 10_000 }));
     assert.deepEqual(cluster.calls, [2], 'The leader that answered is remembered');
+  });
+
+  test('reads of an unreachable shard give their reserved memory back', async () => {
+    const cluster = new TestCluster();
+    cluster.addShard({ id: 1 }, 1);
+    const router = cluster.router();
+    await cluster.settle(router.put(WRITE, { deadline: 5000 }));
+    for (const storeId of [1, 2, 3]) cluster.silent.add(storeId);
+    const limits = { requestsInFlightMax: 1000, bodyBytesInFlightMax: 20 * 2 ** 20 };
+    const admission = new Admission(limits, { clock: cluster.clock, observer: SILENT });
+    const account = admission.openClient(() => {});
+    const deadline = cluster.clock.now() + 10_000;
+    const reads = Array.from({ length: 20 }, () =>
+      failureOf(router.get(KEY, { deadline, budget: account.enter(0).reads })),
+    );
+    assert.ok(admission.responseBytes > 0);
+    // Each of the three replicas takes one attempt timeout to be found unreachable.
+    await cluster.pass(5000);
+    assert.equal(admission.responseBytes, 0);
+    for (const { code } of await cluster.settle(Promise.all(reads))) assert.equal(code, 'TIMEOUT');
   });
 
   test('a store that was silent for one shard is asked last for all others', async () => {

@@ -98,6 +98,13 @@ export class Reservation implements ReadBudget {
     if (missing > 0) this.#hold(missing);
   }
 
+  unreserve(): void {
+    const unclaimed = this.#held - this.#claimed;
+    if (unclaimed === 0) return;
+    this.#held = this.#claimed;
+    this.#host.share.giveBack(unclaimed);
+  }
+
   release(): void {
     if (this.#isReleased) return;
     this.#isReleased = true;
