@@ -19,8 +19,8 @@ const RETRY_AFTER_MS = 1000;
 /** Bounded by the number of requests alone, so that large writes do not lock out small requests. */
 const SMALL_REQUEST_BYTES = 1024;
 /**
- * Forwarded requests may exceed the request budget by half. Otherwise two nodes that are full of requests
- * for each other would both wait.
+ * Forwarded requests may exceed the request budget by half. Otherwise two nodes that are full of
+ * requests for each other would both wait.
  */
 const PEER_FACTOR = 1.5;
 /** The other request slots remain for requests that can run. */
