@@ -55,9 +55,12 @@ for (const reverse of [false, true]) {
     // Opening it now fails, as it does when the process runs out of file descriptors.
     await rm(join(directory, `${newest}`));
     const range = { start: utf8('a'), end: utf8('g') };
-    await assert.rejects(engine.scan({ ...range, reverse, limit: 2, bytesMax: 1000 }), {
-      code: 'INTERNAL',
-    });
+    for (const page of [
+      { limit: 2, bytesMax: 1000 },
+      { limit: 1000, bytesMax: 1 },
+    ]) {
+      await assert.rejects(engine.scan({ ...range, ...page, reverse }), { code: 'INTERNAL' });
+    }
   });
 }
 

@@ -178,6 +178,8 @@ export class LevelDatabase {
     const iterator = this.#native.iterator({
       gte: start,
       lt: end,
+      // One entry more than the page takes tells whether there are more.
+      limit: nativeLimit(page.room + 1),
       reverse,
       values: !keysOnly,
       // LevelDB stops a fetch once it holds more than this.
@@ -185,8 +187,7 @@ export class LevelDatabase {
     });
     try {
       for (;;) {
-        // One entry more than the page takes tells whether there are more.
-        const fetched = await iterator.nextv(Math.min(page.room + 1, FETCH_MAX));
+        const fetched = await iterator.nextv(Math.min(page.room + 2, FETCH_MAX));
         if (fetched.length === 0) return page.finish(false);
         for (const [key, value] of fetched) {
           if (page.add({ key, value: keysOnly ? EMPTY : value })) continue;
@@ -202,13 +203,23 @@ export class LevelDatabase {
 
 /**
  * An iterator skips a table that it cannot open and returns the older values below it.
- * classic-level reports the error only at the end of the range, so this jumps there.
+ * classic-level reports the error only when the iterator ends, so this jumps to its end.
  */
 async function requireNoReadError(
   iterator: Iterator<Native, Uint8Array, Uint8Array>,
 ): Promise<void> {
+  if ((await iterator.nextv(1)).length === 0) return;
   iterator.seek(END_KEY);
   await iterator.nextv(1);
+}
+
+/**
+ * A limit that only the native iterator sees, because it reads the low 32 bits. A fetch can then
+ * run into the limit and end the iterator, which saves `requireNoReadError` a call to the thread
+ * pool: a fifth of a short scan's CPU time. Only speed depends on this.
+ */
+function nativeLimit(entries: number): number {
+  return 2 ** 32 + Math.min(entries, 2 ** 31 - 1);
 }
 
 /** Sums the column of sizes of LevelDB's table of levels: level, files, size in MiB, times. */
