@@ -148,7 +148,7 @@ export function toDeletedRange(range: DeletedRange): KeyRange {
 }
 
 /**
- * Received bytes are views of a frame, and small Buffers are views of a pool: whoever keeps one
+ * Received bytes are views of a frame, and small Buffers are views of a pool, so a retained view
  * would keep all of that alive. A Buffer stays a Buffer, because programs may use its methods.
  */
 function ownCopy(bytes: Uint8Array): Uint8Array {

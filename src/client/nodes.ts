@@ -5,7 +5,7 @@
 // first is asked.
 //
 // A connection that ignores a ping is replaced, but only after a new one to the same node works:
-// then the fault lies in the connection, as when a NAT has dropped it, and not in the node.
+// then the fault is in the connection, as when a NAT has dropped it, and not in the node.
 
 import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
