@@ -39,6 +39,16 @@ export function isMissing(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT';
 }
 
+/** Undefined when the file or directory does not exist. */
+export async function unlessMissing<Result>(reading: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (isMissing(error)) return undefined;
+    throw error;
+  }
+}
+
 /** Creates or replaces a small file, and resolves when it survives a power loss. Not atomic. */
 export async function writeDurably(path: string, text: string): Promise<void> {
   await using handle = await open(path, 'w');

@@ -14,7 +14,7 @@ import { paceBufferCollection } from './buffer-garbage.ts';
 import { openRecord } from './checksum.ts';
 import type { Engine } from './engine.ts';
 import { openFailure } from './engine-errors.ts';
-import { isMissing, writeDurably } from './files.ts';
+import { unlessMissing, writeDurably } from './files.ts';
 import { identKey } from './keys.ts';
 import { LevelEngine, type LevelEngineOptions, tuningFor } from './level-engine.ts';
 import { upgradedAt } from './level-files/order-marker.ts';
@@ -152,11 +152,6 @@ export function writeLossNote(directory: string, reason: string): Promise<void> 
   return writeDurably(join(directory, LOSS_NOTE), reason);
 }
 
-async function readLossNote(directory: string): Promise<string | undefined> {
-  try {
-    return await readFile(join(directory, LOSS_NOTE), 'utf8');
-  } catch (error) {
-    if (isMissing(error)) return undefined;
-    throw error;
-  }
+function readLossNote(directory: string): Promise<string | undefined> {
+  return unlessMissing(readFile(join(directory, LOSS_NOTE), 'utf8'));
 }

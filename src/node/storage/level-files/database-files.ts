@@ -4,7 +4,7 @@ import { createReadStream } from 'node:fs';
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
-import { isMissing } from '../files.ts';
+import { isMissing, unlessMissing } from '../files.ts';
 import { readLogRecords } from './log-records.ts';
 import { type Manifest, readManifest, type Table } from './manifest.ts';
 import { PIECE_BYTES, type TableFile } from './table-format.ts';
@@ -83,10 +83,5 @@ export function errorAbout(name: string, error: unknown): unknown {
 }
 
 export async function namesIn(directory: string): Promise<readonly string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if (isMissing(error)) return [];
-    throw error;
-  }
+  return (await unlessMissing(readdir(directory))) ?? [];
 }

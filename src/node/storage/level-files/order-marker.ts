@@ -2,7 +2,7 @@
 
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isMissing, writeDurably } from '../files.ts';
+import { unlessMissing, writeDurably } from '../files.ts';
 import { currentManifest, type DatabaseFiles } from './database-files.ts';
 
 /**
@@ -32,13 +32,4 @@ export function markUpgraded(directory: string): Promise<void> {
 /** The wall time at which the directory was taken over from an older version, if it ever was. */
 export async function upgradedAt(directory: string): Promise<number | undefined> {
   return (await unlessMissing(stat(join(directory, UPGRADED))))?.mtimeMs;
-}
-
-async function unlessMissing<Result>(reading: Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (isMissing(error)) return undefined;
-    throw error;
-  }
 }
