@@ -103,7 +103,7 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     const first = await apply(map);
     const second = await apply(objectOf(KINDS.configMap, 'conflict', { data: { a: '2' } }));
     await assert.rejects(api.replace(KINDS.configMap, first), isRefusal(409, 'Conflict'));
-    await assert.rejects(api.create(KINDS.configMap, map), isRefusal(409, 'AlreadyExists'));
+    await assert.rejects(api.create(map), isRefusal(409, 'AlreadyExists'));
     const { uid = '', resourceVersion } = first.metadata;
     const stale = { ...map, metadata: { ...map.metadata, resourceVersion } } as KubeObject;
     await assert.rejects(apply(stale), isRefusal(409, 'Conflict'));
@@ -166,11 +166,8 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
   test('the time of a lease needs six digits, and its holder may be absent', async () => {
     const lease = (renewTime: string): KubeObject =>
       objectOf(KINDS.lease, 'time', { spec: { renewTime } });
-    await assert.rejects(
-      api.create(KINDS.lease, lease('2026-12-20T10:00:00.000Z')),
-      isRefusal(400),
-    );
-    made.push(await api.create(KINDS.lease, lease('2026-12-20T10:00:00.000000Z')));
+    await assert.rejects(api.create(lease('2026-12-20T10:00:00.000Z')), isRefusal(400));
+    made.push(await api.create(lease('2026-12-20T10:00:00.000000Z')));
   });
 });
 

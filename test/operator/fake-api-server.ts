@@ -146,7 +146,9 @@ export class FakeApiServer {
       case 'PUT':
         return this.objects.replace(kind, JSON.parse(body));
       case 'PATCH':
-        return this.#apply(request, call);
+        return request.headers['content-type'] === 'application/merge-patch+json'
+          ? this.objects.patch(kind, key, JSON.parse(body))
+          : this.#apply(request, call);
       case 'DELETE':
         return this.objects.askToDelete(kind, key, JSON.parse(body || '{}').preconditions?.uid);
       default:
@@ -170,7 +172,7 @@ export class FakeApiServer {
       throw new Refusal(
         415,
         'UnsupportedMediaType',
-        'this server takes nothing but applied objects',
+        'this server takes only applied objects and merge patches',
       );
     }
     const isStatus = target.subresource === 'status';

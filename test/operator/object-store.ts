@@ -107,6 +107,17 @@ export class ObjectStore {
     return this.#write(kind, { object });
   }
 
+  patch(kind: Kind, key: ObjectKey, mergePatch: JsonObject): KubeObject {
+    const live = this.#mustGet(kind, key);
+    // A patch that is an object yields an object.
+    const object = merged(live, mergePatch) as KubeObject;
+    const isCurrent = object.metadata.resourceVersion === live.metadata.resourceVersion;
+    if (isCurrent && object.metadata.uid !== live.metadata.uid) {
+      throw new Refusal(422, 'Invalid', 'metadata.uid: Invalid value: field is immutable');
+    }
+    return this.#write(kind, { object });
+  }
+
   apply(
     kind: Kind,
     object: KubeObject,
@@ -233,6 +244,17 @@ export function kindOf(object: KubeObject): Kind {
   );
   if (kind !== undefined) return kind;
   throw new Refusal(404, 'NotFound', 'the server could not find the requested resource');
+}
+
+/** JSON merge patch, RFC 7386. */
+function merged(target: unknown, patch: unknown): unknown {
+  if (!isObject(patch)) return patch;
+  const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
+  for (const [name, value] of Object.entries(patch)) {
+    if (value === null) delete result[name];
+    else result[name] = merged(result[name], value);
+  }
+  return result;
 }
 
 function checkVersion(

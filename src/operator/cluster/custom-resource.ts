@@ -87,6 +87,8 @@ export interface ClusterStatus {
   readonly operation?: Operation;
   /** Emptied by the operator, as fewer are wanted. */
   readonly leavingPod?: string;
+  /** Some PVC has an owner reference that deletes it with the cluster. */
+  readonly volumesDeletedWithCluster?: boolean;
   readonly conditions?: readonly ClusterCondition[];
 }
 

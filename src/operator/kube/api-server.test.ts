@@ -95,6 +95,22 @@ test('apply() with a version is refused when the object has changed since', asyn
   await assert.rejects(api.apply(stale), hasStatus(409, 'Conflict'));
 });
 
+test('create() never overwrites an object', async (t) => {
+  const { api } = await connect(t);
+  const created = await api.create(configMap('second', { a: '1' }));
+  await assert.rejects(api.create(configMap('second', {})), hasStatus(409, 'AlreadyExists'));
+  assert.deepEqual(await api.get(MAP, SECOND), created);
+});
+
+test('patch() merges and removes fields, checks the version, and creates nothing', async (t) => {
+  const { api } = await connect(t);
+  await assert.rejects(api.patch(MAP, SECOND, {}), hasStatus(404, 'NotFound'));
+  const { resourceVersion } = (await api.create(configMap('second', { a: '1', b: '2' }))).metadata;
+  const patch = { metadata: { resourceVersion }, data: { a: null, c: '3' } };
+  assert.deepEqual(dataOf(await api.patch(MAP, SECOND, patch)), { b: '2', c: '3' });
+  await assert.rejects(api.patch(MAP, SECOND, patch), hasStatus(409, 'Conflict'));
+});
+
 test('delete() hits the object that was seen, and no successor of its name', async (t) => {
   const { fake, api } = await connect(t);
   const uid = fake.objects.put(configMap('second', {})).metadata.uid ?? '';

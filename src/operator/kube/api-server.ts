@@ -13,6 +13,7 @@ import {
   type Kind,
   type KubeClient,
   KubeError,
+  type ListOptions,
   type ObjectKey,
   type Where,
 } from './kube-client.ts';
@@ -21,9 +22,6 @@ import type { KubeObject } from './objects.ts';
 import { folderOf, kindOf, pathOf, queryOf } from './resource-paths.ts';
 
 export interface ApiServer extends KubeClient {
-  /** Fails with 409 when there is one of this name. */
-  create(kind: Kind, object: KubeObject): Promise<KubeObject>;
-
   /** Fails with 409 when the object has changed since its `resourceVersion`. */
   replace(kind: Kind, object: KubeObject): Promise<KubeObject>;
 
@@ -57,11 +55,13 @@ export interface ApiServerOptions {
 
 /** Who owns the fields that are applied. A new name would leave the old one's fields behind. */
 const MANAGER = 'matrixkv-operator';
+const STRICT_WRITE = queryOf({ fieldManager: MANAGER, fieldValidation: 'Strict' });
 
 const PAGE_ITEMS = 250;
 /** The server ends a watch after this time; a fresh one then goes to whichever server has room. */
 const WATCH_SECONDS = 300;
 const APPLY = 'application/apply-patch+yaml';
+const MERGE_PATCH = 'application/merge-patch+json';
 
 export function connectApiServer(options: ApiServerOptions): ApiServer {
   return new HttpApiServer(options);
@@ -87,14 +87,14 @@ class HttpApiServer implements ApiServer {
     }
   }
 
-  async list(kind: Kind, where: Where): ReturnType<KubeClient['list']> {
+  async list(kind: Kind, options: ListOptions): ReturnType<KubeClient['list']> {
     try {
-      return await this.#listPages(kind, where, PAGE_ITEMS);
+      return await this.#listPages(kind, options, PAGE_ITEMS);
     } catch (error) {
       // The versions of the first page are gone before the last was read. One long page cannot fall
       // behind.
       if (error instanceof KubeError && error.status === 410) {
-        return this.#listPages(kind, where, 0);
+        return this.#listPages(kind, options, 0);
       }
       throw error;
     }
@@ -112,9 +112,16 @@ class HttpApiServer implements ApiServer {
     return readObject(answer, kind);
   }
 
-  async create(kind: Kind, object: KubeObject): Promise<KubeObject> {
-    const path = folderOf(kind, object.metadata.namespace) + queryOf({ fieldManager: MANAGER });
+  async create(object: KubeObject): Promise<KubeObject> {
+    const kind = kindOf(object);
+    const path = folderOf(kind, object.metadata.namespace) + STRICT_WRITE;
     return readObject(await this.#call({ method: 'POST', path, body: object }), kind);
+  }
+
+  async patch(kind: Kind, key: ObjectKey, body: JsonObject): Promise<KubeObject> {
+    const path = pathOf(kind, key) + STRICT_WRITE;
+    const answer = await this.#call({ method: 'PATCH', path, contentType: MERGE_PATCH, body });
+    return readObject(answer, kind);
   }
 
   async replace(kind: Kind, object: KubeObject): Promise<KubeObject> {
@@ -167,16 +174,24 @@ class HttpApiServer implements ApiServer {
     this.#connections.close();
   }
 
-  async #listPages(kind: Kind, where: Where, limit: number): ReturnType<KubeClient['list']> {
+  async #listPages(
+    kind: Kind,
+    options: ListOptions,
+    limit: number,
+  ): ReturnType<KubeClient['list']> {
+    const {
+      namespace,
+      labelSelector,
+      prune = (object: KubeObject): KubeObject => object,
+    } = options;
     const items: KubeObject[] = [];
     let next = '';
     for (;;) {
-      const { namespace, labelSelector } = where;
       const query = queryOf({ labelSelector, limit: `${limit}`, continue: next });
       const path = folderOf(kind, namespace) + query;
       const page = await this.#call({ method: 'GET', path });
       const found = Array.isArray(page['items']) ? page['items'] : [];
-      for (const item of found) items.push(readObject(item, kind));
+      for (const item of found) items.push(prune(readObject(item, kind)));
       const metadata = isObject(page['metadata']) ? page['metadata'] : {};
       next = String(metadata['continue'] ?? '');
       if (next === '') return { items, resourceVersion: versionOf(page) };

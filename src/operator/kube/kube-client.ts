@@ -2,6 +2,7 @@
 // real one. Whoever calls gets an answer or a KubeError within the time limit of one request, never
 // a call that hangs.
 
+import type { JsonObject } from '../../kernel/json-reader.ts';
 import type { KubeObject } from './objects.ts';
 
 /** How a kind is found below the API server's address. */
@@ -22,6 +23,7 @@ export const KINDS = {
   statefulSet: kind('apps/v1', 'StatefulSet', 'statefulsets'),
   disruptionBudget: kind('policy/v1', 'PodDisruptionBudget', 'poddisruptionbudgets'),
   node: { ...kind('v1', 'Node', 'nodes'), isNamespaced: false },
+  volume: { ...kind('v1', 'PersistentVolume', 'persistentvolumes'), isNamespaced: false },
   lease: kind('coordination.k8s.io/v1', 'Lease', 'leases'),
   event: kind('events.k8s.io/v1', 'Event', 'events'),
 } as const satisfies Readonly<Record<string, Kind>>;
@@ -38,6 +40,14 @@ export interface Where {
   readonly labelSelector?: string | undefined;
 }
 
+/** Returns a smaller copy of an object. It must keep the name, namespace, uid and version. */
+export type Prune = (object: KubeObject) => KubeObject;
+
+export interface ListOptions extends Where {
+  /** Applied page by page, so that a long list is never held in full. */
+  readonly prune?: Prune | undefined;
+}
+
 export interface KubeClient {
   /** As the API server has it now, past every cache. Undefined when it is not there. */
   get(kind: Kind, key: ObjectKey): Promise<KubeObject | undefined>;
@@ -45,7 +55,7 @@ export interface KubeClient {
   /** Everything of a kind, in one namespace or, without one, in all. */
   list(
     kind: Kind,
-    where: Where,
+    options: ListOptions,
   ): Promise<{ readonly items: readonly KubeObject[]; readonly resourceVersion: string }>;
 
   /**
@@ -55,6 +65,16 @@ export interface KubeClient {
    * dropped in silence.
    */
   apply(object: KubeObject, options?: { readonly subresource?: 'status' }): Promise<KubeObject>;
+
+  /** Fails with the reason `AlreadyExists` when an object of this name exists. */
+  create(object: KubeObject): Promise<KubeObject>;
+
+  /**
+   * JSON merge patch (RFC 7386): `null` removes a field, and a list is replaced as a whole. A
+   * `metadata.resourceVersion` in the patch is a precondition, which fails with `Conflict`. Fails
+   * with `NotFound` when the object does not exist.
+   */
+  patch(kind: Kind, key: ObjectKey, mergePatch: JsonObject): Promise<KubeObject>;
 
   /**
    * Deletes the very object that was seen. False: it is gone already, or another one has its name.

@@ -15,11 +15,17 @@ import type { Observer } from '../../kernel/observer.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { ApiServer, WatchEvent } from './api-server.ts';
-import { type Kind, KubeError, type ObjectKey, type Where } from './kube-client.ts';
+import {
+  type Kind,
+  KubeError,
+  type ListOptions,
+  type ObjectKey,
+  type Where,
+} from './kube-client.ts';
 import { formatKey, keyOf } from './object-key.ts';
 import type { KubeObject } from './objects.ts';
 
-export interface ObjectCacheOptions extends Where {
+export interface ObjectCacheOptions extends ListOptions {
   readonly api: ApiServer;
   readonly kind: Kind;
   readonly clock: Clock;
@@ -156,9 +162,9 @@ export class ObjectCache<T extends KubeObject> {
   }
 
   async #listAll(): Promise<string> {
-    const { api, kind, clock } = this.#options;
+    const { api, kind, clock, prune } = this.#options;
     const closed = (): Error => new KubeError('The cache is closed', { status: 0 });
-    const answer = api.list(kind, this.#where);
+    const answer = api.list(kind, { ...this.#where, prune });
     const { items, resourceVersion } = await unlessAborted(answer, this.#closing.signal, closed);
     this.#hear();
     const gone = new Map(this.#objects);
@@ -209,7 +215,7 @@ export class ObjectCache<T extends KubeObject> {
       return;
     }
     if (event.type === 'DELETED') this.#remove(event.object);
-    else this.#set(event.object);
+    else this.#set(this.#options.prune?.(event.object) ?? event.object);
     this.#version = event.object.metadata.resourceVersion;
   }
 

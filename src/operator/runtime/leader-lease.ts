@@ -139,8 +139,7 @@ export class LeaderLease {
   async #write(lease: Lease, how: 'create' | 'replace'): Promise<boolean> {
     const { api, clock } = this.#options;
     const beganAt = clock.now();
-    const answer =
-      how === 'create' ? api.create(KINDS.lease, lease) : api.replace(KINDS.lease, lease);
+    const answer = how === 'create' ? api.create(lease) : api.replace(KINDS.lease, lease);
     this.#hold(await this.#inTime(answer), beganAt);
     return true;
   }

@@ -96,6 +96,9 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [get]
 
 ---
 # Source: matrixkv-operator/templates/user-roles.yaml

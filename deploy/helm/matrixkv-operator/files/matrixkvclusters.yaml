@@ -339,6 +339,9 @@ spec:
                   type: string
                   maxLength: 253
                   description: Is being emptied, as fewer pods are wanted.
+                volumesDeletedWithCluster:
+                  type: boolean
+                  description: Some PVC has an owner reference that deletes it together with the cluster.
                 operation:
                   type: object
                   description: The one change that is under way; the next begins when it is done.
