@@ -10,6 +10,7 @@ import type {
   ClusterNode,
   Condition,
   KubeObject,
+  PersistentVolume,
   Pod,
   StatefulSet,
   VolumeClaim,
@@ -162,13 +163,15 @@ export function worldOf(facts: WorldFacts = {}): World {
     ...[0, 1, 2, 3].map((n) => `demo-data-${n}`),
   ];
   const claims = names.map((name) => claimFor(cluster, name));
-  const world: World = {
+  const world = {
     cluster,
     spec: readSpec(cluster),
     owned: [],
     pods: names.map((name) => podOf(cluster, name, facts.pods?.[name])),
     claims: facts.claims?.(claims) ?? claims,
     nodes: undefined,
+    volumes: new Map<string, PersistentVolume>(),
+    conflicts: [],
     database: facts.database ?? databaseWith(),
     imageRepository: 'matrixkv/matrixkv',
     obstacle: '',

@@ -1,6 +1,5 @@
-// What the operator reads of Kubernetes' objects: raw JSON as the API server sends it, dates as
-// text. Only the fields that somebody here looks at are named; whatever else an object holds
-// travels along unseen.
+// Kubernetes objects as the API server sends them: raw JSON, with dates as strings. The types
+// declare only the fields that the operator reads.
 
 export interface OwnerReference {
   readonly apiVersion: string;
@@ -9,6 +8,14 @@ export interface OwnerReference {
   readonly uid: string;
   readonly controller?: boolean;
   readonly blockOwnerDeletion?: boolean;
+}
+
+export interface ManagedFieldsEntry {
+  readonly manager?: string;
+  readonly operation?: string;
+  readonly subresource?: string;
+  readonly time?: string;
+  readonly fieldsV1?: Readonly<Record<string, unknown>>;
 }
 
 export interface ObjectMeta {
@@ -22,6 +29,8 @@ export interface ObjectMeta {
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly ownerReferences?: readonly OwnerReference[];
+  readonly finalizers?: readonly string[];
+  readonly managedFields?: readonly ManagedFieldsEntry[];
 }
 
 export interface KubeObject {
@@ -86,8 +95,40 @@ export interface VolumeClaim extends KubeObject {
   };
 }
 
+export interface NodeSelectorRequirement {
+  readonly key: string;
+  readonly operator: string;
+  readonly values?: readonly string[];
+}
+
+export interface NodeSelectorTerm {
+  readonly matchExpressions?: readonly NodeSelectorRequirement[];
+  readonly matchFields?: readonly NodeSelectorRequirement[];
+}
+
+export interface PersistentVolume extends KubeObject {
+  readonly spec?: {
+    readonly claimRef?: {
+      readonly namespace?: string;
+      readonly name?: string;
+      readonly uid?: string;
+    };
+    readonly nodeAffinity?: {
+      readonly required?: { readonly nodeSelectorTerms: readonly NodeSelectorTerm[] };
+    };
+    readonly local?: { readonly path: string };
+    readonly hostPath?: { readonly path: string };
+  };
+}
+
 export interface StatefulSet extends KubeObject {
-  readonly spec?: { readonly replicas?: number };
+  readonly spec?: {
+    readonly replicas?: number;
+    readonly persistentVolumeClaimRetentionPolicy?: {
+      readonly whenDeleted?: 'Retain' | 'Delete';
+      readonly whenScaled?: 'Retain' | 'Delete';
+    };
+  };
   readonly status?: {
     readonly observedGeneration?: number;
     readonly replicas?: number;
