@@ -1,5 +1,5 @@
-// A real etcd and kube-apiserver on free loopback ports, with nothing behind them: no nodes, no
-// controllers. What they accept, complete and refuse is what every cluster does. Ready in some 5 s.
+// A real etcd and kube-apiserver on free loopback ports, and optionally kube-controller-manager.
+// There is no scheduler and no kubelet, so pods stay Pending. Ready in about 5 s.
 
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
@@ -17,6 +17,13 @@ const HOST = '127.0.0.1';
 const TOKEN = 'test-token';
 const READY_MS_MAX = 90_000;
 const STOP_MS_MAX = 10_000;
+const CONTROLLERS = [
+  'statefulset-controller',
+  'garbage-collector-controller',
+  'namespace-controller',
+  'persistentvolumeclaim-protection-controller',
+  'serviceaccount-controller',
+];
 
 export interface Call {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -103,6 +110,31 @@ export class ApiServer {
       return status === 200 ? '' : `it answers ${status}`;
     });
     await writeFile(this.kubeconfig, JSON.stringify(this.#access()));
+  }
+
+  /**
+   * Starts the controllers that create and delete pods and PVCs. Install CRDs first: the garbage
+   * collector discovers new kinds only every 30 s.
+   */
+  async startControllers(kube: Program): Promise<void> {
+    const manager = await this.#run(
+      must(kube.path, 'The program was found'),
+      'kube-controller-manager',
+      {
+        kubeconfig: this.kubeconfig,
+        controllers: CONTROLLERS.join(','),
+        'leader-elect': 'false',
+        'secure-port': '0',
+        'kube-api-qps': '500',
+        'kube-api-burst': '500',
+      },
+    );
+    await until({ what: 'the controllers run', withinMs: READY_MS_MAX }, async () => {
+      if (!manager.isRunning()) throw new Error(manager.output().slice(-2_000));
+      const path = '/api/v1/namespaces/default/serviceaccounts/default';
+      const { status } = await this.call({ method: 'GET', path });
+      return status === 200 ? '' : 'the default ServiceAccount is missing';
+    });
   }
 
   /** JSON is YAML. */
