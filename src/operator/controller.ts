@@ -22,6 +22,7 @@ import type { ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { hashOf } from './objects/hash.ts';
 import { objectionToSpec } from './objects/reserved-options.ts';
+import { readVolumes } from './persistent-volumes.ts';
 import { plan } from './plan.ts';
 import type { World } from './world.ts';
 
@@ -102,10 +103,11 @@ export class Controller {
   }
 
   async #ask(objects: ClusterObjects): Promise<World> {
-    const { database, imageRepository, clock } = this.#options;
+    const { database, imageRepository, clock, kube, mayReadNodes } = this.#options;
     return {
       ...objects,
       spec: readSpec(objects.cluster),
+      volumes: mayReadNodes ? await readVolumes(kube, objects) : undefined,
       database: await database.view(nodeAddresses(objects)),
       imageRepository,
       obstacle: this.#obstacles.get(formatKey(keyOf(objects.cluster))) ?? '',

@@ -10,6 +10,7 @@ import type {
   ClusterNode,
   Condition,
   KubeObject,
+  PersistentVolume,
   Pod,
   StatefulSet,
   VolumeClaim,
@@ -24,6 +25,13 @@ export interface World {
   readonly claims: readonly VolumeClaim[];
   /** Undefined when the operator may not look at machines. */
   readonly nodes: ReadonlyMap<string, ClusterNode> | undefined;
+  /**
+   * PersistentVolumes by name, for the PVCs of unschedulable pods only. Undefined when the operator
+   * cannot read them.
+   */
+  readonly volumes?: ReadonlyMap<string, PersistentVolume> | undefined;
+  /** One sentence for each object that has a name this cluster needs and belongs to another. */
+  readonly conflicts?: readonly string[];
   readonly database: DatabaseView | Silence;
   /** Of the operator's own image. */
   readonly imageRepository: string;
@@ -48,7 +56,7 @@ export function podsOf(world: World, component: Component): readonly Pod[] {
     .sort((a, b) => ordinalOf(a.metadata.name) - ordinalOf(b.metadata.name));
 }
 
-export function claimOf(world: World, pod: Pod): VolumeClaim | undefined {
+export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | undefined {
   const name = claimName(pod.metadata.name);
   return world.claims.find((claim) => claim.metadata.name === name);
 }
