@@ -36,9 +36,22 @@ export function liveSource(kube: KubeClient): ObjectSource {
   return {
     get: (kind, key) => kube.get(kind, key),
     list: async (kind, namespace) => {
-      const where = kind.isNamespaced ? { namespace, labelSelector: ALL_CLUSTERS } : {};
-      return (await kube.list(kind, where)).items;
+      const options =
+        kind === KINDS.node ? { prune: pruneNode } : { namespace, labelSelector: ALL_CLUSTERS };
+      return (await kube.list(kind, options)).items;
     },
+  };
+}
+
+/** Keeps what the operator reads. Most of a Node is its image list, and there may be thousands. */
+export function pruneNode({ apiVersion, kind, metadata, status }: ClusterNode): ClusterNode {
+  const { name, uid = '', resourceVersion = '', labels = {} } = metadata;
+  const conditions = status?.conditions?.filter(({ type }) => type === 'Ready') ?? [];
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, uid, resourceVersion, labels },
+    status: { conditions },
   };
 }
 

@@ -5,7 +5,7 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Observer } from '../kernel/observer.ts';
 import type { Random } from '../kernel/random.ts';
 import { LABELS } from './cluster/names.ts';
-import { ALL_CLUSTERS, type ObjectSource, OWNED_KINDS } from './cluster-objects.ts';
+import { ALL_CLUSTERS, type ObjectSource, OWNED_KINDS, pruneNode } from './cluster-objects.ts';
 import type { ApiServer } from './kube/api-server.ts';
 import { KINDS, type Kind, KubeError, type ObjectKey } from './kube/kube-client.ts';
 import { ObjectCache } from './kube/object-cache.ts';
@@ -49,7 +49,9 @@ export class Watches implements ObjectSource {
     }
     // Machines change all the time, with every sign of life: clusters are looked at again soon
     // enough.
-    if (mayReadNodes) this.#keep(new ObjectCache({ ...base, kind: KINDS.node }), undefined);
+    if (mayReadNodes) {
+      this.#keep(new ObjectCache({ ...base, kind: KINDS.node, prune: pruneNode }), undefined);
+    }
     this.caches = [...this.#byPlace.values()];
   }
 

@@ -31,6 +31,7 @@ export interface Call {
   readonly path: string;
   readonly body?: unknown;
   readonly contentType?: string;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 export interface Answer {
@@ -123,6 +124,7 @@ export class ApiServer {
       {
         kubeconfig: this.kubeconfig,
         controllers: CONTROLLERS.join(','),
+        'use-service-account-credentials': 'true',
         'leader-elect': 'false',
         'secure-port': '0',
         'kube-api-qps': '500',
@@ -163,12 +165,12 @@ export class ApiServer {
     return process;
   }
 
-  call({ method, path, body, contentType = 'application/json' }: Call): Promise<Answer> {
+  call({ method, path, body, contentType = 'application/json', headers }: Call): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const options = {
         method,
         ca: this.#certificate,
-        headers: { authorization: `Bearer ${TOKEN}`, 'content-type': contentType },
+        headers: { authorization: `Bearer ${TOKEN}`, 'content-type': contentType, ...headers },
       };
       const sent = request(`https://${HOST}:${this.#port}${path}`, options, (response) => {
         response.setEncoding('utf8');
