@@ -102,7 +102,8 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
   server.maxConnections = CONNECTIONS_MAX;
   await new Promise<void>((resolve, reject) => {
     server.on('error', reject);
-    server.listen(options.port, options.host, resolve);
+    // Without a host, Node listens on `::`, or on `0.0.0.0` where the kernel has no IPv6.
+    server.listen(options.port, options.host === '::' ? undefined : options.host, resolve);
   });
   return {
     // A server that listens on a port has an address of this form.
