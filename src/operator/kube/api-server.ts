@@ -58,8 +58,11 @@ const MANAGER = 'matrixkv-operator';
 const STRICT_WRITE = queryOf({ fieldManager: MANAGER, fieldValidation: 'Strict' });
 
 const PAGE_ITEMS = 250;
-/** The server ends a watch after this time; a fresh one then goes to whichever server has room. */
-const WATCH_SECONDS = 300;
+/**
+ * The server ends a watch after this time. That is the only sign of life on a quiet watch, because
+ * the server sends no bookmark while the version of the watched kind stays the same.
+ */
+export const WATCH_SECONDS = 60;
 const APPLY = 'application/apply-patch+yaml';
 const MERGE_PATCH = 'application/merge-patch+json';
 

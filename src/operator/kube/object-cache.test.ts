@@ -7,7 +7,7 @@ import { SystemClock } from '../../kernel/clock.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { connectApiServer } from './api-server.ts';
-import { KINDS } from './kube-client.ts';
+import { KINDS, type Prune } from './kube-client.ts';
 import { ObjectCache, RELIST_MS, SILENCE_MS_MAX } from './object-cache.ts';
 import type { Pod } from './objects.ts';
 
@@ -87,6 +87,40 @@ test('a watch that falls silent is begun again', async (t) => {
   await world.passUntilHeard(['set a']);
   assert.ok(world.cache.heardAt >= SILENCE_MS_MAX);
   assert.equal(world.lists(), 1);
+});
+
+test('a quiet watch without bookmarks is renewed, and counts as no failure', async (t) => {
+  const world = await World.open(t);
+  await world.start();
+  const watches = (): readonly string[] =>
+    world.fake.requests.filter((line) => line.includes('watch=true'));
+  for (let round = 1; round <= 3; round += 1) {
+    const timeoutMs = Number(/timeoutSeconds=(\d+)/.exec(watches().at(-1) ?? '')?.[1]) * 1_000;
+    world.clock.advance(timeoutMs);
+    world.fake.watches.end();
+    await world.until(
+      'renewal',
+      () => world.restarts > 0 || world.cache.heardAt === world.clock.now(),
+    );
+    assert.deepEqual([world.restarts, watches().length], [0, round + 1]);
+  }
+  assert.equal(world.lists(), 1);
+});
+
+test('a cache keeps only the pruned form of listed and watched objects', async (t) => {
+  const world = await World.open(t, ({ apiVersion, kind, metadata }) => ({
+    apiVersion,
+    kind,
+    metadata,
+  }));
+  world.put('a', { phase: 'Running' });
+  await world.start();
+  world.put('b', { phase: 'Running' });
+  await world.hears(['set a', 'set b']);
+  assert.deepEqual(
+    world.cache.list().map(({ status }) => status),
+    [undefined, undefined],
+  );
 });
 
 test('a new list is taken every ten minutes, and mends what a watch has missed', async (t) => {
@@ -207,7 +241,7 @@ class World {
   readonly cache: ObjectCache<Pod>;
   restarts = 0;
 
-  private constructor(fake: FakeApiServer) {
+  private constructor(fake: FakeApiServer, prune: Prune | undefined) {
     this.fake = fake;
     const { credentials } = fake;
     const count = (): void => {
@@ -217,6 +251,7 @@ class World {
       api: connectApiServer({ clock: new SystemClock(), timeoutMs: 10_000, credentials }),
       kind: KINDS.pod,
       namespace: 'kv',
+      prune,
       clock: this.clock,
       random: new SeededRandom(1),
       observer: { log: SILENT.log, metrics: { ...SILENT.metrics, count } },
@@ -227,8 +262,8 @@ class World {
     });
   }
 
-  static async open(t: { after(end: () => Promise<void>): void }): Promise<World> {
-    const world = new World(await FakeApiServer.start());
+  static async open(t: { after(end: () => Promise<void>): void }, prune?: Prune): Promise<World> {
+    const world = new World(await FakeApiServer.start(), prune);
     t.after(async () => {
       await world.cache.close();
       await world.fake.close();

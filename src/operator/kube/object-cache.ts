@@ -1,9 +1,9 @@
 // What the API server holds of one kind, kept at hand: one list, then a watch of every change
 // since. A watch can fall silent, be cut, or fall too far behind, and each of these looks like a
-// quiet cluster from outside. So it is begun again whenever it ends or says nothing for longer than
-// the server lets pass between two bookmarks, from the version it had come to, and from a new list
-// when that version is too old. Every few minutes a new list is taken in any case, which mends
-// whatever a watch has missed.
+// quiet cluster from outside. So it is begun again whenever it ends or stays idle past the time at
+// which the server should have ended it: from the last version seen, or from a new list when that
+// version is too old. Every few minutes a new list is taken in any case, which repairs whatever a
+// watch has missed.
 //
 // - An object is known by its latest version that arrived; who replaced one of the same name is
 //   told as gone first, then as set.
@@ -14,7 +14,7 @@ import { type Clock, sleep } from '../../kernel/clock.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
-import type { ApiServer, WatchEvent } from './api-server.ts';
+import { type ApiServer, WATCH_SECONDS, type WatchEvent } from './api-server.ts';
 import {
   type Kind,
   KubeError,
@@ -35,8 +35,8 @@ export interface ObjectCacheOptions extends ListOptions {
 
 export type Listener<T> = (object: T, change: 'set' | 'gone') => void;
 
-/** The server sends a bookmark about once a minute. */
-export const SILENCE_MS_MAX = 90_000;
+/** A healthy server has ended the watch well before this. */
+export const SILENCE_MS_MAX = (WATCH_SECONDS + 30) * 1_000;
 export const RELIST_MS = 600_000;
 /** A watch that ends sooner has not helped, and the next one waits longer. */
 const STEADY_MS = 10_000;
