@@ -1,22 +1,23 @@
 // What the API server sends, read at the gate: objects, and refusals in its own words.
 
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
-import { type Kind, KubeError } from './kube-client.ts';
+import { type Kind, KubeError, type ReadOptions } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
 
 /** Of a refusal that is not the API's own, such as a proxy's page. */
 const FOREIGN_TEXT_MAX = 200;
 
 /**
- * The object without its `managedFields`, which are half of it and read by nobody here. In a list
- * the items do not say what they are, so the kind that was asked for does.
+ * By default without `managedFields`, which are half of an object and rarely needed. The items of a
+ * list do not state their kind, so the requested kind is filled in.
  */
-export function readObject(value: unknown, kind: Kind): KubeObject {
+export function readObject(value: unknown, kind: Kind, options: ReadOptions = {}): KubeObject {
   const metadata = isObject(value) ? value['metadata'] : undefined;
   if (!isObject(value) || !isObject(metadata) || typeof metadata['name'] !== 'string') {
     throw new KubeError(`The API server sent no ${kind.kind}`, { status: 0 });
   }
-  const { managedFields: _, ...kept } = metadata;
+  const { managedFields: _, ...stripped } = metadata;
+  const kept = options.withManagedFields === true ? metadata : stripped;
   return {
     ...value,
     apiVersion: kind.apiVersion,

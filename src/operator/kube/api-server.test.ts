@@ -26,6 +26,14 @@ test('get() gives the object as it is, or undefined', async (t) => {
   assert.equal(await api.get(MAP, { namespace: 'other', name: 'second' }), undefined);
 });
 
+test('get() returns managedFields only on request', async (t) => {
+  const { fake, api } = await connect(t);
+  const metadata = { name: 'second', managedFields: [{ manager: 'kubectl' }] };
+  const stored = fake.objects.put(configMap('second', {}, metadata));
+  assert.deepEqual(await api.get(MAP, SECOND, { withManagedFields: true }), stored);
+  assert.doesNotMatch(JSON.stringify(await api.get(MAP, SECOND)), /managedFields/);
+});
+
 test('list() reads all pages, with the kind on each object', async (t) => {
   const { fake, api } = await connect(t);
   for (let number = 0; number < 600; number += 1) {

@@ -15,6 +15,7 @@ import {
   KubeError,
   type ListOptions,
   type ObjectKey,
+  type ReadOptions,
   type Where,
 } from './kube-client.ts';
 import { keyOf } from './object-key.ts';
@@ -81,9 +82,13 @@ class HttpApiServer implements ApiServer {
     this.#connections = new Connections(credentials);
   }
 
-  async get(kind: Kind, key: ObjectKey): Promise<KubeObject | undefined> {
+  async get(kind: Kind, key: ObjectKey, options?: ReadOptions): Promise<KubeObject | undefined> {
     try {
-      return readObject(await this.#call({ method: 'GET', path: pathOf(kind, key) }), kind);
+      return readObject(
+        await this.#call({ method: 'GET', path: pathOf(kind, key) }),
+        kind,
+        options,
+      );
     } catch (error) {
       if (error instanceof KubeError && error.reason === 'NotFound') return undefined;
       throw error;

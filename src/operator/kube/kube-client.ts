@@ -48,9 +48,14 @@ export interface ListOptions extends Where {
   readonly prune?: Prune | undefined;
 }
 
+export interface ReadOptions {
+  /** Keeps `metadata.managedFields`, which is otherwise removed from every object. */
+  readonly withManagedFields?: boolean;
+}
+
 export interface KubeClient {
   /** As the API server has it now, past every cache. Undefined when it is not there. */
-  get(kind: Kind, key: ObjectKey): Promise<KubeObject | undefined>;
+  get(kind: Kind, key: ObjectKey, options?: ReadOptions): Promise<KubeObject | undefined>;
 
   /** Everything of a kind, in one namespace or, without one, in all. */
   list(
