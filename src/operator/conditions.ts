@@ -1,5 +1,6 @@
-// The four conditions of a cluster. Each is an observation with a stable reason; `Ready` sums the
-// others up. All of them are there from the first look on.
+// The four conditions of a cluster, each with a stable reason. `Ready` sums up the other three.
+// A condition claims only what this reconcile observed, and is Unknown otherwise.
+// conditions.test.ts lists the rules that hold between them.
 
 import { formatTime } from '../kernel/clock.ts';
 import { counted } from '../kernel/quantity.ts';
@@ -9,11 +10,11 @@ import type {
   MatrixKVCluster,
   OperationType,
 } from './cluster/custom-resource.ts';
-import type { Silence } from './database/database-client.ts';
-import { describeShrinking } from './policies/fit-claims.ts';
+import { hasServed } from './history.ts';
+import { resizeOf } from './policies/fit-claims.ts';
 import type { Move } from './policies/policy.ts';
-import { type Problem, problemsOf } from './problems.ts';
-import { databaseOf, type World } from './world.ts';
+import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
+import { databaseOf, isReady, newestRevision, podsOf, setOf, type World } from './world.ts';
 
 interface Finding {
   readonly status: ClusterCondition['status'];
@@ -27,161 +28,188 @@ const PROGRESS_REASONS: Readonly<Record<OperationType, string>> = {
   Replace: 'ReplacingStore',
 };
 
-/** Of many problems so many are told. */
-const TOLD_MAX = 5;
-
-export function conditionsOf(
-  world: World,
-  planned: { readonly move: Move | undefined; readonly isApplied: boolean },
-): readonly ClusterCondition[] {
-  const problems = problemsOf(world);
-  const available = describeAvailable(world, problems);
-  const progressing = describeProgress(world, planned);
-  const degraded = world.spec.isSuspended ? available : describeDegraded(problems);
-  const ready = describeReady(world, { available, progressing, degraded });
-  const findings = {
-    Ready: ready,
-    Available: available,
-    Progressing: progressing,
-    Degraded: degraded,
-  };
-  return date(findings, world);
+interface Planned {
+  readonly move: Move | undefined;
+  readonly isApplied: boolean;
 }
 
-/**
- * What is wrong is in the resource: nothing is done until it is corrected, and what runs goes on.
- */
+interface Findings {
+  readonly available: Finding;
+  readonly progressing: Finding;
+  readonly degraded: Finding;
+}
+
+const PROBLEMS_SHOWN_MAX = 5;
+const APPLYING = yes('Applying', 'objects are being updated');
+
+export function conditionsOf(world: World, planned: Planned): readonly ClusterCondition[] {
+  const { available, progressing, degraded } = isSuspended(world)
+    ? observeSuspended(world, planned)
+    : observeRunning(world, planned);
+  const conflict = (world.conflicts ?? []).join('; ');
+  const blocked = conflict === '' ? undefined : no('NameConflict', conflict);
+  const paused = world.spec.isPaused
+    ? no('Paused', 'spec.paused is true: the operator changes nothing')
+    : undefined;
+  const findings = {
+    Ready: blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded }),
+    Available: available,
+    Progressing: paused ?? blocked ?? progressing,
+    Degraded: degraded,
+  };
+  return withTimes(findings, world);
+}
+
+/** The pods keep running, but are not observed until the resource is corrected. */
 export function invalidSpecStatus(
   cluster: MatrixKVCluster,
   objection: string,
   now: number,
 ): ClusterStatus {
   const invalid = no('InvalidSpec', objection);
-  const known = (type: string): Finding => {
-    const before = cluster.status?.conditions?.find((condition) => condition.type === type);
-    const { status, reason, message } = before ?? { ...invalid, status: 'Unknown' };
-    return { status, reason, message };
-  };
   const findings = {
     Ready: invalid,
-    Available: known('Available'),
+    Available: unknown(invalid),
     Progressing: invalid,
-    Degraded: known('Degraded'),
+    Degraded: unknown(invalid),
   };
-  return { ...cluster.status, conditions: date(findings, { cluster, now }) };
+  return { ...cluster.status, conditions: withTimes(findings, { cluster, now }) };
 }
 
-/** A condition has held since its status last turned. */
-function date(
+/** A condition keeps its transition time until its status changes. */
+function withTimes(
   findings: Readonly<Record<string, Finding>>,
   { cluster, now }: Pick<World, 'cluster' | 'now'>,
 ): readonly ClusterCondition[] {
   return Object.entries(findings).map(([type, finding]) => {
     const before = cluster.status?.conditions?.find((condition) => condition.type === type);
-    const hasTurned = before?.status !== finding.status;
+    const hasChanged = before?.status !== finding.status;
     return {
       type,
       ...finding,
       observedGeneration: cluster.metadata.generation ?? 0,
-      lastTransitionTime: hasTurned ? formatTime(now) : before.lastTransitionTime,
+      lastTransitionTime: hasChanged ? formatTime(now) : before.lastTransitionTime,
     };
   });
 }
 
-/** Whether users are served, as far as anybody can tell. */
+/** A paused operator stops no pod, so `suspend` has no effect then. */
+function isSuspended({ spec, pods }: World): boolean {
+  return spec.isSuspended && (!spec.isPaused || pods.length === 0);
+}
+
+function observeSuspended(world: World, { isApplied }: Planned): Findings {
+  const { length } = world.pods;
+  const pods = length === 0 ? 'no pod runs' : `${counted(length, 'pod')} still to stop`;
+  const suspended = no('Suspended', `spec.suspend is true: ${pods}`);
+  const progressing =
+    isApplied && length === 0 ? describeIdle(world) : withObstacle(APPLYING, world);
+  return { available: suspended, progressing, degraded: suspended };
+}
+
+function observeRunning(world: World, planned: Planned): Findings {
+  const problems = problemsOf(world);
+  const available = describeAvailable(world, problems);
+  const work = describeWork(world, { ...planned, available, problems });
+  const progressing = work === undefined ? describeIdle(world) : withObstacle(work, world);
+  return { available, progressing, degraded: describeDegraded(problems, available) };
+}
+
+/** Whether clients are served. */
 function describeAvailable(world: World, problems: readonly Problem[]): Finding {
-  const { database, spec } = world;
-  if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no pod runs');
-  if (typeof database === 'string') return describeSilence(world, database);
-  if (!database.isBootstrapped) {
-    const { length } = database.stores;
-    const missing = `${length} of ${spec.replication} stores are there to begin with`;
-    return no(
-      'Bootstrapping',
-      length < spec.replication ? missing : 'the first shards are being made',
-    );
+  const bootstrap = hasServed(world) ? '' : describeBootstrap(world);
+  if (bootstrap !== '') return no('Bootstrapping', bootstrap);
+  const [outage] = outagesOf(world);
+  if (outage !== undefined) return no(outage.reason, outage.text);
+  if (!podsOf(world, 'data').some(isReady)) {
+    return no('NoPodsReady', 'no data pod is ready, so the Service has no endpoints');
   }
-  const { shards, shardsWithoutLeader: leaderless } = database;
-  if (leaderless > 0 && isYoung(world)) {
-    return no('Bootstrapping', 'the first shards elect their leaders');
-  }
-  if (leaderless > 0) {
-    return no('ShardsUnavailable', `${leaderless} of ${counted(shards, 'shard')} without a leader`);
+  if (world.database === 'unreachable') {
+    return unknown({ reason: 'ProphetUnreachable', message: 'no node responds to the operator' });
   }
   const reason = problems.length === 0 ? 'QuorumHealthy' : 'QuorumAvailable';
   return yes(reason, 'every shard has a leader');
 }
 
-/** All pods have never been ready together: there are no leaders yet, and none was lost. */
-function isYoung({ cluster }: World): boolean {
-  return cluster.status?.version === undefined;
+/** What a new cluster waits for; empty once it serves. */
+function describeBootstrap(world: World): string {
+  const { database, spec } = world;
+  if (database === 'unreachable') return 'no node responds yet';
+  if (database === 'leaderless') return 'Prophet is electing its first leader';
+  if (!database.isBootstrapped) {
+    const { length } = database.stores;
+    return length < spec.replication
+      ? `${length} of the first ${spec.replication} stores have joined`
+      : 'the first shards are being created';
+  }
+  if (database.shardsWithoutLeader > 0) return 'the first shards are electing their leaders';
+  return podsOf(world, 'data').some(isReady) ? '' : 'no data pod is ready yet';
 }
 
-function describeSilence(world: World, silence: Silence): Finding {
-  if (isYoung(world)) {
-    const isAnybodyThere = silence === 'leaderless';
-    const message = isAnybodyThere ? 'Prophet elects its first leader' : 'no node answers yet';
-    return no('Bootstrapping', message);
-  }
-  if (silence === 'unreachable') {
-    const message = 'no node answers the operator';
-    return { status: 'Unknown', reason: 'ProphetUnreachable', message };
-  }
-  const message = 'Prophet has no leader: data is served on, but no replica is replaced or moved';
-  return no('ProphetQuorumLost', message);
-}
-
-function describeProgress(
+/** Undefined when the cluster is known to match the resource, except perhaps for volume sizes. */
+function describeWork(
   world: World,
-  { move, isApplied }: { readonly move: Move | undefined; readonly isApplied: boolean },
-): Finding {
-  const { spec, obstacle } = world;
-  if (spec.isPaused) return no('Paused', 'spec.paused is true: the operator only looks');
-  const tell = (text: string): string => [text, obstacle].filter((part) => part !== '').join('; ');
+  found: Planned & { readonly available: Finding; readonly problems: readonly Problem[] },
+): Finding | undefined {
+  const { move, isApplied, available, problems } = found;
   if (move !== undefined) {
     const { type, pod, step } = move.operation;
     const reason = step === 'WaitingForHuman' ? 'WaitingForHuman' : PROGRESS_REASONS[type];
-    const what = move.waitsFor === '' ? step : `next, but ${move.waitsFor}`;
-    return yes(reason, tell(`${pod}: ${what}`));
+    return yes(reason, `${pod}: ${move.waitsFor === '' ? step : `next, but ${move.waitsFor}`}`);
   }
-  if (databaseOf(world)?.isBootstrapped !== true && !spec.isSuspended) {
-    return yes('Bootstrapping', tell('the cluster is being formed'));
+  if (available.reason === 'Bootstrapping') return yes('Bootstrapping', available.message);
+  const database = databaseOf(world);
+  const wanted = world.spec.data.replicas;
+  const stores = database?.stores.filter(({ state }) => state !== 'Removed').length ?? 0;
+  if (database?.isBootstrapped === true && stores < wanted) {
+    return yes('ScalingOut', `${stores} of ${wanted} stores have joined`);
   }
-  const stores = databaseOf(world)?.stores.filter(({ state }) => state !== 'Removed') ?? [];
-  if (!spec.isSuspended && stores.length < spec.data.replicas) {
-    return yes('ScalingOut', tell(`${stores.length} of ${spec.data.replicas} stores have joined`));
-  }
-  if (!isApplied) return yes('Applying', tell('objects are being brought up to date'));
-  // Everything is there: what is left is a wish that cannot be granted, such as a larger volume.
-  if (obstacle !== '') return no('Retrying', obstacle);
-  const shrinking = describeShrinking(world);
-  if (shrinking !== '') return no('VolumesCannotShrink', shrinking);
-  return no('Reconciled', 'everything is as the resource says');
+  // Until a StatefulSet has observed its template, outdated pods cannot be recognized.
+  const sets = [setOf(world, 'prophet'), setOf(world, 'data')];
+  if (!isApplied || sets.some((set) => newestRevision(set) === undefined)) return APPLYING;
+  const missing = problems.find(({ reason }) => reason === 'PodNotCreated');
+  if (missing !== undefined) return yes(missing.reason, missing.text);
+  return database?.isBootstrapped === true ? undefined : unknown(available);
 }
 
-function describeDegraded(problems: readonly Problem[]): Finding {
+function describeIdle(world: World): Finding {
+  if (world.obstacle !== '') return no('Retrying', world.obstacle);
+  const resize = resizeOf(world);
+  if (resize === undefined) return no('Reconciled', 'all objects match the resource');
+  return (resize.reason === 'ResizingVolumes' ? yes : no)(resize.reason, resize.message);
+}
+
+function describeDegraded(problems: readonly Problem[], available: Finding): Finding {
   const [first] = problems;
-  if (first === undefined) return no('AllHealthy', 'every pod and every replica is there');
-  const more = problems.length - TOLD_MAX;
-  const texts = problems.slice(0, TOLD_MAX).map(({ text }) => text);
+  if (first === undefined) {
+    // Without Prophet's view, ready pods say nothing about replicas.
+    if (available.status !== 'True') return unknown(available);
+    return no('AllHealthy', 'every pod is ready, and every shard has all its replicas');
+  }
+  const more = problems.length - PROBLEMS_SHOWN_MAX;
+  const texts = problems.slice(0, PROBLEMS_SHOWN_MAX).map(({ text }) => text);
   return yes(first.reason, [...texts, ...(more > 0 ? [`${more} more`] : [])].join('; '));
 }
 
-function describeReady(
-  { spec }: World,
-  found: { readonly available: Finding; readonly progressing: Finding; readonly degraded: Finding },
-): Finding {
-  const { available, progressing, degraded } = found;
-  if (spec.isSuspended) return no('Suspended', available.message);
-  // Something that does not come up is the better answer to "why is it not ready" than that it
-  // waits for it.
-  const isOnlyYoung = degraded.reason === 'PodNotReady' || degraded.reason === 'PodNotCreated';
-  if (degraded.status === 'True' && !isOnlyYoung) return no(degraded.reason, degraded.message);
-  if (available.status !== 'True') return no(available.reason, available.message);
-  if (spec.isPaused) return no('Paused', progressing.message);
-  if (progressing.status === 'True') return no(progressing.reason, progressing.message);
-  if (degraded.status === 'True') return no(degraded.reason, degraded.message);
-  return yes('AllHealthy', 'every pod runs, and every shard has all its replicas');
+function describeReady({ available, progressing, degraded }: Findings): Finding {
+  const isDegraded = degraded.status === 'True';
+  // A failure explains more than the operation that waits for it.
+  if (isDegraded && !isRoutine(degraded)) return no(degraded.reason, degraded.message);
+  const isBusy = progressing.status !== 'False' || progressing.reason === 'Paused';
+  const cause = available.status !== 'True' ? available : isBusy ? progressing : undefined;
+  if (cause === undefined) return (isDegraded ? no : yes)(degraded.reason, degraded.message);
+  if (!isDegraded || degraded.message.includes(cause.message)) {
+    return no(cause.reason, isDegraded ? degraded.message : cause.message);
+  }
+  return no(cause.reason, `${cause.message}; ${degraded.message}`);
+}
+
+function withObstacle(finding: Finding, { obstacle }: World): Finding {
+  return obstacle === '' ? finding : { ...finding, message: `${finding.message}; ${obstacle}` };
+}
+
+function unknown({ reason, message }: Omit<Finding, 'status'>): Finding {
+  return { status: 'Unknown', reason, message };
 }
 
 function yes(reason: string, message: string): Finding {

@@ -11,6 +11,7 @@ import { plan } from './plan.ts';
 import type { World } from './world.ts';
 import {
   ALL_MACHINES,
+  actionsIn,
   applied,
   claimFor,
   databaseWith,
@@ -33,13 +34,6 @@ function storesWith(
   return Array.from({ length: count }, (_, n) =>
     storeFacts(n + 1, `demo-data-${n}`, changes[n] ?? {}),
   );
-}
-
-function actsIn(world: World): readonly string[] {
-  return plan(world).actions.map((action) => {
-    if (action.type === 'fit-claim') return `${action.type} ${action.claim.metadata.name}`;
-    return `${action.type} ${typeof action.pod === 'string' ? action.pod : action.pod.metadata.name}`;
-  });
 }
 
 function specOf(objects: readonly KubeObject[], kind: string, name: string): Record<string, never> {
@@ -86,7 +80,7 @@ describe('no volume is given away that is needed', () => {
       },
     };
     const world = worldOf({ pods, database: databaseWith({ stores }) });
-    assert.deepEqual(actsIn(world), []);
+    assert.deepEqual(actionsIn(world), []);
     assert.equal(progressIn(world).reason, 'WaitingForHuman');
   });
 
@@ -96,9 +90,9 @@ describe('no volume is given away that is needed', () => {
       database: databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) }),
       status: downFor(11 * MINUTE),
     });
-    assert.deepEqual(actsIn(withMachines(world, ALL_MACHINES)), []);
+    assert.deepEqual(actionsIn(withMachines(world, ALL_MACHINES)), []);
     const gone = withMachines(world, ALL_MACHINES.slice(0, 3));
-    assert.deepEqual(actsIn(gone), ['replace-volume demo-data-3']);
+    assert.deepEqual(actionsIn(gone), ['replace-volume demo-data-3']);
   });
 
   test('when its claim is being deleted, and only its pod keeps it', () => {
@@ -108,7 +102,7 @@ describe('no volume is given away that is needed', () => {
       claims: (claims) =>
         claims.map((claim) => ({ ...claim, metadata: { ...claim.metadata, deletionTimestamp } })),
     });
-    assert.deepEqual(actsIn(world), []);
+    assert.deepEqual(actionsIn(world), []);
     const degraded = plan(world).status.conditions?.find(({ type }) => type === 'Degraded');
     assert.equal(degraded?.reason, 'VolumeTerminating');
   });
@@ -125,7 +119,7 @@ describe('no volume is given away that is needed', () => {
     const database = databaseWith({ stores: storesWith({ 0: { state: 'Removed' } }) });
     const world = worldOf({ database });
     const pods = world.pods.map((one) => (one.metadata.name === 'demo-data-0' ? broken : one));
-    assert.deepEqual(actsIn({ ...world, pods }), []);
+    assert.deepEqual(actionsIn({ ...world, pods }), []);
   });
 });
 
@@ -133,29 +127,32 @@ describe('a cluster does not stand still for ever', () => {
   test('a template that no data pod starts with can be taken back', () => {
     const crash = { isReady: false, waiting: { reason: 'CrashLoopBackOff' }, exitCode: 1 };
     const pods = { 'demo-data-0': crash, 'demo-prophet-0': OLD, 'demo-prophet-2': OLD };
-    assert.deepEqual(actsIn(worldOf({ pods })), ['restart-pod demo-prophet-0']);
+    assert.deepEqual(actionsIn(worldOf({ pods })), ['restart-pod demo-prophet-0']);
   });
 
   test('a pod that runs and does not get ready is restarted once its template is corrected', () => {
     const pods = { 'demo-data-0': { isReady: false, hasStarted: true, ...OLD } };
     const stores = storesWith({ 0: { state: 'Up' } });
     const world = worldOf({ pods, database: databaseWith({ stores }) });
-    assert.deepEqual(actsIn(world), ['restart-pod demo-data-0']);
-    const joining = worldOf({ pods: { 'demo-data-0': { isReady: false, ...OLD } } });
-    assert.deepEqual(actsIn(joining), [], 'it may still open its store');
+    assert.deepEqual(actionsIn(world), ['restart-pod demo-data-0']);
+    const joining = worldOf({
+      pods: { 'demo-data-0': { isReady: false, ...OLD } },
+      database: databaseWith({ stores: storesWith({ 0: { state: 'Disconnected' } }) }),
+    });
+    assert.deepEqual(actionsIn(joining), [], 'it may still open its store');
   });
 
   test('a store whose pod was taken back while it joined is removed', () => {
     const stores = [...storesWith(), storeFacts(5, 'demo-data-4', { state: 'Down' })];
     const world = worldOf({ pods: { 'demo-data-0': OLD }, database: databaseWith({ stores }) });
-    assert.deepEqual(actsIn(world), ['drain demo-data-4']);
+    assert.deepEqual(actionsIn(world), ['drain demo-data-4']);
   });
 
   test('who scales a lost pod away need not wait for a new volume', () => {
     const spec = { ...FEWER, failover: { mode: 'Manual' } };
     const database = databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) });
     const pods = { 'demo-data-3': { unscheduled: CONFLICT } };
-    assert.deepEqual(actsIn(worldOf({ spec, pods, database })), ['drain demo-data-3']);
+    assert.deepEqual(actionsIn(worldOf({ spec, pods, database })), ['drain demo-data-3']);
   });
 
   test('an act that waits for a person holds up no other', () => {
@@ -165,7 +162,7 @@ describe('a cluster does not stand still for ever', () => {
       database: databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) }),
       status: downFor(11 * MINUTE),
     });
-    assert.deepEqual(actsIn(withMachines(world, ALL_MACHINES.slice(0, 3))), [
+    assert.deepEqual(actionsIn(withMachines(world, ALL_MACHINES.slice(0, 3))), [
       'restart-pod demo-prophet-0',
     ]);
   });
@@ -199,7 +196,7 @@ test('lesson 25: evictions are held to the pods that are there while some of the
     specOf(plan(world).apply, 'PodDisruptionBudget', 'demo-data')['minAvailable'],
     undefined,
   );
-  assert.deepEqual(actsIn(world), ['drain demo-data-4']);
+  assert.deepEqual(actionsIn(world), ['drain demo-data-4']);
 });
 
 test('the status stands still while a replacement is waited for, and names its time', () => {
@@ -219,7 +216,7 @@ test('the status stands still while a replacement is waited for, and names its t
 
 test('a size below what volumes were given is told, and changes nothing', () => {
   const world = applied(worldOf({ spec: { data: { replicas: 4, storage: { size: '512Mi' } } } }));
-  assert.deepEqual(actsIn(world), []);
+  assert.deepEqual(actionsIn(world), []);
   assert.equal(progressIn(world).message, 'data volumes have 1Gi and cannot shrink to 512Mi');
 });
 

@@ -1,20 +1,30 @@
-// What is amiss with a cluster, the worst first, each under a stable reason that scripts and alerts
-// may rely on.
+// What is wrong with a cluster, causes before their effects. Each problem has a stable reason that
+// scripts and alerts may rely on.
 
 import { NODE_EXIT_CODES } from '../kernel/node-exit-codes.ts';
 import { counted } from '../kernel/quantity.ts';
-import { lastFailure, type Trouble, troubleOf } from './pod-trouble.ts';
-import { claimOf, databaseOf, isReady, podsOf, setOf, type World } from './world.ts';
+import type { Component } from './cluster/custom-resource.ts';
+import { setName } from './cluster/names.ts';
+import type { DatabaseView } from './database/database-view.ts';
+import { hasServed } from './history.ts';
+import type { Pod } from './kube/objects.ts';
+import { failureOf, type PodFailure, recentCrashOf } from './pod-failure.ts';
+import { isOverdue } from './pod-state.ts';
+import { claimOf, conditionOf, databaseOf, isReady, podsOf, setOf, type World } from './world.ts';
 
 export type ProblemReason =
-  | Trouble['kind']
+  | PodFailure['kind']
   | 'MajorityLost'
   | 'ProphetMemberDown'
   | 'ProphetMemberLost'
+  | 'ProphetQuorumLost'
+  | 'ProphetStateLost'
+  | 'ShardsUnavailable'
   | 'StoreDown'
   | 'StoreDisconnected'
   | 'UnderReplicated'
   | 'ReplicaDamaged'
+  | 'PodNotCreated'
   | 'PodNotReady'
   | 'VolumeTerminating';
 
@@ -23,72 +33,116 @@ export interface Problem {
   readonly text: string;
 }
 
+const COMPONENTS: readonly Component[] = ['prophet', 'data'];
+/** Keeps the message short for a large cluster. */
+const NAMED_PODS_MAX = 5;
+
 export function problemsOf(world: World): readonly Problem[] {
-  return [...podProblems(world), ...storeProblems(world)];
+  const ofPods = COMPONENTS.flatMap((component) => [
+    ...podsOf(world, component).flatMap((pod) => podProblems(world, pod, component)),
+    ...missingPods(world, component),
+  ]);
+  const database = databaseOf(world);
+  return [
+    ...ofPods.filter((problem) => !isRoutine(problem)),
+    ...ofPods.filter(isRoutine),
+    ...(database === undefined ? [] : databaseProblems(world, database)),
+    ...outagesOf(world),
+  ];
 }
 
-function podProblems(world: World): readonly Problem[] {
-  const problems: Problem[] = [];
-  const starting: string[] = [];
-  for (const component of ['prophet', 'data'] as const) {
-    const pods = podsOf(world, component);
-    for (const pod of pods) {
-      const { name } = pod.metadata;
-      const trouble = troubleOf(world, pod) ?? (isReady(pod) ? undefined : lastFailure(world, pod));
-      if (trouble !== undefined) problems.push(describeTrouble(name, trouble, component));
-      else if (!isReady(pod)) starting.push(name);
-      if (claimOf(world, pod)?.metadata.deletionTimestamp === undefined) continue;
-      const text = `the claim of pod ${name} is being deleted: its volume goes with the pod`;
-      problems.push({ reason: 'VolumeTerminating', text });
-    }
-    const missing = (setOf(world, component)?.spec?.replicas ?? pods.length) - pods.length;
-    if (missing > 0) {
-      const text = `${counted(missing, `${component} pod`)} not there yet`;
-      problems.push({ reason: 'PodNotCreated', text });
-    }
-  }
-  if (starting.length > 0) {
-    problems.push({ reason: 'PodNotReady', text: `not ready yet: ${starting.join(', ')}` });
-  }
-  return problems;
+/** Every bootstrap, restart and scale-out causes these for a while. */
+export function isRoutine({ reason }: { readonly reason: string }): boolean {
+  return reason === 'PodNotReady' || reason === 'PodNotCreated';
 }
 
-function describeTrouble(pod: string, trouble: Trouble, component: string): Problem {
-  if (component === 'prophet' && trouble.exitCode === NODE_EXIT_CODES.forgottenMember) {
-    const text = `pod ${pod} lost its disk and with it its votes: see "A member of Prophet lost its volume" in docs/kubernetes.md`;
+/** The problems that make a cluster unavailable. During the bootstrap these states are normal. */
+export function outagesOf(world: World): readonly Problem[] {
+  const { database } = world;
+  if (!hasServed(world) || database === 'unreachable') return [];
+  if (database === 'leaderless') {
+    const text = 'Prophet has no leader: reads and writes continue, but no replica is repaired';
+    return [{ reason: 'ProphetQuorumLost', text }];
+  }
+  if (!database.isBootstrapped) {
+    const text = 'Prophet knows no shards although the cluster has served: see docs/recovery.md';
+    return [{ reason: 'ProphetStateLost', text }];
+  }
+  const { shards, shardsWithoutLeader: leaderless } = database;
+  const text = `${leaderless} of ${counted(shards, 'shard')} without a leader`;
+  return leaderless > 0 ? [{ reason: 'ShardsUnavailable', text }] : [];
+}
+
+function podProblems(world: World, pod: Pod, component: Component): readonly Problem[] {
+  const { name } = pod.metadata;
+  const problems = isReady(pod) ? [] : [describeUnready(world, pod, component)];
+  if (claimOf(world, pod)?.metadata.deletionTimestamp === undefined) return problems;
+  const text = `the PVC of pod ${name} is being deleted: its volume is lost when the pod stops`;
+  return [...problems, { reason: 'VolumeTerminating', text }];
+}
+
+function describeUnready(world: World, pod: Pod, component: Component): Problem {
+  const { name } = pod.metadata;
+  const failure = failureOf(world, pod) ?? recentCrashOf(world, pod);
+  if (failure === undefined) {
+    // The kubelet's message names the container or the readiness gate.
+    const cause = isOverdue(world, pod) ? conditionOf(pod, 'Ready')?.message : undefined;
+    return { reason: 'PodNotReady', text: `pod ${name} is not ready${cause ? `: ${cause}` : ''}` };
+  }
+  if (component === 'prophet' && failure.exitCode === NODE_EXIT_CODES.forgottenMember) {
+    const text = `pod ${name} lost its disk and with it its votes: see "A member of Prophet lost its volume" in docs/kubernetes.md`;
     return { reason: 'ProphetMemberLost', text };
   }
-  return { reason: trouble.kind, text: `pod ${pod}: ${trouble.text}` };
+  return { reason: failure.kind, text: `pod ${name}: ${failure.text}` };
 }
 
-function storeProblems(world: World): readonly Problem[] {
-  const database = databaseOf(world);
-  if (database === undefined) return [];
+/**
+ * The StatefulSet may be missing or scaled down by hand, so the resource's count applies too. A
+ * StatefulSet reports a pod that quota or admission rejects only as an event.
+ */
+function missingPods(world: World, component: Component): readonly Problem[] {
+  const set = setName(world.cluster, component);
+  const length = Math.max(
+    world.spec[component].replicas,
+    setOf(world, component)?.spec?.replicas ?? 0,
+  );
+  const existing = new Set(world.pods.map(({ metadata }) => metadata.name));
+  const missing = Array.from({ length }, (_, n) => `${set}-${n}`).filter(
+    (pod) => !existing.has(pod),
+  );
+  if (missing.length === 0) return [];
+  const names = missing.slice(0, NAMED_PODS_MAX).join(', ');
+  const command = `kubectl describe statefulset -n ${world.cluster.metadata.namespace ?? 'default'} ${set}`;
+  const text = `${counted(missing.length, 'pod')} missing (${names}): if this lasts, see ${command}`;
+  return [{ reason: 'PodNotCreated', text }];
+}
+
+function databaseProblems(world: World, database: DatabaseView): readonly Problem[] {
   const problems: Problem[] = [];
-  const serving = database.stores.filter(({ state }) => state !== 'Removed');
-  const down = serving.filter(({ state }) => state === 'Down');
-  if (down.length > 0 && down.length * 2 >= serving.length) {
-    const text = `${down.length} of ${serving.length} stores are down: nothing is replaced by itself`;
+  const stores = database.stores.filter(({ state }) => state !== 'Removed');
+  const down = stores.filter(({ state }) => state === 'Down');
+  if (down.length > 0 && down.length * 2 >= stores.length) {
+    const text = `${down.length} of ${stores.length} stores are down: re-replication is paused`;
     problems.push({ reason: 'MajorityLost', text });
   }
-  for (const { id, name, state, damagedReplicas } of serving) {
+  for (const { id, name, state, damagedReplicas } of stores) {
     const store = `store ${id} (${name})`;
     if (state === 'Down') problems.push({ reason: 'StoreDown', text: `${store} is down` });
     if (state === 'Disconnected') {
-      problems.push({ reason: 'StoreDisconnected', text: `${store} is silent` });
+      problems.push({ reason: 'StoreDisconnected', text: `${store} is unreachable` });
     }
     if (damagedReplicas > 0) {
-      const text = `${store} has ${counted(damagedReplicas, 'damaged replica')}`;
+      const text = `${store} has ${counted(damagedReplicas, 'corrupt replica')}`;
       problems.push({ reason: 'ReplicaDamaged', text });
     }
   }
   for (const { name, isUp } of database.members) {
     if (isUp !== false) continue;
-    problems.push({ reason: 'ProphetMemberDown', text: `member ${name} of Prophet is silent` });
+    problems.push({ reason: 'ProphetMemberDown', text: `Prophet member ${name} is unreachable` });
   }
-  const thin = database.shardsUnderReplicated;
-  if (thin > 0) {
-    const text = `${counted(thin, 'shard')} with fewer than ${world.spec.replication} live replicas`;
+  const { shardsUnderReplicated: count } = database;
+  if (count > 0) {
+    const text = `${counted(count, 'shard')} with fewer than ${world.spec.replication} live replicas`;
     problems.push({ reason: 'UnderReplicated', text });
   }
   return problems;

@@ -66,7 +66,9 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
 /**
  * What every pod runs, not what was asked for: the old version until the last one has the new one.
  */
-function runningVersion({ cluster, pods }: World): string | undefined {
+function runningVersion(world: World): string | undefined {
+  const { cluster, pods } = world;
+  if (databaseOf(world)?.isBootstrapped !== true) return cluster.status?.version;
   const versions = new Set(
     pods.map((pod) => {
       const node = pod.spec?.containers?.find(({ name }) => name === CONTAINER);
@@ -88,11 +90,11 @@ function componentStatus(world: World, component: Component): ComponentStatus {
   };
 }
 
-/** While nobody answers, what was known last stays: with the time since when a store is down. */
+/** Without a bootstrapped Prophet the previous lines stay, and with them each store's downtime. */
 function storeLines(world: World): readonly StoreLine[] {
   const before = world.cluster.status?.stores ?? [];
   const database = databaseOf(world);
-  if (database === undefined) return before;
+  if (database?.isBootstrapped !== true) return before;
   const present = database.stores.filter(({ state }) => state !== 'Removed');
   const removed = database.stores.filter(({ state }) => state === 'Removed');
   return [...present, ...removed.slice(-REMOVED_TOLD_MAX)]

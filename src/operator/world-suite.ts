@@ -1,15 +1,23 @@
 // A cluster in Kubernetes as plain data, for tables: healthy unless told otherwise. Applied objects
 // come back as the API server would hold them, so that a test can plan, carry out, and plan again.
 
+import { must } from '../kernel/assert.ts';
 import { formatTime } from '../kernel/clock.ts';
-import type { ClusterStatus, Component, MatrixKVCluster } from './cluster/custom-resource.ts';
+import type {
+  ClusterCondition,
+  ClusterStatus,
+  Component,
+  MatrixKVCluster,
+} from './cluster/custom-resource.ts';
 import { readSpec } from './cluster/custom-resource.ts';
 import { claimName, LABELS, selectorOf, setName } from './cluster/names.ts';
 import type { DatabaseView, StoreView } from './database/database-view.ts';
 import type {
   ClusterNode,
   Condition,
+  ContainerStatus,
   KubeObject,
+  NodeSelectorTerm,
   PersistentVolume,
   Pod,
   StatefulSet,
@@ -21,6 +29,7 @@ import type { World } from './world.ts';
 export const NOW = Date.parse('2026-12-20T12:00:00Z');
 export const MINUTE = 60_000;
 const LONG_AGO = formatTime(NOW - 60 * MINUTE);
+export const HOSTNAME = 'kubernetes.io/hostname';
 const REVISION = 'newest';
 
 export function clusterOf(
@@ -47,6 +56,7 @@ export function clusterOf(
 }
 
 export interface PodFacts {
+  /** Of the node container. */
   readonly isReady?: boolean;
   readonly revision?: string;
   readonly createdAt?: string;
@@ -58,18 +68,19 @@ export interface PodFacts {
   readonly exitCode?: number;
   /** The startup probe has succeeded. */
   readonly hasStarted?: boolean;
+  /** When the node container started and the condition Ready last changed. */
+  readonly since?: string;
+  readonly sidecar?: ContainerStatus;
+  /** An init container or a native sidecar. */
+  readonly init?: ContainerStatus;
+  /** The name of a readiness gate that is not satisfied. */
+  readonly readinessGate?: string;
 }
 
 export function podOf(cluster: MatrixKVCluster, name: string, facts: PodFacts = {}): Pod {
-  const { isReady = true, revision = REVISION, createdAt = LONG_AGO } = facts;
+  const { revision = REVISION, createdAt = LONG_AGO } = facts;
   const component: Component = name.includes('-prophet-') ? 'prophet' : 'data';
   const isScheduled = facts.unscheduled === undefined;
-  const condition = (type: string, holds: boolean, message = ''): Condition => ({
-    type,
-    status: holds ? 'True' : 'False',
-    message,
-    lastTransitionTime: LONG_AGO,
-  });
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -85,26 +96,51 @@ export function podOf(cluster: MatrixKVCluster, name: string, facts: PodFacts = 
       },
     },
     spec: isScheduled ? { nodeName: facts.node ?? `worker-${name.slice(-1)}` } : {},
-    status: {
-      podIP: '10.0.0.1',
-      conditions: [
-        condition('PodScheduled', isScheduled, facts.unscheduled),
-        condition('Ready', isReady && isScheduled),
-      ],
-      containerStatuses: [
-        {
-          name: 'node',
-          ready: isReady,
-          started: facts.hasStarted ?? isReady,
-          restartCount: 0,
-          state: facts.waiting === undefined ? {} : { waiting: facts.waiting },
-          ...(facts.exitCode === undefined
-            ? {}
-            : { lastState: { terminated: { exitCode: facts.exitCode } } }),
+    status: isScheduled
+      ? scheduledStatus(facts)
+      : {
+          conditions: [conditionWith('PodScheduled', false, { message: facts.unscheduled ?? '' })],
         },
-      ],
-    },
   };
+}
+
+/** The kubelet's rules: a pod is Ready when all its containers and readiness gates are. */
+function scheduledStatus(facts: PodFacts): NonNullable<Pod['status']> {
+  const { isReady = true, waiting, exitCode, sidecar, init, readinessGate } = facts;
+  const since = facts.since ?? LONG_AGO;
+  const node: ContainerStatus = {
+    name: 'node',
+    ready: isReady,
+    started: facts.hasStarted ?? isReady,
+    restartCount: 0,
+    state: waiting === undefined ? { running: { startedAt: since } } : { waiting },
+    ...(exitCode === undefined ? {} : { lastState: { terminated: { exitCode } } }),
+  };
+  const containerStatuses = sidecar === undefined ? [node] : [sidecar, node];
+  const initContainerStatuses = init === undefined ? [] : [init];
+  const unready = [...initContainerStatuses, ...containerStatuses].filter(({ ready }) => !ready);
+  let cause = {};
+  if (unready.length > 0) {
+    const message = `containers with unready status: [${unready.map(({ name }) => name).join(' ')}]`;
+    cause = { reason: 'ContainersNotReady', message };
+  } else if (readinessGate !== undefined) {
+    cause = { reason: 'ReadinessGatesNotReady', message: `readiness gate "${readinessGate}"` };
+  }
+  const isPodReady = unready.length === 0 && readinessGate === undefined;
+  const conditions = [
+    conditionWith('PodScheduled', true),
+    conditionWith('Ready', isPodReady, { ...cause, lastTransitionTime: since }),
+  ];
+  return { podIP: '10.0.0.1', conditions, containerStatuses, initContainerStatuses };
+}
+
+function conditionWith(type: string, holds: boolean, more: Partial<Condition> = {}): Condition {
+  return { type, status: holds ? 'True' : 'False', lastTransitionTime: LONG_AGO, ...more };
+}
+
+export function crashing(name: string, exitCode = 1): ContainerStatus {
+  const state = { waiting: { reason: 'CrashLoopBackOff' } };
+  return { name, ready: false, restartCount: 9, state, lastState: { terminated: { exitCode } } };
 }
 
 export function claimFor(cluster: MatrixKVCluster, pod: string, phase = 'Bound'): VolumeClaim {
@@ -119,7 +155,7 @@ export function claimFor(cluster: MatrixKVCluster, pod: string, phase = 'Bound')
       uid: `uid-of-claim-${pod}`,
       labels: { ...selectorOf(cluster, component), [LABELS.clusterId]: 'demo-0a1b2c3d' },
     },
-    spec: { resources: { requests: { storage: size } } },
+    spec: { volumeName: `pv-${pod}`, resources: { requests: { storage: size } } },
     status: { phase, capacity: { storage: size } },
   };
 }
@@ -163,7 +199,7 @@ export function worldOf(facts: WorldFacts = {}): World {
     ...[0, 1, 2, 3].map((n) => `demo-data-${n}`),
   ];
   const claims = names.map((name) => claimFor(cluster, name));
-  const world = {
+  const world: World = {
     cluster,
     spec: readSpec(cluster),
     owned: [],
@@ -215,19 +251,41 @@ export function setIn(world: World, component: Component): StatefulSet | undefin
   );
 }
 
-/** Each claim was made for the machine of its pod. */
-export function withMachines(world: World, there: readonly string[]): World {
-  const ready = [{ type: 'Ready', status: 'True' as const }];
-  const nodes = there.map((name): [string, ClusterNode] => [
-    name,
-    { apiVersion: 'v1', kind: 'Node', metadata: { name }, status: { conditions: ready } },
-  ]);
-  const claims = world.claims.map((claim): VolumeClaim => {
-    const machine = `worker-${claim.metadata.name.slice(-1)}`;
-    const annotations = { 'volume.kubernetes.io/selected-node': machine };
-    return { ...claim, metadata: { ...claim.metadata, annotations } };
+/** Only these Nodes exist, and each PVC is bound to a local volume on the Node of its pod. */
+export function withMachines(world: World, names: readonly string[]): World {
+  const status = { conditions: [conditionWith('Ready', true)] };
+  const nodes = names.map((name): [string, ClusterNode] => {
+    const metadata = { name, labels: { [HOSTNAME]: name } };
+    return [name, { apiVersion: 'v1', kind: 'Node', metadata, status }];
   });
-  return { ...world, claims, nodes: new Map(nodes) };
+  const volumes = world.claims.map(({ metadata, spec }): [string, PersistentVolume] => {
+    const name = spec?.volumeName ?? '';
+    const values = [`worker-${metadata.name.slice(-1)}`];
+    return [
+      name,
+      volumeOf(name, [{ matchExpressions: [{ key: HOSTNAME, operator: 'In', values }] }]),
+    ];
+  });
+  return { ...world, nodes: new Map(nodes), volumes: new Map(volumes) };
+}
+
+export function volumeOf(name: string, terms?: readonly NodeSelectorTerm[]): PersistentVolume {
+  const spec =
+    terms === undefined ? {} : { nodeAffinity: { required: { nodeSelectorTerms: terms } } };
+  return { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec };
+}
+
+/** The planned actions, each as its type and the name of its target. */
+export function actionsIn(world: World): readonly string[] {
+  return plan(world).actions.map((action) => {
+    const target = 'pod' in action ? action.pod : action.claim;
+    return `${action.type} ${typeof target === 'string' ? target : target.metadata.name}`;
+  });
+}
+
+export function conditionIn(world: World, type: string): ClusterCondition {
+  const condition = plan(world).status.conditions?.find((one) => one.type === type);
+  return must(condition, `The status has the condition ${type}`);
 }
 
 export const ALL_MACHINES = ['worker-0', 'worker-1', 'worker-2', 'worker-3'];

@@ -48,6 +48,7 @@ export interface Condition {
 }
 
 export interface ContainerState {
+  readonly running?: { readonly startedAt?: string };
   readonly waiting?: { readonly reason?: string; readonly message?: string };
   readonly terminated?: {
     readonly exitCode: number;
@@ -55,6 +56,16 @@ export interface ContainerState {
     readonly message?: string;
     readonly finishedAt?: string;
   };
+}
+
+export interface ContainerStatus {
+  readonly name: string;
+  readonly ready: boolean;
+  /** Its startup probe has succeeded. */
+  readonly started?: boolean;
+  readonly restartCount: number;
+  readonly state?: ContainerState;
+  readonly lastState?: ContainerState;
 }
 
 export interface Pod extends KubeObject {
@@ -68,17 +79,13 @@ export interface Pod extends KubeObject {
   };
   readonly status?: {
     readonly phase?: string;
+    /** Why the kubelet rejected or evicted the pod. */
+    readonly message?: string;
     readonly podIP?: string;
     readonly conditions?: readonly Condition[];
-    readonly containerStatuses?: readonly {
-      readonly name: string;
-      readonly ready: boolean;
-      /** Its startup probe has succeeded. */
-      readonly started?: boolean;
-      readonly restartCount: number;
-      readonly state?: ContainerState;
-      readonly lastState?: ContainerState;
-    }[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+    /** Includes native sidecars, which keep running beside the other containers. */
+    readonly initContainerStatuses?: readonly ContainerStatus[];
   };
 }
 
@@ -91,6 +98,7 @@ export interface VolumeClaim extends KubeObject {
   readonly status?: {
     readonly phase?: string;
     readonly capacity?: { readonly storage?: string };
+    readonly allocatedResourceStatuses?: { readonly storage?: string };
     readonly conditions?: readonly Condition[];
   };
 }
@@ -116,8 +124,6 @@ export interface PersistentVolume extends KubeObject {
     readonly nodeAffinity?: {
       readonly required?: { readonly nodeSelectorTerms: readonly NodeSelectorTerm[] };
     };
-    readonly local?: { readonly path: string };
-    readonly hostPath?: { readonly path: string };
   };
 }
 

@@ -1,18 +1,28 @@
-// Claims follow the resource: their volumes grow with its size, and they say whose data they hold.
-// Before everything else and in any state of the cluster: a full disk may be the very reason why it
-// is ill.
-//
-// Nothing shrinks a volume; a size that was typed too large can be corrected down to what the
-// volume really has.
+// Keeps the size and the cluster ID label of each PVC in line with the resource, and reports how
+// resizing goes. This runs in every state of the cluster, because a full disk may be what broke it.
 
 import type { Action } from '../actions.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { isSameQuantity, quantityOf } from '../cluster/quantity.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
-import type { World } from '../world.ts';
+import { conditionOf, type World } from '../world.ts';
 
 const COMPONENTS: readonly Component[] = ['prophet', 'data'];
+const MIB = 2 ** 20;
+
+/** The most urgent first. */
+const RESIZE_REASONS = [
+  'VolumeResizeFailed',
+  'ResizingVolumes',
+  'VolumeResizePending',
+  'VolumesCannotShrink',
+] as const;
+
+export interface Resize {
+  readonly reason: (typeof RESIZE_REASONS)[number];
+  readonly message: string;
+}
 
 export function fitClaims(world: World, clusterId: string): readonly Action[] {
   return COMPONENTS.flatMap((component) =>
@@ -25,25 +35,57 @@ export function fitClaims(world: World, clusterId: string): readonly Action[] {
   );
 }
 
-/** For people: what the resource asks for, and no volume can do. */
-export function describeShrinking(world: World): string {
-  for (const component of COMPONENTS) {
+/** Undefined when every volume has the size that the resource asks for. */
+export function resizeOf(world: World): Resize | undefined {
+  const resizes = COMPONENTS.flatMap((component) => {
     const { size } = world.spec[component].storage;
-    const larger = boundClaims(world, component).find(
-      (claim) => quantityOf(requestOf(claim)) > quantityOf(size),
-    );
-    if (larger === undefined) continue;
-    return `${component} volumes have ${requestOf(larger)} and cannot shrink to ${size}`;
-  }
-  return '';
+    return boundClaims(world, component).flatMap((claim): Resize[] => {
+      const capacity = quantityOf(capacityOf(claim));
+      if (quantityOf(sizeFor(claim, size)) > capacity) return [describeGrowth(claim, size)];
+      const isLarger = Math.min(capacity, quantityOf(requestOf(claim))) > quantityOf(above(size));
+      const message = `${component} volumes have ${capacityOf(claim)} and cannot shrink to ${size}`;
+      return isLarger ? [{ reason: 'VolumesCannotShrink', message }] : [];
+    });
+  });
+  const rank = ({ reason }: Resize): number => RESIZE_REASONS.indexOf(reason);
+  return resizes.sort((a, b) => rank(a) - rank(b))[0];
 }
 
+/**
+ * A volume never shrinks, but a request that it has not reached can be lowered. The API server
+ * accepts only a value above the capacity for that (ValidatePersistentVolumeClaimUpdate).
+ */
 function sizeFor(claim: VolumeClaim, wanted: string): string {
   const capacity = capacityOf(claim);
-  if (!(quantityOf(wanted) < quantityOf(capacity))) return wanted;
-  // Some volumes are larger than was asked for from the beginning.
-  const requested = requestOf(claim);
-  return quantityOf(requested) > quantityOf(capacity) ? capacity : requested;
+  if (!(quantityOf(wanted) <= quantityOf(capacity))) return wanted;
+  const [requested, lowest] = [requestOf(claim), above(capacity)];
+  return quantityOf(requested) > quantityOf(lowest) ? lowest : requested;
+}
+
+/** The next whole number of MiB. */
+function above(size: string): string {
+  return `${Math.floor(quantityOf(size) / MIB) + 1}Mi`;
+}
+
+function describeGrowth(claim: VolumeClaim, wanted: string): Resize {
+  const { name, namespace = 'default' } = claim.metadata;
+  const subject = `resizing PVC ${name} from ${capacityOf(claim)} to ${sizeFor(claim, wanted)}`;
+  const state = claim.status?.allocatedResourceStatuses?.storage ?? '';
+  const holds = (type: string): boolean => conditionOf(claim, type)?.status === 'True';
+  const error = ['ControllerResizeError', 'NodeResizeError'].find(holds);
+  // Kubernetes 1.30 says Failed where later versions say Infeasible.
+  if (error !== undefined || /(?:Infeasible|Failed)$/.test(state)) {
+    const cause = conditionOf(claim, error ?? '')?.message ?? error ?? state;
+    return { reason: 'VolumeResizeFailed', message: `${subject} failed: ${cause}` };
+  }
+  const isWaitingForNode = holds('FileSystemResizePending') || state === 'NodeResizePending';
+  if (state.endsWith('InProgress') || (holds('Resizing') && !isWaitingForNode)) {
+    return { reason: 'ResizingVolumes', message: subject };
+  }
+  const cause = isWaitingForNode
+    ? 'waits for the kubelet to grow the file system; some drivers need a restart of the pod'
+    : `waits for the storage driver: see kubectl describe pvc -n ${namespace} ${name}`;
+  return { reason: 'VolumeResizePending', message: `${subject} ${cause}` };
 }
 
 function boundClaims({ claims }: World, component: Component): readonly VolumeClaim[] {

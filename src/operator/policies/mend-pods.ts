@@ -1,43 +1,72 @@
-// Pods that serve nobody and cannot come up as they are: made from an old template, or without
-// their claim. Their StatefulSet leaves them alone, as it only replaces pods that are gone
-// (kubernetes#67250). Taking them away harms nobody, so that this needs neither a healthy cluster
-// nor a turn.
+// Recreates pods that cannot start as they are, because their template is outdated or their PVC is
+// gone. A StatefulSet replaces only pods that no longer exist (kubernetes#67250).
+//
+// This skips Prophet's safety check and may delete many pods at once, so it applies only to pods
+// whose node is not serving. All other outdated pods are left to `rollout.ts`.
 
 import type { Action } from '../actions.ts';
 import type { Component } from '../cluster/custom-resource.ts';
+import { claimName } from '../cluster/names.ts';
+import { hasServed } from '../history.ts';
 import type { Pod } from '../kube/objects.ts';
-import { type TroubleKind, troubleOf } from '../pod-trouble.ts';
-import { conditionOf, isOutdated, podsOf, setOf, type World } from '../world.ts';
+import { failureOf, type PodFailure } from '../pod-failure.ts';
+import { isOverdue, isUpForProphet, nodeContainerOf } from '../pod-state.ts';
+import { claimOf, conditionOf, isOutdated, podsOf, setOf, type World } from '../world.ts';
 
-/** What a newer template may mend. */
-const REMEDIABLE: ReadonlySet<TroubleKind> = new Set([
-  'ImageUnavailable',
-  'PodUnschedulable',
-  'PodCrashing',
-]);
+/** No template can fix these. */
+const UNFIXABLE: ReadonlySet<PodFailure['kind']> = new Set(['NodeLost', 'VolumeUnreachable']);
 
 export function mendPods(world: World): readonly Action[] {
-  return [...mendPodsOf(world, 'prophet'), ...mendPodsOf(world, 'data')];
-}
-
-function mendPodsOf(world: World, component: Component): readonly Action[] {
-  const set = setOf(world, component);
-  return podsOf(world, component).flatMap((pod): Action[] => {
-    if (pod.metadata.deletionTimestamp !== undefined) return [];
-    if (lacksClaim(pod)) return [{ type: 'remake-pod', pod, reason: 'its volume claim is gone' }];
-    const trouble = troubleOf(world, pod);
-    if (trouble === undefined || !REMEDIABLE.has(trouble.kind) || !isOutdated(pod, set)) return [];
-    return [{ type: 'remake-pod', pod, reason: `its template is outdated, and ${trouble.text}` }];
-  });
-}
-
-/**
- * Claims are made together with pods only. The scheduler's word is newer than any list of claims.
- */
-function lacksClaim(pod: Pod): boolean {
-  const { status, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};
-  return (
-    status === 'False' &&
-    /persistentvolumeclaim "[^"]+" (?:not found|is being deleted)/.test(message)
+  return (['prophet', 'data'] as const).flatMap((component) =>
+    podsOf(world, component).flatMap((pod): Action[] => {
+      const reason = reasonToRecreate(world, pod, component);
+      return reason === undefined ? [] : [{ type: 'remake-pod', pod, reason }];
+    }),
   );
+}
+
+export function reasonToRecreate(world: World, pod: Pod, component: Component): string | undefined {
+  if (pod.metadata.deletionTimestamp !== undefined) return undefined;
+  if (lacksOwnClaim(world, pod)) return 'its PVC is gone';
+  if (!isOutdated(pod, setOf(world, component))) return undefined;
+  const cause = describeStuck(world, pod, component === 'prophet');
+  return cause === undefined ? undefined : `its template is outdated, and ${cause}`;
+}
+
+/** Undefined for a pod that may be serving, or may still start. */
+function describeStuck(world: World, pod: Pod, isMember: boolean): string | undefined {
+  const failure = failureOf(world, pod);
+  if (failure !== undefined && UNFIXABLE.has(failure.kind)) return undefined;
+  if (pod.spec?.nodeName === undefined) return failure?.text;
+  // Only the pod keeps a deleted PVC, and with it the volume.
+  if (claimOf(world, pod)?.metadata.deletionTimestamp !== undefined) return undefined;
+  const node = nodeContainerOf(pod);
+  if (node?.state?.running !== undefined) {
+    const isUnready = node.started === true && !node.ready && isOverdue(world, pod);
+    return isUnready && hasNotJoined(world, pod, isMember) ? 'its node has not joined' : undefined;
+  }
+  // The kubelet's report lags: the node may have restarted, or run under a hanging postStart hook.
+  const lacksImage = /image/i.test(node?.state?.waiting?.reason ?? '');
+  return isUpForProphet(world, pod) === true && !lacksImage ? undefined : failure?.text;
+}
+
+/** A failing readiness probe alone proves nothing, because the template may have replaced it. */
+function hasNotJoined(world: World, pod: Pod, isMember: boolean): boolean {
+  const isUp = isUpForProphet(world, pod);
+  if (isUp !== undefined) return !isUp;
+  return !hasServed(world) || (isMember && world.database === 'leaderless');
+}
+
+/** Recreating the pod recreates its own PVC, but no PVC that the user's template names. */
+function lacksOwnClaim(world: World, pod: Pod): boolean {
+  const { status, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};
+  const subject = `persistentvolumeclaim "${claimName(pod.metadata.name)}"`;
+  const isReported = ['not found', 'is being deleted'].some((state) =>
+    message.includes(`${subject} ${state}`),
+  );
+  if (status !== 'False' || !isReported) return false;
+  const claim = claimOf(world, pod);
+  if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return true;
+  // The scheduler's cache may not have the PVC of a new pod yet.
+  return failureOf(world, pod) !== undefined;
 }

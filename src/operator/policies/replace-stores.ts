@@ -11,8 +11,9 @@ import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
-import { type Trouble, troubleOf } from '../pod-trouble.ts';
-import { claimOf, isReady, podsOf, storeOn, type World } from '../world.ts';
+import { failureOf, type PodFailure } from '../pod-failure.ts';
+import { isNodeReady } from '../pod-state.ts';
+import { claimOf, podsOf, storeOn, type World } from '../world.ts';
 import type { Move } from './policy.ts';
 
 export function replaceStores(world: World): Move | undefined {
@@ -22,7 +23,9 @@ export function replaceStores(world: World): Move | undefined {
     // What is to go anyway needs no new volume.
     const isLeaving = ordinalOf(name) >= world.spec.data.replicas;
     if (store === undefined || deletionTimestamp !== undefined || isLeaving) return [];
-    const move = isReady(pod) ? restartHung(world, pod, store) : replaceVolume(world, pod, store);
+    const move = isNodeReady(world, pod)
+      ? restartHung(world, pod, store)
+      : replaceVolume(world, pod, store);
     return move ?? [];
   });
   return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
@@ -45,7 +48,7 @@ function replaceVolume(world: World, pod: Pod, store: StoreView): Move | undefin
   // Whatever Kubernetes says: a store that Prophet hears has its disk.
   if (store.state !== 'Down' && store.state !== 'Removed') return undefined;
   const claim = claimOf(world, pod);
-  const loss = claim && describeLoss(claim, troubleOf(world, pod), store);
+  const loss = claim && describeLoss(claim, failureOf(world, pod), store);
   if (claim === undefined || loss === undefined) return undefined;
   const { isAutomatic, replaceAfterMs } = world.spec.failover;
   const isGivenUp = store.state === 'Removed' && store.address === '';
@@ -75,13 +78,13 @@ interface Loss {
 /** Undefined for a pod whose volume may well be fine. */
 function describeLoss(
   claim: VolumeClaim,
-  trouble: Trouble | undefined,
+  failure: PodFailure | undefined,
   { state }: StoreView,
 ): Loss | undefined {
   const isRemoved = state === 'Removed';
   if (claim.status?.phase === 'Lost') return { text: 'its volume is lost', isFinal: true };
-  if (trouble?.kind === 'VolumeUnreachable') return { text: trouble.text, isFinal: isRemoved };
-  switch (trouble?.exitCode) {
+  if (failure?.kind === 'VolumeUnreachable') return { text: failure.text, isFinal: isRemoved };
+  switch (failure?.exitCode) {
     case NODE_EXIT_CODES.storeRemoved:
       return { text: 'its store was removed from the cluster', isFinal: isRemoved };
     case NODE_EXIT_CODES.damaged:

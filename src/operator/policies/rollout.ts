@@ -1,15 +1,19 @@
-// Restarts pods whose template is outdated, one at a time: Prophet's first and its leader last,
-// then data pods, those with the fewest leaders first. The next one goes only when everything is
-// whole again.
+// Restarts pods whose template is outdated, one at a time and with Prophet's consent: Prophet's
+// pods first and its leader last, then data pods, those with the fewest leaders first.
 //
-// Prophet's pods do not wait for data pods: a template that no data pod can start with is mended
-// through them.
+// A Ready pod is restarted only while all pods of its component are Ready, so a bad template stops
+// at the first pod. A pod that is not Ready is in no Service, so it needs only the other nodes to
+// serve: a broken sidecar can be fixed even when it affects every pod.
+//
+// Prophet's pods do not wait for data pods, which get a corrected template only after them.
 
+import { parseTime } from '../../kernel/clock.ts';
 import { counted } from '../../kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
+import { hasServed } from '../history.ts';
 import type { Pod } from '../kube/objects.ts';
-import { CONTAINER } from '../objects/pod-template.ts';
+import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../pod-state.ts';
 import {
   claimOf,
   conditionOf,
@@ -23,12 +27,11 @@ import {
   storeOn,
   type World,
 } from '../world.ts';
+import { reasonToRecreate } from './mend-pods.ts';
 import type { Move } from './policy.ts';
 
-/** A node that came back has to show that it stays. */
+/** A restarted node must stay up this long before the next one is restarted. */
 const SETTLED_MS = 5_000;
-/** Of a node that runs and does not get ready. It may still be joining, or catching up. */
-const STUCK_MS = 60_000;
 
 export function rollOutProphet(world: World): Move | undefined {
   return rollOut(world, 'prophet');
@@ -52,12 +55,15 @@ function rollOut(world: World, component: Component): Move | undefined {
   const set = setOf(world, component);
   const outdated = podsOf(world, component)
     .filter((pod) => isOutdated(pod, set))
-    .sort((a, b) => leadOf(world, a) - leadOf(world, b));
-  // One that does not serve as it is costs the least, and may be what everything waits for.
+    .sort((a, b) => leadershipsOf(world, a) - leadershipsOf(world, b));
+  // The least useful pod is the cheapest to restart, and the others may be waiting for it.
   const next =
-    outdated.find((pod) => isStuck(pod, world.now)) ?? outdated.find(isReady) ?? outdated[0];
+    outdated.find((pod) => isStuck(world, pod)) ??
+    outdated.find((pod) => !isReady(pod) && isNodeSettled(world, pod)) ??
+    outdated.find(isReady) ??
+    outdated[0];
   if (next === undefined) return undefined;
-  const waitsFor = describeUnrest(world, component, next);
+  const waitsFor = describeBlocker(world, component, next);
   const { name } = next.metadata;
   const step = waitsFor === '' ? 'Restarting' : 'WaitingForPods';
   const reason = 'its template has changed';
@@ -69,53 +75,60 @@ function rollOut(world: World, component: Component): Move | undefined {
 }
 
 /** Why this pod may not be restarted now; empty when it may. */
-function describeUnrest(world: World, component: Component, next: Pod): string {
+function describeBlocker(world: World, component: Component, next: Pod): string {
   const database = databaseOf(world);
-  if (database === undefined) return 'Prophet does not answer';
+  if (database === undefined) return 'Prophet does not respond';
+  if (!database.isBootstrapped && hasServed(world)) return 'Prophet has lost its state';
   for (const of of component === 'data' ? (['prophet', 'data'] as const) : (['prophet'] as const)) {
     const pods = podsOf(world, of);
-    const wanted = setOf(world, of)?.spec?.replicas ?? 0;
-    if (pods.length !== wanted) return `${pods.length} of ${wanted} ${of} pods are there`;
-    const away = pods.find((pod) => !isSettled(pod, world.now) && pod !== next);
-    if (away !== undefined) return `pod ${away.metadata.name} is not ready yet`;
-  }
-  if (!isSettled(next, world.now) && !isStuck(next, world.now)) {
-    return `pod ${next.metadata.name} is not ready yet`;
+    const set = setOf(world, of);
+    const wanted = set?.spec?.replicas ?? 0;
+    if (pods.length !== wanted) return `${pods.length} of ${wanted} ${of} pods exist`;
+    const blocker = pods.find((pod) => {
+      if (reasonToRecreate(world, pod, of) !== undefined) return true;
+      if (of === component && isReady(next)) return !isPodSettled(world, pod);
+      // Pods that are stuck on the old template must not block each other: Prophet decides.
+      return !isNodeSettled(world, pod) && !(isOutdated(pod, set) && isStuck(world, pod));
+    });
+    if (blocker !== undefined) return `pod ${blocker.metadata.name} is not ready yet`;
   }
   if (claimOf(world, next)?.metadata.deletionTimestamp !== undefined) {
-    return `the claim of pod ${next.metadata.name} is being deleted, and its volume would go with the pod`;
+    return `the PVC of pod ${next.metadata.name} is being deleted, so a restart would delete its volume`;
   }
-  return component === 'data' ? describeThinData(database, next.metadata.name) : '';
+  return component === 'data' ? describeDataBlocker(database, next.metadata.name) : '';
 }
 
-function describeThinData(database: DatabaseView, next: string): string {
+function describeDataBlocker(database: DatabaseView, next: string): string {
   const missing = database.stores.find(
     ({ name, state }) => state !== 'Up' && state !== 'Removed' && name !== next,
   );
   if (missing !== undefined) return `store ${missing.id} (${missing.name}) is ${missing.state}`;
-  const isNextAway = database.stores.some(({ name, state }) => name === next && state !== 'Up');
-  const thin = database.shardsUnderReplicated;
-  if (thin > 0 && !isNextAway) return `${counted(thin, 'shard')} with too few replicas`;
-  const leaderless = database.shardsWithoutLeader;
+  const isNextDown = database.stores.some(({ name, state }) => name === next && state !== 'Up');
+  const { shardsUnderReplicated: degraded, shardsWithoutLeader: leaderless } = database;
+  if (degraded > 0 && !isNextDown) return `${counted(degraded, 'shard')} with too few replicas`;
   return leaderless > 0 ? `${counted(leaderless, 'shard')} without a leader` : '';
 }
 
-function isSettled(pod: Pod, now: number): boolean {
+function isPodSettled({ now }: World, pod: Pod): boolean {
   return isReady(pod) && heldMs(conditionOf(pod, 'Ready'), now) >= SETTLED_MS;
 }
 
-/**
- * Its node has started, and yet nobody is sent there: a probe of the template may ask for what it
- * cannot give.
- */
-function isStuck(pod: Pod, now: number): boolean {
-  const node = pod.status?.containerStatuses?.find(({ name }) => name === CONTAINER);
-  const hasStarted = node?.started === true && pod.metadata.deletionTimestamp === undefined;
-  return hasStarted && !isReady(pod) && heldMs(conditionOf(pod, 'Ready'), now) >= STUCK_MS;
+/** Kubernetes records when a container started, but not when it became ready. */
+function isNodeSettled(world: World, pod: Pod): boolean {
+  if (isReady(pod)) return isPodSettled(world, pod);
+  const startedAt = parseTime(nodeContainerOf(pod)?.state?.running?.startedAt ?? '') ?? world.now;
+  return isNodeReady(world, pod) && world.now - startedAt >= SETTLED_MS;
 }
 
-/** Whoever leads most is restarted last, as each restart costs a moment of its leaderships. */
-function leadOf(world: World, { metadata: { name } }: Pod): number {
+/** The node is past opening its store and still not ready: the template may have a wrong probe. */
+function isStuck(world: World, pod: Pod): boolean {
+  const node = nodeContainerOf(pod);
+  const hasStarted = node?.started === true || isUpForProphet(world, pod) === true;
+  return hasStarted && node?.ready === false && isOverdue(world, pod);
+}
+
+/** Each leadership costs a transfer when its pod restarts. */
+function leadershipsOf(world: World, { metadata: { name } }: Pod): number {
   const isProphetLeader = databaseOf(world)?.leader === name;
   return isProphetLeader ? Number.POSITIVE_INFINITY : (storeOn(world, name)?.leaders ?? 0);
 }

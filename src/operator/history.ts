@@ -1,0 +1,14 @@
+// What the previous status says about the past of a cluster. The operator has no other memory.
+
+import type { World } from './world.ts';
+
+/** Reasons of the Available condition that say nothing about the time before them. */
+const UNINFORMATIVE: ReadonlySet<string> = new Set(['Suspended', 'InvalidSpec']);
+
+/** Whether the cluster has ever finished bootstrapping. */
+export function hasServed({ cluster: { status } }: Pick<World, 'cluster'>): boolean {
+  const reason = status?.conditions?.find(({ type }) => type === 'Available')?.reason;
+  if (reason !== undefined && !UNINFORMATIVE.has(reason)) return reason !== 'Bootstrapping';
+  // The status records both only for a bootstrapped cluster.
+  return status?.version !== undefined || (status?.stores ?? []).length > 0;
+}
