@@ -30,6 +30,9 @@ export async function carryOut(
       await remove(kube, action.claim);
       await remove(kube, action.pod);
       return;
+    case 'delete-claim':
+      await remove(kube, action.claim);
+      return;
     case 'fit-claim':
       await kube.apply(claimAsWanted(action));
       return;
@@ -53,11 +56,11 @@ function claimAsWanted({
   size,
   clusterId,
 }: Extract<Action, { type: 'fit-claim' }>): KubeObject {
-  const { name, namespace = 'default' } = metadata;
+  const { name, namespace = 'default', uid = '' } = metadata;
   const wanted = {
     apiVersion,
     kind,
-    metadata: { name, namespace, labels: { [LABELS.clusterId]: clusterId } },
+    metadata: { name, namespace, uid, labels: { [LABELS.clusterId]: clusterId } },
     spec: { resources: { requests: { storage: size } } },
   };
   return wanted;

@@ -2,7 +2,8 @@
 // for the second look before something is taken away. Both answer the same questions.
 
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
-import { LABELS, MANAGER, selectorOf } from './cluster/names.ts';
+import { LABELS, selectorOf } from './cluster/names.ts';
+import { hasLabels, isOwnClaim, isOwnObject } from './cluster/ownership.ts';
 import { KINDS, type Kind, type KubeClient, type ObjectKey } from './kube/kube-client.ts';
 import type { ClusterNode, KubeObject, Pod, VolumeClaim } from './kube/objects.ts';
 
@@ -67,7 +68,7 @@ export async function readObjects(
   const list = async <T extends KubeObject>(kind: Kind): Promise<readonly T[]> => {
     const objects = await source.list(kind, namespace);
     // The kind decides the type, of which every field that may be missing is marked so.
-    return objects.filter((object): object is T => belongsTo(object, cluster));
+    return objects.filter((object): object is T => hasLabels(object, selectorOf(cluster)));
   };
   const [pods, claims, nodes, ...owned] = await Promise.all([
     list<Pod>(KINDS.pod),
@@ -78,14 +79,8 @@ export async function readObjects(
   return {
     cluster,
     pods,
-    claims,
+    claims: claims.filter((claim) => isOwnClaim(claim, cluster)),
     nodes: nodes && new Map(nodes.map((node): [string, ClusterNode] => [node.metadata.name, node])),
-    owned: owned.flat().filter(({ metadata }) => metadata.labels?.[LABELS.managedBy] === MANAGER),
+    owned: owned.flat().filter((object) => isOwnObject(object, cluster)),
   };
-}
-
-function belongsTo({ metadata }: KubeObject, cluster: MatrixKVCluster): boolean {
-  return Object.entries(selectorOf(cluster)).every(
-    ([name, value]) => metadata.labels?.[name] === value,
-  );
 }

@@ -11,6 +11,7 @@ export interface OperatorConfig {
   readonly http: HostPort;
   readonly lease: { readonly name: string; readonly namespace: string; readonly identity: string };
   readonly mayReadNodes: boolean;
+  readonly platformAssignsUserIds: boolean;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
 }
 
@@ -39,6 +40,10 @@ const OPTIONS = {
     default: 'true',
     help: 'true or false: whether it may read Nodes, to tell lost machines',
   },
+  'platform-assigns-user-ids': {
+    default: 'false',
+    help: 'true or false: omit runAsUser, runAsGroup and fsGroup from pods, as OpenShift requires',
+  },
   'log-level': { default: 'info', help: 'debug, info, warn or error' },
 } as const satisfies Readonly<Record<string, Option>>;
 
@@ -49,7 +54,7 @@ const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 export function operatorHelp(): string {
   const lines = Object.entries<Option>(OPTIONS).map(
     ([name, { default: fallback, help }]) =>
-      `  --${name.padEnd(20)} ${help}${fallback ? ` (default ${fallback})` : ''}`,
+      `  --${name.padEnd(25)} ${help}${fallback ? ` (default ${fallback})` : ''}`,
   );
   return [
     'Turns MatrixKVCluster resources into running clusters, and looks after them.',
@@ -83,10 +88,12 @@ export function parseOperatorConfig(
   const required = (name: OptionName, fallback: string | undefined): string =>
     read(name, fallback) || refuse(`--${name} is missing: ${OPTIONS[name].help}`);
   const logLevel = LEVELS.find((level) => level === read('log-level').toLowerCase());
-  const watchNodes = read('watch-nodes').toLowerCase();
-  if (watchNodes !== 'true' && watchNodes !== 'false') {
-    refuse(`--watch-nodes ${watchNodes} is neither true nor false`);
-  }
+  const flag = (name: OptionName): boolean => {
+    const value = read(name).toLowerCase();
+    if (value !== 'true' && value !== 'false')
+      refuse(`--${name} ${value} is neither true nor false`);
+    return value === 'true';
+  };
   return {
     watchNamespaces: read('watch-namespaces')
       .split(/[\s,]+/)
@@ -100,7 +107,8 @@ export function parseOperatorConfig(
       namespace: required('lease-namespace', environment['POD_NAMESPACE']),
       identity: required('identity', environment['POD_NAME']),
     },
-    mayReadNodes: watchNodes === 'true',
+    mayReadNodes: flag('watch-nodes'),
+    platformAssignsUserIds: flag('platform-assigns-user-ids'),
     logLevel: logLevel ?? refuse(`--log-level ${read('log-level')}: use ${LEVELS.join(', ')}`),
   };
 }

@@ -8,7 +8,7 @@ import { liveSource, type ObjectSource } from './cluster-objects.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
 import { type ApiServer, connectApiServer } from './kube/api-server.ts';
-import { KINDS } from './kube/kube-client.ts';
+import { KINDS, type Kind } from './kube/kube-client.ts';
 import type { KubeObject, Pod } from './kube/objects.ts';
 import type { Happening } from './runtime/event-recorder.ts';
 import { asHeld, claimFor, clusterOf, podOf } from './world-suite.ts';
@@ -18,6 +18,9 @@ const PODS = [
   ...[0, 1, 2].map((n) => `demo-prophet-${n}`),
   ...[0, 1, 2, 3].map((n) => `demo-data-${n}`),
 ];
+
+const DELETE = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } };
+const RETAIN = { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } };
 
 /** A node's answers, by path. */
 type Answers = Readonly<Record<string, unknown>>;
@@ -59,7 +62,11 @@ async function setUp(t: TestContext, cluster: KubeObject = clusterOf()): Promise
   const controllerWith: Stage['controllerWith'] = (answers, caches = liveSource(api)) =>
     new Controller({
       ...{ clock, random: new SeededRandom(1), observer: SILENT, kube: api, caches },
-      ...{ imageRepository: 'matrixkv/matrixkv', mayReadNodes: false },
+      ...{
+        imageRepository: 'matrixkv/matrixkv',
+        mayReadNodes: false,
+        platformAssignsUserIds: false,
+      },
       events: { record: (happening) => events.push(happening) },
       database: new DatabaseClient((url) => {
         const answer = answers[new URL(url).pathname];
@@ -95,6 +102,28 @@ function deletionsIn({ fake }: Stage): readonly string[] {
 
 function writesIn({ fake }: Stage): readonly string[] {
   return fake.requests.filter((line) => /^(?:PATCH|POST|PUT|DELETE)/.test(line));
+}
+
+/** Caches in which one kind stays as it is now. */
+async function frozenCache({ api }: Stage, frozen: Kind): Promise<ObjectSource> {
+  const live = liveSource(api);
+  const objects = await live.list(frozen, 'kv');
+  return {
+    get: async (kind, key) =>
+      kind === frozen
+        ? objects.find(({ metadata }) => metadata.name === key.name)
+        : live.get(kind, key),
+    list: async (kind, namespace) => (kind === frozen ? objects : live.list(kind, namespace)),
+  };
+}
+
+function ownedClaimsIn({ fake }: Stage): number {
+  const claims = fake.objects.list(KINDS.volumeClaim);
+  return claims.filter(({ metadata }) => metadata.ownerReferences?.length).length;
+}
+
+async function changeSpec({ api }: Stage, spec: object): Promise<void> {
+  await api.patch(KINDS.cluster, KEY, { spec });
 }
 
 test('a cluster gets its objects, its name is kept first, and a second look writes nothing', async (t) => {
@@ -133,13 +162,7 @@ test('lesson 25: an act that only a stale cache wants does not happen', async (t
   const stage = await setUp(t);
   await stage.controllerWith({}).reconcile(KEY);
   runPods(stage, ['demo-data-0']);
-  const live = liveSource(stage.api);
-  const pods = await live.list(KINDS.pod, 'kv');
-  const stale: ObjectSource = {
-    get: live.get,
-    list: (kind, namespace) =>
-      kind === KINDS.pod ? Promise.resolve(pods) : live.list(kind, namespace),
-  };
+  const stale = await frozenCache(stage, KINDS.pod);
   // Another pod has gone meanwhile.
   const gone = stage.fake.objects.get(KINDS.pod, { namespace: 'kv', name: 'demo-data-2' });
   stage.fake.objects.delete(
@@ -176,7 +199,7 @@ test('a volume goes before its pod, each by its own uid', async (t) => {
 test('one object that is refused holds up no other, and is told in the status', async (t) => {
   const stage = await setUp(t);
   stage.fake.trouble({
-    on: /PATCH .*services\/demo\?/,
+    on: /POST .*services\?/,
     answer: { status: 403, reason: 'Forbidden' },
   });
   const controller = stage.controllerWith({});
@@ -184,7 +207,7 @@ test('one object that is refused holds up no other, and is told in the status', 
   assert.equal(stage.fake.objects.list(KINDS.statefulSet).length, 2);
   const { status } = await controller.reconcile(KEY);
   const progress = status?.conditions?.find(({ type }) => type === 'Progressing');
-  assert.match(progress?.message ?? '', /Cannot apply Service demo/);
+  assert.match(progress?.message ?? '', /Cannot apply Service demo-peers/);
 });
 
 test('an option that the operator sets itself is refused in words, and nothing is touched', async (t) => {
@@ -202,4 +225,83 @@ test('a cluster that is gone or being deleted is left alone', async (t) => {
   const outcome = await stage.controllerWith({}).reconcile({ namespace: 'kv', name: 'other' });
   assert.deepEqual(outcome, { status: undefined, lookAgainMs: undefined });
   assert.deepEqual(writesIn(stage), []);
+});
+
+test('a ConfigMap that appears after the conflict check is neither overwritten nor used', async (t) => {
+  const stage = await setUp(t);
+  const key = { namespace: 'kv', name: 'demo-prophet' };
+  const foreign = { apiVersion: 'v1', kind: 'ConfigMap', metadata: key };
+  stage.fake.trouble({ on: /POST .*configmaps/, before: () => place(stage.fake, foreign) });
+  await stage.controllerWith({}).reconcile(KEY);
+  assert.equal(stage.fake.objects.get(KINDS.configMap, key)?.metadata.labels, undefined);
+  assert.deepEqual(stage.fake.objects.list(KINDS.statefulSet), []);
+});
+
+test('an object of another cluster is a conflict although it has MatrixKV labels', async (t) => {
+  const other = { ...clusterOf(), metadata: { name: 'demo-peers', namespace: 'kv' } };
+  const stage = await setUp(t);
+  place(stage.fake, other);
+  await stage.controllerWith({}).reconcile(other.metadata);
+  const before = writesIn(stage).length;
+  const { status } = await stage.controllerWith({}).reconcile(KEY);
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  assert.match(ready?.message ?? '', /Service demo-peers .* MatrixKVCluster demo-peers/);
+  assert.equal(writesIn(stage).length, before + 1, 'only the status is written');
+});
+
+test('a change to Retain takes effect while the spec is invalid or paused', async (t) => {
+  for (const spec of [{ data: { config: { 'cluster-id': 'other' } } }, { paused: true }]) {
+    const stage = await setUp(t, clusterOf(DELETE));
+    const controller = stage.controllerWith(HEALTHY);
+    runPods(stage);
+    await controller.reconcile(KEY);
+    assert.equal(ownedClaimsIn(stage), 7);
+    await changeSpec(stage, { ...spec, ...RETAIN });
+    await controller.reconcile(KEY);
+    assert.equal(ownedClaimsIn(stage), 0);
+  }
+});
+
+test('a stale cluster in the cache adds no owner reference to a PVC', async (t) => {
+  const stage = await setUp(t, clusterOf(DELETE));
+  runPods(stage);
+  const stale = await frozenCache(stage, KINDS.cluster);
+  await changeSpec(stage, RETAIN);
+  await stage.controllerWith(HEALTHY, stale).reconcile(KEY);
+  assert.equal(ownedClaimsIn(stage), 0);
+});
+
+test('stale PVCs in the cache do not clear volumesDeletedWithCluster', async (t) => {
+  const stage = await setUp(t, clusterOf(DELETE));
+  runPods(stage);
+  const controller = stage.controllerWith(HEALTHY, await frozenCache(stage, KINDS.volumeClaim));
+  await controller.reconcile(KEY);
+  for (const set of asHeld(stage.fake.objects.list(KINDS.statefulSet))) place(stage.fake, set);
+  await changeSpec(stage, RETAIN);
+  assert.equal(ownedClaimsIn(stage), 7);
+  assert.equal((await controller.reconcile(KEY)).status?.volumesDeletedWithCluster, true);
+  assert.equal(ownedClaimsIn(stage), 0);
+  assert.equal((await controller.reconcile(KEY)).status?.volumesDeletedWithCluster, false);
+});
+
+test('a drained PVC survives a scale-out that the cache does not show yet', async (t) => {
+  const stage = await setUp(t, clusterOf({ data: { replicas: 3, storage: { size: '1Gi' } } }));
+  const { stores } = Object(HEALTHY['/v1/stores']);
+  const answers = {
+    ...HEALTHY,
+    '/v1/stores': { stores: [...stores.slice(0, 3), { ...stores[3], state: 'removed' }] },
+  };
+  await changeSpec(stage, { clusterID: 'demo-0a1b2c3d' });
+  await stage.controllerWith({}).reconcile(KEY);
+  runPods(stage);
+  stage.fake.objects.delete(KINDS.pod, { namespace: 'kv', name: 'demo-data-3' });
+  const stale = await frozenCache(stage, KINDS.cluster);
+  await changeSpec(stage, { data: { replicas: 4 } });
+  await stage.controllerWith(answers, stale).reconcile(KEY);
+  assert.deepEqual(deletionsIn(stage), []);
+  await changeSpec(stage, { data: { replicas: 3 } });
+  await stage.controllerWith(answers).reconcile(KEY);
+  assert.deepEqual(deletionsIn(stage), [
+    'DELETE /api/v1/namespaces/kv/persistentvolumeclaims/data-demo-data-3',
+  ]);
 });

@@ -17,20 +17,24 @@ import {
   readObjects,
 } from './cluster-objects.ts';
 import { invalidSpecStatus } from './conditions.ts';
+import { withConflicts } from './conflicts.ts';
 import { Executor, type ExecutorOptions } from './executor.ts';
 import type { ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
+import { ObjectWriter } from './object-writer.ts';
 import { hashOf } from './objects/hash.ts';
 import { objectionToSpec } from './objects/reserved-options.ts';
 import { readVolumes } from './persistent-volumes.ts';
 import { plan } from './plan.ts';
+import { retainClaims } from './policies/retain-claims.ts';
 import type { World } from './world.ts';
 
-export interface ControllerOptions extends Omit<ExecutorOptions, 'lookLive'> {
+export interface ControllerOptions extends Omit<ExecutorOptions, 'lookLive' | 'writer'> {
   readonly clock: Clock;
   readonly caches: ObjectSource;
   readonly imageRepository: string;
   readonly mayReadNodes: boolean;
+  readonly platformAssignsUserIds: boolean;
 }
 
 /** What a look leaves behind. */
@@ -41,6 +45,8 @@ export interface Outcome {
   readonly lookAgainMs: number | undefined;
 }
 
+const RETRY_MS = 2_000;
+
 /** Reasons for not being ready that somebody has asked for. */
 const EXPECTED: ReadonlySet<string> = new Set([
   'Applying',
@@ -48,6 +54,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'Draining',
   'Paused',
   'ReplacingStore',
+  'ResizingVolumes',
   'ScalingOut',
   'Suspended',
   'Upgrading',
@@ -55,6 +62,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
 
 export class Controller {
   readonly #options: ControllerOptions;
+  readonly #writer: ObjectWriter;
   readonly #executor: Executor;
   /**
    * What stood in the way the last time, for the status. Forgotten with the process: it is tried
@@ -64,8 +72,10 @@ export class Controller {
 
   constructor(options: ControllerOptions) {
     this.#options = options;
+    this.#writer = new ObjectWriter(options.kube);
     this.#executor = new Executor({
       ...options,
+      writer: this.#writer,
       lookLive: async (cluster) => {
         const objects = await this.#read(liveSource(options.kube), keyOf(cluster));
         return objects && this.#ask(objects);
@@ -75,26 +85,38 @@ export class Controller {
 
   async reconcile(key: ObjectKey): Promise<Outcome> {
     const id = formatKey(key);
-    const objects = await this.#read(this.#options.caches, key);
+    const cached = await this.#read(this.#options.caches, key);
+    const objects =
+      cached !== undefined && mayClearDeletionFlag(cached)
+        ? await this.#read(liveSource(this.#options.kube), key)
+        : cached;
     if (objects === undefined) {
       this.#obstacles.delete(id);
       this.#executor.forget(id);
+      this.#writer.forget(id);
       return { status: undefined, lookAgainMs: undefined };
     }
     const { cluster } = objects;
     const objection = describeInvalid(cluster);
-    if (objection !== '') {
-      const status = invalidSpecStatus(cluster, objection, this.#options.clock.wallNow());
-      await this.#writeStatus(cluster, status);
-      return { status, lookAgainMs: undefined };
-    }
+    if (objection !== '') return this.#reconcileInvalid(objects, objection);
     const world = await this.#ask(objects);
     const planned = plan(world);
-    // Before anything else: the name of the cluster has to be kept before the first pod uses it.
+    // The status comes first: it must record the cluster id before a pod uses it, and
+    // `volumesDeletedWithCluster` before a PVC gets an owner.
     await this.#writeStatus(cluster, planned.status);
     const obstacles = await this.#executor.execute(planned, world);
     this.#obstacles.set(id, describeFew(obstacles));
     return { status: planned.status, lookAgainMs: planned.lookAgainMs };
+  }
+
+  async #reconcileInvalid(objects: ClusterObjects, objection: string): Promise<Outcome> {
+    const { cluster } = objects;
+    const { actions, volumesDeletedWithCluster } = retainClaims(objects, { isFrozen: true });
+    const invalid = invalidSpecStatus(cluster, objection, this.#options.clock.wallNow());
+    const status = { ...invalid, volumesDeletedWithCluster };
+    await this.#writeStatus(cluster, status);
+    await this.#executor.retain(actions, cluster);
+    return { status, lookAgainMs: actions.length > 0 ? RETRY_MS : undefined };
   }
 
   #read(source: ObjectSource, key: ObjectKey): Promise<ClusterObjects | undefined> {
@@ -104,15 +126,19 @@ export class Controller {
 
   async #ask(objects: ClusterObjects): Promise<World> {
     const { database, imageRepository, clock, kube, mayReadNodes } = this.#options;
-    return {
+    const id = formatKey(keyOf(objects.cluster));
+    const world: World = {
       ...objects,
       spec: readSpec(objects.cluster),
       volumes: mayReadNodes ? await readVolumes(kube, objects) : undefined,
       database: await database.view(nodeAddresses(objects)),
       imageRepository,
-      obstacle: this.#obstacles.get(formatKey(keyOf(objects.cluster))) ?? '',
+      platformAssignsUserIds: this.#options.platformAssignsUserIds,
+      admissions: this.#writer.admissionsOf(id),
+      obstacle: this.#obstacles.get(id) ?? '',
       now: clock.wallNow(),
     };
+    return withConflicts(world, kube);
   }
 
   /**
@@ -138,6 +164,17 @@ export class Controller {
     const type = isExpected ? 'Normal' : 'Warning';
     this.#options.events.record({ about: cluster, type, reason, message });
   }
+}
+
+/**
+ * Clearing `volumesDeletedWithCluster` permits the deletion of the cluster. The caches cannot
+ * justify that, because they may not show an owner reference that was just added.
+ */
+function mayClearDeletionFlag(objects: ClusterObjects): boolean {
+  return (
+    objects.cluster.status?.volumesDeletedWithCluster === true &&
+    !retainClaims(objects, { isFrozen: true }).volumesDeletedWithCluster
+  );
 }
 
 function readyIn(status: ClusterStatus | undefined): ClusterCondition | undefined {

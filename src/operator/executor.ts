@@ -6,13 +6,14 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Observer } from '../kernel/observer.ts';
 import type { Random } from '../kernel/random.ts';
 import { carryOut, objectionTo } from './act.ts';
-import { type Action, isDisruptive } from './actions.ts';
+import { type Action, isDeletion, type RetentionAction } from './actions.ts';
 import { Attempts } from './attempts.ts';
+import { changeRetention } from './claim-retention.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
 import type { DatabaseClient } from './database/database-client.ts';
 import type { KubeClient } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
-import type { Pod } from './kube/objects.ts';
+import type { ObjectWriter } from './object-writer.ts';
 import { type Plan, plan } from './plan.ts';
 import type { EventRecorder } from './runtime/event-recorder.ts';
 import type { World } from './world.ts';
@@ -20,11 +21,15 @@ import type { World } from './world.ts';
 /** What is not allowed now may be so in a moment: each try reads everything anew, though. */
 const OBJECTION_MS_MAX = 20_000;
 
+/** Pods refer to these by name, and would use a foreign object that has the name. */
+const POD_DEPENDENCIES: ReadonlySet<string> = new Set(['ConfigMap', 'ServiceAccount']);
+
 export interface ExecutorOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
   readonly kube: KubeClient;
+  readonly writer: ObjectWriter;
   readonly database: DatabaseClient;
   readonly events: Pick<EventRecorder, 'record'>;
   /** The cluster as it is at this moment, past every cache. Undefined when it is being deleted. */
@@ -41,23 +46,42 @@ export class Executor {
   }
 
   /** Answers what stands in the way, in sentences. */
-  async execute({ apply, actions }: Plan, world: World): Promise<readonly string[]> {
+  async execute({ retention, apply, actions }: Plan, world: World): Promise<readonly string[]> {
     const { cluster } = world;
-    const obstacles: string[] = [];
+    const obstacles = [...(await this.retain(retention, cluster))];
+    let lacksDependency = false;
     for (const object of apply) {
+      if (lacksDependency && object.kind === 'StatefulSet') continue;
       const what = `apply ${object.kind} ${object.metadata.name}`;
-      obstacles.push(
-        await this.#attempt(cluster, what, async () => {
-          await this.#options.kube.apply(object);
-          return '';
-        }),
-      );
+      const obstacle = await this.#attempt(cluster, what, async () => {
+        await this.#options.writer.write(object, cluster);
+        return '';
+      });
+      lacksDependency ||= obstacle !== '' && POD_DEPENDENCIES.has(object.kind);
+      obstacles.push(obstacle);
     }
     for (const action of actions) {
       const what = describeAction(action);
       obstacles.push(await this.#attempt(cluster, what, () => this.#act(action, world)));
     }
     return obstacles.filter((text) => text !== '');
+  }
+
+  /** Returns the obstacles, like `execute`. */
+  async retain(
+    actions: readonly RetentionAction[],
+    cluster: MatrixKVCluster,
+  ): Promise<readonly string[]> {
+    const obstacles: string[] = [];
+    for (const action of actions) {
+      const obstacle = await this.#attempt(cluster, describeAction(action), async () => {
+        if (await changeRetention(action, cluster, this.#options.kube))
+          this.#report(action, cluster);
+        return '';
+      });
+      if (obstacle !== '') obstacles.push(obstacle);
+    }
+    return obstacles;
   }
 
   forget(clusterKey: string): void {
@@ -72,8 +96,7 @@ export class Executor {
   async #act(action: Action, world: World): Promise<string> {
     const { kube, database, lookLive } = this.#options;
     let now = world;
-    // Nor is it sure that a pod is still as useless as a cache says.
-    if (isDisruptive(action) || action.type === 'remake-pod') {
+    if (isDeletion(action)) {
       const live = await lookLive(world.cluster);
       if (live === undefined) return 'the cluster is being deleted';
       const isWanted = plan(live).actions.some((wanted) => isSameAct(wanted, action));
@@ -87,7 +110,7 @@ export class Executor {
     return '';
   }
 
-  #report(action: Action, cluster: MatrixKVCluster): void {
+  #report(action: Action | RetentionAction, cluster: MatrixKVCluster): void {
     const { observer, events } = this.#options;
     const message = describeAction(action);
     observer.metrics.count('matrixkv_operator_actions_total', 1, { action: action.type });
@@ -126,16 +149,20 @@ export class Executor {
   }
 }
 
-const EVENT_REASONS: Readonly<Record<Action['type'], string>> = {
+const EVENT_REASONS: Readonly<Record<(Action | RetentionAction)['type'], string>> = {
   'remake-pod': 'PodRemade',
   'restart-pod': 'PodRestarted',
   'replace-volume': 'VolumeReplaced',
   'fit-claim': 'VolumeClaimChanged',
+  'delete-claim': 'VolumeClaimDeleted',
+  'retain-claims': 'VolumeRetentionChanged',
+  'own-claim': 'VolumeRetentionChanged',
+  'disown-claim': 'VolumeRetentionChanged',
   drain: 'StoreDraining',
   'cancel-drain': 'StoreTakenBack',
 };
 
-function describeAction(action: Action): string {
+function describeAction(action: Action | RetentionAction): string {
   switch (action.type) {
     case 'remake-pod':
       return `remake pod ${action.pod.metadata.name}: ${action.reason}`;
@@ -145,6 +172,14 @@ function describeAction(action: Action): string {
       return `replace volume and pod ${action.pod.metadata.name}: ${action.reason}`;
     case 'fit-claim':
       return `set claim ${action.claim.metadata.name} to ${action.size} of ${action.clusterId}`;
+    case 'delete-claim':
+      return `delete PVC ${action.claim.metadata.name}: ${action.reason}`;
+    case 'retain-claims':
+      return `make StatefulSet ${action.set.metadata.name} retain its PVCs`;
+    case 'own-claim':
+      return `mark PVC ${action.claim.metadata.name} for deletion with the cluster`;
+    case 'disown-claim':
+      return `remove owner references from PVC ${action.claim.metadata.name}`;
     case 'drain':
       return `empty store ${action.storeId} (${action.pod})`;
     case 'cancel-drain':
@@ -155,9 +190,12 @@ function describeAction(action: Action): string {
 }
 
 function isSameAct(a: Action, b: Action): boolean {
-  return a.type === b.type && 'pod' in a && 'pod' in b && uidOf(a.pod) === uidOf(b.pod);
+  return a.type === b.type && targetsOf(a) === targetsOf(b);
 }
 
-function uidOf(pod: string | Pod): string | undefined {
-  return typeof pod === 'string' ? pod : pod.metadata.uid;
+/** The uids of the objects that an action deletes. */
+function targetsOf(action: Action): string {
+  const pod = 'pod' in action && typeof action.pod !== 'string' ? action.pod : undefined;
+  const claim = 'claim' in action ? action.claim : undefined;
+  return `${pod?.metadata.uid}/${claim?.metadata.uid}`;
 }

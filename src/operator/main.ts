@@ -60,6 +60,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });
   const controller = new Controller({
     ...{ ...common, kube: api, caches: watches, events, imageRepository, mayReadNodes },
+    platformAssignsUserIds: config.platformAssignsUserIds,
     database: new DatabaseClient(httpFetch(clock)),
   });
   const health = new Health({ clock, observer, caches: watches.caches, lease });

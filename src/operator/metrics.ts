@@ -35,7 +35,7 @@ export const OPERATOR_METRICS: MetricTable = {
   },
   matrixkv_operator_actions_total: {
     type: 'counter',
-    help: 'What was done beside applying objects: pods restarted, volumes replaced, stores emptied.',
+    help: 'Actions other than applying objects, such as pod restarts, PVC deletions and drains.',
     labels: ['action'],
   },
   [CLUSTER_CONDITION]: {

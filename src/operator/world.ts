@@ -32,16 +32,34 @@ export interface World {
   readonly volumes?: ReadonlyMap<string, PersistentVolume> | undefined;
   /** One sentence for each object that has a name this cluster needs and belongs to another. */
   readonly conflicts?: readonly string[];
+  /** The results of recent applies, as `admissionOf` identifies them. */
+  readonly admissions?: ReadonlySet<string>;
   readonly database: DatabaseView | Silence;
   /** Of the operator's own image. */
   readonly imageRepository: string;
+  /** Pod templates omit user and group IDs, as OpenShift requires. */
+  readonly platformAssignsUserIds?: boolean;
   /** Why the last act failed, in words; empty when it did not. */
   readonly obstacle: string;
   /** Wall clock. */
   readonly now: number;
 }
 
-export function setOf(world: World, component: Component): StatefulSet | undefined {
+/** Chosen once. A resource that is recreated over retained PVCs takes the id from their labels. */
+export function clusterIdOf({ cluster, spec, claims }: World): string {
+  const { name, uid = '' } = cluster.metadata;
+  const kept = claims.map(({ metadata }) => metadata.labels?.[LABELS.clusterId]).find(Boolean);
+  return spec.clusterId ?? cluster.status?.clusterID ?? kept ?? `${name}-${uid.slice(0, 8)}`;
+}
+
+export function hasConflicts({ conflicts = [] }: World): boolean {
+  return conflicts.length > 0;
+}
+
+export function setOf(
+  world: Pick<World, 'cluster' | 'owned'>,
+  component: Component,
+): StatefulSet | undefined {
   const name = setName(world.cluster, component);
   return world.owned.find(
     (object): object is StatefulSet =>

@@ -6,6 +6,7 @@ import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { must } from '../../src/kernel/assert.ts';
+import type { Credentials } from '../../src/operator/kube/credentials.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 import { type Started, startCommand } from '../process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
@@ -54,6 +55,18 @@ export class ApiServer {
   /** For programs such as helm. */
   get kubeconfig(): string {
     return join(this.#directory, 'kubeconfig.json');
+  }
+
+  /** For the operator's client. Without a token, those of an administrator. */
+  credentials(token = TOKEN): Credentials {
+    const options = { ca: this.#certificate, headers: { authorization: `Bearer ${token}` } };
+    return { server: `https://${HOST}:${this.#port}`, forRequest: async () => options };
+  }
+
+  /** The server's own certificate is valid for the loopback address, so a webhook can use it. */
+  async loopbackCertificate(): Promise<{ readonly cert: string; readonly key: string }> {
+    const key = await readFile(join(this.#directory, 'certificates', 'apiserver.key'), 'utf8');
+    return { cert: this.#certificate, key };
   }
 
   static async start(kube: Program): Promise<ApiServer> {
@@ -185,7 +198,10 @@ export class ApiServer {
         });
       });
       sent.on('error', reject);
-      sent.end(body === undefined ? undefined : JSON.stringify(body));
+      const payload = body === undefined ? '' : JSON.stringify(body);
+      // Node sends the body of a DELETE without any framing otherwise.
+      sent.setHeader('content-length', Buffer.byteLength(payload));
+      sent.end(payload);
     });
   }
 

@@ -6,6 +6,8 @@ import type { Component, MatrixKVCluster } from './custom-resource.ts';
 export const PEER_PORT = 9080;
 export const USER_PORT = 8080;
 
+export const COMPONENTS: readonly Component[] = ['prophet', 'data'];
+
 export const LABELS = {
   name: 'app.kubernetes.io/name',
   instance: 'app.kubernetes.io/instance',
@@ -41,6 +43,16 @@ export function setName(cluster: MatrixKVCluster, component: Component): string 
   return `${cluster.metadata.name}-${component}`;
 }
 
+/** The position of a pod in its StatefulSet. */
+export interface Slot {
+  readonly component: Component;
+  readonly ordinal: number;
+}
+
+export function podName(cluster: MatrixKVCluster, { component, ordinal }: Slot): string {
+  return `${setName(cluster, component)}-${ordinal}`;
+}
+
 export function peerServiceName(cluster: MatrixKVCluster): string {
   return `${cluster.metadata.name}-peers`;
 }
@@ -54,6 +66,12 @@ export const CLAIM_TEMPLATE = 'data';
 
 export function claimName(pod: string): string {
   return `${CLAIM_TEMPLATE}-${pod}`;
+}
+
+/** Undefined for a name that no StatefulSet of this cluster gives to a PVC. */
+export function parseClaimName(cluster: MatrixKVCluster, name: string): Slot | undefined {
+  const slots = COMPONENTS.map((component) => ({ component, ordinal: ordinalOf(name) }));
+  return slots.find((slot) => claimName(podName(cluster, slot)) === name);
 }
 
 /** The number at the end of a pod's name; -1 for a pod that no StatefulSet made. */

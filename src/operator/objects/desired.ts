@@ -11,15 +11,20 @@ import {
   PEER_PORT,
   peerServiceName,
   podHost,
+  podName,
   selectorOf,
   setName,
   USER_PORT,
 } from '../cluster/names.ts';
+import { referenceTo } from '../cluster/ownership.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { hashOf } from './hash.ts';
 import { podTemplate } from './pod-template.ts';
 
 const HASH_ANNOTATION = 'matrixkv.io/spec-hash';
+
+/** Otherwise `kubectl scale` would delete data. The operator deletes PVCs itself. */
+export const RETAIN_CLAIMS = { whenDeleted: 'Retain', whenScaled: 'Retain' } as const;
 
 export interface DesiredInput {
   readonly cluster: MatrixKVCluster;
@@ -31,10 +36,9 @@ export interface DesiredInput {
    * How many data pods there are to be now: more than the resource says while a store is emptied.
    */
   readonly dataReplicas: number;
-  /** Nothing is left on the volumes of data pods that go. */
-  readonly areLeavingVolumesEmpty: boolean;
+  readonly platformAssignsUserIds: boolean;
   /** The claim templates of sets that exist: they cannot change, volumes grow one by one. */
-  readonly claimTemplates: Readonly<Partial<Record<Component, readonly unknown[]>>>;
+  readonly claimTemplates: Readonly<Record<Component, readonly unknown[] | undefined>>;
 }
 
 export interface DesiredObjects {
@@ -59,6 +63,10 @@ export function desiredObjects(input: DesiredInput): DesiredObjects {
   };
 }
 
+export function specHashOf(object: KubeObject | undefined): string | undefined {
+  return object?.metadata.annotations?.[HASH_ANNOTATION];
+}
+
 /** In front of the name, with the kind: the same for every object of a cluster. */
 function object(
   { cluster }: DesiredInput,
@@ -66,7 +74,7 @@ function object(
   body: JsonObject,
 ): KubeObject {
   const { apiVersion, kind, name } = head;
-  const { namespace = 'default', uid = '', name: owner } = cluster.metadata;
+  const { namespace = 'default' } = cluster.metadata;
   // Read back from the API server, with its defaults: they would be a change each time.
   const forHash = { ...body, spec: without(body['spec'], 'volumeClaimTemplates') };
   const metadata = {
@@ -76,16 +84,7 @@ function object(
     // A field that is wanted no longer shows in nothing else: whatever more an object has may be a
     // default.
     annotations: { [HASH_ANNOTATION]: hashOf(forHash) },
-    ownerReferences: [
-      {
-        apiVersion: cluster.apiVersion,
-        kind: cluster.kind,
-        name: owner,
-        uid,
-        controller: true,
-        blockOwnerDeletion: true,
-      },
-    ],
+    ownerReferences: [{ ...referenceTo(cluster), controller: true, blockOwnerDeletion: true }],
   };
   return { apiVersion, kind, metadata, ...body };
 }
@@ -139,8 +138,9 @@ function userService(input: DesiredInput): KubeObject {
   );
 }
 
+/** One port carries HTTP, gRPC and the native protocol, so a service mesh must not parse it. */
 function port(name: string, number: number): JsonObject {
-  return { name, port: number, protocol: 'TCP', targetPort: name };
+  return { name, port: number, protocol: 'TCP', appProtocol: 'tcp', targetPort: name };
 }
 
 /**
@@ -180,7 +180,7 @@ function component(input: DesiredInput, of: Component): readonly KubeObject[] {
 function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<string, string>> {
   const { cluster, spec, clusterId } = input;
   const members = Array.from({ length: spec.prophet.replicas }, (_, ordinal) => {
-    const name = `${setName(cluster, 'prophet')}-${ordinal}`;
+    const name = podName(cluster, { component: 'prophet', ordinal });
     return `${name}=${podHost(cluster, name)}:${PEER_PORT}`;
   });
   return {
@@ -198,9 +198,8 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
 }
 
 function statefulSet(input: DesiredInput, of: Component, configHash: string): KubeObject {
-  const { cluster, spec, imageRepository, dataReplicas } = input;
+  const { cluster, spec, imageRepository, dataReplicas, platformAssignsUserIds } = input;
   const replicas = of === 'data' ? dataReplicas : spec.prophet.replicas;
-  const isForGood = !spec.isSuspended && input.areLeavingVolumesEmpty;
   const image = `${spec.image.repository ?? imageRepository}:${spec.version}`;
   return object(
     input,
@@ -212,13 +211,16 @@ function statefulSet(input: DesiredInput, of: Component, configHash: string): Ku
         podManagementPolicy: 'Parallel',
         // The operator restarts pods, one at a time and only when no shard loses its majority.
         updateStrategy: { type: 'OnDelete' },
-        persistentVolumeClaimRetentionPolicy: {
-          whenDeleted: spec.claimRetention.whenDeleted,
-          // A pause is no scaling: the volumes have to wait for the pods.
-          whenScaled: of === 'data' && isForGood ? spec.claimRetention.whenScaled : 'Retain',
-        },
+        persistentVolumeClaimRetentionPolicy: RETAIN_CLAIMS,
         selector: { matchLabels: selectorOf(cluster, of) },
-        template: podTemplate({ cluster, spec, component: of, image, configHash }),
+        template: podTemplate({
+          cluster,
+          spec,
+          component: of,
+          image,
+          configHash,
+          platformAssignsUserIds,
+        }),
         volumeClaimTemplates: input.claimTemplates[of] ?? [claimTemplate(input, of)],
       },
     },

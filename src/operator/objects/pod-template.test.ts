@@ -6,10 +6,21 @@ import { readSpec } from '../cluster/custom-resource.ts';
 import { clusterOf } from '../world-suite.ts';
 import { overlay, podTemplate } from './pod-template.ts';
 
-function templateOf(component: Component, spec = {}): ReturnType<typeof podTemplate> {
+function templateOf(
+  component: Component,
+  spec = {},
+  platformAssignsUserIds = false,
+): ReturnType<typeof podTemplate> {
   const cluster = clusterOf(spec);
   const image = 'matrixkv/matrixkv:0.1.0';
-  return podTemplate({ cluster, spec: readSpec(cluster), component, image, configHash: 'hash' });
+  return podTemplate({
+    cluster,
+    spec: readSpec(cluster),
+    component,
+    image,
+    configHash: 'hash',
+    platformAssignsUserIds,
+  });
 }
 
 test('the pod template stays as it is, as any change restarts every pod of every cluster', () => {
@@ -25,6 +36,12 @@ test('options of the resource become flags, so that the node refuses a misspelt 
     data: { replicas: 3, storage: { size: '1Gi' }, config },
   });
   assert.match(JSON.stringify(spec), /"args":\["--ballast=0","--shard-capacity=64MiB"\]/);
+});
+
+test('pods request no user or group ID where the platform assigns them', () => {
+  const template = JSON.stringify(templateOf('data', {}, true));
+  assert.doesNotMatch(template, /"(?:runAsUser|runAsGroup|fsGroup)"/);
+  assert.match(template, /"runAsNonRoot":true/);
 });
 
 test('a larger volume changes no pod', () => {

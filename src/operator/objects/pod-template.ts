@@ -22,6 +22,7 @@ import {
 export const CONTAINER = 'node';
 /** As in the image. */
 const USER_ID = 10_001;
+const USER_IDS = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
 /** Users' connections go on until every load balancer knows that the pod leaves. */
 const LEAVE_SECONDS = 5;
 const GRACE_SECONDS = 30;
@@ -39,6 +40,8 @@ export interface TemplateInput {
   readonly image: string;
   /** Changes with the ConfigMap, so that pods are restarted for it. */
   readonly configHash: string;
+  /** OpenShift assigns IDs from a range per namespace, and rejects pods that request others. */
+  readonly platformAssignsUserIds: boolean;
 }
 
 export function podTemplate(input: TemplateInput): JsonObject {
@@ -60,9 +63,7 @@ export function podTemplate(input: TemplateInput): JsonObject {
       terminationGracePeriodSeconds: LEAVE_SECONDS + GRACE_SECONDS,
       securityContext: {
         runAsNonRoot: true,
-        runAsUser: USER_ID,
-        runAsGroup: USER_ID,
-        fsGroup: USER_ID,
+        ...(input.platformAssignsUserIds ? {} : USER_IDS),
         // Changing the owner of every file of a large volume would hold up each start.
         fsGroupChangePolicy: 'OnRootMismatch',
         seccompProfile: { type: 'RuntimeDefault' },

@@ -1,9 +1,8 @@
 // Fewer data pods: the one with the highest number is emptied by Prophet first, and goes when its
 // store is removed. Whoever raises the number again before that gets the store back.
 
-import { LABELS, ordinalOf, setName } from '../cluster/names.ts';
-import type { StoreView } from '../database/database-view.ts';
-import { databaseOf, isReady, podsOf, setOf, storeOn, type World } from '../world.ts';
+import { LABELS, ordinalOf, podName, setName } from '../cluster/names.ts';
+import { databaseOf, isReady, setOf, storeOn, type World } from '../world.ts';
 import type { Move } from './policy.ts';
 
 /** How many data pods there are to be now, on the way to what the resource says. */
@@ -12,18 +11,6 @@ export function dataReplicasNow(world: World): number {
   const current = currentReplicas(world);
   if (current <= wanted) return wanted;
   return isVacated(world, podNamed(world, current - 1)) ? current - 1 : current;
-}
-
-/**
- * Whether the volumes of pods that leave may be deleted with them: when Prophet has emptied them,
- * and not because a pod never got as far as to join.
- */
-export function areLeavingVolumesEmpty(world: World): boolean {
-  const replicas = dataReplicasNow(world);
-  const leaving = podsOf(world, 'data').filter(
-    ({ metadata }) => ordinalOf(metadata.name) >= replicas,
-  );
-  return leaving.every(({ metadata }) => isEmptied(storeOn(world, metadata.name)));
 }
 
 export function scaleIn(world: World): Move | undefined {
@@ -109,11 +96,6 @@ function isVacated(world: World, name: string): boolean {
   return pod === undefined || !isReady(pod);
 }
 
-/** Drained to the end. One that a recovery gave up may still hold the last copy of something. */
-function isEmptied(store: StoreView | undefined): boolean {
-  return store?.state === 'Removed' && store.address !== '';
-}
-
 function podNamed({ cluster }: World, ordinal: number): string {
-  return `${setName(cluster, 'data')}-${ordinal}`;
+  return podName(cluster, { component: 'data', ordinal });
 }

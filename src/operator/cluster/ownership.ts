@@ -1,0 +1,51 @@
+// Decides which objects belong to a cluster. The operator modifies and deletes no other object.
+
+import type { KubeObject, OwnerReference } from '../kube/objects.ts';
+import type { MatrixKVCluster } from './custom-resource.ts';
+import { instanceLabels, parseClaimName, selectorOf } from './names.ts';
+
+/**
+ * For the kinds that the operator creates. An object with the cluster's labels and no controller
+ * was orphaned by an earlier cluster of the same name, and may be adopted.
+ */
+export function isOwnObject(object: KubeObject, cluster: MatrixKVCluster): boolean {
+  const controller = controllerOf(object);
+  if (controller !== undefined) return controller.uid === cluster.metadata.uid;
+  return hasLabels(object, instanceLabels(cluster));
+}
+
+/**
+ * The name matters because a clone of a PVC often has the same labels. A PVC that another
+ * MatrixKVCluster owns is being deleted with that cluster.
+ */
+export function isOwnClaim(claim: KubeObject, cluster: MatrixKVCluster): boolean {
+  return (
+    hasLabels(claim, selectorOf(cluster)) &&
+    parseClaimName(cluster, claim.metadata.name) !== undefined &&
+    otherClusterOf(claim, cluster) === undefined
+  );
+}
+
+export function otherClusterOf(
+  { metadata }: KubeObject,
+  cluster: MatrixKVCluster,
+): OwnerReference | undefined {
+  return metadata.ownerReferences?.find(
+    ({ kind, uid }) => kind === cluster.kind && uid !== cluster.metadata.uid,
+  );
+}
+
+export function controllerOf({ metadata }: KubeObject): OwnerReference | undefined {
+  return metadata.ownerReferences?.find(({ controller }) => controller === true);
+}
+
+export function referenceTo({ apiVersion, kind, metadata }: MatrixKVCluster): OwnerReference {
+  return { apiVersion, kind, name: metadata.name, uid: metadata.uid ?? '' };
+}
+
+export function hasLabels(
+  { metadata }: KubeObject,
+  labels: Readonly<Record<string, string>>,
+): boolean {
+  return Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value);
+}

@@ -1,0 +1,51 @@
+// Implements `whenScaled: Delete`: deletes the PVC of a pod that was scaled in, once Prophet
+// confirms that the volume holds nothing that the cluster needs. The decision uses only the current
+// state, so it survives an operator restart. In any doubt the PVC stays.
+
+import { parseTime } from '../../kernel/clock.ts';
+import type { Action } from '../actions.ts';
+import type { Component } from '../cluster/custom-resource.ts';
+import { parseClaimName, podName } from '../cluster/names.ts';
+import { controllerOf } from '../cluster/ownership.ts';
+import type { VolumeClaim } from '../kube/objects.ts';
+import { clusterIdOf, databaseOf, setOf, storeOn, type World } from '../world.ts';
+
+/** Says why Prophet no longer needs the volume of a pod. Undefined keeps the volume. */
+type Consent = (world: World, pod: string, claim: VolumeClaim) => string | undefined;
+
+/** The PVCs of a component without an entry are never deleted. */
+const CONSENTS: Readonly<Partial<Record<Component, Consent>>> = { data: describeDrainedStore };
+
+export function deleteClaims(world: World): readonly Action[] {
+  const database = databaseOf(world);
+  // Another cluster may respond at a reused pod IP, and its stores may have the same names.
+  const isTrusted = database?.isBootstrapped === true && database.clusterId === clusterIdOf(world);
+  if (!isTrusted || world.spec.claimRetention.whenScaled !== 'Delete') return [];
+  return world.claims.flatMap((claim) => deleteIfReleased(world, claim));
+}
+
+function deleteIfReleased(world: World, claim: VolumeClaim): readonly Action[] {
+  const slot = parseClaimName(world.cluster, claim.metadata.name);
+  if (slot === undefined || claim.metadata.deletionTimestamp !== undefined) return [];
+  const { component, ordinal } = slot;
+  const pod = podName(world.cluster, slot);
+  const isScaledIn =
+    ordinal >= world.spec[component].replicas &&
+    ordinal >= (setOf(world, component)?.spec?.replicas ?? Number.POSITIVE_INFINITY) &&
+    !world.pods.some(({ metadata }) => metadata.name === pod);
+  if (!isScaledIn || controllerOf(claim) !== undefined) return [];
+  const reason = CONSENTS[component]?.(world, pod, claim);
+  return reason === undefined ? [] : [{ type: 'delete-claim', claim, pod, reason }];
+}
+
+function describeDrainedStore(world: World, pod: string, claim: VolumeClaim): string | undefined {
+  const store = storeOn(world, pod);
+  // A store that a recovery gave up has no address. It may hold the last copy of some data.
+  if (store?.state !== 'Removed' || store.address === '') return undefined;
+  const line = world.cluster.status?.stores?.find(({ id }) => id === String(store.id));
+  const removedAt = line?.state === 'Removed' ? parseTime(line.since) : undefined;
+  const createdAt = parseTime(claim.metadata.creationTimestamp ?? '') ?? 0;
+  // A newer PVC, such as a restored snapshot, is not the volume that Prophet drained.
+  if (removedAt !== undefined && createdAt > removedAt) return undefined;
+  return `store ${store.id} was drained and removed`;
+}
