@@ -33,7 +33,7 @@ test('a node with both roles is ready once it is open, registered and voting', (
   assert.deepEqual(problemsOf(health), ['storage', 'store', 'prophet']);
   health.opened();
   assert.deepEqual(problemsOf(health), ['store', 'prophet']);
-  health.votes();
+  health.member('voter');
   assert.deepEqual(problemsOf(health), ['store']);
   health.registered();
   assert.deepEqual(problemsOf(health), []);
@@ -62,7 +62,7 @@ test('lesson 21: a Prophet without a leader is a warning, and keeps nobody away'
   health.opened();
   health.registered();
   assert.deepEqual(problemsOf(health), ['prophet']);
-  health.votes();
+  health.member('voter');
   assert.deepEqual(problemsOf(health), []);
   const member = health.report().checks.find(({ name }) => name === 'prophet');
   assert.match(member?.warning ?? '', /^Prophet has no leader: data is served on/);
@@ -111,6 +111,6 @@ test('lesson 23: damaged replicas and a damaged member of Prophet warn, and keep
   assert.deepEqual(warnings, [
     'damaged and out of service until they are replaced: ' +
       'shard 5 (page 5), shard 6 (page 6), shard 7 (page 7) and 1 more',
-    'the member of Prophet here is damaged and stays out of its group for good: page 0',
+    'the member of Prophet here is damaged and stays out of its group until `mkv prophet replace`: page 0',
   ]);
 });

@@ -11,6 +11,7 @@ import {
   isOutOfSpace,
 } from '../kernel/disk-level.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
+import type { MemberState } from './identity/prophet-member.ts';
 import type { HealthCheck } from './routing/services.ts';
 import type { QuarantinedShard } from './store/local-store.ts';
 
@@ -35,6 +36,11 @@ const DAMAGED_TOLD_MAX = 3;
 const LEADERLESS =
   'Prophet has no leader: data is served on, but no replica is replaced or moved until most members are there';
 
+const NOT_VOTING = {
+  joining: 'this node is joining Prophet and does not vote yet',
+  outside: 'this node has the role prophet, but is not a member: see `mkv prophet add`',
+} as const;
+
 export class NodeHealth {
   readonly #roles: NodeHealthOptions['roles'];
   readonly #disk: NodeHealthOptions['disk'];
@@ -42,7 +48,7 @@ export class NodeHealth {
   readonly #hasProphetLeader: NodeHealthOptions['hasProphetLeader'];
   #isOpen = false;
   #isRegistered = false;
-  #mayVote = false;
+  #member: MemberState = 'waiting';
   #isStopping = false;
   #isDraining = false;
 
@@ -76,9 +82,9 @@ export class NodeHealth {
     this.#isDraining = isDraining;
   }
 
-  /** This member of Prophet takes part in its group, from now on for as long as the node runs. */
-  votes(): void {
-    this.#mayVote = true;
+  /** The part that this node has in Prophet's group. */
+  member(state: MemberState): void {
+    this.#member = state;
   }
 
   stopping(): void {
@@ -106,7 +112,14 @@ export class NodeHealth {
   #memberCheck(damaged: QuarantinedShard | undefined): HealthCheck {
     const name = 'prophet';
     if (damaged !== undefined) return { name, problem: '', warning: describeMember(damaged) };
-    if (!this.#mayVote) return { name, problem: 'waiting for a majority of the Prophet members' };
+    if (this.#member === 'waiting') {
+      return { name, problem: 'waiting for a majority of the Prophet members' };
+    }
+    if (this.#member !== 'voter') {
+      const text = NOT_VOTING[this.#member];
+      // The store on this node serves all the same.
+      return this.#roles.isData ? { name, problem: '', warning: text } : { name, problem: text };
+    }
     return this.#hasProphetLeader()
       ? { name, problem: '' }
       : { name, problem: '', warning: LEADERLESS };
@@ -129,11 +142,9 @@ function replicasCheck(damaged: readonly QuarantinedShard[]): HealthCheck {
   return { name: 'replicas', problem: '', warning };
 }
 
-/**
- * It never votes again, and its group goes on without it: the store beside it is as good as ever.
- */
+/** Its group continues without it, and the store on this node is not affected. */
 function describeMember({ reason }: QuarantinedShard): string {
-  return `the member of Prophet here is damaged and stays out of its group for good: ${reason}`;
+  return `the member of Prophet here is damaged and stays out of its group until \`mkv prophet replace\`: ${reason}`;
 }
 
 /**

@@ -3,14 +3,11 @@
 // its parts, in the order in which one needs another.
 
 import { type Clock, sleep } from '../kernel/clock.ts';
-import {
-  DEFAULT_DISK_THRESHOLDS,
-  type DiskLevel,
-  type DiskSpace,
-  type DiskThresholds,
-} from '../kernel/disk-level.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
+import { DEFAULT_DISK_THRESHOLDS, type DiskLevel, type DiskSpace } from '../kernel/disk-level.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../kernel/ids.ts';
+import type { ClusterFacts } from '../kernel/membership.ts';
 import type { Observer } from '../kernel/observer.ts';
 import { fork, type Random } from '../kernel/random.ts';
 import { AddressBook } from './cluster/address-book.ts';
@@ -19,17 +16,17 @@ import type { ProphetService } from './cluster/prophet-calls.ts';
 import { createProphetClient } from './cluster/prophet-client.ts';
 import { ProphetLink, type StoreMeasures } from './cluster/prophet-link.ts';
 import { type Ballast, DiskWatch } from './disk/disk-watch.ts';
-import { type Ident, openIdent } from './identity/ident.ts';
+import { type Ident, openIdent, readIdent } from './identity/ident.ts';
 import { Introductions } from './identity/introductions.ts';
 import { MemberDisks, probeOwnGroup } from './identity/member-disks.ts';
 import { OwnIdentity } from './identity/own-identity.ts';
-import { startMember } from './identity/prophet-start.ts';
-import { checkProphetMembers, readRecovery } from './identity/recovery-record.ts';
+import { checkProphetMembers } from './identity/recovery-record.ts';
+import type { NodeConfig } from './node-config.ts';
 import { NodeHealth } from './node-health.ts';
 import { createCallHandler } from './peers/peer-handlers.ts';
-import { Prophet } from './prophet/prophet.ts';
-import { DEFAULT_PROPHET_CONFIG } from './prophet/prophet-config.ts';
+import type { VersionReport } from './prophet/members/local-member.ts';
 import { ProphetMachine } from './prophet/state/prophet-machine.ts';
+import { ProphetRole } from './prophet-role.ts';
 import { Admin } from './routing/admin.ts';
 import { Router } from './routing/router.ts';
 import type { AdminService, KvService, PlaceService } from './routing/services.ts';
@@ -41,8 +38,6 @@ import type { ReplicaDescriptor } from './shard/model/shard-meta.ts';
 import type { Engine } from './storage/engine.ts';
 import { metaKey } from './storage/keys.ts';
 import type { LocalStore } from './store/local-store.ts';
-import { ProphetGroup } from './store/prophet-group.ts';
-import type { StoreLimits } from './store/space/limits.ts';
 import { Store } from './store/store.ts';
 import type { Envelope, Transport, TransportHandlers } from './transport/transport.ts';
 import { createHashCaller } from './upkeep/hash-calls.ts';
@@ -64,45 +59,6 @@ export interface NodePorts {
   readonly onFatal: (error: unknown) => void;
 }
 
-export interface NodeConfig {
-  readonly name: string;
-  readonly clusterId: string;
-  readonly roles: { readonly isProphet: boolean; readonly isData: boolean };
-  readonly advertise: string;
-  readonly httpAdvertise: string;
-  readonly prophetMembers: readonly { readonly name: string; readonly address: string }[];
-  readonly maxReplicas: number;
-  readonly bootstrapExpect: number;
-  readonly shardCapacityBytes: number;
-  /**
-   * Ticks of 50 ms in which nothing happens before a shard sleeps, in place of the usual number.
-   */
-  readonly quietTicks?: number;
-  /** In place of the usual bounds of logs. */
-  readonly replicaLimits?: Partial<StoreLimits>;
-  readonly diskThresholds?: DiskThresholds;
-  /** A share of the disk when left out. */
-  readonly ballastBytes?: number | undefined;
-  /** How often the process takes a new number (own-identity.ts), in place of the usual time. */
-  readonly renewEveryMs?: number;
-  readonly storeDownAfterMs: number;
-  readonly prepareAfterMs: number;
-  /** Of new replicas, to one store; in place of the usual rate. */
-  readonly copyBytesPerSecond?: number;
-  /** How often the replicas of each shard are compared; never when 0. */
-  readonly hashCheckIntervalMs: number;
-  /** An older version used the data directory recently, so the replicas are compared soon. */
-  readonly isUpgraded?: boolean;
-  readonly labels: Readonly<Record<string, string>>;
-  /** Requests in flight at this node before it answers OVERLOADED. */
-  readonly requestsMax: number;
-  readonly valueBytesMax: number;
-  /** The memory that the process may use; undefined if it has no limit. */
-  readonly memoryBytes?: number | undefined;
-  /** The release of this program. */
-  readonly version: string;
-}
-
 /**
  * Heartbeat 150 ms, election 1 to 2 s (ADR 0009). A shard hibernates after 3 s of quiet (ADR 0018).
  */
@@ -122,9 +78,14 @@ const LAST_WORD_MS = 300;
  */
 export async function build(ports: NodePorts, config: NodeConfig): Promise<Node> {
   const { engine, random } = ports;
-  checkProphetMembers(engine, config.prophetMembers);
+  const hasChanged = config.isJoining === true || readIdent(engine)?.facts.membership !== undefined;
+  if (!hasChanged) checkProphetMembers(engine, config.prophetMembers);
   const ident = await openIdent(engine, { ...config, random });
   return new Node(ports, config, ident);
+}
+
+function supportedBy(config: NodeConfig): number {
+  return config.supportedVersion ?? SUPPORTED_CLUSTER_VERSION;
 }
 
 export class Node {
@@ -140,7 +101,7 @@ export class Node {
   readonly #introductions: Introductions;
   readonly #disk: DiskWatch;
   readonly #store: Store;
-  readonly #prophet: Prophet | undefined;
+  readonly #prophet: ProphetRole | undefined;
   readonly #client: ProphetService;
   readonly #link: ProphetLink;
   readonly #addresses: AddressRefresh;
@@ -158,6 +119,7 @@ export class Node {
 
     // Who this node is, and where the others are.
     const addressBook = new AddressBook(config.prophetMembers);
+    addressBook.learnMembership(ident.facts.membership);
     const identity = this.#buildIdentity(ident);
     this.#addressBook = addressBook;
     this.#identity = identity;
@@ -175,9 +137,7 @@ export class Node {
 
     // Prophet: its member here, the way to its leader, and what the store and it tell each other.
     this.#prophet = machine && this.#buildProphet(machine);
-    const member = addressBook.memberNamed(config.name);
-    const local = this.#prophet &&
-      member && { replicaId: member.replicaId, prophet: this.#prophet };
+    const local = this.#prophet && { name: config.name, prophet: this.#prophet.service };
     const prophet = createProphetClient({
       ...{ clock, random, transport, addressBook },
       ...(local && { local }),
@@ -231,9 +191,14 @@ export class Node {
     this.#identity.startRenewing();
     this.#introductions.start();
     this.#health.opened();
-    this.#prophet?.start();
-    if (this.#prophet === undefined) this.#beginStore();
-    else this.#inBackground(this.#startProphetGroup());
+    const member = this.#prophet?.run({
+      prophet: this.#client,
+      isStopped: () => this.#isStopped,
+      onAdmitted: () => this.#beginStore(),
+      onState: (state) => this.#health.member(state),
+    });
+    if (member === undefined) this.#beginStore();
+    else this.#inBackground(member);
   }
 
   #beginStore(): void {
@@ -264,20 +229,20 @@ export class Node {
     this.#addresses.close();
     this.#introductions.close();
     this.#identity.close();
-    this.#prophet?.stop();
+    this.#prophet?.service.stop();
     await this.#store.stop();
     await this.#ports.transport.close();
   }
 
-  async #startProphetGroup(): Promise<void> {
-    await startMember({
-      ...this.#ports,
-      ...{ store: this.#store, addressBook: this.#addressBook, prophet: this.#client },
-      ...{ name: this.#config.name, identity: this.#identity },
-      isStopped: () => this.#isStopped,
-      onAdmitted: () => this.#beginStore(),
-      onVotes: () => this.#health.votes(),
-    });
+  /** The membership counts for addresses at once, and for everything else when it is durable. */
+  #learn({ clusterVersion, membership }: ClusterFacts): Promise<void> {
+    this.#addressBook.learnMembership(membership);
+    return this.#identity.learn({ clusterVersion, membership: this.#addressBook.membership });
+  }
+
+  #versions(): VersionReport {
+    const { clusterVersion } = this.#identity.facts;
+    return { clusterVersion, supportedVersion: supportedBy(this.#config) };
   }
 
   /** Gets the store its id, once, and ties it to Prophet. */
@@ -306,7 +271,7 @@ export class Node {
     if (address !== undefined) this.#ports.transport.send(address, envelope);
   }
 
-  /** Members of Prophet's group are found by configuration, all others by their store. */
+  /** Members of Prophet's group are found by their replica id, all others by their store. */
   #addressOf(
     shardId: number,
     replica: Pick<ReplicaDescriptor, 'replicaId' | 'storeId'>,
@@ -430,25 +395,13 @@ export class Node {
     });
   }
 
-  #buildProphet(machine: ProphetMachine): Prophet {
-    const { clock, observer } = this.#ports;
-    const config = this.#config;
-    return new Prophet({
-      clock,
-      observer,
-      machine,
-      group: new ProphetGroup(this.#store),
-      clusterId: config.clusterId,
-      memberNames: config.prophetMembers.map(({ name }) => name),
-      recovery: readRecovery(this.#ports.engine)?.decision,
-      config: {
-        ...DEFAULT_PROPHET_CONFIG,
-        maxReplicas: config.maxReplicas,
-        bootstrapExpect: config.bootstrapExpect,
-        storeDownMs: config.storeDownAfterMs,
-        prepareMs: config.prepareAfterMs,
-        copyBytesPerSecond: config.copyBytesPerSecond ?? DEFAULT_PROPHET_CONFIG.copyBytesPerSecond,
-      },
+  #buildProphet(machine: ProphetMachine): ProphetRole {
+    return new ProphetRole({
+      ...this.#ports,
+      ...{ config: this.#config, store: this.#store, machine },
+      ...{ addressBook: this.#addressBook, identity: this.#identity },
+      versions: () => this.#versions(),
+      learn: (facts) => this.#learn(facts),
     });
   }
 
@@ -471,6 +424,7 @@ export class Node {
         isProphetMember: roles.isProphet,
       },
       identity: this.#identity,
+      supportedVersion: supportedBy(this.#config),
       measure: async () => this.#measure(),
       onNews: ({ stores, fullStoreIds, isDraining }) => {
         transport.learn(stores);
@@ -493,7 +447,7 @@ export class Node {
   #handlers(): TransportHandlers {
     const onCall = createCallHandler({
       localStore: () => this.#localStore(),
-      prophet: () => this.#prophet,
+      prophet: () => this.#prophet?.service,
       addressBook: this.#addressBook,
       hashes: this.#store.hashes,
       onFatal: (error) => this.#fatal(error),
@@ -502,6 +456,7 @@ export class Node {
     const ownGroup = {
       store: this.#store,
       addressBook: this.#addressBook,
+      versions: () => this.#versions(),
       disks: new MemberDisks({
         ...{ clusterId: this.#config.clusterId, engine: this.#ports.engine },
         write: (operations) => this.#store.writeDurably(operations),
@@ -510,8 +465,11 @@ export class Node {
     return {
       onEnvelope: (envelope, from) => {
         this.#addressBook.hear(from.storeId, from.address);
-        this.#store.receive(envelope);
+        const isFromMember = (): boolean =>
+          this.#addressBook.mayActAs(envelope.from.replicaId, from.nonce);
+        if (envelope.shardId !== PROPHET_SHARD || isFromMember()) this.#store.receive(envelope);
       },
+      onFacts: (facts) => this.#inBackground(this.#learn(facts)),
       onCall: (request, from, options) =>
         probeOwnGroup(request, from, ownGroup) ?? onCall(request, from, options),
       openBudget: () => this.admission.openPeer(),
@@ -520,7 +478,7 @@ export class Node {
       onUnreachable: (address) => {
         this.#store.peerLost((shardId, peer) => this.#addressOf(shardId, peer) === address);
       },
-      newestStartOf: (storeId) => this.#prophet?.newestStartOf(storeId),
+      newestStartOf: (storeId) => this.#prophet?.service.newestStartOf(storeId),
       onLeftBehind: (error) => this.#fatal(error),
     };
   }

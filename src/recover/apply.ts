@@ -51,6 +51,8 @@ export async function applyPlan(
       value: encodeIdent({
         ...{ ...owner, ...startAfterLoss(owner) },
         clusterId: plan.decision.clusterId,
+        // A group that is founded again consists of the configured members.
+        facts: plan.prophet === undefined ? owner.facts : { ...owner.facts, membership: undefined },
       }),
     },
     putRecovery({ decision: plan.decision, before: plan.before, summary: describePlan(plan) }),

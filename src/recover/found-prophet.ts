@@ -5,6 +5,7 @@ import { NO_ID, PROPHET_SHARD } from '../kernel/ids.ts';
 import { putApplyState, putHardState, putMeta } from '../node/shard/shard-records.ts';
 import {
   applyStateKey,
+  garbageKey,
   hardStateKey,
   logRange,
   metaCopyKey,
@@ -44,7 +45,8 @@ async function forget({ engine, batch }: Draft): Promise<void> {
       for (const { key } of page) batch.delete(key);
     }
   }
-  for (const keyOf of [metaKey, metaCopyKey, hardStateKey, applyStateKey, quarantineKey]) {
+  const records = [metaKey, metaCopyKey, hardStateKey, applyStateKey, quarantineKey, garbageKey];
+  for (const keyOf of records) {
     batch.delete(keyOf(PROPHET_SHARD));
   }
 }

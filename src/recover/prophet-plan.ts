@@ -7,7 +7,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { type EntryId, PROPHET_SHARD } from '../kernel/ids.ts';
 import { encodeCommand } from '../node/prophet/state/commands.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
-import { encodeShard, shardKey } from '../node/prophet/state/records.ts';
+import { encodeShard, MEMBERSHIP_KEY, shardKey } from '../node/prophet/state/records.ts';
 import type { Epoch, ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../node/shard/model/state-machine.ts';
 import { FIRST_ENTRY } from '../node/shard/split.ts';
@@ -114,6 +114,8 @@ function withShards(
   shards: readonly ShardMeta[],
 ): readonly EngineEntry[] {
   const known = new Map(records.map((record) => [toMapKey(record.key), record]));
+  // The new group consists of the configured members.
+  known.delete(toMapKey(MEMBERSHIP_KEY));
   for (const shard of shards) {
     const key = shardKey(shard.id);
     known.set(toMapKey(key), { key, value: encodeShard(shard) });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
+import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { AddressBook } from '../../src/node/cluster/address-book.ts';
 import { Introductions } from '../../src/node/identity/introductions.ts';
@@ -23,7 +24,13 @@ class Start {
   constructor(members: Readonly<Record<string, Member>>, earlier: readonly number[] = [3]) {
     this.members = members;
     const names = ['a', 'b', 'c'];
-    const ident = { clusterId: 'c', name: 'a', nonce: Buffer.alloc(16, 1), storeId: 1 };
+    const ident = {
+      clusterId: 'c',
+      name: 'a',
+      nonce: Buffer.alloc(16, 1),
+      facts: NO_FACTS,
+      storeId: 1,
+    };
     this.identity = new OwnIdentity({
       ident: { ...ident, incarnation: 4, earlier },
       clock: this.clock,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { decodeIdent } from '../../src/node/identity/ident.ts';
 import { OwnIdentity } from '../../src/node/identity/own-identity.ts';
@@ -26,7 +27,7 @@ test('a number that may not be on the disk is told to nobody, and nothing older 
   const told: number[] = [];
   const identity = new OwnIdentity({
     ident: {
-      ...{ clusterId: 'c', name: 'a', nonce: Buffer.alloc(16, 1), storeId: 1 },
+      ...{ clusterId: 'c', name: 'a', nonce: Buffer.alloc(16, 1), facts: NO_FACTS, storeId: 1 },
       ...{ incarnation: 5, earlier: [4] },
     },
     clock: new SimulatedClock({ scheduler: new Scheduler() }),
@@ -54,7 +55,7 @@ test('an id that comes while the next number is on its way to the disk is kept w
   const written: Uint8Array[] = [];
   const identity = new OwnIdentity({
     ident: {
-      ...{ clusterId: 'c', name: 'a', nonce: Buffer.alloc(16, 1), storeId: 0 },
+      ...{ clusterId: 'c', name: 'a', nonce: Buffer.alloc(16, 1), facts: NO_FACTS, storeId: 0 },
       ...{ incarnation: 5, earlier: [4] },
     },
     clock: new SimulatedClock({ scheduler: new Scheduler() }),

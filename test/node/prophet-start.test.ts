@@ -75,7 +75,12 @@ class Start {
     const isIntroduced = request?.case === 'probeReplica' && request.value.memberName === 'a';
     if (isIntroduced) this.introducedTo.add(member);
     const hasOtherDisk = isIntroduced && this.others.remembers === member;
-    const nothing = { isLeftBehind: false, shard: undefined };
+    const nothing = {
+      isLeftBehind: false,
+      shard: undefined,
+      supportedVersion: 0,
+      clusterVersion: 0,
+    };
     const value = { hasHistory: history === 'some', hasOtherDisk, ...nothing };
     return { response: { case: 'probeReplica', value } };
   }

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { must } from '../../src/kernel/assert.ts';
 import { utf8, view } from '../../src/kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
+import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { encodeIdent } from '../../src/node/identity/ident.ts';
 import { encodeCommand } from '../../src/node/prophet/state/commands.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
@@ -62,6 +63,7 @@ async function diskOf(store: {
     name,
     storeId,
     nonce: utf8(name),
+    facts: NO_FACTS,
     incarnation: 1,
     earlier: [],
   };

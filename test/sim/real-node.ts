@@ -4,7 +4,8 @@
 import { sleep } from '../../src/kernel/clock.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { chance, fork, type Random } from '../../src/kernel/random.ts';
-import { build, type Node, type NodeConfig } from '../../src/node/node.ts';
+import { build, type Node } from '../../src/node/node.ts';
+import type { NodeConfig } from '../../src/node/node-config.ts';
 import type { AdminService, KvService } from '../../src/node/routing/services.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { NodeTransport } from '../../src/node/transport/node-transport.ts';

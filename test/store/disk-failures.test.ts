@@ -254,7 +254,12 @@ test('a member of Prophet whose replica is damaged still says that it has a hist
     const answer = await probeOwnGroup(
       request,
       { address: '' },
-      { store: of.store, disks, addressBook },
+      {
+        store: of.store,
+        disks,
+        addressBook,
+        versions: () => ({ supportedVersion: 2, clusterVersion: 1 }),
+      },
     );
     const { response } = answer ?? {};
     return response?.case === 'probeReplica' ? response.value.hasHistory : undefined;

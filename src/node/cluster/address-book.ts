@@ -1,31 +1,56 @@
-// Where everybody is. Prophet's members are configured and never change while the process runs; the
-// addresses of stores come with the answers to heartbeats. An address is only an attribute: who
-// really answers there is checked with every call (lesson 12).
+// Where everybody is. Prophet's members are configured, and follow the membership once that has
+// changed; the addresses of stores come with the responses to heartbeats. An address is only an
+// attribute: every call checks who really responds there (lesson 12).
 
+import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
+import {
+  foundersOf,
+  type Member,
+  type MemberAddress,
+  type Membership,
+  newerMembership,
+  ownsReplica,
+  resolveMembers,
+} from '../../kernel/membership.ts';
 import type { StoreDescriptor } from '../prophet/protocol.ts';
-
-export interface ProphetMember {
-  readonly replicaId: ReplicaId;
-  readonly name: string;
-  readonly address: string;
-}
 
 /** As many as Prophet can know. */
 const STORES_MAX = 10_000;
 
 export class AddressBook {
-  /** By ascending name, as every node sorts them: the replica id is the position, from 1. */
-  readonly members: readonly ProphetMember[];
+  /** From `--initial-prophet`. */
+  readonly configured: readonly MemberAddress[];
+  #membership: Membership | undefined;
+  #members: readonly Member[];
   #stores: ReadonlyMap<StoreId, StoreDescriptor> = new Map();
   /** Stores that spoke to us before Prophet told of them. */
   readonly #heard = new Map<StoreId, string>();
 
-  constructor(members: readonly { readonly name: string; readonly address: string }[]) {
-    this.members = [...members]
-      .sort((a, b) => (a.name < b.name ? -1 : 1))
-      .map(({ name, address }, position) => ({ replicaId: position + 1, name, address }));
+  constructor(configured: readonly MemberAddress[]) {
+    this.configured = configured;
+    this.#members = foundersOf(configured);
+  }
+
+  get members(): readonly Member[] {
+    return this.#members;
+  }
+
+  /** The newest one that this node has heard of, which may not be on its disk yet. */
+  get membership(): Membership | undefined {
+    return this.#membership;
+  }
+
+  learnMembership(membership: Membership | undefined): void {
+    if (newerMembership(this.#membership, membership) === this.#membership) return;
+    this.#membership = membership;
+    this.#members = resolveMembers(membership, this.configured);
+  }
+
+  /** False for a member that was removed, and for another data directory that uses its id. */
+  mayActAs(replicaId: ReplicaId, nonce: Uint8Array = EMPTY): boolean {
+    return this.#membership === undefined || ownsReplica(this.#membership, { replicaId, nonce });
   }
 
   addressOf(storeId: StoreId): string | undefined {
@@ -46,10 +71,10 @@ export class AddressBook {
   }
 
   memberAddress(replicaId: ReplicaId): string | undefined {
-    return this.members[replicaId - 1]?.address;
+    return this.#members.find((member) => member.replicaId === replicaId)?.address;
   }
 
-  memberNamed(name: string): ProphetMember | undefined {
+  memberNamed(name: string): Member | undefined {
     return this.members.find((member) => member.name === name);
   }
 

@@ -19,6 +19,7 @@ interface Calls {
   safety: Call<protocol.SafetyRequest, protocol.SafetyResponse>;
   drain: Call<protocol.DrainRequest, protocol.Nothing>;
   probeMember: Call<protocol.ProbeMemberRequest, protocol.ProbeMemberResponse>;
+  changeMember: Call<protocol.ChangeMemberRequest, protocol.Nothing>;
 }
 
 interface Call<Request, Response> {
@@ -87,10 +88,11 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
     toResponse: ({ stores }) => ({ stores: stores.map(codec.toStatus) }),
     fromResponse: ({ stores }) => ({ stores: stores.map(codec.fromStatus) }),
   },
-  cluster: { ...SAME, termOf: ({ prophetTerm }) => prophetTerm },
+  cluster: { ...SAME, fromResponse: codec.fromCluster, termOf: ({ prophetTerm }) => prophetTerm },
   safety: { ...SAME, toResponse: codec.toSafety, fromResponse: codec.fromSafety },
   drain: SAME,
   probeMember: { ...SAME, fromRequest: codec.fromMemberProbe },
+  changeMember: { ...SAME, fromRequest: codec.fromMemberChange },
 };
 
 /** One question, for whoever finds a member that answers it. */

@@ -41,7 +41,15 @@ const CLUSTER: protocol.ClusterResponse = {
   underReplicatedShardIds: [4],
   shardsWithoutLeader: 0,
   damagedReplicas: [{ shardId: 4, replicaId: 42, storeId: 2, blockedBy: 'Nobody leads' }],
-  prophetMembers: [{ replicaId: 2, isUp: true, isCaughtUp: false }],
+  prophetMembers: [{ replicaId: 2, isUp: true, isCaughtUp: false, isLearner: true }],
+  clusterVersion: 2,
+  clusterVersionBlockedBy: '',
+  membership: {
+    revision: 3,
+    members: [
+      { replicaId: 2, name: 'b', address: 'b:1', nonce: Uint8Array.of(7), isLeaving: true },
+    ],
+  },
 };
 
 const STATUS: protocol.StoreStatus = {
@@ -71,6 +79,7 @@ const REPORT: protocol.ShardReport = {
 };
 
 const HEARTBEAT: protocol.StoreHeartbeatRequest = {
+  supportedVersion: 2,
   storeId: 1,
   incarnation: 2,
   nonce: utf8('nonce'),
@@ -166,6 +175,10 @@ class Member implements ProphetService {
     return this.#answer(request, { hasTakenPart: true });
   }
 
+  changeMember(request: protocol.ChangeMemberRequest): Promise<protocol.Nothing> {
+    return this.#answer(request, {});
+  }
+
   #answer<Answer>(request: unknown, answer: Answer): Promise<Answer> {
     this.asked.push(request);
     return this.refusal === undefined ? Promise.resolve(answer) : Promise.reject(this.refusal);
@@ -190,7 +203,9 @@ class TestMembers {
       addressBook,
       random: new SeededRandom(3),
       transport: { call: (address, request, options) => this.#call(address, request, options) },
-      ...(at === undefined ? {} : { local: { replicaId: at, prophet: this.member(at) } }),
+      ...(at === undefined
+        ? {}
+        : { local: { name: 'abc'.charAt(at - 1), prophet: this.member(at) } }),
     });
   }
 
@@ -262,7 +277,14 @@ describe('ProphetClient', () => {
       earlierIncarnations: [2, 1],
       nonce: utf8('nonce'),
     };
-    const probe = { name: 'a', nonce: utf8('disk') };
+    const probe = { name: 'a', nonce: utf8('disk'), replicaId: 9 };
+    const change = {
+      action: 'replace',
+      name: 'b',
+      address: '',
+      replicaId: 2,
+      isForced: false,
+    } as const;
     const range = { start: utf8('a'), end: EMPTY, limit: 5 };
     const answers = [
       await world.settle(client.registerStore(registration, 1000)),
@@ -276,6 +298,7 @@ describe('ProphetClient', () => {
       await world.settle(client.drain({ storeId: 4, cancel: true }, 1000)),
       await world.settle(client.probeMember(probe, 1000)),
     ];
+    await world.settle(client.changeMember(change, 1000));
     const asked = [registration, HEARTBEAT, { count: 12 }, range, 'stores', 'cluster'];
     const orders = [
       { storeId: 3, cancel: false },
@@ -283,7 +306,7 @@ describe('ProphetClient', () => {
     ];
     assert.deepEqual(
       plain(world.member(1).asked),
-      plain([...asked, { storeId: 5 }, ...orders, probe]),
+      plain([...asked, { storeId: 5 }, ...orders, probe, change]),
     );
     const wanted = [
       { storeId: 9, initialShards: [SHARD] },

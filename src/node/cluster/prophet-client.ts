@@ -20,8 +20,8 @@ export interface ProphetClientOptions {
   readonly random: Random;
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
-  /** The member on this node, if it is one. */
-  readonly local?: { readonly replicaId: ReplicaId; readonly prophet: ProphetService };
+  /** Prophet on this node, if it has that role. */
+  readonly local?: { readonly name: string; readonly prophet: ProphetService };
 }
 
 const LIMITS: RetryLimits = {
@@ -89,9 +89,10 @@ class MemberSearch {
   }
 
   async #attempt<Answer>(call: ProphetCall<Answer>, target: Target): Promise<Answer> {
-    const { local } = this.#options;
+    const { local, addressBook } = this.#options;
+    const member = addressBook.members.find(({ replicaId }) => replicaId === target.member);
     const answer =
-      local?.replicaId === target.member
+      local !== undefined && local.name === member?.name
         ? await call.askLocally(local.prophet, target.attempt.deadline)
         : await this.#askPeer(call, target);
     const term = call.termOf(answer) ?? this.#term;

@@ -1,6 +1,7 @@
 // What Prophet is asked and what it answers, between protobuf and its own words. Fields that are
 // the same in both pass by themselves: only those that differ are named here.
 
+import { reportedVersion } from '../../kernel/cluster-version.ts';
 import type { DiskLevel } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
@@ -14,9 +15,11 @@ import type {
   StoreHeartbeatRequestInit,
   StoreHeartbeatResponseInit,
   StoreStatusInit,
+  ClusterResponse as WireCluster,
   StoreDescriptor as WireDescriptor,
   StoreHeartbeatRequest as WireHeartbeat,
   StoreHeartbeatResponse as WireHeartbeatAnswer,
+  ChangeMemberRequest as WireMemberChange,
   ProbeMemberRequest as WireProbe,
   RegisterStoreResponse as WireRegistered,
   RegisterStoreRequest as WireRegistration,
@@ -28,8 +31,11 @@ import type {
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { DiskLevel as WireLevel } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { Shard } from '../../wire/gen/matrixkv/v1/shard_pb.ts';
+import { fromMembership } from '../../wire/membership-codec.ts';
 import { checkedId, fromEpoch, fromShard, toShard } from '../../wire/shard-codec.ts';
 import type {
+  ChangeMemberRequest,
+  ClusterResponse,
   ProbeMemberRequest,
   RegisterStoreRequest,
   RegisterStoreResponse,
@@ -49,6 +55,7 @@ import type { ShardMeta } from '../shard/model/shard-meta.ts';
 const UINT32_MAX = 2 ** 32 - 1;
 /** Long enough for every name and nonce that the configuration admits. */
 const MEMBER_BYTES_MAX = 256;
+const MEMBER_ACTIONS: readonly ChangeMemberRequest['action'][] = ['add', 'remove', 'replace'];
 const STATES: readonly StoreStatusState[] = ['up', 'disconnected', 'down', 'draining', 'removed'];
 
 const WIRE_LEVELS: Readonly<Record<DiskLevel, WireLevel>> = {
@@ -152,11 +159,25 @@ export function fromSafety({ blockers, warnings, ...flags }: WireSafety): Safety
   return { ...flags, blockers: blockers.map(fromRemark), warnings: warnings.map(fromRemark) };
 }
 
-export function fromMemberProbe({ name, nonce }: WireProbe): ProbeMemberRequest {
+export function fromMemberProbe({ name, nonce, replicaId }: WireProbe): ProbeMemberRequest {
   if (name.length > MEMBER_BYTES_MAX || nonce.length > MEMBER_BYTES_MAX) {
     throw new MatrixError('INVALID_ARGUMENT', 'Name or nonce of the member is too long');
   }
-  return { name, nonce: nonce.slice() };
+  return { name, nonce: nonce.slice(), replicaId };
+}
+
+export function fromMemberChange(request: WireMemberChange): ChangeMemberRequest {
+  const action = MEMBER_ACTIONS.find((known) => known === request.action);
+  const { name, address } = request;
+  const isTooLong = name.length > MEMBER_BYTES_MAX || address.length > 2 * MEMBER_BYTES_MAX;
+  if (action !== undefined && !isTooLong) return { ...request, action };
+  throw new MatrixError('INVALID_ARGUMENT', 'The membership change is malformed');
+}
+
+export function fromCluster({ membership: wire, ...response }: WireCluster): ClusterResponse {
+  const membership = fromMembership(wire);
+  const clusterVersion = reportedVersion(response.clusterVersion);
+  return { ...response, clusterVersion, ...(membership && { membership }) };
 }
 
 /** A shard that is kept for longer than the frame it came in. */

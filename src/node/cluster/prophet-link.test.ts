@@ -32,6 +32,7 @@ class TestLink {
     prophet: this.#prophet(),
     addressBook: this.addressBook,
     descriptor: descriptorOf(0),
+    supportedVersion: 2,
     identity: this.#identity(),
     measure: async () => ({
       capacityBytes: 1000,
@@ -82,6 +83,7 @@ class TestLink {
       safety: NOT_ASKED,
       drain: NOT_ASKED,
       probeMember: NOT_ASKED,
+      changeMember: NOT_ASKED,
     };
   }
 

@@ -59,6 +59,8 @@ export interface ProphetLinkOptions {
   /** Who this store is; its id is NO_ID before it has one. */
   readonly descriptor: StoreDescriptor;
   readonly identity: LinkIdentity;
+  /** The highest cluster version that this node supports. */
+  readonly supportedVersion: number;
   readonly measure: () => Promise<StoreMeasures>;
   readonly onNews: (news: StoreNews) => void;
   /** The store must not go on: the process ends. */
@@ -226,6 +228,7 @@ export class ProphetLink {
         damagedReplicas: damagedOn(store),
         reports: batch.reports,
         isComplete: batch.isComplete,
+        supportedVersion: this.#options.supportedVersion,
       },
       clock.now() + CALL_TIMEOUT_MS,
     );

@@ -42,7 +42,12 @@ export const OPTIONS = {
   },
   'initial-prophet': {
     value: 'NAME=HOST:PORT,...',
-    help: 'all Prophet nodes and their peer addresses, the same on all nodes',
+    help: "Prophet's members and their peer addresses, the same on all nodes of a new cluster",
+  },
+  join: {
+    default: 'false',
+    isSwitch: true,
+    help: 'the cluster exists: with an empty data directory, never start a new one',
   },
   'max-replicas': { value: 'N', default: '3', help: 'replicas of each shard' },
   'bootstrap-expect': {

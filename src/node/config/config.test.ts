@@ -49,6 +49,7 @@ test('parseConfig() fills defaults in, sorts the Prophet members and freezes all
       { name: 'node1', address: '127.0.0.1:9081' },
     ],
     maxReplicas: 3,
+    isJoining: false,
     bootstrapExpect: 3,
     shardCapacityBytes: 64 * 2 ** 20,
     replicaLimits: { logEntriesMax: 10_000 },

@@ -39,6 +39,7 @@ export interface Config {
   readonly httpNames?: readonly string[];
   /** Ascending by name: every node derives the same replica ids from it. */
   readonly prophetMembers: readonly ProphetMember[];
+  readonly isJoining: boolean;
   readonly maxReplicas: number;
   /** How many stores must register before the first shards are made. */
   readonly bootstrapExpect: number;
@@ -81,10 +82,12 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
   const roles = readRoles(source);
   const prophetMembers = readProphetMembers(source);
   const ownMember = prophetMembers.find((member) => member.name === name);
-  if (roles.isProphet && ownMember === undefined) {
+  const isJoining = source.isSet('join');
+  if (roles.isProphet && ownMember === undefined && !isJoining) {
     refuse(
       `--roles names prophet, but --initial-prophet has no member ${name}: ` +
-        `add ${name}=HOST:PORT to it on every node, or use --roles data`,
+        `add ${name}=HOST:PORT to it on every node, or use --roles data, ` +
+        'or --join for a member that is added to a running cluster',
     );
   }
   if (!roles.isProphet && ownMember !== undefined) {
@@ -100,6 +103,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     ...addresses,
     ...readHttpNames(source),
     prophetMembers,
+    isJoining,
     maxReplicas,
     bootstrapExpect:
       source.text('bootstrap-expect') === undefined

@@ -35,7 +35,13 @@ test('each start has the next number, and keeps nonce and store id', async () =>
   ]);
   const second = await openIdent(new MemoryEngine({ state }), owner(2));
   const { incarnation, earlier, ...kept } = second;
-  assert.deepEqual(kept, { clusterId: 'one', name: 'a', nonce: first.nonce, storeId: 42 });
+  assert.deepEqual(kept, {
+    clusterId: 'one',
+    name: 'a',
+    nonce: first.nonce,
+    storeId: 42,
+    facts: first.facts,
+  });
   assert.ok(incarnation > first.incarnation);
   assert.deepEqual(earlier, [first.incarnation]);
 });

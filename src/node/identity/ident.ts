@@ -1,14 +1,16 @@
 // Who a data directory belongs to: cluster, node and store. Written before anything else, checked
 // before anything else; an address is no part of it (lesson 12).
 
-import { ByteWriter } from '../../kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
+import { FIRST_CLUSTER_VERSION, SUPPORTED_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type StoreId } from '../../kernel/ids.ts';
 import { NEVER_STARTED, nextStart, type Start, startAfterLoss } from '../../kernel/incarnation.ts';
+import { type ClusterFacts, NO_FACTS } from '../../kernel/membership.ts';
 import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 import { drawBytes, type Random } from '../../kernel/random.ts';
-import { readList } from '../prophet/state/records.ts';
+import { readList, readMembership, writeMembership } from '../prophet/state/records.ts';
 import { openRecord, readRecord, sealRecord } from '../storage/checksum.ts';
 import type { Engine } from '../storage/engine.ts';
 import { identKey } from '../storage/keys.ts';
@@ -22,19 +24,24 @@ export interface Ident extends Start {
   readonly nonce: Uint8Array;
   /** NO_ID until Prophet has given one. */
   readonly storeId: StoreId;
+  readonly facts: ClusterFacts;
 }
 
 export interface IdentOwner {
   readonly clusterId: string;
   readonly name: string;
   readonly random: Random;
+  /** The highest cluster version that the node supports; that of this release by default. */
+  readonly supportedVersion?: number;
 }
 
 /**
  * Of the whole data directory. Since format 2 a log lies beside the database, since format 3 large
  * values do: who does not know of them would find old states and pointers, and must refuse.
  */
-const FORMAT = 3;
+const FIRST_VERSION_FORMAT = 3;
+/** From cluster version 2 on, so that releases which know no cluster version reject it. */
+const FORMAT = 4;
 const NONCE_BYTES = 16;
 
 /**
@@ -50,6 +57,7 @@ export async function openIdent(engine: Engine, owner: IdentOwner): Promise<Iden
     name: owner.name,
     nonce: stored?.nonce ?? drawBytes(owner.random, NONCE_BYTES),
     storeId: stored?.storeId ?? NO_ID,
+    facts: stored?.facts ?? NO_FACTS,
     ...nextStart(lastStart(engine, stored), owner.random),
   };
   await engine.write([{ type: 'put', key: identKey(), value: encodeIdent(ident) }]);
@@ -66,6 +74,12 @@ export function encodeIdent(ident: Ident): Uint8Array {
   writer.u64(ident.storeId).u64(ident.incarnation).u32(ident.earlier.length);
   for (const incarnation of ident.earlier) writer.u64(incarnation);
   writer.bool(ident.isVoid === true);
+  const { clusterVersion, membership } = ident.facts;
+  if (clusterVersion === FIRST_CLUSTER_VERSION) {
+    return sealRecord(FIRST_VERSION_FORMAT, identKey(), writer.finish());
+  }
+  writer.u32(clusterVersion).bool(membership !== undefined);
+  if (membership !== undefined) writeMembership(writer, membership);
   return sealRecord(FORMAT, identKey(), writer.finish());
 }
 
@@ -93,10 +107,24 @@ export function decodeIdent(record: Uint8Array): Ident {
     // The first releases ended here, and skip what follows.
     earlier: reader.remaining() === 0 ? [] : readList(reader, (item) => item.u64()),
     isVoid: reader.remaining() > 0 && reader.bool(),
+    facts: version < FORMAT ? NO_FACTS : readFacts(reader),
   }));
 }
 
+function readFacts(reader: ByteReader): ClusterFacts {
+  const clusterVersion = reader.u32();
+  return { clusterVersion, membership: reader.bool() ? readMembership(reader) : undefined };
+}
+
 function checkOwner(stored: Ident, owner: IdentOwner): void {
+  const { supportedVersion = SUPPORTED_CLUSTER_VERSION } = owner;
+  if (stored.facts.clusterVersion > supportedVersion) {
+    throw new MatrixError(
+      'UNSUPPORTED',
+      `The cluster has version ${stored.facts.clusterVersion}, but this release supports only ` +
+        `versions up to ${supportedVersion}: use a newer release`,
+    );
+  }
   if (descendsFrom(owner.clusterId, stored.clusterId)) {
     throw new MatrixError(
       'LEFT_BEHIND',

@@ -6,7 +6,7 @@
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import { copiedStore } from '../../kernel/incarnation.ts';
-import type { AddressBook, ProphetMember } from '../cluster/address-book.ts';
+import type { AddressBook } from '../cluster/address-book.ts';
 import type { Transport } from '../transport/transport.ts';
 import { introduce } from './member-history.ts';
 import type { OwnIdentity } from './own-identity.ts';
@@ -30,16 +30,13 @@ const RETRY_MS = 1_000;
 
 export class Introductions {
   readonly #options: IntroductionsOptions;
-  readonly #others: readonly ProphetMember[];
-  /** The number under which all of them are asked, and who has not answered to it yet. */
-  #incarnation = 0;
-  #waiting: readonly ProphetMember[] = [];
+  /** What the members were told last, and the addresses that need not be told again. */
+  #told = '';
+  readonly #done = new Set<string>();
   #isClosed = false;
 
   constructor(options: IntroductionsOptions) {
     this.#options = options;
-    const { addressBook, name } = options;
-    this.#others = addressBook.members.filter((member) => member.name !== name);
   }
 
   /**
@@ -76,18 +73,26 @@ export class Introductions {
   }
 
   async #ask(): Promise<void> {
-    const { identity, name, isMember } = this.#options;
+    const { identity, name, isMember, addressBook } = this.#options;
     const { start, nonce } = identity;
     const member = { name: isMember() ? name : '', nonce, start };
-    if (start.incarnation !== this.#incarnation) this.#waiting = this.#others;
-    this.#incarnation = start.incarnation;
-    const asked = this.#waiting;
+    const told = `${start.incarnation}/${addressBook.membership?.revision}`;
+    if (told !== this.#told) this.#done.clear();
+    this.#told = told;
+    // A node that missed the replacement of every member finds the new ones by its configuration.
+    const others = [...addressBook.members, ...addressBook.configured].filter(
+      (other) => other.name !== name && !this.#done.has(other.address),
+    );
+    const asked = [...new Set(others.map(({ address }) => address))];
     const answers = await Promise.all(
-      asked.map(({ address }) => introduce(this.#options, { address, member })),
+      asked.map((address) => introduce(this.#options, { address, member })),
     );
     // What was said of an earlier number may be true no more.
     const isCurrent = identity.start.incarnation === start.incarnation;
     if (isCurrent && answers.includes('left-behind')) throw copiedStore(`of ${name}`);
-    this.#waiting = asked.filter((_, at) => answers[at] === 'unknown');
+    for (const [at, address] of asked.entries()) {
+      const isListed = addressBook.members.some((other) => other.address === address);
+      if (answers[at] !== 'unknown' || !isListed) this.#done.add(address);
+    }
   }
 }

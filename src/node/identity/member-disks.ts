@@ -15,7 +15,9 @@ import type {
   PeerResponseInit,
   ProbeReplicaRequest,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
+import { toShard } from '../../wire/shard-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
+import type { VersionReport } from '../prophet/members/local-member.ts';
 import { FIRST_ENTRY } from '../shard/split.ts';
 import { CorruptRecordError, readRecord, sealRecord } from '../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../storage/engine.ts';
@@ -34,6 +36,13 @@ export interface MemberDisksOptions {
 const RECORD_VERSION = 1;
 const NONCE_BYTES_MAX = 64;
 
+interface Place {
+  /** The member calls from its configured address. */
+  readonly isAtHome: boolean;
+  /** The membership lists this disk, so it replaces any earlier one of its name. */
+  readonly isListed?: boolean;
+}
+
 export class MemberDisks {
   readonly #options: MemberDisksOptions;
   /** By name, the last of those that are answered one after the other. */
@@ -47,7 +56,7 @@ export class MemberDisks {
    * Resolves once what is new is remembered durably. Who does not speak from the address that is
    * configured for the member may run on a copy while the member lives: its start replaces none.
    */
-  remember(member: MemberIdentity, place: { readonly isAtHome: boolean }): Promise<Acquaintance> {
+  remember(member: MemberIdentity, place: Place): Promise<Acquaintance> {
     const before = this.#answers.get(member.name) ?? Promise.resolve();
     const answer = before.then(
       () => this.#remember(member, place),
@@ -59,14 +68,16 @@ export class MemberDisks {
 
   async #remember(
     { name, nonce, start }: MemberIdentity,
-    { isAtHome }: { readonly isAtHome: boolean },
+    { isAtHome, isListed }: Place,
   ): Promise<Acquaintance> {
     const { engine, clusterId, write } = this.#options;
     const { incarnation } = start;
     const key = memberDiskKey(name);
     const known = readMemberDisk(engine, key);
-    if (known?.clusterId === clusterId) {
-      if (!equalBytes(known.nonce, nonce)) return 'other-disk';
+    const isKnown = known?.clusterId === clusterId;
+    if (isKnown && !equalBytes(known.nonce, nonce)) {
+      if (isListed !== true) return 'other-disk';
+    } else if (isKnown) {
       if (!goesOnFrom(start, known.incarnation)) return 'left-behind';
       if (known.incarnation === incarnation || !isAtHome) return 'remembered';
     }
@@ -117,6 +128,7 @@ export interface OwnGroup {
   readonly store: Store;
   readonly disks: MemberDisks;
   readonly addressBook: AddressBook;
+  readonly versions: () => VersionReport;
 }
 
 /** Undefined for every other question. */
@@ -134,7 +146,7 @@ export function probeOwnGroup(
 async function answer(
   { memberName, memberNonce, incarnation, earlierIncarnations }: ProbeReplicaRequest,
   from: { readonly address: string },
-  { store, disks, addressBook }: OwnGroup,
+  { store, disks, addressBook, versions }: OwnGroup,
 ): Promise<PeerResponseInit> {
   let met: Acquaintance = 'remembered';
   if (memberName !== '') {
@@ -146,14 +158,18 @@ async function answer(
     const start = { incarnation, earlier: earlierIncarnations };
     const nonce = Uint8Array.from(memberNonce);
     const isAtHome = member.address === from.address;
+    const isListed = addressBook.members.some((other) => equalBytes(other.nonce, nonce));
     met = await disks
-      .remember({ name: memberName, nonce, start }, { isAtHome })
+      .remember({ name: memberName, nonce, start }, { isAtHome, isListed })
       .catch((cause: unknown) => {
         throw new MatrixError('UNAVAILABLE', 'This node cannot remember anybody now', { cause });
       });
   }
+  const removal = store.membersOf(PROPHET_SHARD);
   const value = {
-    hasHistory: hasHistory(store),
+    ...versions(),
+    ...(removal && { shard: toShard(removal) }),
+    hasHistory: hasHistory(store) || addressBook.membership !== undefined,
     hasOtherDisk: met === 'other-disk',
     isLeftBehind: met === 'left-behind',
   };

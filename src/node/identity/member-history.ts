@@ -3,10 +3,14 @@
 // itself, and is told whether that one is known under another.
 
 import type { Clock } from '../../kernel/clock.ts';
+import { reportedVersion } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../kernel/ids.ts';
 import type { Start } from '../../kernel/incarnation.ts';
 import type { ProbeReplicaResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
+import { readShard } from '../cluster/prophet-codec.ts';
+import type { VersionReport } from '../prophet/members/local-member.ts';
+import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Transport } from '../transport/transport.ts';
 
 /** What a member says of itself; unknown when it does not answer. */
@@ -51,7 +55,27 @@ export async function introduce(
   return answer.hasOtherDisk ? 'other-disk' : 'remembered';
 }
 
-type Answer = Pick<ProbeReplicaResponse, 'hasHistory' | 'hasOtherDisk' | 'isLeftBehind'>;
+/** Undefined when the member does not respond. Never rejects. */
+export async function askVersions(
+  question: HistoryQuestion,
+  address: string,
+): Promise<VersionReport | undefined> {
+  const answer = await ask(question, { address });
+  if (answer === undefined) return undefined;
+  const supportedVersion = reportedVersion(answer.supportedVersion);
+  return { supportedVersion, clusterVersion: reportedVersion(answer.clusterVersion) };
+}
+
+/** The Raft configuration that removed the member at this address, if it has applied one. */
+export async function askRemoval(
+  question: HistoryQuestion,
+  address: string,
+): Promise<ShardMeta | undefined> {
+  const shard = (await ask(question, { address }))?.shard;
+  return shard && readShard(shard);
+}
+
+type Answer = Partial<ProbeReplicaResponse>;
 
 /**
  * Undefined when the member is away, or too busy to answer: both are the same to whoever counts on

@@ -8,6 +8,7 @@
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
 import type { StoreId } from '../../kernel/ids.ts';
 import { nextStart, type Start } from '../../kernel/incarnation.ts';
+import { type ClusterFacts, mergeFacts } from '../../kernel/membership.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { WriteOperation } from '../storage/engine.ts';
 import { identKey, probeKey } from '../storage/keys.ts';
@@ -34,6 +35,7 @@ export class OwnIdentity {
   #ident: Ident;
   /** What was given to the disk last: the same, or newer. */
   #latest: Ident;
+  #written: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
 
   constructor(options: OwnIdentityOptions) {
@@ -53,6 +55,19 @@ export class OwnIdentity {
 
   get nonce(): Uint8Array {
     return this.#ident.nonce;
+  }
+
+  /** As they are on disk. */
+  get facts(): ClusterFacts {
+    return this.#ident.facts;
+  }
+
+  /** Resolves when these facts, or newer ones, are durable and announced. */
+  learn(heard: ClusterFacts): Promise<void> {
+    if (mergeFacts(this.facts, heard) === this.facts) return Promise.resolve();
+    const facts = mergeFacts(this.#latest.facts, heard);
+    if (facts !== this.#latest.facts) this.#written = this.#change({ ...this.#latest, facts });
+    return this.#written;
   }
 
   announce(): void {

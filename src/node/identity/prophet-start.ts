@@ -1,4 +1,4 @@
-// When a member of Prophet may start to vote. With its data at hand: at once. With an empty data
+// When a founder of Prophet may start to vote. With its data at hand: at once. With an empty data
 // directory only if it cannot have voted before, because a disk that is gone has forgotten its
 // votes: either Prophet's leader says that nobody of this name has taken part, or a majority of the
 // members has no history and no other is known to have one, which is what the first start of a
@@ -7,10 +7,11 @@
 
 import { EMPTY } from '../../kernel/bytes.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { NO_ID, PROPHET_SHARD } from '../../kernel/ids.ts';
+import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../../kernel/ids.ts';
+import type { Member } from '../../kernel/membership.ts';
 import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 import type { Observer } from '../../kernel/observer.ts';
-import type { AddressBook, ProphetMember } from '../cluster/address-book.ts';
+import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Store } from '../store/store.ts';
@@ -26,6 +27,8 @@ export interface ProphetStartOptions {
   readonly prophet: Pick<ProphetService, 'probeMember'>;
   readonly name: string;
   readonly identity: Pick<OwnIdentity, 'nonce' | 'start'>;
+  /** `--join`: the cluster exists, so this node never founds one. */
+  readonly isJoining?: boolean | undefined;
   readonly isStopped: () => boolean;
 }
 
@@ -35,7 +38,7 @@ const CLAIM_RETRY_MS = 1000;
 /** Rounds between two lines of log. */
 const ROUNDS_PER_LINE = 50;
 
-export interface MemberOptions extends ProphetStartOptions {
+export interface FounderOptions extends ProphetStartOptions {
   readonly store: Store;
   /**
    * The member has not lost a disk. Its store has to wait for that: registered with an empty disk,
@@ -47,7 +50,8 @@ export interface MemberOptions extends ProphetStartOptions {
 }
 
 /** Makes this node the member of Prophet that its configuration says; nothing where it is none. */
-export async function startMember(options: MemberOptions): Promise<void> {
+export async function startFounder(options: FounderOptions): Promise<void> {
+  if (options.isStopped()) return;
   const { store, addressBook, observer, name } = options;
   const member = addressBook.memberNamed(name);
   if (member === undefined) {
@@ -93,9 +97,10 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
   const majority = Math.floor(addressBook.members.length / 2) + 1;
   for (let round = 0; !options.isStopped(); round += 1) {
     const histories = await askOthers(options);
+    if (options.isStopped()) return;
     const fresh = 1 + histories.filter((history) => history === 'none').length;
     // One that has seen an election is enough to know that this is no first start.
-    if (fresh >= majority && !histories.includes('some')) {
+    if (fresh >= majority && !histories.includes('some') && options.isJoining !== true) {
       if (await isRememberedBy(majority - 1, options)) return;
     } else {
       const hasTakenPart = await askLeader(options);
@@ -122,6 +127,8 @@ async function isRememberedBy(wanted: number, options: ProphetStartOptions): Pro
       introduce(options, { address, member: { name, nonce, start } }),
     ),
   );
+  // The responses may have brought a membership in which this name is free again.
+  if (options.isStopped()) return false;
   if (answers.includes('other-disk')) throw forgotten(name);
   return answers.filter((answer) => answer === 'remembered').length >= wanted;
 }
@@ -139,16 +146,15 @@ export async function claimMember(options: ProphetStartOptions): Promise<void> {
   }
 }
 
-function forgotten(name: string): DiskFaultError {
+export function forgotten(name: string): DiskFaultError {
   return new DiskFaultError(
     'forgottenMember',
     `Prophet member ${name} took part before with another data directory: ` +
-      'restore that one, or start this node under another name with the role data, ' +
-      'because a member that forgot its votes could break the cluster',
+      `restore that one, or run \`mkv prophet replace ${name}\` and start this node again`,
   );
 }
 
-function othersOf({ addressBook, name }: ProphetStartOptions): readonly ProphetMember[] {
+export function othersOf({ addressBook, name }: ProphetStartOptions): readonly Member[] {
   return addressBook.members.filter((member) => member.name !== name);
 }
 
@@ -156,12 +162,18 @@ function askOthers(options: ProphetStartOptions): Promise<readonly History[]> {
   return Promise.all(othersOf(options).map(({ address }) => askHistory(options, address)));
 }
 
-/** Undefined when no leader answers. */
-async function askLeader(options: ProphetStartOptions): Promise<boolean | undefined> {
+/** Claims the name. True when another disk has it, undefined when no leader responds. */
+export async function askLeader(
+  options: ProphetStartOptions,
+  replicaId: ReplicaId = NO_ID,
+): Promise<boolean | undefined> {
   const { clock, prophet, name, identity } = options;
   const { nonce } = identity;
   try {
-    const answer = await prophet.probeMember({ name, nonce }, clock.now() + ASK_TIMEOUT_MS);
+    const answer = await prophet.probeMember(
+      { name, nonce, replicaId },
+      clock.now() + ASK_TIMEOUT_MS,
+    );
     return answer.hasTakenPart;
   } catch {
     return undefined;

@@ -144,11 +144,11 @@ test('what a store said before it was gone counts until the replica is replaced'
   }
 });
 
-test('a member of Prophet is never replaced, and it is said why', () => {
+test('a member of Prophet waits for a request to replace it', () => {
   const world = worldOf(3, [[1, 2, 3]]);
   world.setStore(2, { damaged: new Map([[0, 2]]) });
   assert.deepEqual(planned(world), []);
-  assert.deepEqual(reasons(world), ['the members of Prophet are fixed']);
+  assert.deepEqual(reasons(world), ['it is a member of Prophet: see `mkv prophet replace`']);
 });
 
 test('lesson 23: a store that lost all its replicas gets them back, a few at a time', () => {

@@ -43,7 +43,7 @@ function blockedByOf(
 ): string {
   const { shardId } = damaged;
   const { store, cluster, isBraked } = at;
-  if (shardId === PROPHET_SHARD) return 'the members of Prophet are fixed';
+  if (shardId === PROPHET_SHARD) return 'it is a member of Prophet: see `mkv prophet replace`';
   const shard = cluster.shards.get(shardId);
   // Its group has removed it already: what is left of it is being deleted.
   if (shard === undefined || !isMember(cluster, damaged)) return '';

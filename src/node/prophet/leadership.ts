@@ -7,6 +7,7 @@ import type { Observer } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaOn } from '../shard/model/shard-meta.ts';
 import { showBrake, showShards, showStores, showWork } from './gauges.ts';
+import { MemberManager, type MemberManagerOptions } from './members/member-manager.ts';
 import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
 import type { BrakeState } from './policies/brake.ts';
@@ -14,7 +15,7 @@ import { isBraked, RELEASED, watchForMassFailure } from './policies/brake.ts';
 import { schedule } from './policies/scheduler.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
-import type { MemberHealth, ShardStep, StoreHeartbeatRequest } from './protocol.ts';
+import type { ShardStep, StoreHeartbeatRequest } from './protocol.ts';
 import { describeTooFew, storesLeft } from './state/command-checks.ts';
 import { isInitial } from './state/initial-shards.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
@@ -27,19 +28,16 @@ import { RouteTable } from './view/route-table.ts';
 /** What a store is given counts for so long. */
 const MINUTE_SECONDS = 60;
 
-export interface LeadershipOptions {
+export interface LeadershipOptions extends Omit<MemberManagerOptions, 'heartbeats'> {
   readonly term: Term;
-  readonly now: number;
-  readonly machine: ProphetMachine;
   readonly config: ProphetConfig;
-  readonly observer: Observer;
 }
 
 export class Leadership {
   readonly term: Term;
   readonly heartbeats: Heartbeats;
   readonly registrations = new Registrations();
-  readonly members = new MemberWatch();
+  readonly members: MemberManager;
   readonly #view: ClusterView;
   #routes: RouteTable;
   /** True once the table was built from a bootstrapped cluster. */
@@ -56,10 +54,12 @@ export class Leadership {
   #brake: BrakeState = RELEASED;
   #shardsShownAt = Number.NEGATIVE_INFINITY;
 
-  constructor({ term, now, machine, config, observer }: LeadershipOptions) {
+  constructor(options: LeadershipOptions) {
+    const { term, clock, machine, config, observer } = options;
     const { shards, cluster } = machine.state;
     this.term = term;
-    this.heartbeats = new Heartbeats({ startedAt: now, shards, config });
+    this.heartbeats = new Heartbeats({ startedAt: clock.now(), shards, config });
+    this.members = new MemberManager({ ...options, heartbeats: this.heartbeats });
     this.#view = new ClusterView(machine, this.heartbeats);
     this.#routes = new RouteTable(shards.values());
     this.#isRouted = cluster.isBootstrapped;
@@ -253,24 +253,5 @@ export class Leadership {
     } else {
       this.#observer.log.info({}, 'Mass failure is over');
     }
-  }
-}
-
-/**
- * Which members of Prophet's group answer. Raft forgets with every election time-out who has
- * answered, and hears from them again a heartbeat later: one look in between says nothing, so
- * several are taken together.
- */
-class MemberWatch {
-  readonly #seenAt = new Map<ReplicaId, number>();
-
-  /** Takes in what the group says at this moment, and answers what is to be believed. */
-  look(members: readonly MemberHealth[], now: number): readonly MemberHealth[] {
-    for (const { replicaId, isUp } of members) if (isUp) this.#seenAt.set(replicaId, now);
-    return members.map(({ replicaId, isCaughtUp }) => {
-      const seenAt = this.#seenAt.get(replicaId) ?? Number.NEGATIVE_INFINITY;
-      const isUp = now - seenAt < LIMITS.memberSilenceMs;
-      return { replicaId, isUp, isCaughtUp: isUp && isCaughtUp };
-    });
   }
 }

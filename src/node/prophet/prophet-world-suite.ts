@@ -6,7 +6,8 @@ import type { Clock, Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
-import type { ApplyBatch, GroupStatus, ReplicatedGroup } from '../shard/model/state-machine.ts';
+import type { ApplyBatch, GroupStatus } from '../shard/model/state-machine.ts';
+import type { LocalMember, MemberGroup } from './members/local-member.ts';
 import { Prophet } from './prophet.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { DEFAULT_PROPHET_CONFIG } from './prophet-config.ts';
@@ -14,6 +15,16 @@ import type { MemberHealth, ShardReport, StoreHeartbeatRequest } from './protoco
 import { ProphetMachine } from './state/prophet-machine.ts';
 
 export const LATER = Number.POSITIVE_INFINITY;
+
+/** The first of three members, none of which supports more than the first cluster version. */
+export const LOCAL: LocalMember = {
+  name: 'n1',
+  configured: ['n1', 'n2', 'n3'].map((name) => ({ name, address: `${name}:1` })),
+  mayFoundAlone: false,
+  versions: () => ({ supportedVersion: 1, clusterVersion: 1 }),
+  storeVersion: () => assert.fail('No version is raised'),
+  askVersions: async () => undefined,
+};
 
 /** Time that passes only when a test says so. */
 class HandClock implements Clock {
@@ -51,7 +62,7 @@ class HandClock implements Clock {
 }
 
 /** A group of one member: everything is committed as soon as it is proposed. */
-class LoneGroup implements ReplicatedGroup {
+class LoneGroup implements MemberGroup {
   isLeading = true;
   term = 1;
   readonly #machine: ProphetMachine;
@@ -87,8 +98,12 @@ class LoneGroup implements ReplicatedGroup {
     this.#looks += 1;
     return [1, 2, 3].map((replicaId) => {
       const isUp = replicaId === 1 || (replicaId === 2 && this.#looks % 2 === 1);
-      return { replicaId, isUp, isCaughtUp: true };
+      return { replicaId, isUp, isCaughtUp: true, isLearner: false };
     });
+  }
+
+  takeStep(): boolean {
+    return false;
   }
 
   status(): GroupStatus {
@@ -127,7 +142,7 @@ export class Setting {
       machine: this.machine,
       config: { ...DEFAULT_PROPHET_CONFIG, storeDownMs: 20_000, prepareMs: 5_000, ...changes },
       clusterId: 'c1',
-      memberNames: ['n1', 'n2', 'n3'],
+      local: LOCAL,
     });
   }
 

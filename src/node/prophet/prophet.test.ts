@@ -8,7 +8,7 @@ import { SILENT } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { Prophet } from './prophet.ts';
 import { DEFAULT_PROPHET_CONFIG } from './prophet-config.ts';
-import { LATER, refusedWith, reportOf, Setting, settled } from './prophet-world-suite.ts';
+import { LATER, LOCAL, refusedWith, reportOf, Setting, settled } from './prophet-world-suite.ts';
 import type { StoreHeartbeatResponse } from './protocol.ts';
 
 /**
@@ -225,7 +225,7 @@ describe('identity', () => {
       machine: setting.machine,
       config: DEFAULT_PROPHET_CONFIG,
       clusterId: 'c2',
-      memberNames: [],
+      local: LOCAL,
     });
     await assert.rejects(prophet.cluster({}, LATER), refusedWith('STORE_MISMATCH'));
   });
@@ -387,9 +387,9 @@ describe('drain', () => {
     for (let look = 0; look < 4; look += 1) {
       const { prophetMembers } = await setting.prophet.cluster({}, LATER);
       assert.deepEqual(prophetMembers, [
-        { replicaId: 1, ...up },
-        { replicaId: 2, ...up },
-        { replicaId: 3, isUp: false, isCaughtUp: false },
+        { replicaId: 1, ...up, isLearner: false },
+        { replicaId: 2, ...up, isLearner: false },
+        { replicaId: 3, isUp: false, isCaughtUp: false, isLearner: false },
       ]);
     }
   });
@@ -496,7 +496,7 @@ test('after a recovery nothing is answered before the group has learned of it', 
   };
   const prophet = new Prophet({
     ...{ clock, machine, group, clusterId, recovery },
-    ...{ observer: SILENT, config: DEFAULT_PROPHET_CONFIG, memberNames: ['n1'] },
+    ...{ observer: SILENT, config: DEFAULT_PROPHET_CONFIG, local: LOCAL },
   });
   await assert.rejects(prophet.allocateIds({ count: 1 }, LATER), refusedWith('UNAVAILABLE'));
   prophet.tick();
@@ -514,7 +514,7 @@ test('a member that was left behind before it knew its cluster learns of the rec
   const clusterId = 'c1-recovered-1';
   const store = { id: 9, name: 'n9', nonce: utf8('disk of n9') };
   const prophet = new Prophet({
-    ...{ clock, machine, group, clusterId, memberNames: ['n1'] },
+    ...{ clock, machine, group, clusterId, local: LOCAL },
     ...{ observer: SILENT, config: DEFAULT_PROPHET_CONFIG },
     recovery: {
       ...{ clusterId, nextId: 5_000, lostStoreIds: [], goneShardIds: [] },

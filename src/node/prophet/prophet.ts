@@ -8,20 +8,20 @@
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
+import { reportedVersion } from '../../kernel/cluster-version.ts';
 import { refusesData } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
-import type { ReplicatedGroup } from '../shard/model/state-machine.ts';
 import { showNothing } from './gauges.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { Leadership } from './leadership.ts';
+import type { LocalMember, MemberGroup } from './members/local-member.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
 import type { RecoveryDecision } from './protocol.ts';
-import type { OtherMembers } from './safety.ts';
 import { judgeSafety } from './safety.ts';
 import { checkIdentity } from './state/command-checks.ts';
 import type { Command } from './state/commands.ts';
@@ -37,15 +37,11 @@ export interface ProphetOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   /** The group that replicates `machine`. */
-  readonly group: ReplicatedGroup & {
-    /** All members as this one sees them at this very moment, while it leads. */
-    members?(): readonly protocol.MemberHealth[];
-  };
+  readonly group: MemberGroup;
   readonly machine: ProphetMachine;
   readonly config: ProphetConfig;
   readonly clusterId: string;
-  /** Names of all members of Prophet, as configured. */
-  readonly memberNames: readonly string[];
+  readonly local: LocalMember;
   /** From the disk of a node that took part in the recovery of its cluster. */
   readonly recovery?: RecoveryDecision | undefined;
 }
@@ -94,7 +90,7 @@ export class Prophet {
       this.#housekeeping.recover();
       return;
     }
-    this.#members(leadership);
+    leadership.members.tick();
     this.#housekeeping.run(leadership);
     leadership.patrol(this.#options.clock.now());
   }
@@ -146,6 +142,7 @@ export class Prophet {
     if (!leadership.takeHeartbeat(request, this.#options.clock.now())) {
       throw mismatch(`Store ${storeId} was started again by a newer process`);
     }
+    leadership.members.upgrade.noteStore(storeId, reportedVersion(request.supportedVersion));
     return {
       prophetTerm: leadership.term,
       steps: leadership.stepsFor(storeId),
@@ -208,8 +205,10 @@ export class Prophet {
     const leadership = await this.#leadUpToDate(deadline);
     const { machine, clock, group } = this.#options;
     const { leader } = group.status();
-    const members = this.#members(leadership);
-    return describeCluster(machine.state, leadership, { now: clock.now(), leader, members });
+    const members = leadership.members.health();
+    const versionBlockedBy = leadership.members.upgrade.blockedBy;
+    const at = { now: clock.now(), leader, members, versionBlockedBy };
+    return describeCluster(machine.state, leadership, at);
   }
 
   /** Whether the cluster can do without a store, for a while or for good. */
@@ -229,7 +228,7 @@ export class Prophet {
       storeId,
       doubt: leadership.doubt(now),
       heard: new Set([...stores.keys()].filter(isHeard)),
-      prophet: store.isProphetMember ? this.#membersBeside(store.name, leadership) : undefined,
+      prophet: store.isProphetMember ? leadership.members.votersBeside(store.name) : undefined,
     });
   }
 
@@ -271,12 +270,18 @@ export class Prophet {
     deadline: number,
   ): Promise<protocol.ProbeMemberResponse> {
     const { name, nonce } = request;
-    if (!this.#options.memberNames.includes(name)) {
+    const { machine, local } = this.#options;
+    if (machine.state.membership !== undefined) {
+      const { members } = await this.#leadUpToDate(deadline);
+      return { hasTakenPart: await members.claim(request, deadline) };
+    }
+    if (!local.configured.some((member) => member.name === name)) {
+      this.#lead();
       throw new MatrixError('INVALID_ARGUMENT', `Prophet has no member named ${name}`);
     }
     if (nonce.length === 0) {
       await this.#leadUpToDate(deadline);
-      return { hasTakenPart: this.#options.machine.state.members.has(name) };
+      return { hasTakenPart: machine.state.members.has(name) };
     }
     this.#lead();
     return {
@@ -284,19 +289,14 @@ export class Prophet {
     };
   }
 
-  /** None when the group cannot tell. */
-  #members({ members }: Leadership): readonly protocol.MemberHealth[] {
-    const { group, clock } = this.#options;
-    return members.look(group.members?.() ?? [], clock.now());
-  }
-
-  /** Members are numbered in the order of their names, from 1. */
-  #membersBeside(name: string, leadership: Leadership): OtherMembers {
-    const { memberNames } = this.#options;
-    const replicaId = memberNames.toSorted().indexOf(name) + 1;
-    const members = this.#members(leadership);
-    const others = members.filter((member) => member.replicaId !== replicaId);
-    return { total: memberNames.length, others: members.length === 0 ? undefined : others };
+  /** Adds, removes or replaces a member of Prophet. */
+  async changeMember(
+    request: protocol.ChangeMemberRequest,
+    deadline: number,
+  ): Promise<protocol.Nothing> {
+    const { members } = await this.#leadUpToDate(deadline);
+    await members.change(request, deadline);
+    return {};
   }
 
   async #propose(command: Command, deadline: number): Promise<number> {
@@ -352,9 +352,12 @@ export class Prophet {
       return undefined;
     }
     if (this.#leadership?.term === term) return this.#leadership;
-    const { clock, machine, config, observer } = this.#options;
-    observer.log.info({ term }, 'Prophet leads');
-    this.#leadership = new Leadership({ term, now: clock.now(), machine, config, observer });
+    this.#options.observer.log.info({ term }, 'Prophet leads');
+    this.#leadership = new Leadership({
+      ...this.#options,
+      term,
+      propose: (command, deadline) => this.#propose(command, deadline),
+    });
     return this.#leadership;
   }
 }

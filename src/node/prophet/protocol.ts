@@ -4,6 +4,7 @@
 
 import type { DiskLevel } from '../../kernel/disk-level.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
+import type { Membership } from '../../kernel/membership.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** A question or an answer that says all with its name. */
@@ -83,6 +84,8 @@ export interface StoreHeartbeatRequest {
   readonly reports: readonly ShardReport[];
   /** True when `reports` holds every shard led by this store. */
   readonly isComplete: boolean;
+  /** The highest cluster version that the node supports; the first one if left out. */
+  readonly supportedVersion?: number;
 }
 
 export type Step =
@@ -210,6 +213,24 @@ export interface MemberHealth {
   readonly isUp: boolean;
   /** It answers, and has all but the last entries. */
   readonly isCaughtUp: boolean;
+  readonly isLearner: boolean;
+}
+
+/** One change of Prophet's own Raft group. */
+export interface MemberStep {
+  readonly type: 'add-learner' | 'promote' | 'remove' | 'transfer-leader';
+  readonly replicaId: ReplicaId;
+}
+
+export interface ChangeMemberRequest {
+  readonly action: 'add' | 'remove' | 'replace';
+  readonly name: string;
+  /** For `add`. */
+  readonly address: string;
+  /** For `remove` and `replace`: nothing happens if the name has another member by now. */
+  readonly replicaId: ReplicaId;
+  /** For `add`: the only member is configured with `--join`, although it was not started so. */
+  readonly isForced: boolean;
 }
 
 /** The cluster in numbers. What is added here, `GET /v1/cluster` shows. */
@@ -226,6 +247,9 @@ export interface ClusterStatus {
   readonly shardsWithoutLeader: number;
   /** The first hundred of them; the statuses of the stores count all. */
   readonly damagedReplicas: readonly ReplicaDamage[];
+  readonly clusterVersion: number;
+  /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
+  readonly clusterVersionBlockedBy: string;
 }
 
 export interface ClusterResponse extends ClusterStatus {
@@ -233,6 +257,8 @@ export interface ClusterResponse extends ClusterStatus {
   readonly prophetTerm: Term;
   /** Empty when the leader cannot tell. */
   readonly prophetMembers: readonly MemberHealth[];
+  /** Absent until the first membership change. */
+  readonly membership?: Membership;
 }
 
 /** Whether the cluster can do without a store at this moment: ask anew before each one. */
@@ -261,6 +287,8 @@ export interface ProbeMemberRequest {
   readonly name: string;
   /** Identity of the member's data directory. Empty: only ask, claim nothing. */
   readonly nonce: Uint8Array;
+  /** The member that the node claims; a founder names none. */
+  readonly replicaId?: ReplicaId;
 }
 
 export interface ProbeMemberResponse {

@@ -108,9 +108,9 @@ describe('a store', () => {
 
 describe('a store beside a member of Prophet', () => {
   const member = (replicaId: number, isSound: boolean) => {
-    return { replicaId, isUp: true, isCaughtUp: isSound };
+    return { replicaId, isUp: true, isCaughtUp: isSound, isLearner: false };
   };
-  const fixed = 'the disk is also that of a member of Prophet, which nothing replaces';
+  const fixed = 'the disk also belongs to a member of Prophet, which must be removed first';
 
   test('is restarted only while the other members are a majority', () => {
     const world = worldOf(3, [[1, 2, 3]]);
@@ -124,7 +124,6 @@ describe('a store beside a member of Prophet', () => {
       'Prophet would have 1 of 3 members',
       fixed,
     ]);
-    assert.equal(judged({ total: 3, others: undefined })[0], '');
     assert.equal(judged({ total: 1, others: [] })[0], 'restart');
   });
 });

@@ -20,10 +20,9 @@ export interface SafetyQuestion {
 }
 
 export interface OtherMembers {
-  /** Members in all, this one included. */
+  /** Voters in all, this one included. */
   readonly total: number;
-  /** Undefined when the leader cannot tell. */
-  readonly others: readonly MemberHealth[] | undefined;
+  readonly others: readonly MemberHealth[];
 }
 
 /** What stands against something, or is worth knowing although it does not. */
@@ -46,7 +45,7 @@ export function judgeSafety(cluster: ClusterInfo, question: SafetyQuestion): Saf
   ];
   const forget = [findThinShards(cluster, question, { isForGood: true })];
   if (prophet !== undefined) {
-    const text = 'the disk is also that of a member of Prophet, which nothing replaces';
+    const text = 'the disk also belongs to a member of Prophet, which must be removed first';
     forget.push({ blockers: [text], warnings: [] });
   }
   const findings = [...restart, ...forget];
@@ -125,12 +124,9 @@ function countSound(
 }
 
 function findThinProphet({ total, others }: OtherMembers): Findings {
-  if (total === 1) {
+  if (others.length === 0) {
     const text = 'Prophet has no other member: nothing is placed as long as the node is away';
     return { blockers: [], warnings: [text] };
-  }
-  if (others === undefined) {
-    return { blockers: ['the other members of Prophet are not known to be well'], warnings: [] };
   }
   const sound = others.filter((member) => member.isUp && member.isCaughtUp).length;
   if (sound > total / 2) return NOTHING;

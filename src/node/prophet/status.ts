@@ -62,6 +62,7 @@ export function describeCluster(
     readonly now: number;
     readonly leader: ReplicaId;
     readonly members: readonly MemberHealth[];
+    readonly versionBlockedBy: string;
   },
 ): ClusterResponse {
   const cluster = leadership.cluster(at.now);
@@ -81,7 +82,10 @@ export function describeCluster(
     underReplicatedShardIds: thin.slice(0, THIN_NAMED_MAX).map(({ meta }) => meta.id),
     shardsWithoutLeader: shards.filter((shard) => shard.leader === undefined).length,
     damagedReplicas: describeDamage(cluster, leadership.isBraked(at.now)),
+    clusterVersion: state.clusterVersion,
+    clusterVersionBlockedBy: at.versionBlockedBy,
     prophetMembers: at.members,
+    ...(state.membership && { membership: state.membership }),
   };
 }
 

@@ -38,6 +38,7 @@ class TestAdmin {
       storeHeartbeat: notAsked,
       allocateIds: notAsked,
       probeMember: notAsked,
+      changeMember: notAsked,
       routes: (request) => this.cluster.routes(request),
       stores: async () => ({
         stores: [
@@ -57,7 +58,11 @@ class TestAdmin {
         ...{ shards: 1, shardsUnderReplicated: 1, shardsWithoutLeader: 0 },
         underReplicatedShardIds: [1],
         damagedReplicas: [{ shardId: 1, replicaId: 12, storeId: 2, blockedBy: 'it waits' }],
-        prophetMembers: [{ replicaId: 1, isUp: true, isCaughtUp: false }],
+        prophetMembers: [
+          { replicaId: 1, isUp: true, isCaughtUp: false, isLearner: true },
+          { replicaId: 2, isUp: true, isCaughtUp: true, isLearner: false },
+        ],
+        ...{ clusterVersion: 2, clusterVersionBlockedBy: '' },
       }),
       safety: async () => {
         return { canRestart: true, canForget: false, blockers: ['it is needed'], warnings: [] };
@@ -88,14 +93,14 @@ describe('Admin', () => {
     assert.equal(local?.sizeBytes, 100);
   });
 
-  test('the cluster names the leader of Prophet and all its members, as far as it tells how they are', async () => {
+  test('the cluster names the leader of Prophet and all its members with their states', async () => {
     const view = await new TestAdmin().admin().cluster({ deadline: 1000 });
     assert.deepEqual(view.prophet, {
       leader: 'b',
       term: 9,
       members: [
-        { name: 'a', address: 'host-a:1', isUp: true, isCaughtUp: false },
-        { name: 'b', address: 'host-b:1' },
+        { name: 'a', address: 'host-a:1', id: 1, state: 'learner', isUp: true, isCaughtUp: false },
+        { name: 'b', address: 'host-b:1', id: 2, state: 'voter', isUp: true, isCaughtUp: true },
       ],
     });
     assert.equal(view.version, '1.2.3');

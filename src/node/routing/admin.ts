@@ -4,9 +4,10 @@
 import { compareBytes, EMPTY } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { NO_ID, type StoreId } from '../../kernel/ids.ts';
+import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
+import { isClaimed, type Member, resolveMembers } from '../../kernel/membership.ts';
 import { fromErrorMessage } from '../../wire/error-codec.ts';
-import type { AddressBook, ProphetMember } from '../cluster/address-book.ts';
+import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
 import type { MemberHealth, Route } from '../prophet/protocol.ts';
 import { replicaById } from '../shard/model/shard-meta.ts';
@@ -19,6 +20,7 @@ import type {
   CallContext,
   ClusterView,
   Health,
+  MemberChange,
   MemberView,
   SafetyView,
   ShardView,
@@ -69,9 +71,9 @@ export class Admin implements AdminService {
 
   async cluster(context: CallContext): Promise<ClusterView> {
     const { addressBook, version } = this.#options;
-    const { prophetLeaderReplicaId, prophetTerm, prophetMembers, ...status } = await this.#ask(
-      (prophet) => prophet.cluster({}, context.deadline),
-    );
+    const { prophetLeaderReplicaId, prophetTerm, prophetMembers, membership, ...status } =
+      await this.#ask((prophet) => prophet.cluster({}, context.deadline));
+    const members = resolveMembers(membership, addressBook.configured);
     // In the order in which people read them.
     const { clusterId, shardsWithoutLeader, damagedReplicas, ...numbers } = status;
     return {
@@ -81,9 +83,9 @@ export class Admin implements AdminService {
       shardsWithoutLeader,
       damagedReplicas,
       prophet: {
-        leader: addressBook.members[prophetLeaderReplicaId - 1]?.name ?? '',
+        leader: members.find(({ replicaId }) => replicaId === prophetLeaderReplicaId)?.name ?? '',
         term: prophetTerm,
-        members: addressBook.members.map((member) => viewOfMember(member, prophetMembers)),
+        members: members.map((member) => viewOfMember(member, prophetMembers)),
       },
     };
   }
@@ -105,6 +107,27 @@ export class Admin implements AdminService {
 
   async cancelDrain(storeId: StoreId, context: CallContext): Promise<void> {
     await this.#options.prophet.drain({ storeId, cancel: true }, context.deadline);
+  }
+
+  async changeMember(change: MemberChange, context: CallContext): Promise<void> {
+    const { action, name } = change;
+    const request =
+      action === 'add'
+        ? { address: change.address, isForced: change.isForced === true, replicaId: NO_ID }
+        : {
+            address: '',
+            isForced: false,
+            replicaId: change.id ?? (await this.#idOf(name, context)),
+          };
+    await this.#options.prophet.changeMember({ action, name, ...request }, context.deadline);
+  }
+
+  async #idOf(name: string, context: CallContext): Promise<ReplicaId> {
+    const { members } = (await this.cluster(context)).prophet;
+    const member = members.findLast((other) => other.name === name);
+    if (member !== undefined) return member.id;
+    const names = members.map((other) => other.name).join(', ');
+    throw new MatrixError('NOT_FOUND', `Prophet has no member ${name}: its members are ${names}`);
   }
 
   async transferLeader(transfer: LeaderTransfer, context: CallContext): Promise<void> {
@@ -184,12 +207,19 @@ function viewOfRoute({ shard, leader, sizeBytes, keys }: Route): ShardView {
   return { ...shard, leaderStoreId: leader?.storeId ?? NO_ID, sizeBytes, keys };
 }
 
-function viewOfMember(
-  { replicaId, name, address }: ProphetMember,
-  prophetMembers: readonly MemberHealth[],
-): MemberView {
-  const health = prophetMembers.find((member) => member.replicaId === replicaId);
-  if (health === undefined) return { name, address };
-  const { isUp, isCaughtUp } = health;
-  return { name, address, isUp, isCaughtUp };
+function viewOfMember(member: Member, replicas: readonly MemberHealth[]): MemberView {
+  const { replicaId: id, name, address } = member;
+  const replica = replicas.find(({ replicaId }) => replicaId === id);
+  const view = { name, address, id, state: stateOf(member, replicas) };
+  if (replica === undefined) return view;
+  return { ...view, isUp: replica.isUp, isCaughtUp: replica.isCaughtUp };
+}
+
+function stateOf(member: Member, replicas: readonly MemberHealth[]): MemberView['state'] {
+  if (member.isLeaving) return 'leaving';
+  const replica = replicas.find(({ replicaId }) => replicaId === member.replicaId);
+  // The leader of an older release lists no replicas, and has only voters.
+  if (replica === undefined && replicas.length > 0)
+    return isClaimed(member) ? 'learner' : 'pending';
+  return replica?.isLearner === true ? 'learner' : 'voter';
 }

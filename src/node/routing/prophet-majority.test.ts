@@ -7,7 +7,13 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { AddressBook } from '../cluster/address-book.ts';
 import { whileMajority } from './prophet-majority.ts';
 
-const NOTHING_ELSE = { hasOtherDisk: false, isLeftBehind: false, shard: undefined };
+const NOTHING_ELSE = {
+  supportedVersion: 0,
+  clusterVersion: 0,
+  hasOtherDisk: false,
+  isLeftBehind: false,
+  shard: undefined,
+};
 
 /** What node a hears when the answer takes as long as an election, and these members are there. */
 async function heardWith(there: readonly string[]): Promise<string> {

@@ -4,6 +4,7 @@
 
 import { sleep } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { isClaimed } from '../../kernel/membership.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import { askHistory, type HistoryQuestion } from '../identity/member-history.ts';
 
@@ -32,7 +33,9 @@ export async function whileMajority<Answer>(
 /** Rejects when a majority is missed; resolves when nobody waits for that any more. */
 async function missMajority(watch: MajorityWatch, settled: AbortSignal): Promise<void> {
   const { clock, addressBook, nodeName } = watch;
-  const { members } = addressBook;
+  // While the membership changes, only the leader knows who votes.
+  const { members, membership } = addressBook;
+  if (membership?.members.some((member) => member.isLeaving || !isClaimed(member))) return;
   for (;;) {
     await sleep(clock, PATIENCE_MS, settled);
     if (settled.aborted) return;

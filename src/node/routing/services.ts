@@ -99,11 +99,30 @@ export interface ClusterView extends ClusterStatus {
 export interface MemberView {
   readonly name: string;
   readonly address: string;
+  /** Its replica id in Prophet's group. A replacement gets a new one. */
+  readonly id: number;
+  /** `pending`: added, and waits for its node. `leaving`: its removal is in progress. */
+  readonly state: 'voter' | 'learner' | 'pending' | 'leaving';
   /** As the leader of Prophet sees it; absent when that cannot tell. */
   readonly isUp?: boolean;
   /** It answers, and has all but the last entries. */
   readonly isCaughtUp?: boolean;
 }
+
+export type MemberChange =
+  | {
+      readonly action: 'add';
+      readonly name: string;
+      readonly address: string;
+      /** The only member is configured with `--join`, although it was not started so. */
+      readonly isForced?: boolean | undefined;
+    }
+  | {
+      readonly action: 'remove' | 'replace';
+      readonly name: string;
+      /** Nothing happens if the name has another member by now; the current one by default. */
+      readonly id?: number | undefined;
+    };
 
 export interface Health {
   /**
@@ -142,6 +161,8 @@ export interface AdminService {
   /** Moves every replica off the store. Refused with the reason when it cannot end (lesson 11). */
   drain(storeId: number, context: CallContext): Promise<void>;
   cancelDrain(storeId: number, context: CallContext): Promise<void>;
+  /** Resolves when Prophet has accepted the change; `cluster` shows its progress. */
+  changeMember(change: MemberChange, context: CallContext): Promise<void>;
   /** Makes a leader transfer: to the replica on this store. */
   transferLeader(
     request: { readonly shardId: number; readonly storeId: number },

@@ -25,6 +25,7 @@ import type {
   DeleteRequest,
   Health,
   KvService,
+  MemberChange,
   PutRequest,
   SafetyView,
   ShardView,
@@ -216,8 +217,15 @@ const CLUSTER: ClusterView = {
     leader: 'node0',
     term: 4,
     members: [
-      { name: 'node0', address: '127.0.0.1:8081', isUp: true, isCaughtUp: true },
-      { name: 'node1', address: '127.0.0.1:8082' },
+      {
+        name: 'node0',
+        address: '127.0.0.1:8081',
+        id: 1,
+        state: 'voter',
+        isUp: true,
+        isCaughtUp: true,
+      },
+      { name: 'node1', address: '127.0.0.1:8082', id: 2, state: 'voter' },
     ],
   },
   stores: 2,
@@ -227,6 +235,8 @@ const CLUSTER: ClusterView = {
   underReplicatedShardIds: [5],
   shardsWithoutLeader: 0,
   damagedReplicas: [{ shardId: 5, replicaId: 7, storeId: 1, blockedBy: '' }],
+  clusterVersion: 2,
+  clusterVersionBlockedBy: '',
 };
 
 /** One shard on stores 1 and 7; this node is store 1. */
@@ -277,6 +287,10 @@ export class MemoryAdmin implements AdminService {
   async cancelDrain(storeId: number): Promise<void> {
     this.#checkStore(storeId);
     this.orders.push(`cancel ${storeId}`);
+  }
+
+  async changeMember(change: MemberChange): Promise<void> {
+    this.orders.push(JSON.stringify(change));
   }
 
   async transferLeader(request: { shardId: number; storeId: number }): Promise<void> {

@@ -92,7 +92,7 @@ async function clearStagings(options: BootOptions): Promise<void> {
 
 /**
  * What an installation could not finish stays with all else of its damaged replica, until that is
- * replaced. A member of Prophet never is.
+ * replaced. A member of Prophet may wait for that indefinitely.
  */
 function isLeftOfReplica({ engine, quarantine }: BootOptions, shardId: ShardId): boolean {
   if (shardId === PROPHET_SHARD || quarantine.get(shardId) === undefined) return false;

@@ -1,16 +1,25 @@
-// Prophet's Raft group as Prophet sees it: propose, wait for what was committed before, and know
-// whether this node leads. The replica behind it is an ordinary one of this store.
+// Prophet's Raft group as Prophet sees it: propose, wait for what was committed before, know
+// whether this node leads, and change members. The replica behind it is an ordinary one of this
+// store.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../../kernel/ids.ts';
+import { replicaById, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { GroupStatus, ReplicatedGroup } from '../shard/model/state-machine.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { Store } from './store.ts';
+import { changeMembers } from './take-step.ts';
 
 export interface GroupMember {
   readonly replicaId: ReplicaId;
   readonly isUp: boolean;
   readonly isCaughtUp: boolean;
+  readonly isLearner: boolean;
+}
+
+export interface GroupStep {
+  readonly type: 'add-learner' | 'promote' | 'remove' | 'transfer-leader';
+  readonly replicaId: ReplicaId;
 }
 
 /** A member that lacks more entries cannot take over yet. */
@@ -18,9 +27,56 @@ const BEHIND_ENTRIES = 64;
 
 export class ProphetGroup implements ReplicatedGroup {
   readonly #store: Store;
+  readonly #isOwn: (replicaId: ReplicaId) => boolean;
 
-  constructor(store: Store) {
+  /** `isOwn` says whether this data directory may still act as the given replica. */
+  constructor(store: Store, isOwn: (replicaId: ReplicaId) => boolean) {
     this.#store = store;
+    this.#isOwn = isOwn;
+  }
+
+  /** Of the replica here, also a corrupt one; undefined if there is none. */
+  get replicaId(): ReplicaId | undefined {
+    const corrupt = this.#store.quarantined().find(({ meta }) => meta.id === PROPHET_SHARD);
+    return (this.#store.replica(PROPHET_SHARD) ?? corrupt)?.replicaId;
+  }
+
+  get isVoter(): boolean {
+    const replica = this.#store.replica(PROPHET_SHARD);
+    return replica !== undefined && replicaById(replica.meta, replica.replicaId)?.role === 'voter';
+  }
+
+  get leaderlessMs(): number {
+    return this.#store.replica(PROPHET_SHARD)?.leaderlessMs ?? 0;
+  }
+
+  join(replicaId: ReplicaId): void {
+    this.#store.lifecycle.joinProphet(replicaId);
+  }
+
+  leave(): Promise<void> {
+    return this.#store.lifecycle.leaveProphet();
+  }
+
+  /** Takes the Raft configuration with which another member was removed: see `committedRemoval`. */
+  learnRemoval(proof: ShardMeta): void {
+    const replica = this.#store.replica(PROPHET_SHARD);
+    if (replica === undefined || replica.isInstalling) return;
+    replica.learnMembers(proof);
+    this.#store.enqueue(replica);
+  }
+
+  /** False if the step is unsafe or impossible now. */
+  takeStep({ type, replicaId }: GroupStep): boolean {
+    const replica = this.#store.replica(PROPHET_SHARD);
+    if (replica === undefined || !replica.isLeader) return false;
+    const change = { epoch: replica.meta.epoch, replicaId, storeId: NO_ID };
+    const isTaken =
+      type === 'transfer-leader'
+        ? replica.transferLeader(replicaId)
+        : changeMembers(replica, { ...change, type }).type === 'taken';
+    this.#store.enqueue(replica);
+    return isTaken;
   }
 
   propose(command: Uint8Array, deadline: number): Promise<Uint8Array> {
@@ -37,7 +93,9 @@ export class ProphetGroup implements ReplicatedGroup {
 
   status(): GroupStatus {
     const replica = this.#store.replica(PROPHET_SHARD);
-    if (replica === undefined) return { isReadyLeader: false, term: 0, leader: NO_ID };
+    if (replica === undefined || !this.#isOwn(replica.replicaId)) {
+      return { isReadyLeader: false, term: 0, leader: NO_ID };
+    }
     const isReadyLeader = replica.isLeader && replica.hasAppliedOwnTerm;
     return { isReadyLeader, term: replica.term, leader: replica.leader };
   }
@@ -49,9 +107,13 @@ export class ProphetGroup implements ReplicatedGroup {
     const { commit, progress = new Map() } = replica.status();
     const others = [...progress].map(([replicaId, { state, match, isRecentlyActive }]) => {
       const isCaughtUp = state === 'replicate' && match + BEHIND_ENTRIES >= commit;
-      return { replicaId, isUp: isRecentlyActive, isCaughtUp };
+      const isLearner = replicaById(replica.meta, replicaId)?.role === 'learner';
+      return { replicaId, isUp: isRecentlyActive, isCaughtUp, isLearner };
     });
-    return [{ replicaId: replica.replicaId, isUp: true, isCaughtUp: true }, ...others];
+    return [
+      { replicaId: replica.replicaId, isUp: true, isCaughtUp: true, isLearner: false },
+      ...others,
+    ];
   }
 
   #with<Value>(

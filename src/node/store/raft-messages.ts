@@ -6,7 +6,7 @@
 import { DamageError } from '../../kernel/damage.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { forgetOldest } from '../../kernel/forget-oldest.ts';
-import { PROPHET_SHARD, type ReplicaId, type ShardId } from '../../kernel/ids.ts';
+import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../../kernel/ids.ts';
 import type { SentMessage } from '../raft/messages.ts';
 import { type ReplicaDescriptor, replicaById } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
@@ -74,16 +74,22 @@ export class RaftMessages {
     const replica = host.get(shardId);
     if (replica === undefined) return;
     const { meta, replicaId } = replica;
-    const to = replicaById(meta, message.to) ?? this.#contacts.get(message.to)?.from;
+    const to = replicaById(meta, message.to) ?? this.#outsider(shardId, message.to);
     if (to === undefined) return;
     const from = replicaById(meta, replicaId) ?? {
       replicaId,
-      storeId: storeId(),
+      storeId: shardId === PROPHET_SHARD ? NO_ID : storeId(),
       role: 'learner',
     };
     const shard = { start: meta.start, end: meta.end, epoch: meta.epoch };
     const isKnown = this.#isKnownTo(message);
     transmit({ shardId, toStoreId: to.storeId, from, to, shard, message, isKnown });
+  }
+
+  /** A replica that the sender's Raft configuration does not list yet. */
+  #outsider(shardId: ShardId, replicaId: ReplicaId): ReplicaDescriptor | undefined {
+    if (shardId === PROPHET_SHARD) return { replicaId, storeId: NO_ID, role: 'voter' };
+    return this.#contacts.get(replicaId)?.from;
   }
 
   /** Who answered a moment ago knows the group, and whoever sent a heartbeat does. */
@@ -122,6 +128,8 @@ export class RaftMessages {
     const replica = host.get(shardId);
     if (replica === undefined) return this.#createFor(envelope);
     if (to.replicaId === replica.replicaId) return replica;
+    // Only the membership starts and ends a replica of Prophet's group.
+    if (shardId === PROPHET_SHARD) return undefined;
     if (to.replicaId < replica.replicaId || replica.isInstalling) return undefined;
     if (replica.isInitialised) {
       // The group counts a newer replica on this store: ours was removed while it slept.

@@ -262,6 +262,11 @@ export class Store implements LocalStore {
     return this.#lifecycle.create(meta, local);
   }
 
+  /** For Prophet's group, whose replica here follows the membership. */
+  get lifecycle(): Pick<Lifecycle, 'joinProphet' | 'leaveProphet'> {
+    return this.#lifecycle;
+  }
+
   membersOf(shardId: ShardId): ShardMeta | undefined {
     return this.shard(shardId)?.meta ?? readTombstone(this.#context.engine, shardId);
   }

@@ -51,7 +51,7 @@ function begin(step: StoreStep, replica: Replica, splitter: Splitter): StepResul
   }
 }
 
-function changeMembers(replica: Replica, change: ConfChange): StepResult {
+export function changeMembers(replica: Replica, change: ConfChange): StepResult {
   const objection = objectionTo(replica, change);
   if (objection !== undefined) return refused('PRECONDITION_FAILED', objection);
   const result = replica.proposeConf(change);

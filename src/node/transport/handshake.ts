@@ -7,14 +7,26 @@
 // of each other have their members of Prophet at different addresses, and do not talk. Within a
 // cluster a process that does not go on from the newest known start of its store was left behind,
 // and must end.
+//
+// Hellos also spread the cluster version and Prophet's membership from node to node (ADR 0041).
 
+import { EMPTY } from '../../kernel/bytes.ts';
 import { isRecoveryOf } from '../../kernel/cluster-lineage.ts';
+import { reportedVersion, SUPPORTED_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { forgetOldest } from '../../kernel/forget-oldest.ts';
 import type { StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { copiedStore, goesOnFrom, NEVER_STARTED, type Start } from '../../kernel/incarnation.ts';
+import {
+  type ClusterFacts,
+  type MemberAddress,
+  mergeFacts,
+  NO_FACTS,
+} from '../../kernel/membership.ts';
 import type { Hello, HelloInit } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
+import { fromMembership } from '../../wire/membership-codec.ts';
+import { formatMembers, isSameCluster } from './same-cluster.ts';
 
 /** Peers with a lower version are refused; a higher one adds only what can be skipped. */
 const PROTOCOL_VERSION = 1;
@@ -23,8 +35,6 @@ const PROTOCOL_VERSION = 1;
 const FENCES_MAX = 65_536;
 
 const TEXT_LENGTH_MAX = 256;
-/** Far more than anybody has. */
-const MEMBERS_MAX = 64;
 
 export interface Peer {
   /** NO_ID when the peer does not know it yet. */
@@ -35,12 +45,18 @@ export interface Peer {
   /** Which it has by now. */
   readonly newestIncarnation: number;
   readonly earlierIncarnations: readonly number[];
+  /** Of its data directory; empty from an older release. */
+  readonly nonce: Uint8Array;
+  readonly supportedVersion: number;
 }
 
 export interface Identity extends Start {
   readonly storeId: StoreId;
   /** With which the process began; that of the start when left out. */
   readonly firstIncarnation?: number;
+  readonly nonce?: Uint8Array;
+  /** As they are on its disk. */
+  readonly facts?: ClusterFacts;
 }
 
 /** What Prophet says of a store. */
@@ -54,7 +70,11 @@ export interface Registered {
 export interface HandshakeOptions {
   readonly clusterId: string;
   readonly address: string;
-  readonly prophetMembers: readonly { readonly name: string; readonly address: string }[];
+  readonly prophetMembers: readonly MemberAddress[];
+  /** The highest cluster version that this node supports; that of this release by default. */
+  readonly supportedVersion?: number | undefined;
+  /** A peer knows a higher cluster version or a newer membership. */
+  readonly onFacts: (facts: ClusterFacts) => void;
   /**
    * What this node itself has written down as a member of Prophet; undefined when it knows nothing.
    */
@@ -68,7 +88,10 @@ export class Handshake {
   readonly #newestStartOf: HandshakeOptions['newestStartOf'];
   readonly #clusterId: string;
   readonly #address: string;
-  readonly #prophetMembers: readonly string[];
+  readonly #prophetMembers: string;
+  readonly #supportedVersion: number;
+  readonly #onFacts: HandshakeOptions['onFacts'];
+  #heard = NO_FACTS;
   #identity: Identity = { storeId: NO_ID, ...NEVER_STARTED };
   readonly #fences = new Map<StoreId, Peer>();
   #registered: ReadonlyMap<StoreId, Registered> = new Map();
@@ -78,11 +101,14 @@ export class Handshake {
     this.#newestStartOf = options.newestStartOf;
     this.#clusterId = options.clusterId;
     this.#address = options.address;
-    this.#prophetMembers = options.prophetMembers.map(placeOf);
+    this.#prophetMembers = formatMembers(options.prophetMembers);
+    this.#supportedVersion = options.supportedVersion ?? SUPPORTED_CLUSTER_VERSION;
+    this.#onFacts = options.onFacts;
   }
 
   identify(identity: Identity): void {
     this.#identity = identity;
+    this.#heard = mergeFacts(this.#heard, identity.facts ?? NO_FACTS);
   }
 
   /** All stores, as Prophet knows them. */
@@ -91,14 +117,25 @@ export class Handshake {
   }
 
   hello(toStoreId: StoreId): HelloInit {
-    const { storeId, incarnation, earlier, firstIncarnation } = this.#identity;
+    const {
+      storeId,
+      incarnation,
+      earlier,
+      firstIncarnation,
+      nonce = EMPTY,
+      facts = NO_FACTS,
+    } = this.#identity;
     return {
       clusterId: this.#clusterId,
       fromStoreId: storeId,
       incarnation: firstIncarnation ?? incarnation,
       newestIncarnation: incarnation,
       earlierIncarnations: earlier,
-      prophetMembers: this.#prophetMembers.join(','),
+      prophetMembers: this.#prophetMembers,
+      nonce,
+      supportedVersion: this.#supportedVersion,
+      clusterVersion: facts.clusterVersion,
+      ...(facts.membership && { membership: facts.membership }),
       fromAddress: this.#address,
       toStoreId,
       protocolVersion: PROTOCOL_VERSION,
@@ -119,7 +156,12 @@ export class Handshake {
           `at least ${PROTOCOL_VERSION} is needed`,
       );
     }
-    if (!this.#believesInOurProphet(hello)) throw refuseStranger(hello);
+    const facts = mergeFacts(this.#heard, {
+      clusterVersion: reportedVersion(hello.clusterVersion),
+      membership: fromMembership(hello.membership),
+    });
+    const lists = { ours: this.#prophetMembers, theirs: hello.prophetMembers };
+    if (!isSameCluster(lists, facts.membership)) throw refuseStranger(hello);
     this.checkTarget(hello.toStoreId);
     const peer = {
       storeId: hello.fromStoreId,
@@ -127,7 +169,14 @@ export class Handshake {
       incarnation: hello.incarnation,
       newestIncarnation: hello.newestIncarnation || hello.incarnation,
       earlierIncarnations: hello.earlierIncarnations,
+      nonce: Uint8Array.from(hello.nonce.subarray(0, TEXT_LENGTH_MAX)),
+      supportedVersion: reportedVersion(hello.supportedVersion),
     };
+    this.#checkVersion(peer, facts);
+    if (facts !== this.#heard) {
+      this.#heard = facts;
+      this.#onFacts(facts);
+    }
     if (!this.#goesOn(peer)) throw copiedStore(`${peer.storeId} at ${peer.address}`);
     this.checkFence(peer);
     return peer;
@@ -145,17 +194,21 @@ export class Handshake {
     );
   }
 
-  /**
-   * Most of the members are the same: so a list may change node by node, one member at a time, and
-   * two groups that both elect never count as one. An older release does not say in whom it
-   * believes.
-   */
-  #believesInOurProphet({ prophetMembers }: Hello): boolean {
-    const ours = this.#prophetMembers;
-    if (ours.length === 0 || prophetMembers === '') return true;
-    const theirs = prophetMembers.split(',').slice(0, MEMBERS_MAX);
-    const common = theirs.filter((member) => ours.includes(member)).length;
-    return 2 * common >= Math.max(ours.length, theirs.length);
+  /** The newest facts that any peer has sent. */
+  get heard(): ClusterFacts {
+    return this.#heard;
+  }
+
+  /** Throws UNSUPPORTED unless both nodes support the version of the cluster. */
+  #checkVersion({ address, supportedVersion }: Peer, { clusterVersion }: ClusterFacts): void {
+    const isPeerOld = supportedVersion < clusterVersion;
+    if (!isPeerOld && this.#supportedVersion >= clusterVersion) return;
+    throw new MatrixError(
+      'UNSUPPORTED',
+      `The cluster has version ${clusterVersion}, but the node at ` +
+        `${isPeerOld ? address : this.#address} supports only versions up to ` +
+        `${Math.min(supportedVersion, this.#supportedVersion)}: upgrade that node`,
+    );
   }
 
   /** Whether this process goes on from the newest start of its store that is known by now. */
@@ -208,8 +261,12 @@ export class Handshake {
     );
   }
 
-  /** Throws STORE_MISMATCH when a later process of that store has been heard of. */
+  /**
+   * Throws STORE_MISMATCH when a later process of that store has been heard of, and UNSUPPORTED
+   * when the cluster version has been raised beyond the peer's release.
+   */
   checkFence(peer: Peer): void {
+    this.#checkVersion(peer, this.#heard);
     if (peer.storeId === NO_ID) return;
     const newest = this.#fences.get(peer.storeId);
     if (
@@ -255,12 +312,6 @@ function leftBehind(names: { readonly recovered: string; readonly before: string
       'its data must not take part as it is. If it has a part in the recovery, apply the plan to it first; if it is ' +
       `counted as lost, the node needs an empty data directory and --cluster-id ${cut(recovered)}`,
   );
-}
-
-/** The same however it is spelled. */
-function placeOf({ name, address }: { readonly name: string; readonly address: string }): string {
-  const place = address.toLowerCase().replace(/\.(?=:\d+$)/, '');
-  return `${name}=${place.replace(/^localhost(?=:)/, '127.0.0.1')}`;
 }
 
 /** For texts of a peer that end up in logs. */

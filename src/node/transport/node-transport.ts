@@ -56,6 +56,7 @@ export interface NodeTransportOptions {
   readonly address: string;
   /** As configured, equal on all nodes. */
   readonly prophetMembers?: HandshakeOptions['prophetMembers'];
+  readonly supportedVersion?: HandshakeOptions['supportedVersion'];
   readonly limits?: Partial<TransportLimits>;
 }
 
@@ -88,6 +89,8 @@ export class NodeTransport implements Transport {
       limits: { ...TRANSPORT_LIMITS, ...options.limits },
       handshake: new Handshake({
         ...{ clusterId, address, prophetMembers, onLeftBehind },
+        supportedVersion: options.supportedVersion,
+        onFacts: (facts) => this.#handlers?.onFacts?.(facts),
         newestStartOf: (storeId) => this.#handlers?.newestStartOf?.(storeId),
       }),
       refusals: new RefusalLog({ clock, observer }),
@@ -98,6 +101,8 @@ export class NodeTransport implements Transport {
   async start(handlers: TransportHandlers): Promise<void> {
     assert(this.#handlers === undefined, 'Transport is started twice');
     this.#handlers = handlers;
+    // Calls that were made before the start have brought hellos already.
+    handlers.onFacts?.(this.#context.handshake.heard);
     const { wire, clock, limits, observer } = this.#context;
     const address = await wire.listen(this.#listenAddress, {
       onExchange: (link) => this.#acceptExchange(link, handlers),

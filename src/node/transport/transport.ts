@@ -8,6 +8,7 @@
 import type { Attempt } from '../../kernel/attempt.ts';
 import type { ConnectionBudget, ReadBudget } from '../../kernel/budget.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
+import type { ClusterFacts } from '../../kernel/membership.ts';
 import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
   PeerRequest,
@@ -63,7 +64,10 @@ export interface IncomingCall {
 }
 
 export interface TransportHandlers {
-  onEnvelope(envelope: Envelope, from: { storeId: number; address: string }): void;
+  onEnvelope(
+    envelope: Envelope,
+    from: { storeId: number; address: string; nonce?: Uint8Array },
+  ): void;
   onCall(
     request: PeerRequest,
     from: { storeId: number; address: string },
@@ -78,6 +82,8 @@ export interface TransportHandlers {
   onUnreachable(address: string): void;
   /** The newest start of a store that this node has written down itself, as a member of Prophet. */
   newestStartOf?(storeId: number): number | undefined;
+  /** The newest cluster version and membership of Prophet that any peer has sent. */
+  onFacts?(facts: ClusterFacts): void;
   /** The cluster was recovered without this node, which must end (ADR 0017). */
   onLeftBehind(error: MatrixError): void;
 }

@@ -65,7 +65,7 @@ export class StaleReplicas {
       if (leaderlessMs > LEADERLESS_MS) this.suspect(meta.id);
     }
     for (const { meta } of store?.quarantined() ?? []) {
-      // The members of Prophet's own group are configured: none is ever removed.
+      // A member of Prophet learns of its removal from the membership.
       if (meta.id !== PROPHET_SHARD) this.suspect(meta.id);
     }
   }

@@ -96,6 +96,15 @@ export const DISK_RECORDS: readonly Target[] = [
         clusterId: 'c',
         name: 'node0',
         nonce: NONCE,
+        facts: {
+          clusterVersion: 2,
+          membership: {
+            revision: 1,
+            members: [
+              { replicaId: 1, name: 'node0', address: 'a:1', nonce: NONCE, isLeaving: false },
+            ],
+          },
+        },
         storeId: 1,
         incarnation: 2,
         earlier: [1],

@@ -5,13 +5,14 @@ import { compareBytes, equalBytes, isEmptyRange } from '../../../kernel/bytes.ts
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
+import type { ClusterFacts } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Command } from './commands.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 
 /** What all replicas of Prophet know. */
-export interface ProphetState {
+export interface ProphetState extends ClusterFacts {
   readonly cluster: ClusterRecord;
   readonly stores: ReadonlyMap<StoreId, StoreRecord>;
   readonly shards: ReadonlyMap<ShardId, ShardMeta>;

@@ -7,6 +7,7 @@ import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import { isErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
+import type { Membership } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
 import type { RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';
@@ -16,8 +17,10 @@ import {
   readDescriptor,
   readLifecycle,
   readList,
+  readMembership,
   writeDescriptor,
   writeLifecycle,
+  writeMembership,
 } from './records.ts';
 
 export type Command =
@@ -32,7 +35,10 @@ export type Command =
   | { readonly type: 'extend-ids'; readonly count: number }
   | { readonly type: 'put-config'; readonly clusterId: string; readonly maxReplicas: number }
   | { readonly type: 'claim-member'; readonly name: string; readonly nonce: Uint8Array }
-  | ({ readonly type: 'recover' } & RecoveryDecision);
+  | ({ readonly type: 'recover' } & RecoveryDecision)
+  // From cluster version 2 on.
+  | { readonly type: 'raise-version'; readonly version: number }
+  | { readonly type: 'put-membership'; readonly membership: Membership };
 
 /** The number is the store's id, the first id, a count, or 0 and 1 for false and true. */
 export type Answer =
@@ -50,6 +56,8 @@ const TAGS: Readonly<Record<Command['type'], number>> = {
   'put-config': 6,
   'claim-member': 7,
   recover: 8,
+  'raise-version': 9,
+  'put-membership': 10,
 };
 
 export function encodeCommand(command: Command): Uint8Array {
@@ -80,6 +88,10 @@ export function encodeCommand(command: Command): Uint8Array {
     case 'recover':
       writeDecision(writer, command);
       return writer.finish();
+    case 'raise-version':
+      return writer.u32(command.version).finish();
+    case 'put-membership':
+      return writeMembership(writer, command.membership).finish();
     default:
       return unreachable(command);
   }
@@ -120,6 +132,10 @@ function readBody(reader: ByteReader): Command {
       return { type: 'claim-member', name: reader.text(), nonce: copyOf(reader.bytes()) };
     case TAGS.recover:
       return { type: 'recover', ...readDecision(reader) };
+    case TAGS['raise-version']:
+      return { type: 'raise-version', version: reader.u32() };
+    case TAGS['put-membership']:
+      return { type: 'put-membership', membership: readMembership(reader) };
     default:
       throw new DecodeError(`Command ${tag} is not known`);
   }

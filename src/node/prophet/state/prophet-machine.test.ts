@@ -10,7 +10,7 @@ import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { Command } from './commands.ts';
 import { answeredValue, encodeCommand } from './commands.ts';
 import { ProphetMachine } from './prophet-machine.ts';
-import { encodeMember, memberKey, PROPHET_RANGE, RECORD_KINDS } from './records.ts';
+import { PROPHET_RANGE, RECORD_KINDS } from './records.ts';
 
 /** A disk of one map, which takes every batch at once. */
 class Disk implements ApplyBatch, StateReader {
@@ -291,8 +291,17 @@ describe('durability', () => {
 });
 
 test('lesson 23: each flipped byte of a record is noticed when it is loaded', async () => {
-  const { disk } = bootstrapped();
-  disk.put(memberKey('n1'), encodeMember('n1', utf8('nonce')));
+  const machine = bootstrapped();
+  const { disk } = machine;
+  const member = {
+    replicaId: 1,
+    name: 'n1',
+    address: 'n1:1',
+    nonce: utf8('nonce'),
+    isLeaving: false,
+  };
+  machine.apply({ type: 'raise-version', version: 2 });
+  machine.apply({ type: 'put-membership', membership: { revision: 1, members: [member] } });
   const sound = await disk.list(PROPHET_RANGE);
   const kinds = new Set(sound.map(({ key }) => key[1]));
   assert.deepEqual([...kinds].sort(), Object.values(RECORD_KINDS));

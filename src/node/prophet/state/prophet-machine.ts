@@ -10,7 +10,9 @@ import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { equalBytes, view } from '../../../kernel/bytes.ts';
 import { descendsFrom } from '../../../kernel/cluster-lineage.ts';
+import { FIRST_CLUSTER_VERSION } from '../../../kernel/cluster-version.ts';
 import type { EntryId, ShardId, StoreId } from '../../../kernel/ids.ts';
+import { isClaimed, type Membership } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { isNewerEpoch } from '../../shard/model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../../shard/model/state-machine.ts';
@@ -48,6 +50,8 @@ export class ProphetMachine implements StateMachine {
   readonly #stores = new Map<StoreId, StoreRecord>();
   readonly #shards = new Map<ShardId, ShardMeta>();
   readonly #members = new Map<string, Uint8Array>();
+  #clusterVersion = FIRST_CLUSTER_VERSION;
+  #membership: Membership | undefined;
 
   /** What is known, for reading. The maps live on: copy what has to stay as it is. */
   get state(): ProphetState {
@@ -56,6 +60,8 @@ export class ProphetMachine implements StateMachine {
       stores: this.#stores,
       shards: this.#shards,
       members: this.#members,
+      clusterVersion: this.#clusterVersion,
+      membership: this.#membership,
     };
   }
 
@@ -80,6 +86,8 @@ export class ProphetMachine implements StateMachine {
     this.#stores.clear();
     this.#shards.clear();
     this.#members.clear();
+    this.#clusterVersion = FIRST_CLUSTER_VERSION;
+    this.#membership = undefined;
     for (const { key, value } of entries) this.#loadRecord(key, value);
   }
 
@@ -95,6 +103,10 @@ export class ProphetMachine implements StateMachine {
       this.#shards.set(shard.id, shard);
     } else if (kind === records.RECORD_KINDS.member) {
       this.#members.set(view(key.subarray(2)).toString('utf8'), records.decodeMember(key, value));
+    } else if (kind === records.RECORD_KINDS.version) {
+      this.#clusterVersion = records.decodeVersion(key, value);
+    } else if (kind === records.RECORD_KINDS.membership) {
+      this.#membership = records.decodeMembership(key, value);
     } else {
       throw new CorruptRecordError(key, `its kind ${kind} is not known`);
     }
@@ -125,9 +137,13 @@ export class ProphetMachine implements StateMachine {
       case 'put-config':
         return this.#putConfig(command, batch);
       case 'claim-member':
-        return this.#claimMember(command.name, command.nonce, batch);
+        return this.#claimFounder(command.name, command.nonce, batch);
       case 'recover':
         return this.#recover(command, batch);
+      case 'raise-version':
+        return this.#raiseVersion(command.version, batch);
+      case 'put-membership':
+        return this.#putMembership(command.membership, batch);
       default:
         return unreachable(command);
     }
@@ -154,7 +170,7 @@ export class ProphetMachine implements StateMachine {
       batch,
     );
     if (command.store.isProphetMember && !this.#members.has(command.store.name)) {
-      this.#claimMember(command.store.name, command.nonce, batch);
+      this.#claimFounder(command.store.name, command.nonce, batch);
     }
     return done(id);
   }
@@ -222,6 +238,31 @@ export class ProphetMachine implements StateMachine {
     }
     this.#putCluster({ ...this.#cluster, clusterId, maxReplicas }, batch);
     return done(maxReplicas);
+  }
+
+  /** A claim that was proposed before the first membership change may be applied after it. */
+  #claimFounder(name: string, nonce: Uint8Array, batch: ApplyBatch): Answer {
+    if (this.#membership === undefined) return this.#claimMember(name, nonce, batch);
+    return refused({ code: 'UNAVAILABLE', text: "Prophet's membership has changed" });
+  }
+
+  #raiseVersion(version: number, batch: ApplyBatch): Answer {
+    this.#clusterVersion = Math.max(this.#clusterVersion, version);
+    batch.put(records.VERSION_KEY, records.encodeVersion(this.#clusterVersion));
+    return done(this.#clusterVersion);
+  }
+
+  /** Returns the revision, or 0 if another change with that revision came first. */
+  #putMembership(membership: Membership, batch: ApplyBatch): Answer {
+    const { revision, members } = membership;
+    if (revision <= (this.#membership?.revision ?? 0)) return done(0);
+    this.#membership = membership;
+    batch.put(records.MEMBERSHIP_KEY, records.encodeMembership(membership));
+    this.#replaceMembers(members.filter(isClaimed), batch);
+    // An id stays used after its member is removed.
+    const nextId = Math.max(this.#cluster.nextId, ...members.map(({ replicaId }) => replicaId + 1));
+    this.#putCluster({ ...this.#cluster, nextId }, batch);
+    return done(revision);
   }
 
   /** Answers 1 when the name has taken part with another disk. */

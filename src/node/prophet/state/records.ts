@@ -5,6 +5,7 @@
 import { type ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { concatBytes, utf8 } from '../../../kernel/bytes.ts';
+import type { Membership } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
 import { readRecord, sealRecord } from '../../storage/checksum.ts';
@@ -39,7 +40,11 @@ export const FIRST_CLUSTER: ClusterRecord = {
 const PREFIX = 0x20;
 const RECORD_VERSION = 1;
 
-export const RECORD_KINDS = { cluster: 1, store: 2, shard: 3, member: 4 } as const;
+export const RECORD_KINDS = {
+  ...{ cluster: 1, store: 2, shard: 3, member: 4 },
+  // From cluster version 2 on.
+  ...{ version: 5, membership: 6 },
+} as const;
 
 export const PROPHET_RANGE: KeyRange = {
   start: Uint8Array.of(PREFIX),
@@ -47,6 +52,9 @@ export const PROPHET_RANGE: KeyRange = {
 };
 
 export const CLUSTER_KEY: Uint8Array = Uint8Array.of(PREFIX, RECORD_KINDS.cluster);
+
+export const VERSION_KEY: Uint8Array = Uint8Array.of(PREFIX, RECORD_KINDS.version);
+export const MEMBERSHIP_KEY: Uint8Array = Uint8Array.of(PREFIX, RECORD_KINDS.membership);
 
 export function storeKey(id: number): Uint8Array {
   return new ByteWriter().u8(PREFIX).u8(RECORD_KINDS.store).u64(id).finish();
@@ -105,6 +113,43 @@ export function encodeMember(name: string, nonce: Uint8Array): Uint8Array {
 
 export function decodeMember(key: Uint8Array, bytes: Uint8Array): Uint8Array {
   return open(key, bytes, (reader) => copyOf(reader.bytes()));
+}
+
+export function encodeVersion(version: number): Uint8Array {
+  return seal(VERSION_KEY, new ByteWriter().u32(version));
+}
+
+export function decodeVersion(key: Uint8Array, bytes: Uint8Array): number {
+  return open(key, bytes, (reader) => reader.u32());
+}
+
+export function encodeMembership(membership: Membership): Uint8Array {
+  return seal(MEMBERSHIP_KEY, writeMembership(new ByteWriter(), membership));
+}
+
+export function decodeMembership(key: Uint8Array, bytes: Uint8Array): Membership {
+  return open(key, bytes, readMembership);
+}
+
+export function writeMembership(writer: ByteWriter, { revision, members }: Membership): ByteWriter {
+  writer.u64(revision).u32(members.length);
+  for (const { replicaId, name, address, nonce, isLeaving } of members) {
+    writer.u64(replicaId).text(name).text(address).bytes(nonce).bool(isLeaving);
+  }
+  return writer;
+}
+
+export function readMembership(reader: ByteReader): Membership {
+  return {
+    revision: reader.u64(),
+    members: readList(reader, (item) => ({
+      replicaId: item.u64(),
+      name: item.text(),
+      address: item.text(),
+      nonce: copyOf(item.bytes()),
+      isLeaving: item.bool(),
+    })),
+  };
 }
 
 export function writeLifecycle(writer: ByteWriter, state: StoreLifecycle): void {

@@ -31,7 +31,14 @@ function storeOf(id: number): StoreRecord {
 function settingOf(...ids: readonly number[]) {
   const shards = new Map(ids.map((id) => [id, shardOf(id)]));
   const stores = new Map([1, 2, 3].map((id) => [id, storeOf(id)]));
-  const state = { cluster: FIRST_CLUSTER, stores, shards, members: new Map() };
+  const state = {
+    cluster: FIRST_CLUSTER,
+    stores,
+    shards,
+    members: new Map(),
+    clusterVersion: 1,
+    membership: undefined,
+  };
   const heartbeats = new Heartbeats({ startedAt: 0, shards, config: CONFIG });
   return { shards, heartbeats, view: new ClusterView({ state }, heartbeats) };
 }

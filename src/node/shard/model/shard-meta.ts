@@ -2,7 +2,7 @@
 // knowledge is. ADR 0003 gives the rules of comparison.
 
 import { EMPTY, equalBytes, type KeyRange } from '../../../kernel/bytes.ts';
-import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
+import { NO_ID, type ReplicaId, type ShardId, type StoreId } from '../../../kernel/ids.ts';
 import type { ConfState } from '../../raft/messages.ts';
 
 /** `generation` grows when the range changes (split), `confVersion` when the members change. */
@@ -54,7 +54,9 @@ export function confStateOf(replicas: readonly ReplicaDescriptor[]): ConfState {
   return { voters: idsOf('voter'), learners: idsOf('learner') };
 }
 
+/** The members of Prophet are on no store. */
 export function replicaOn(meta: ShardMeta, storeId: StoreId): ReplicaDescriptor | undefined {
+  if (storeId === NO_ID) return undefined;
   return meta.replicas.find((replica) => replica.storeId === storeId);
 }
 

@@ -15,13 +15,14 @@ import {
 } from '../../../kernel/ids.ts';
 import { readLog } from '../../shard/log-store.ts';
 import {
+  emptyMeta,
   type ReplicaDescriptor,
   replicaById,
   replicaOn,
   type ShardMeta,
 } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
-import { type MetaRecord, putTombstone } from '../../shard/shard-records.ts';
+import { type MetaRecord, minReplicaId, putTombstone } from '../../shard/shard-records.ts';
 import { writeFirstState } from '../../shard/split-apply.ts';
 import { type CorruptRecordError, openRecord } from '../../storage/checksum.ts';
 import { isDataKey, metaKey, userKeyOf } from '../../storage/keys.ts';
@@ -190,28 +191,54 @@ export class Lifecycle {
 
   /** See `LocalStore.acceptProof`. */
   acceptProof(proof: ShardMeta): void {
-    const { host, engine, observer, submit, garbage, failed } = this.#options;
+    const { host, failed } = this.#options;
     const known = this.#isNamed(proof) ? undefined : this.#provable(proof.id);
     if (known === undefined) return;
     if (proof.epoch.confVersion <= known.meta.epoch.confVersion) return;
     const { meta, replicaId } = known;
-    const replica = host.get(meta.id);
-    if (replicaById(proof, replicaId) !== undefined) {
-      replica?.learnMembers(proof);
-      return;
+    if (replicaById(proof, replicaId) !== undefined) host.get(meta.id)?.learnMembers(proof);
+    else this.#destroy({ meta, replicaId }, proof).catch(failed);
+  }
+
+  /** Starts an empty replica of Prophet's group, which the leader fills with a snapshot. */
+  joinProphet(replicaId: ReplicaId): void {
+    const { host, engine, factory } = this.#options;
+    if (host.get(PROPHET_SHARD) !== undefined || host.claimOf(PROPHET_SHARD) !== undefined) return;
+    try {
+      if (replicaId < minReplicaId(engine, PROPHET_SHARD)) return;
+      requireRemembered(engine, replicaId);
+      host.add(factory.uninitialised(PROPHET_SHARD, replicaId));
+    } catch (error) {
+      this.#openFailed(emptyMeta(PROPHET_SHARD), replicaId, error);
     }
+  }
+
+  /** Deletes the replica of Prophet's group, also a corrupt one. Its removal must be committed. */
+  async leaveProphet(): Promise<void> {
+    const { host, quarantine } = this.#options;
+    const claim = host.claimOf(PROPHET_SHARD);
+    const isBusy = claim !== undefined && claim !== 'quarantine';
+    if (isBusy || host.get(PROPHET_SHARD)?.isInstalling === true) return;
+    const known = host.get(PROPHET_SHARD) ?? quarantine.get(PROPHET_SHARD);
+    if (known !== undefined) await this.#destroy(known, emptyMeta(PROPHET_SHARD));
+  }
+
+  async #destroy(
+    { meta, replicaId }: Pick<QuarantinedReplica, 'meta' | 'replicaId'>,
+    proof: ShardMeta,
+  ): Promise<void> {
+    const { host, engine, observer, submit, garbage } = this.#options;
+    const replica = host.get(meta.id);
     observer.log.info(
       { shard: meta.id, replica: replicaId },
       'Replica was removed from its group while it took no part',
     );
     if (replica !== undefined) this.#drop(replica, 'was removed from its group');
     host.claim(meta.id, 'garbage', meta);
-    const recordRemoval = async (): Promise<void> => {
-      const batch = new OverlayBatch(engine);
-      putTombstone(batch, { meta: { ...proof, start: meta.start, end: meta.end }, replicaId });
-      await submit(batch.operations());
-    };
-    recordRemoval().then(() => garbage.collect(meta), failed);
+    const batch = new OverlayBatch(engine);
+    putTombstone(batch, { meta: { ...proof, start: meta.start, end: meta.end }, replicaId });
+    await submit(batch.operations());
+    garbage.collect(meta);
   }
 
   /**
@@ -282,7 +309,7 @@ export class Lifecycle {
     const { engine, failed } = this.#options;
     const { meta } = storedReplica(engine, replica.shardId, error.message);
     this.quarantine(replica, { before: meta, error });
-    // The snapshot of any other replica is deleted with it, but a member of Prophet stays for good.
+    // A member of Prophet stays until somebody replaces it, so its snapshot is deleted at once.
     if (meta.id === PROPHET_SHARD) clearStaging(this.#options, meta.id).catch(failed);
   }
 

@@ -119,6 +119,7 @@ export interface PeerRequest {
     | { case: 'probeReplica'; value: ProbeReplicaRequest }
     | { case: 'replicaHash'; value: ReplicaHashRequest }
     | { case: 'safety'; value: SafetyRequest }
+    | { case: 'changeMember'; value: ChangeMemberRequest }
     | { case: undefined; value?: undefined };
 }
 
@@ -137,6 +138,7 @@ export interface PeerRequestInit {
     | { readonly case: 'probeReplica'; readonly value: ProbeReplicaRequestInit }
     | { readonly case: 'replicaHash'; readonly value: ReplicaHashRequestInit }
     | { readonly case: 'safety'; readonly value: SafetyRequestInit }
+    | { readonly case: 'changeMember'; readonly value: ChangeMemberRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -186,6 +188,9 @@ export function writePeerRequest(writer: MessageWriter, message: PeerRequestInit
       break;
     case 'safety':
       writer.message(13, message.request.value, writeSafetyRequest);
+      break;
+    case 'changeMember':
+      writer.message(14, message.request.value, writeChangeMemberRequest);
       break;
   }
 }
@@ -327,6 +332,16 @@ export function readPeerRequest(
           ),
         };
         break;
+      case 14:
+        message.request = {
+          case: 'changeMember',
+          value: readChangeMemberRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'changeMember' ? message.request.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -349,6 +364,7 @@ export interface PeerResponse {
     | { case: 'probeReplica'; value: ProbeReplicaResponse }
     | { case: 'replicaHash'; value: ReplicaHashResponse }
     | { case: 'safety'; value: SafetyResponse }
+    | { case: 'changeMember'; value: ChangeMemberResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -368,6 +384,7 @@ export interface PeerResponseInit {
     | { readonly case: 'probeReplica'; readonly value: ProbeReplicaResponseInit }
     | { readonly case: 'replicaHash'; readonly value: ReplicaHashResponseInit }
     | { readonly case: 'safety'; readonly value: SafetyResponseInit }
+    | { readonly case: 'changeMember'; readonly value: ChangeMemberResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -418,6 +435,9 @@ export function writePeerResponse(writer: MessageWriter, message: PeerResponseIn
       break;
     case 'safety':
       writer.message(13, message.response.value, writeSafetyResponse);
+      break;
+    case 'changeMember':
+      writer.message(14, message.response.value, writeChangeMemberResponse);
       break;
     case 'error':
       writer.message(15, message.response.value, writeError);
@@ -559,6 +579,16 @@ export function readPeerResponse(
             reader,
             reader.end(),
             message.response.case === 'safety' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 14:
+        message.response = {
+          case: 'changeMember',
+          value: readChangeMemberResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'changeMember' ? message.response.value : undefined,
           ),
         };
         break;
@@ -1222,6 +1252,8 @@ export interface StoreHeartbeatRequest {
   diskLevel: DiskLevel;
   /** On this store, a bounded number of them; the others are told once these are replaced. */
   damagedReplicas: DamagedReplica[];
+  /** The highest cluster version that the node supports; 0 means 1. */
+  supportedVersion: number;
 }
 
 export interface StoreHeartbeatRequestInit {
@@ -1239,6 +1271,7 @@ export interface StoreHeartbeatRequestInit {
   readonly isComplete?: boolean | undefined;
   readonly diskLevel?: DiskLevel | undefined;
   readonly damagedReplicas?: readonly DamagedReplicaInit[] | undefined;
+  readonly supportedVersion?: number | undefined;
 }
 
 export const StoreHeartbeatRequest: MessageCodec<StoreHeartbeatRequestInit, StoreHeartbeatRequest> =
@@ -1251,6 +1284,7 @@ export function writeStoreHeartbeatRequest(
   writer: MessageWriter,
   message: StoreHeartbeatRequestInit,
 ): void {
+  writer.uint32(15, message.supportedVersion);
   writer.messages(14, message.damagedReplicas, writeDamagedReplica);
   writer.uint32(13, message.diskLevel);
   writer.bool(12, message.isComplete);
@@ -1285,6 +1319,7 @@ export function readStoreHeartbeatRequest(
     isComplete: false,
     diskLevel: 0,
     damagedReplicas: [],
+    supportedVersion: 0,
   },
 ): StoreHeartbeatRequest {
   while (reader.isBefore(end)) {
@@ -1330,6 +1365,9 @@ export function readStoreHeartbeatRequest(
         break;
       case 14:
         message.damagedReplicas.push(readDamagedReplica(reader, reader.end()));
+        break;
+      case 15:
+        message.supportedVersion = reader.uint32();
         break;
       default:
         reader.skip();
@@ -2191,12 +2229,14 @@ export interface MemberHealth {
   replicaId: number;
   isUp: boolean;
   isCaughtUp: boolean;
+  isLearner: boolean;
 }
 
 export interface MemberHealthInit {
   readonly replicaId?: number | undefined;
   readonly isUp?: boolean | undefined;
   readonly isCaughtUp?: boolean | undefined;
+  readonly isLearner?: boolean | undefined;
 }
 
 export const MemberHealth: MessageCodec<MemberHealthInit, MemberHealth> = messageCodec(
@@ -2205,6 +2245,7 @@ export const MemberHealth: MessageCodec<MemberHealthInit, MemberHealth> = messag
 );
 
 export function writeMemberHealth(writer: MessageWriter, message: MemberHealthInit): void {
+  writer.bool(4, message.isLearner);
   writer.bool(3, message.isCaughtUp);
   writer.bool(2, message.isUp);
   writer.uint64(1, message.replicaId);
@@ -2213,7 +2254,7 @@ export function writeMemberHealth(writer: MessageWriter, message: MemberHealthIn
 export function readMemberHealth(
   reader: MessageReader,
   end: number,
-  message: MemberHealth = { replicaId: 0, isUp: false, isCaughtUp: false },
+  message: MemberHealth = { replicaId: 0, isUp: false, isCaughtUp: false, isLearner: false },
 ): MemberHealth {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -2226,9 +2267,208 @@ export function readMemberHealth(
       case 3:
         message.isCaughtUp = reader.bool();
         break;
+      case 4:
+        message.isLearner = reader.bool();
+        break;
       default:
         reader.skip();
     }
+  }
+  return message;
+}
+
+export interface Member {
+  replicaId: number;
+  name: string;
+  address: string;
+  /** Of its data directory; empty until a node has claimed the member. */
+  nonce: Uint8Array;
+  /** Its removal is requested, and not complete yet. */
+  isLeaving: boolean;
+}
+
+export interface MemberInit {
+  readonly replicaId?: number | undefined;
+  readonly name?: string | undefined;
+  readonly address?: string | undefined;
+  readonly nonce?: Uint8Array | undefined;
+  readonly isLeaving?: boolean | undefined;
+}
+
+export const Member: MessageCodec<MemberInit, Member> = messageCodec('matrixkv.v1.Member', {
+  write: writeMember,
+  read: readMember,
+});
+
+export function writeMember(writer: MessageWriter, message: MemberInit): void {
+  writer.bool(5, message.isLeaving);
+  writer.bytes(4, message.nonce);
+  writer.string(3, message.address);
+  writer.string(2, message.name);
+  writer.uint64(1, message.replicaId);
+}
+
+export function readMember(
+  reader: MessageReader,
+  end: number,
+  message: Member = { replicaId: 0, name: '', address: '', nonce: EMPTY, isLeaving: false },
+): Member {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.replicaId = reader.uint64();
+        break;
+      case 2:
+        message.name = reader.string();
+        break;
+      case 3:
+        message.address = reader.string();
+        break;
+      case 4:
+        message.nonce = reader.bytes();
+        break;
+      case 5:
+        message.isLeaving = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Prophet's members since their first change (ADR 0041). The higher revision is the newer one. */
+export interface Membership {
+  revision: number;
+  members: Member[];
+}
+
+export interface MembershipInit {
+  readonly revision?: number | undefined;
+  readonly members?: readonly MemberInit[] | undefined;
+}
+
+export const Membership: MessageCodec<MembershipInit, Membership> = messageCodec(
+  'matrixkv.v1.Membership',
+  { write: writeMembership, read: readMembership },
+);
+
+export function writeMembership(writer: MessageWriter, message: MembershipInit): void {
+  writer.messages(2, message.members, writeMember);
+  writer.uint64(1, message.revision);
+}
+
+export function readMembership(
+  reader: MessageReader,
+  end: number,
+  message: Membership = { revision: 0, members: [] },
+): Membership {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.revision = reader.uint64();
+        break;
+      case 2:
+        message.members.push(readMember(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ChangeMemberRequest {
+  /** One of add, remove, replace. */ action: string;
+  name: string;
+  /** For add. */
+  address: string;
+  /** For remove and replace: nothing happens if the name has another member by now. */
+  replicaId: number;
+  /** For add: the only member is configured with --join, although it was not started so. */
+  isForced: boolean;
+}
+
+export interface ChangeMemberRequestInit {
+  readonly action?: string | undefined;
+  readonly name?: string | undefined;
+  readonly address?: string | undefined;
+  readonly replicaId?: number | undefined;
+  readonly isForced?: boolean | undefined;
+}
+
+export const ChangeMemberRequest: MessageCodec<ChangeMemberRequestInit, ChangeMemberRequest> =
+  messageCodec('matrixkv.v1.ChangeMemberRequest', {
+    write: writeChangeMemberRequest,
+    read: readChangeMemberRequest,
+  });
+
+export function writeChangeMemberRequest(
+  writer: MessageWriter,
+  message: ChangeMemberRequestInit,
+): void {
+  writer.bool(5, message.isForced);
+  writer.uint64(4, message.replicaId);
+  writer.string(3, message.address);
+  writer.string(2, message.name);
+  writer.string(1, message.action);
+}
+
+export function readChangeMemberRequest(
+  reader: MessageReader,
+  end: number,
+  message: ChangeMemberRequest = {
+    action: '',
+    name: '',
+    address: '',
+    replicaId: 0,
+    isForced: false,
+  },
+): ChangeMemberRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.action = reader.string();
+        break;
+      case 2:
+        message.name = reader.string();
+        break;
+      case 3:
+        message.address = reader.string();
+        break;
+      case 4:
+        message.replicaId = reader.uint64();
+        break;
+      case 5:
+        message.isForced = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ChangeMemberResponse {}
+
+export interface ChangeMemberResponseInit {}
+
+export const ChangeMemberResponse: MessageCodec<ChangeMemberResponseInit, ChangeMemberResponse> =
+  messageCodec('matrixkv.v1.ChangeMemberResponse', {
+    write: writeChangeMemberResponse,
+    read: readChangeMemberResponse,
+  });
+
+export function writeChangeMemberResponse(): void {}
+
+export function readChangeMemberResponse(
+  reader: MessageReader,
+  end: number,
+  message: ChangeMemberResponse = {},
+): ChangeMemberResponse {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
   }
   return message;
 }
@@ -2250,6 +2490,12 @@ export interface ClusterResponse {
   underReplicatedShardIds: number[];
   /** Empty when the leader cannot tell. */
   prophetMembers: MemberHealth[];
+  /** Absent until the first membership change. */
+  membership: Membership | undefined;
+  /** 0 means 1. */
+  clusterVersion: number;
+  /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
+  clusterVersionBlockedBy: string;
 }
 
 export interface ClusterResponseInit {
@@ -2266,6 +2512,9 @@ export interface ClusterResponseInit {
   readonly damagedReplicas?: readonly ReplicaDamageInit[] | undefined;
   readonly underReplicatedShardIds?: readonly number[] | undefined;
   readonly prophetMembers?: readonly MemberHealthInit[] | undefined;
+  readonly membership?: MembershipInit | undefined;
+  readonly clusterVersion?: number | undefined;
+  readonly clusterVersionBlockedBy?: string | undefined;
 }
 
 export const ClusterResponse: MessageCodec<ClusterResponseInit, ClusterResponse> = messageCodec(
@@ -2274,6 +2523,9 @@ export const ClusterResponse: MessageCodec<ClusterResponseInit, ClusterResponse>
 );
 
 export function writeClusterResponse(writer: MessageWriter, message: ClusterResponseInit): void {
+  writer.string(16, message.clusterVersionBlockedBy);
+  writer.uint32(15, message.clusterVersion);
+  writer.message(14, message.membership, writeMembership);
   writer.messages(13, message.prophetMembers, writeMemberHealth);
   writer.uint64s(12, message.underReplicatedShardIds);
   writer.messages(11, message.damagedReplicas, writeReplicaDamage);
@@ -2306,6 +2558,9 @@ export function readClusterResponse(
     damagedReplicas: [],
     underReplicatedShardIds: [],
     prophetMembers: [],
+    membership: undefined,
+    clusterVersion: 0,
+    clusterVersionBlockedBy: '',
   },
 ): ClusterResponse {
   while (reader.isBefore(end)) {
@@ -2348,6 +2603,15 @@ export function readClusterResponse(
         break;
       case 13:
         message.prophetMembers.push(readMemberHealth(reader, reader.end()));
+        break;
+      case 14:
+        message.membership = readMembership(reader, reader.end(), message.membership);
+        break;
+      case 15:
+        message.clusterVersion = reader.uint32();
+        break;
+      case 16:
+        message.clusterVersionBlockedBy = reader.string();
         break;
       default:
         reader.skip();
@@ -2549,11 +2813,14 @@ export interface ProbeMemberRequest {
   name: string;
   /** Identity of the member's data directory. Empty: only ask, claim nothing. */
   nonce: Uint8Array;
+  /** The member that the node claims; 0 from a founder. */
+  replicaId: number;
 }
 
 export interface ProbeMemberRequestInit {
   readonly name?: string | undefined;
   readonly nonce?: Uint8Array | undefined;
+  readonly replicaId?: number | undefined;
 }
 
 export const ProbeMemberRequest: MessageCodec<ProbeMemberRequestInit, ProbeMemberRequest> =
@@ -2566,6 +2833,7 @@ export function writeProbeMemberRequest(
   writer: MessageWriter,
   message: ProbeMemberRequestInit,
 ): void {
+  writer.uint64(3, message.replicaId);
   writer.bytes(2, message.nonce);
   writer.string(1, message.name);
 }
@@ -2573,7 +2841,7 @@ export function writeProbeMemberRequest(
 export function readProbeMemberRequest(
   reader: MessageReader,
   end: number,
-  message: ProbeMemberRequest = { name: '', nonce: EMPTY },
+  message: ProbeMemberRequest = { name: '', nonce: EMPTY, replicaId: 0 },
 ): ProbeMemberRequest {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -2582,6 +2850,9 @@ export function readProbeMemberRequest(
         break;
       case 2:
         message.nonce = reader.bytes();
+        break;
+      case 3:
+        message.replicaId = reader.uint64();
         break;
       default:
         reader.skip();
@@ -2786,6 +3057,10 @@ export interface ProbeReplicaResponse {
   hasOtherDisk: boolean;
   /** The asking member has the disk of that name, but as it was before a later start. */
   isLeftBehind: boolean;
+  /** Of Prophet's group: the highest cluster version that the responding node supports; 0 means 1. */
+  supportedVersion: number;
+  /** Of Prophet's group: the cluster version in its data directory; 0 means 1. */
+  clusterVersion: number;
 }
 
 export interface ProbeReplicaResponseInit {
@@ -2793,6 +3068,8 @@ export interface ProbeReplicaResponseInit {
   readonly hasHistory?: boolean | undefined;
   readonly hasOtherDisk?: boolean | undefined;
   readonly isLeftBehind?: boolean | undefined;
+  readonly supportedVersion?: number | undefined;
+  readonly clusterVersion?: number | undefined;
 }
 
 export const ProbeReplicaResponse: MessageCodec<ProbeReplicaResponseInit, ProbeReplicaResponse> =
@@ -2805,6 +3082,8 @@ export function writeProbeReplicaResponse(
   writer: MessageWriter,
   message: ProbeReplicaResponseInit,
 ): void {
+  writer.uint32(6, message.clusterVersion);
+  writer.uint32(5, message.supportedVersion);
   writer.bool(4, message.isLeftBehind);
   writer.bool(3, message.hasOtherDisk);
   writer.bool(2, message.hasHistory);
@@ -2819,6 +3098,8 @@ export function readProbeReplicaResponse(
     hasHistory: false,
     hasOtherDisk: false,
     isLeftBehind: false,
+    supportedVersion: 0,
+    clusterVersion: 0,
   },
 ): ProbeReplicaResponse {
   while (reader.isBefore(end)) {
@@ -2834,6 +3115,12 @@ export function readProbeReplicaResponse(
         break;
       case 4:
         message.isLeftBehind = reader.bool();
+        break;
+      case 5:
+        message.supportedVersion = reader.uint32();
+        break;
+      case 6:
+        message.clusterVersion = reader.uint32();
         break;
       default:
         reader.skip();
@@ -2940,6 +3227,6 @@ export function readReplicaHashResponse(
 
 export const PEER_PROTO: ProtoFile = {
   descriptor:
-    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIt4GCgtQZWVyUmVxdWVzdBIxCgVzaGFyZBgBIAEoCzIZLm1hdHJpeGt2LnYxLlNoYXJkUmVxdWVzdEgAUgVzaGFyZBJKCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIhLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXF1ZXN0SABSDXJlZ2lzdGVyU3RvcmUSTQoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiIubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXF1ZXN0SABSDnN0b3JlSGVhcnRiZWF0EkQKDGFsbG9jYXRlX2lkcxgEIAEoCzIfLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVxdWVzdEgAUgthbGxvY2F0ZUlkcxI0CgZyb3V0ZXMYBSABKAsyGi5tYXRyaXhrdi52MS5Sb3V0ZXNSZXF1ZXN0SABSBnJvdXRlcxI0CgZzdG9yZXMYBiABKAsyGi5tYXRyaXhrdi52MS5TdG9yZXNSZXF1ZXN0SABSBnN0b3JlcxI3CgdjbHVzdGVyGAcgASgLMhsubWF0cml4a3YudjEuQ2x1c3RlclJlcXVlc3RIAFIHY2x1c3RlchIxCgVkcmFpbhgIIAEoCzIZLm1hdHJpeGt2LnYxLkRyYWluUmVxdWVzdEgAUgVkcmFpbhJECgxwcm9iZV9tZW1iZXIYCSABKAsyHy5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlcXVlc3RIAFILcHJvYmVNZW1iZXISTQoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiIubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SABSDnRyYW5zZmVyTGVhZGVyEkcKDXByb2JlX3JlcGxpY2EYCyABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXF1ZXN0SABSDHByb2JlUmVwbGljYRJECgxyZXBsaWNhX2hhc2gYDCABKAsyHy5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlcXVlc3RIAFILcmVwbGljYUhhc2gSNAoGc2FmZXR5GA0gASgLMhoubWF0cml4a3YudjEuU2FmZXR5UmVxdWVzdEgAUgZzYWZldHlCCQoHcmVxdWVzdCKZBwoMUGVlclJlc3BvbnNlEjIKBXNoYXJkGAEgASgLMhoubWF0cml4a3YudjEuU2hhcmRSZXNwb25zZUgAUgVzaGFyZBJLCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIiLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXNwb25zZUgAUg1yZWdpc3RlclN0b3JlEk4KD3N0b3JlX2hlYXJ0YmVhdBgDIAEoCzIjLm1hdHJpeGt2LnYxLlN0b3JlSGVhcnRiZWF0UmVzcG9uc2VIAFIOc3RvcmVIZWFydGJlYXQSRQoMYWxsb2NhdGVfaWRzGAQgASgLMiAubWF0cml4a3YudjEuQWxsb2NhdGVJZHNSZXNwb25zZUgAUgthbGxvY2F0ZUlkcxI1CgZyb3V0ZXMYBSABKAsyGy5tYXRyaXhrdi52MS5Sb3V0ZXNSZXNwb25zZUgAUgZyb3V0ZXMSNQoGc3RvcmVzGAYgASgLMhsubWF0cml4a3YudjEuU3RvcmVzUmVzcG9uc2VIAFIGc3RvcmVzEjgKB2NsdXN0ZXIYByABKAsyHC5tYXRyaXhrdi52MS5DbHVzdGVyUmVzcG9uc2VIAFIHY2x1c3RlchIyCgVkcmFpbhgIIAEoCzIaLm1hdHJpeGt2LnYxLkRyYWluUmVzcG9uc2VIAFIFZHJhaW4SRQoMcHJvYmVfbWVtYmVyGAkgASgLMiAubWF0cml4a3YudjEuUHJvYmVNZW1iZXJSZXNwb25zZUgAUgtwcm9iZU1lbWJlchJOCg90cmFuc2Zlcl9sZWFkZXIYCiABKAsyIy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlclJlc3BvbnNlSABSDnRyYW5zZmVyTGVhZGVyEkgKDXByb2JlX3JlcGxpY2EYCyABKAsyIS5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXNwb25zZUgAUgxwcm9iZVJlcGxpY2ESRQoMcmVwbGljYV9oYXNoGAwgASgLMiAubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXNwb25zZUgAUgtyZXBsaWNhSGFzaBI1CgZzYWZldHkYDSABKAsyGy5tYXRyaXhrdi52MS5TYWZldHlSZXNwb25zZUgAUgZzYWZldHkSKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIKCghyZXNwb25zZSKsAwoMU2hhcmRSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KCmdlbmVyYXRpb24YAiABKARSCmdlbmVyYXRpb24SKwoDZ2V0GAMgASgLMhcubWF0cml4a3YudjEuR2V0UmVxdWVzdEgAUgNnZXQSKwoDcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAUgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSLgoEc2NhbhgGIAEoCzIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0SABSBHNjYW4SMQoFYmF0Y2gYCCABKAsyGS5tYXRyaXhrdi52MS5CYXRjaFJlcXVlc3RIAFIFYmF0Y2gSMQoFY291bnQYCSABKAsyGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3RIAFIFY291bnQSLgoHc2Vzc2lvbhgHIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb25CCwoJb3BlcmF0aW9uIsUCCg1TaGFyZFJlc3BvbnNlEiwKA2dldBgBIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYAiABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAMgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBCABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgFIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYBiABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50QggKBnJlc3VsdCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmci3gEKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMiSgoORGFtYWdlZFJlcGxpY2ESGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkIrMEChVTdG9yZUhlYXJ0YmVhdFJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIlCg5jYXBhY2l0eV9ieXRlcxgEIAEoBFINY2FwYWNpdHlCeXRlcxIdCgpmcmVlX2J5dGVzGAUgASgEUglmcmVlQnl0ZXMSHQoKc2l6ZV9ieXRlcxgGIAEoBFIJc2l6ZUJ5dGVzEhYKBnNoYXJkcxgHIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYCCABKA1SB2xlYWRlcnMSKwoRc25hcHNob3RzX3NlbmRpbmcYCSABKA1SEHNuYXBzaG90c1NlbmRpbmcSLwoTc25hcHNob3RzX3JlY2VpdmluZxgKIAEoDVISc25hcHNob3RzUmVjZWl2aW5nEjIKB3JlcG9ydHMYCyADKAsyGC5tYXRyaXhrdi52MS5TaGFyZFJlcG9ydFIHcmVwb3J0cxIfCgtpc19jb21wbGV0ZRgMIAEoCFIKaXNDb21wbGV0ZRI1CgpkaXNrX2xldmVsGA0gASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSRgoQZGFtYWdlZF9yZXBsaWNhcxgOIAMoCzIbLm1hdHJpeGt2LnYxLkRhbWFnZWRSZXBsaWNhUg9kYW1hZ2VkUmVwbGljYXMiRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAixQIKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zIioKEkFsbG9jYXRlSWRzUmVxdWVzdBIUCgVjb3VudBgBIAEoDVIFY291bnQiKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0IqEBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzQgkKB19sZWFkZXIiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJCCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkiZAoMTWVtYmVySGVhbHRoEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBITCgVpc191cBgCIAEoCFIEaXNVcBIgCgxpc19jYXVnaHRfdXAYAyABKAhSCmlzQ2F1Z2h0VXAi1gQKD0NsdXN0ZXJSZXNwb25zZRIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSIgoMYm9vdHN0cmFwcGVkGAIgASgIUgxib290c3RyYXBwZWQSIQoMbWF4X3JlcGxpY2FzGAMgASgNUgttYXhSZXBsaWNhcxI5Chlwcm9waGV0X2xlYWRlcl9yZXBsaWNhX2lkGAQgASgEUhZwcm9waGV0TGVhZGVyUmVwbGljYUlkEiEKDHByb3BoZXRfdGVybRgFIAEoBFILcHJvcGhldFRlcm0SFgoGc3RvcmVzGAYgASgNUgZzdG9yZXMSGwoJc3RvcmVzX3VwGAcgASgNUghzdG9yZXNVcBIWCgZzaGFyZHMYCCABKA1SBnNoYXJkcxI2ChdzaGFyZHNfdW5kZXJfcmVwbGljYXRlZBgJIAEoDVIVc2hhcmRzVW5kZXJSZXBsaWNhdGVkEjIKFXNoYXJkc193aXRob3V0X2xlYWRlchgKIAEoDVITc2hhcmRzV2l0aG91dExlYWRlchJFChBkYW1hZ2VkX3JlcGxpY2FzGAsgAygLMhoubWF0cml4a3YudjEuUmVwbGljYURhbWFnZVIPZGFtYWdlZFJlcGxpY2FzEjsKGnVuZGVyX3JlcGxpY2F0ZWRfc2hhcmRfaWRzGAwgAygEUhd1bmRlclJlcGxpY2F0ZWRTaGFyZElkcxJCCg9wcm9waGV0X21lbWJlcnMYDSADKAsyGS5tYXRyaXhrdi52MS5NZW1iZXJIZWFsdGhSDnByb3BoZXRNZW1iZXJzIioKDVNhZmV0eVJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQiHAoGUmVtYXJrEhIKBHRleHQYASABKAlSBHRleHQisgEKDlNhZmV0eVJlc3BvbnNlEh8KC2Nhbl9yZXN0YXJ0GAEgASgIUgpjYW5SZXN0YXJ0Eh0KCmNhbl9mb3JnZXQYAiABKAhSCWNhbkZvcmdldBIvCghibG9ja2VycxgDIAMoCzITLm1hdHJpeGt2LnYxLlJlbWFya1IIYmxvY2tlcnMSLwoId2FybmluZ3MYBCADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCHdhcm5pbmdzIkEKDERyYWluUmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBIWCgZjYW5jZWwYAiABKAhSBmNhbmNlbCIPCg1EcmFpblJlc3BvbnNlIj4KElByb2JlTWVtYmVyUmVxdWVzdBISCgRuYW1lGAEgASgJUgRuYW1lEhQKBW5vbmNlGAIgASgMUgVub25jZSI7ChNQcm9iZU1lbWJlclJlc3BvbnNlEiQKDmhhc190YWtlbl9wYXJ0GAEgASgIUgxoYXNUYWtlblBhcnQiUgoVVHJhbnNmZXJMZWFkZXJSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KC3RvX3N0b3JlX2lkGAIgASgEUgl0b1N0b3JlSWQiGAoWVHJhbnNmZXJMZWFkZXJSZXNwb25zZSLoAQoTUHJvYmVSZXBsaWNhUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSHwoLbWVtYmVyX25hbWUYAyABKAlSCm1lbWJlck5hbWUSIQoMbWVtYmVyX25vbmNlGAQgASgMUgttZW1iZXJOb25jZRIgCgtpbmNhcm5hdGlvbhgFIAEoBFILaW5jYXJuYXRpb24SMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBiADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMivAEKFFByb2JlUmVwbGljYVJlc3BvbnNlEi0KBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRIAFIFc2hhcmSIAQESHwoLaGFzX2hpc3RvcnkYAiABKAhSCmhhc0hpc3RvcnkSJAoOaGFzX290aGVyX2Rpc2sYAyABKAhSDGhhc090aGVyRGlzaxIkCg5pc19sZWZ0X2JlaGluZBgEIAEoCFIMaXNMZWZ0QmVoaW5kQggKBl9zaGFyZCJkChJSZXBsaWNhSGFzaFJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEhQKBWluZGV4GAMgASgEUgVpbmRleCK9AQoTUmVwbGljYUhhc2hSZXNwb25zZRI8CgVzdGF0ZRgBIAEoDjImLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2UuU3RhdGVSBXN0YXRlEhIKBGhhc2gYAiABKAxSBGhhc2giVAoFU3RhdGUSFQoRU1RBVEVfVU5TUEVDSUZJRUQQABIRCg1TVEFURV9VTktOT1dOEAESEQoNU1RBVEVfUEVORElORxACEg4KClNUQVRFX0RPTkUQAyqEAQoJRGlza0xldmVsEhoKFkRJU0tfTEVWRUxfVU5TUEVDSUZJRUQQABIUChBESVNLX0xFVkVMX1JPT01ZEAESFgoSRElTS19MRVZFTF9DUk9XREVEEAISEwoPRElTS19MRVZFTF9GVUxMEAMSGAoURElTS19MRVZFTF9FWEhBVVNURUQQBGIGcHJvdG8z',
+    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIqcHCgtQZWVyUmVxdWVzdBIxCgVzaGFyZBgBIAEoCzIZLm1hdHJpeGt2LnYxLlNoYXJkUmVxdWVzdEgAUgVzaGFyZBJKCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIhLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXF1ZXN0SABSDXJlZ2lzdGVyU3RvcmUSTQoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiIubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXF1ZXN0SABSDnN0b3JlSGVhcnRiZWF0EkQKDGFsbG9jYXRlX2lkcxgEIAEoCzIfLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVxdWVzdEgAUgthbGxvY2F0ZUlkcxI0CgZyb3V0ZXMYBSABKAsyGi5tYXRyaXhrdi52MS5Sb3V0ZXNSZXF1ZXN0SABSBnJvdXRlcxI0CgZzdG9yZXMYBiABKAsyGi5tYXRyaXhrdi52MS5TdG9yZXNSZXF1ZXN0SABSBnN0b3JlcxI3CgdjbHVzdGVyGAcgASgLMhsubWF0cml4a3YudjEuQ2x1c3RlclJlcXVlc3RIAFIHY2x1c3RlchIxCgVkcmFpbhgIIAEoCzIZLm1hdHJpeGt2LnYxLkRyYWluUmVxdWVzdEgAUgVkcmFpbhJECgxwcm9iZV9tZW1iZXIYCSABKAsyHy5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlcXVlc3RIAFILcHJvYmVNZW1iZXISTQoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiIubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SABSDnRyYW5zZmVyTGVhZGVyEkcKDXByb2JlX3JlcGxpY2EYCyABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXF1ZXN0SABSDHByb2JlUmVwbGljYRJECgxyZXBsaWNhX2hhc2gYDCABKAsyHy5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlcXVlc3RIAFILcmVwbGljYUhhc2gSNAoGc2FmZXR5GA0gASgLMhoubWF0cml4a3YudjEuU2FmZXR5UmVxdWVzdEgAUgZzYWZldHkSRwoNY2hhbmdlX21lbWJlchgOIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlcXVlc3RIAFIMY2hhbmdlTWVtYmVyQgkKB3JlcXVlc3Qi4wcKDFBlZXJSZXNwb25zZRIyCgVzaGFyZBgBIAEoCzIaLm1hdHJpeGt2LnYxLlNoYXJkUmVzcG9uc2VIAFIFc2hhcmQSSwoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIi5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVzcG9uc2VIAFINcmVnaXN0ZXJTdG9yZRJOCg9zdG9yZV9oZWFydGJlYXQYAyABKAsyIy5tYXRyaXhrdi52MS5TdG9yZUhlYXJ0YmVhdFJlc3BvbnNlSABSDnN0b3JlSGVhcnRiZWF0EkUKDGFsbG9jYXRlX2lkcxgEIAEoCzIgLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVzcG9uc2VIAFILYWxsb2NhdGVJZHMSNQoGcm91dGVzGAUgASgLMhsubWF0cml4a3YudjEuUm91dGVzUmVzcG9uc2VIAFIGcm91dGVzEjUKBnN0b3JlcxgGIAEoCzIbLm1hdHJpeGt2LnYxLlN0b3Jlc1Jlc3BvbnNlSABSBnN0b3JlcxI4CgdjbHVzdGVyGAcgASgLMhwubWF0cml4a3YudjEuQ2x1c3RlclJlc3BvbnNlSABSB2NsdXN0ZXISMgoFZHJhaW4YCCABKAsyGi5tYXRyaXhrdi52MS5EcmFpblJlc3BvbnNlSABSBWRyYWluEkUKDHByb2JlX21lbWJlchgJIAEoCzIgLm1hdHJpeGt2LnYxLlByb2JlTWVtYmVyUmVzcG9uc2VIAFILcHJvYmVNZW1iZXISTgoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiMubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXNwb25zZUgAUg50cmFuc2ZlckxlYWRlchJICg1wcm9iZV9yZXBsaWNhGAsgASgLMiEubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVzcG9uc2VIAFIMcHJvYmVSZXBsaWNhEkUKDHJlcGxpY2FfaGFzaBgMIAEoCzIgLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2VIAFILcmVwbGljYUhhc2gSNQoGc2FmZXR5GA0gASgLMhsubWF0cml4a3YudjEuU2FmZXR5UmVzcG9uc2VIAFIGc2FmZXR5EkgKDWNoYW5nZV9tZW1iZXIYDiABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXNwb25zZUgAUgxjaGFuZ2VNZW1iZXISKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIKCghyZXNwb25zZSKsAwoMU2hhcmRSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KCmdlbmVyYXRpb24YAiABKARSCmdlbmVyYXRpb24SKwoDZ2V0GAMgASgLMhcubWF0cml4a3YudjEuR2V0UmVxdWVzdEgAUgNnZXQSKwoDcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAUgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSLgoEc2NhbhgGIAEoCzIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0SABSBHNjYW4SMQoFYmF0Y2gYCCABKAsyGS5tYXRyaXhrdi52MS5CYXRjaFJlcXVlc3RIAFIFYmF0Y2gSMQoFY291bnQYCSABKAsyGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3RIAFIFY291bnQSLgoHc2Vzc2lvbhgHIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb25CCwoJb3BlcmF0aW9uIsUCCg1TaGFyZFJlc3BvbnNlEiwKA2dldBgBIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYAiABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAMgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBCABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgFIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYBiABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50QggKBnJlc3VsdCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmci3gEKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMiSgoORGFtYWdlZFJlcGxpY2ESGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkIuAEChVTdG9yZUhlYXJ0YmVhdFJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIlCg5jYXBhY2l0eV9ieXRlcxgEIAEoBFINY2FwYWNpdHlCeXRlcxIdCgpmcmVlX2J5dGVzGAUgASgEUglmcmVlQnl0ZXMSHQoKc2l6ZV9ieXRlcxgGIAEoBFIJc2l6ZUJ5dGVzEhYKBnNoYXJkcxgHIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYCCABKA1SB2xlYWRlcnMSKwoRc25hcHNob3RzX3NlbmRpbmcYCSABKA1SEHNuYXBzaG90c1NlbmRpbmcSLwoTc25hcHNob3RzX3JlY2VpdmluZxgKIAEoDVISc25hcHNob3RzUmVjZWl2aW5nEjIKB3JlcG9ydHMYCyADKAsyGC5tYXRyaXhrdi52MS5TaGFyZFJlcG9ydFIHcmVwb3J0cxIfCgtpc19jb21wbGV0ZRgMIAEoCFIKaXNDb21wbGV0ZRI1CgpkaXNrX2xldmVsGA0gASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSRgoQZGFtYWdlZF9yZXBsaWNhcxgOIAMoCzIbLm1hdHJpeGt2LnYxLkRhbWFnZWRSZXBsaWNhUg9kYW1hZ2VkUmVwbGljYXMSKwoRc3VwcG9ydGVkX3ZlcnNpb24YDyABKA1SEHN1cHBvcnRlZFZlcnNpb24iRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAixQIKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zIioKEkFsbG9jYXRlSWRzUmVxdWVzdBIUCgVjb3VudBgBIAEoDVIFY291bnQiKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0IqEBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzQgkKB19sZWFkZXIiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJCCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkigwEKDE1lbWJlckhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEwoFaXNfdXAYAiABKAhSBGlzVXASIAoMaXNfY2F1Z2h0X3VwGAMgASgIUgppc0NhdWdodFVwEh0KCmlzX2xlYXJuZXIYBCABKAhSCWlzTGVhcm5lciKKAQoGTWVtYmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSFAoFbm9uY2UYBCABKAxSBW5vbmNlEh0KCmlzX2xlYXZpbmcYBSABKAhSCWlzTGVhdmluZyJXCgpNZW1iZXJzaGlwEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhItCgdtZW1iZXJzGAIgAygLMhMubWF0cml4a3YudjEuTWVtYmVyUgdtZW1iZXJzIpcBChNDaGFuZ2VNZW1iZXJSZXF1ZXN0EhYKBmFjdGlvbhgBIAEoCVIGYWN0aW9uEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIdCgpyZXBsaWNhX2lkGAQgASgEUglyZXBsaWNhSWQSGwoJaXNfZm9yY2VkGAUgASgIUghpc0ZvcmNlZCIWChRDaGFuZ2VNZW1iZXJSZXNwb25zZSKJBgoPQ2x1c3RlclJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBIiCgxib290c3RyYXBwZWQYAiABKAhSDGJvb3RzdHJhcHBlZBIhCgxtYXhfcmVwbGljYXMYAyABKA1SC21heFJlcGxpY2FzEjkKGXByb3BoZXRfbGVhZGVyX3JlcGxpY2FfaWQYBCABKARSFnByb3BoZXRMZWFkZXJSZXBsaWNhSWQSIQoMcHJvcGhldF90ZXJtGAUgASgEUgtwcm9waGV0VGVybRIWCgZzdG9yZXMYBiABKA1SBnN0b3JlcxIbCglzdG9yZXNfdXAYByABKA1SCHN0b3Jlc1VwEhYKBnNoYXJkcxgIIAEoDVIGc2hhcmRzEjYKF3NoYXJkc191bmRlcl9yZXBsaWNhdGVkGAkgASgNUhVzaGFyZHNVbmRlclJlcGxpY2F0ZWQSMgoVc2hhcmRzX3dpdGhvdXRfbGVhZGVyGAogASgNUhNzaGFyZHNXaXRob3V0TGVhZGVyEkUKEGRhbWFnZWRfcmVwbGljYXMYCyADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhRGFtYWdlUg9kYW1hZ2VkUmVwbGljYXMSOwoadW5kZXJfcmVwbGljYXRlZF9zaGFyZF9pZHMYDCADKARSF3VuZGVyUmVwbGljYXRlZFNoYXJkSWRzEkIKD3Byb3BoZXRfbWVtYmVycxgNIAMoCzIZLm1hdHJpeGt2LnYxLk1lbWJlckhlYWx0aFIOcHJvcGhldE1lbWJlcnMSPAoKbWVtYmVyc2hpcBgOIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARInCg9jbHVzdGVyX3ZlcnNpb24YDyABKA1SDmNsdXN0ZXJWZXJzaW9uEjsKGmNsdXN0ZXJfdmVyc2lvbl9ibG9ja2VkX2J5GBAgASgJUhdjbHVzdGVyVmVyc2lvbkJsb2NrZWRCeUINCgtfbWVtYmVyc2hpcCIqCg1TYWZldHlSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkIhwKBlJlbWFyaxISCgR0ZXh0GAEgASgJUgR0ZXh0IrIBCg5TYWZldHlSZXNwb25zZRIfCgtjYW5fcmVzdGFydBgBIAEoCFIKY2FuUmVzdGFydBIdCgpjYW5fZm9yZ2V0GAIgASgIUgljYW5Gb3JnZXQSLwoIYmxvY2tlcnMYAyADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCGJsb2NrZXJzEi8KCHdhcm5pbmdzGAQgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncyJBCgxEcmFpblJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSFgoGY2FuY2VsGAIgASgIUgZjYW5jZWwiDwoNRHJhaW5SZXNwb25zZSJdChJQcm9iZU1lbWJlclJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRIUCgVub25jZRgCIAEoDFIFbm9uY2USHQoKcmVwbGljYV9pZBgDIAEoBFIJcmVwbGljYUlkIjsKE1Byb2JlTWVtYmVyUmVzcG9uc2USJAoOaGFzX3Rha2VuX3BhcnQYASABKAhSDGhhc1Rha2VuUGFydCJSChVUcmFuc2ZlckxlYWRlclJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoLdG9fc3RvcmVfaWQYAiABKARSCXRvU3RvcmVJZCIYChZUcmFuc2ZlckxlYWRlclJlc3BvbnNlIugBChNQcm9iZVJlcGxpY2FSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIfCgttZW1iZXJfbmFtZRgDIAEoCVIKbWVtYmVyTmFtZRIhCgxtZW1iZXJfbm9uY2UYBCABKAxSC21lbWJlck5vbmNlEiAKC2luY2FybmF0aW9uGAUgASgEUgtpbmNhcm5hdGlvbhIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgGIAMoBFITZWFybGllckluY2FybmF0aW9ucyKSAgoUUHJvYmVSZXBsaWNhUmVzcG9uc2USLQoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZEgAUgVzaGFyZIgBARIfCgtoYXNfaGlzdG9yeRgCIAEoCFIKaGFzSGlzdG9yeRIkCg5oYXNfb3RoZXJfZGlzaxgDIAEoCFIMaGFzT3RoZXJEaXNrEiQKDmlzX2xlZnRfYmVoaW5kGAQgASgIUgxpc0xlZnRCZWhpbmQSKwoRc3VwcG9ydGVkX3ZlcnNpb24YBSABKA1SEHN1cHBvcnRlZFZlcnNpb24SJwoPY2x1c3Rlcl92ZXJzaW9uGAYgASgNUg5jbHVzdGVyVmVyc2lvbkIICgZfc2hhcmQiZAoSUmVwbGljYUhhc2hSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIUCgVpbmRleBgDIAEoBFIFaW5kZXgivQEKE1JlcGxpY2FIYXNoUmVzcG9uc2USPAoFc3RhdGUYASABKA4yJi5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlLlN0YXRlUgVzdGF0ZRISCgRoYXNoGAIgASgMUgRoYXNoIlQKBVN0YXRlEhUKEVNUQVRFX1VOU1BFQ0lGSUVEEAASEQoNU1RBVEVfVU5LTk9XThABEhEKDVNUQVRFX1BFTkRJTkcQAhIOCgpTVEFURV9ET05FEAMqhAEKCURpc2tMZXZlbBIaChZESVNLX0xFVkVMX1VOU1BFQ0lGSUVEEAASFAoQRElTS19MRVZFTF9ST09NWRABEhYKEkRJU0tfTEVWRUxfQ1JPV0RFRBACEhMKD0RJU0tfTEVWRUxfRlVMTBADEhgKFERJU0tfTEVWRUxfRVhIQVVTVEVEEARiBnByb3RvMw==',
   imports: [KV_PROTO, SHARD_PROTO],
 };

@@ -6,13 +6,17 @@ import type { MessageReader } from '../../../message-reader.ts';
 import type { MessageWriter } from '../../../message-writer.ts';
 import type { ProtoFile, Service } from '../../../service.ts';
 import {
+  type Membership,
+  type MembershipInit,
   PEER_PROTO,
   type PeerRequest,
   type PeerRequestInit,
   type PeerResponse,
   type PeerResponseInit,
+  readMembership,
   readPeerRequest,
   readPeerResponse,
+  writeMembership,
   writePeerRequest,
   writePeerResponse,
 } from './peer_pb.ts';
@@ -43,6 +47,14 @@ export interface Hello {
    * copy of it beside the original does not.
    */
   prophetMembers: string;
+  /** The highest cluster version that the sender supports; 0 means 1. */
+  supportedVersion: number;
+  /** The cluster version in its data directory; 0 means 1. */
+  clusterVersion: number;
+  /** The newest one that the sender knows; absent until the first membership change. */
+  membership: Membership | undefined;
+  /** Identifies the sender's data directory. */
+  nonce: Uint8Array;
 }
 
 export interface HelloInit {
@@ -55,6 +67,10 @@ export interface HelloInit {
   readonly newestIncarnation?: number | undefined;
   readonly earlierIncarnations?: readonly number[] | undefined;
   readonly prophetMembers?: string | undefined;
+  readonly supportedVersion?: number | undefined;
+  readonly clusterVersion?: number | undefined;
+  readonly membership?: MembershipInit | undefined;
+  readonly nonce?: Uint8Array | undefined;
 }
 
 export const Hello: MessageCodec<HelloInit, Hello> = messageCodec('matrixkv.v1.Hello', {
@@ -63,6 +79,10 @@ export const Hello: MessageCodec<HelloInit, Hello> = messageCodec('matrixkv.v1.H
 });
 
 export function writeHello(writer: MessageWriter, message: HelloInit): void {
+  writer.bytes(13, message.nonce);
+  writer.message(12, message.membership, writeMembership);
+  writer.uint32(11, message.clusterVersion);
+  writer.uint32(10, message.supportedVersion);
   writer.string(9, message.prophetMembers);
   writer.uint64s(8, message.earlierIncarnations);
   writer.uint64(7, message.newestIncarnation);
@@ -87,6 +107,10 @@ export function readHello(
     newestIncarnation: 0,
     earlierIncarnations: [],
     prophetMembers: '',
+    supportedVersion: 0,
+    clusterVersion: 0,
+    membership: undefined,
+    nonce: EMPTY,
   },
 ): Hello {
   while (reader.isBefore(end)) {
@@ -117,6 +141,18 @@ export function readHello(
         break;
       case 9:
         message.prophetMembers = reader.string();
+        break;
+      case 10:
+        message.supportedVersion = reader.uint32();
+        break;
+      case 11:
+        message.clusterVersion = reader.uint32();
+        break;
+      case 12:
+        message.membership = readMembership(reader, reader.end(), message.membership);
+        break;
+      case 13:
+        message.nonce = reader.bytes();
         break;
       default:
         reader.skip();
@@ -510,7 +546,7 @@ export function readInstallSnapshotResponse(
 
 export const TRANSPORT_PROTO: ProtoFile = {
   descriptor:
-    'ChttYXRyaXhrdi92MS90cmFuc3BvcnQucHJvdG8SC21hdHJpeGt2LnYxGhZtYXRyaXhrdi92MS9wZWVyLnByb3RvGhZtYXRyaXhrdi92MS9yYWZ0LnByb3RvIuUCCgVIZWxsbxIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSIgoNZnJvbV9zdG9yZV9pZBgCIAEoBFILZnJvbVN0b3JlSWQSIAoLaW5jYXJuYXRpb24YAyABKARSC2luY2FybmF0aW9uEiEKDGZyb21fYWRkcmVzcxgEIAEoCVILZnJvbUFkZHJlc3MSHgoLdG9fc3RvcmVfaWQYBSABKARSCXRvU3RvcmVJZBIpChBwcm90b2NvbF92ZXJzaW9uGAYgASgNUg9wcm90b2NvbFZlcnNpb24SLQoSbmV3ZXN0X2luY2FybmF0aW9uGAcgASgEUhFuZXdlc3RJbmNhcm5hdGlvbhIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgIIAMoBFITZWFybGllckluY2FybmF0aW9ucxInCg9wcm9waGV0X21lbWJlcnMYCSABKAlSDnByb3BoZXRNZW1iZXJzIokBCgRDYWxsEg4KAmlkGAEgASgEUgJpZBIeCgt0b19zdG9yZV9pZBgCIAEoBFIJdG9TdG9yZUlkEh0KCnRpbWVvdXRfbXMYAyABKA1SCXRpbWVvdXRNcxIyCgdyZXF1ZXN0GAQgASgLMhgubWF0cml4a3YudjEuUGVlclJlcXVlc3RSB3JlcXVlc3QiTwoGQW5zd2VyEg4KAmlkGAEgASgEUgJpZBI1CghyZXNwb25zZRgCIAEoCzIZLm1hdHJpeGt2LnYxLlBlZXJSZXNwb25zZVIIcmVzcG9uc2UimwIKCkhlYXJ0YmVhdHMSGQoIc2hhcmRfaWQYASADKAFSB3NoYXJkSWQSHgoLdG9fc3RvcmVfaWQYAiADKAFSCXRvU3RvcmVJZBImCg9mcm9tX3JlcGxpY2FfaWQYAyADKAFSDWZyb21SZXBsaWNhSWQSIgoNdG9fcmVwbGljYV9pZBgEIAMoAVILdG9SZXBsaWNhSWQSEgoEdGVybRgFIAMoAVIEdGVybRIWCgZjb21taXQYBiADKAFSBmNvbW1pdBIjCg1yZWFkX3NlcXVlbmNlGAcgAygBUgxyZWFkU2VxdWVuY2USHwoLaXNfcmVzcG9uc2UYCCADKAhSCmlzUmVzcG9uc2USFAoFc2xlZXAYCSADKAhSBXNsZWVwIvUBCg9FeGNoYW5nZVJlcXVlc3QSLQoFaGVsbG8YASABKAsyEi5tYXRyaXhrdi52MS5IZWxsb0gAUgVoZWxsb4gBARIzCgllbnZlbG9wZXMYAiADKAsyFS5tYXRyaXhrdi52MS5FbnZlbG9wZVIJZW52ZWxvcGVzEicKBWNhbGxzGAMgAygLMhEubWF0cml4a3YudjEuQ2FsbFIFY2FsbHMSPAoKaGVhcnRiZWF0cxgEIAEoCzIXLm1hdHJpeGt2LnYxLkhlYXJ0YmVhdHNIAVIKaGVhcnRiZWF0c4gBAUIICgZfaGVsbG9CDQoLX2hlYXJ0YmVhdHMivAEKEEV4Y2hhbmdlUmVzcG9uc2USLQoFaGVsbG8YASABKAsyEi5tYXRyaXhrdi52MS5IZWxsb0gAUgVoZWxsb4gBARItCgdhbnN3ZXJzGAIgAygLMhMubWF0cml4a3YudjEuQW5zd2VyUgdhbnN3ZXJzEiwKD3JlY2VpdmluZ19hZnRlchgDIAEoBEgBUg5yZWNlaXZpbmdBZnRlcogBAUIICgZfaGVsbG9CEgoQX3JlY2VpdmluZ19hZnRlciKYAQoWSW5zdGFsbFNuYXBzaG90UmVxdWVzdBItCgVoZWxsbxgBIAEoCzISLm1hdHJpeGt2LnYxLkhlbGxvSABSBWhlbGxviAEBEhYKBmhlYWRlchgCIAEoDFIGaGVhZGVyEhQKBWNodW5rGAMgASgMUgVjaHVuaxIXCgdpc19sYXN0GAQgASgIUgZpc0xhc3RCCAoGX2hlbGxvIhkKF0luc3RhbGxTbmFwc2hvdFJlc3BvbnNlMrMBCgRQZWVyEksKCEV4Y2hhbmdlEhwubWF0cml4a3YudjEuRXhjaGFuZ2VSZXF1ZXN0Gh0ubWF0cml4a3YudjEuRXhjaGFuZ2VSZXNwb25zZSgBMAESXgoPSW5zdGFsbFNuYXBzaG90EiMubWF0cml4a3YudjEuSW5zdGFsbFNuYXBzaG90UmVxdWVzdBokLm1hdHJpeGt2LnYxLkluc3RhbGxTbmFwc2hvdFJlc3BvbnNlKAFiBnByb3RvMw==',
+    'ChttYXRyaXhrdi92MS90cmFuc3BvcnQucHJvdG8SC21hdHJpeGt2LnYxGhZtYXRyaXhrdi92MS9wZWVyLnByb3RvGhZtYXRyaXhrdi92MS9yYWZ0LnByb3RvIp4ECgVIZWxsbxIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSIgoNZnJvbV9zdG9yZV9pZBgCIAEoBFILZnJvbVN0b3JlSWQSIAoLaW5jYXJuYXRpb24YAyABKARSC2luY2FybmF0aW9uEiEKDGZyb21fYWRkcmVzcxgEIAEoCVILZnJvbUFkZHJlc3MSHgoLdG9fc3RvcmVfaWQYBSABKARSCXRvU3RvcmVJZBIpChBwcm90b2NvbF92ZXJzaW9uGAYgASgNUg9wcm90b2NvbFZlcnNpb24SLQoSbmV3ZXN0X2luY2FybmF0aW9uGAcgASgEUhFuZXdlc3RJbmNhcm5hdGlvbhIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgIIAMoBFITZWFybGllckluY2FybmF0aW9ucxInCg9wcm9waGV0X21lbWJlcnMYCSABKAlSDnByb3BoZXRNZW1iZXJzEisKEXN1cHBvcnRlZF92ZXJzaW9uGAogASgNUhBzdXBwb3J0ZWRWZXJzaW9uEicKD2NsdXN0ZXJfdmVyc2lvbhgLIAEoDVIOY2x1c3RlclZlcnNpb24SPAoKbWVtYmVyc2hpcBgMIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARIUCgVub25jZRgNIAEoDFIFbm9uY2VCDQoLX21lbWJlcnNoaXAiiQEKBENhbGwSDgoCaWQYASABKARSAmlkEh4KC3RvX3N0b3JlX2lkGAIgASgEUgl0b1N0b3JlSWQSHQoKdGltZW91dF9tcxgDIAEoDVIJdGltZW91dE1zEjIKB3JlcXVlc3QYBCABKAsyGC5tYXRyaXhrdi52MS5QZWVyUmVxdWVzdFIHcmVxdWVzdCJPCgZBbnN3ZXISDgoCaWQYASABKARSAmlkEjUKCHJlc3BvbnNlGAIgASgLMhkubWF0cml4a3YudjEuUGVlclJlc3BvbnNlUghyZXNwb25zZSKbAgoKSGVhcnRiZWF0cxIZCghzaGFyZF9pZBgBIAMoAVIHc2hhcmRJZBIeCgt0b19zdG9yZV9pZBgCIAMoAVIJdG9TdG9yZUlkEiYKD2Zyb21fcmVwbGljYV9pZBgDIAMoAVINZnJvbVJlcGxpY2FJZBIiCg10b19yZXBsaWNhX2lkGAQgAygBUgt0b1JlcGxpY2FJZBISCgR0ZXJtGAUgAygBUgR0ZXJtEhYKBmNvbW1pdBgGIAMoAVIGY29tbWl0EiMKDXJlYWRfc2VxdWVuY2UYByADKAFSDHJlYWRTZXF1ZW5jZRIfCgtpc19yZXNwb25zZRgIIAMoCFIKaXNSZXNwb25zZRIUCgVzbGVlcBgJIAMoCFIFc2xlZXAi9QEKD0V4Y2hhbmdlUmVxdWVzdBItCgVoZWxsbxgBIAEoCzISLm1hdHJpeGt2LnYxLkhlbGxvSABSBWhlbGxviAEBEjMKCWVudmVsb3BlcxgCIAMoCzIVLm1hdHJpeGt2LnYxLkVudmVsb3BlUgllbnZlbG9wZXMSJwoFY2FsbHMYAyADKAsyES5tYXRyaXhrdi52MS5DYWxsUgVjYWxscxI8CgpoZWFydGJlYXRzGAQgASgLMhcubWF0cml4a3YudjEuSGVhcnRiZWF0c0gBUgpoZWFydGJlYXRziAEBQggKBl9oZWxsb0INCgtfaGVhcnRiZWF0cyK8AQoQRXhjaGFuZ2VSZXNwb25zZRItCgVoZWxsbxgBIAEoCzISLm1hdHJpeGt2LnYxLkhlbGxvSABSBWhlbGxviAEBEi0KB2Fuc3dlcnMYAiADKAsyEy5tYXRyaXhrdi52MS5BbnN3ZXJSB2Fuc3dlcnMSLAoPcmVjZWl2aW5nX2FmdGVyGAMgASgESAFSDnJlY2VpdmluZ0FmdGVyiAEBQggKBl9oZWxsb0ISChBfcmVjZWl2aW5nX2FmdGVyIpgBChZJbnN0YWxsU25hcHNob3RSZXF1ZXN0Ei0KBWhlbGxvGAEgASgLMhIubWF0cml4a3YudjEuSGVsbG9IAFIFaGVsbG+IAQESFgoGaGVhZGVyGAIgASgMUgZoZWFkZXISFAoFY2h1bmsYAyABKAxSBWNodW5rEhcKB2lzX2xhc3QYBCABKAhSBmlzTGFzdEIICgZfaGVsbG8iGQoXSW5zdGFsbFNuYXBzaG90UmVzcG9uc2UyswEKBFBlZXISSwoIRXhjaGFuZ2USHC5tYXRyaXhrdi52MS5FeGNoYW5nZVJlcXVlc3QaHS5tYXRyaXhrdi52MS5FeGNoYW5nZVJlc3BvbnNlKAEwARJeCg9JbnN0YWxsU25hcHNob3QSIy5tYXRyaXhrdi52MS5JbnN0YWxsU25hcHNob3RSZXF1ZXN0GiQubWF0cml4a3YudjEuSW5zdGFsbFNuYXBzaG90UmVzcG9uc2UoAWIGcHJvdG8z',
   imports: [PEER_PROTO, RAFT_PROTO],
 };
 

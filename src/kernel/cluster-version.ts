@@ -1,0 +1,16 @@
+// The cluster version says which replicated commands and records may be used (ADR 0040). Prophet
+// raises it when every node supports a higher one, and it never goes back.
+
+/** Every cluster starts here, and releases that report no version support only this one. */
+export const FIRST_CLUSTER_VERSION = 1;
+
+/** Prophet's membership can change at run time. */
+export const MEMBERSHIP_VERSION = 2;
+
+/** The highest version that this release supports. */
+export const SUPPORTED_CLUSTER_VERSION = 2;
+
+/** A version from the wire, where older releases leave the field at 0. */
+export function reportedVersion(version: number | undefined): number {
+  return Math.max(FIRST_CLUSTER_VERSION, version ?? 0);
+}

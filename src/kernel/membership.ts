@@ -1,0 +1,98 @@
+// Who the members of Prophet are (ADR 0041). Until the first membership change they are the
+// founders that `--initial-prophet` lists. From then on Prophet replicates a `Membership`, and
+// nodes pass the newest one on in their handshakes.
+
+import { EMPTY, equalBytes } from './bytes.ts';
+import { FIRST_CLUSTER_VERSION } from './cluster-version.ts';
+import type { ReplicaId } from './ids.ts';
+
+export interface MemberAddress {
+  readonly name: string;
+  /** Of its peer port. */
+  readonly address: string;
+}
+
+export interface Member extends MemberAddress {
+  /** In Prophet's Raft group. Never reused, and never given to a second data directory. */
+  readonly replicaId: ReplicaId;
+  /** Of its data directory; empty until a node has claimed the member. */
+  readonly nonce: Uint8Array;
+  /** Its removal is requested. It stays listed until the Raft group has committed that. */
+  readonly isLeaving: boolean;
+}
+
+export interface Membership {
+  /** Grows with each change. Only committed revisions are ever passed on. */
+  readonly revision: number;
+  readonly members: readonly Member[];
+}
+
+/** Not counting those that are leaving. */
+export const MEMBERS_MAX = 7;
+
+/** The founders, whose replica ids are their positions in the order of their names. */
+export function foundersOf(configured: readonly MemberAddress[]): readonly Member[] {
+  return configured
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+    .map(({ name, address }, position) => {
+      return { replicaId: position + 1, name, address, nonce: EMPTY, isLeaving: false };
+    });
+}
+
+/** A configured address overrides the stored one, so that a member or a cluster can move. */
+export function resolveMembers(
+  membership: Membership | undefined,
+  configured: readonly MemberAddress[],
+): readonly Member[] {
+  if (membership === undefined) return foundersOf(configured);
+  return membership.members.map((member) => {
+    const { address } = configured.find(({ name }) => name === member.name) ?? member;
+    return { ...member, address };
+  });
+}
+
+/** While a member is being replaced its name is listed twice: this is the one that stays. */
+export function stayingMember(members: readonly Member[], name: string): Member | undefined {
+  return members.find((member) => member.name === name && !member.isLeaving);
+}
+
+export function isClaimed({ nonce }: Member): boolean {
+  return nonce.length > 0;
+}
+
+/** Whether this data directory may act as this replica of Prophet's group. */
+export function ownsReplica(
+  { members }: Membership,
+  replica: { readonly replicaId: ReplicaId; readonly nonce: Uint8Array },
+): boolean {
+  const member = members.find(({ replicaId }) => replicaId === replica.replicaId);
+  return member !== undefined && isClaimed(member) && equalBytes(member.nonce, replica.nonce);
+}
+
+export function newerMembership(
+  a: Membership | undefined,
+  b: Membership | undefined,
+): Membership | undefined {
+  return (b?.revision ?? 0) > (a?.revision ?? 0) ? b : a;
+}
+
+/** What nodes pass on to each other about their cluster. Both parts only ever grow. */
+export interface ClusterFacts {
+  readonly clusterVersion: number;
+  /** Undefined until the first membership change. */
+  readonly membership: Membership | undefined;
+}
+
+/** What a new data directory knows. */
+export const NO_FACTS: ClusterFacts = {
+  clusterVersion: FIRST_CLUSTER_VERSION,
+  membership: undefined,
+};
+
+/** The newest of each part; `known` itself when `heard` adds nothing. */
+export function mergeFacts(known: ClusterFacts, heard: ClusterFacts): ClusterFacts {
+  const clusterVersion = Math.max(known.clusterVersion, heard.clusterVersion);
+  const membership = newerMembership(known.membership, heard.membership);
+  const isSame = clusterVersion === known.clusterVersion && membership === known.membership;
+  return isSame ? known : { clusterVersion, membership };
+}

@@ -1,0 +1,87 @@
+// What a node with the role `prophet` runs: Prophet's service, its replica of Prophet's Raft group,
+// and the loop that keeps this replica in line with the membership.
+
+import type { Clock } from '../kernel/clock.ts';
+import type { ClusterFacts } from '../kernel/membership.ts';
+import type { Observer } from '../kernel/observer.ts';
+import type { AddressBook } from './cluster/address-book.ts';
+import { askVersions } from './identity/member-history.ts';
+import type { OwnIdentity } from './identity/own-identity.ts';
+import { type ProphetMemberOptions, runMember } from './identity/prophet-member.ts';
+import { readRecovery } from './identity/recovery-record.ts';
+import type { NodeConfig } from './node-config.ts';
+import type { VersionReport } from './prophet/members/local-member.ts';
+import { Prophet } from './prophet/prophet.ts';
+import { DEFAULT_PROPHET_CONFIG } from './prophet/prophet-config.ts';
+import type { ProphetMachine } from './prophet/state/prophet-machine.ts';
+import type { Engine } from './storage/engine.ts';
+import { ProphetGroup } from './store/prophet-group.ts';
+import type { Store } from './store/store.ts';
+import type { Transport } from './transport/transport.ts';
+
+export interface ProphetRoleOptions {
+  readonly clock: Clock;
+  readonly observer: Observer;
+  readonly engine: Engine;
+  readonly transport: Transport;
+  readonly config: NodeConfig;
+  readonly store: Store;
+  readonly machine: ProphetMachine;
+  readonly addressBook: AddressBook;
+  readonly identity: OwnIdentity;
+  readonly versions: () => VersionReport;
+  /** Resolves when the facts are durable. */
+  readonly learn: (facts: ClusterFacts) => Promise<void>;
+}
+
+export class ProphetRole {
+  readonly service: Prophet;
+  readonly #options: ProphetRoleOptions;
+  readonly #group: ProphetGroup;
+
+  constructor(options: ProphetRoleOptions) {
+    const { clock, observer, engine, config, store, machine, addressBook, identity } = options;
+    this.#options = options;
+    this.#group = new ProphetGroup(store, (id) => addressBook.mayActAs(id, identity.nonce));
+    const [first, ...others] = config.prophetMembers;
+    const isSoleFounder = first?.name === config.name && others.length === 0;
+    this.service = new Prophet({
+      ...{ clock, observer, machine },
+      group: this.#group,
+      clusterId: config.clusterId,
+      local: {
+        name: config.name,
+        configured: config.prophetMembers,
+        mayFoundAlone: isSoleFounder && config.isJoining !== true,
+        versions: options.versions,
+        storeVersion: (clusterVersion) => options.learn({ clusterVersion, membership: undefined }),
+        askVersions: ({ address }) => askVersions(options, address),
+      },
+      recovery: readRecovery(engine)?.decision,
+      config: {
+        ...DEFAULT_PROPHET_CONFIG,
+        maxReplicas: config.maxReplicas,
+        bootstrapExpect: config.bootstrapExpect,
+        storeDownMs: config.storeDownAfterMs,
+        prepareMs: config.prepareAfterMs,
+        copyBytesPerSecond: config.copyBytesPerSecond ?? DEFAULT_PROPHET_CONFIG.copyBytesPerSecond,
+      },
+    });
+  }
+
+  /** Runs until the node stops. Rejects when this data directory must not be used any more. */
+  run(
+    node: Pick<ProphetMemberOptions, 'prophet' | 'isStopped' | 'onAdmitted' | 'onState'>,
+  ): Promise<void> {
+    const { config, machine } = this.#options;
+    this.service.start();
+    return runMember({
+      ...this.#options,
+      ...node,
+      name: config.name,
+      isJoining: config.isJoining,
+      group: this.#group,
+      applied: () => machine.state,
+    });
+  }
+}

@@ -1,0 +1,197 @@
+// Prophet's own group during one term of its leader (ADR 0041): takes requests to change the
+// membership, binds new members to their data directories, and moves the Raft configuration towards
+// the membership one step at a time. All progress is replicated, so any later leader continues.
+
+import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
+import { MEMBERSHIP_VERSION } from '../../../kernel/cluster-version.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { ReplicaId } from '../../../kernel/ids.ts';
+import {
+  foundersOf,
+  isClaimed,
+  type Member,
+  resolveMembers,
+  stayingMember,
+} from '../../../kernel/membership.ts';
+import type { Observer } from '../../../kernel/observer.ts';
+import { LIMITS } from '../prophet-config.ts';
+import type { ChangeMemberRequest, MemberHealth, ProbeMemberRequest } from '../protocol.ts';
+import type { OtherMembers } from '../safety.ts';
+import type { MemberGroup } from './local-member.ts';
+import {
+  changeMembers,
+  type GroupView,
+  nextSteps,
+  rejected,
+  withoutRemoved,
+} from './member-changes.ts';
+import { VersionUpgrade, type VersionUpgradeOptions } from './version-upgrade.ts';
+
+export interface MemberManagerOptions extends VersionUpgradeOptions {
+  readonly observer: Observer;
+  readonly group: MemberGroup;
+}
+
+export class MemberManager {
+  readonly upgrade: VersionUpgrade;
+  readonly #options: MemberManagerOptions;
+  readonly #seenAt = new Map<ReplicaId, number>();
+  /** Background tasks that are in flight. */
+  readonly #running = new Set<string>();
+
+  constructor(options: MemberManagerOptions) {
+    this.#options = options;
+    this.upgrade = new VersionUpgrade(options);
+  }
+
+  /**
+   * Raft forgets with every election timeout who has responded, and hears from them again one
+   * heartbeat later. A single observation says nothing, so several are combined.
+   */
+  health(): readonly MemberHealth[] {
+    const now = this.#options.clock.now();
+    return this.#options.group.members().map((replica) => {
+      if (replica.isUp) this.#seenAt.set(replica.replicaId, now);
+      const seenAt = this.#seenAt.get(replica.replicaId) ?? Number.NEGATIVE_INFINITY;
+      const isUp = now - seenAt < LIMITS.memberSilenceMs;
+      return { ...replica, isUp, isCaughtUp: isUp && replica.isCaughtUp };
+    });
+  }
+
+  /** The voters besides the member of this name; undefined if there is no such member. */
+  votersBeside(name: string): OtherMembers | undefined {
+    const { members, replicas } = this.#view();
+    const own = members.filter((member) => member.name === name).map(({ replicaId }) => replicaId);
+    if (!replicas.some(({ replicaId }) => own.includes(replicaId))) return undefined;
+    const voters = replicas.filter(({ isLearner }) => !isLearner);
+    const others = voters.filter(({ replicaId }) => !own.includes(replicaId));
+    return { total: voters.length, others };
+  }
+
+  /** Starts whatever is due. What fails is tried again in the next round. */
+  tick(): void {
+    const { machine, group, local, observer } = this.#options;
+    const view = this.#view();
+    const deadline = this.#options.clock.now() + LIMITS.proposalMs;
+    if (this.upgrade.isDue) this.#inBackground('upgrade', () => this.upgrade.raise(deadline));
+    if (machine.state.membership === undefined || view.replicas.length === 0) return;
+    const listed = withoutRemoved(view);
+    if (listed !== view.members) this.#inBackground('unlist', () => this.#put(listed, deadline));
+    const step = nextSteps(view).find((candidate) => group.takeStep(candidate));
+    if (step !== undefined) observer.log.info({ ...step }, "Changing Prophet's Raft group");
+    // The handshake tells a node that waits to be added, even if it knows no current member.
+    for (const member of view.members.filter((other) => !isClaimed(other))) {
+      this.#inBackground(`invite ${member.name}`, () => local.askVersions(member));
+    }
+  }
+
+  /** Resolves when the change is committed, which is before the Raft group has followed it. */
+  async change(request: ChangeMemberRequest, deadline: number): Promise<void> {
+    // Raising the version cannot be undone, so the request is checked first.
+    if (this.#plan(request) === undefined) return;
+    if (this.#options.machine.state.clusterVersion < MEMBERSHIP_VERSION) {
+      await this.upgrade.raise(deadline, request.name);
+    }
+    const members = this.#plan(request);
+    if (members === undefined) return;
+    await this.#put(members, deadline);
+    const fields = { action: request.action, member: request.name };
+    this.#options.observer.log.info(fields, "Prophet's membership changes");
+  }
+
+  /**
+   * Whether another data directory is the member of this name. If none is, the one that asks
+   * becomes it. Only for a cluster whose membership has changed.
+   */
+  async claim({ name, nonce, replicaId }: ProbeMemberRequest, deadline: number): Promise<boolean> {
+    const { members } = this.#view();
+    const member = stayingMember(members, name);
+    if (member === undefined) {
+      throw new MatrixError('INVALID_ARGUMENT', `Prophet has no member named ${name}`);
+    }
+    if (isClaimed(member)) return !equalBytes(member.nonce, nonce);
+    // A node that does not know of its new id would start as a founder, under an old one.
+    const isReady = replicaId === member.replicaId && nonce.length > 0;
+    if (!isReady || members.some((other) => other.name === name && other.isLeaving)) {
+      throw new MatrixError('UNAVAILABLE', `Prophet member ${name} cannot be claimed yet`);
+    }
+    const claimed = members.map((other) => (other === member ? { ...member, nonce } : other));
+    await this.#put(claimed, deadline);
+    return false;
+  }
+
+  /** Undefined if the request changes nothing. */
+  #plan(request: ChangeMemberRequest): readonly Member[] | undefined {
+    const view = this.#view();
+    if (view.replicas.length === 0) throw new MatrixError('NOT_LEADER', 'Prophet has a new leader');
+    const members = changeMembers(view, request);
+    if (members === view.members) return undefined;
+    if (this.#options.machine.state.membership === undefined) this.#checkFounders(view, request);
+    if (request.action === 'add') this.#checkAddition(request);
+    return members;
+  }
+
+  /** The first change turns the leader's configuration into the replicated membership. */
+  #checkFounders({ members, replicas, leader }: GroupView, request: ChangeMemberRequest): void {
+    const { name } = this.#options.local;
+    const isLeaderListed = stayingMember(members, name)?.replicaId === leader;
+    if (members.length !== replicas.length || !isLeaderListed) {
+      throw rejected(`--initial-prophet of ${name} must list the current members and no others`);
+    }
+    for (const member of members.filter((other) => !isClaimed(other))) {
+      const text = `Prophet member ${member.name} has not joined yet`;
+      // It is about to claim its name. Listed without a nonce, it would be locked out.
+      if (replicas.some(({ replicaId, isUp }) => replicaId === member.replicaId && isUp)) {
+        throw new MatrixError('UNAVAILABLE', text);
+      }
+      if (member.name !== request.name) throw rejected(`${text}: start or remove it first`);
+    }
+  }
+
+  #checkAddition({ name, address, isForced }: ChangeMemberRequest): void {
+    const { local } = this.#options;
+    const configured = local.configured.find((member) => member.name === name)?.address ?? address;
+    if (configured !== address) {
+      throw rejected(`--initial-prophet lists ${name} at ${configured}, not at ${address}`);
+    }
+    const isFirst = this.#view().members.length === 1;
+    if (!local.mayFoundAlone || !isFirst || isForced) return;
+    throw rejected(
+      `${local.name} would start a second cluster if it lost its disk. Add --join to its ` +
+        'configuration, then restart it or repeat this request with --force',
+    );
+  }
+
+  #view(): GroupView {
+    const { machine, local, group } = this.#options;
+    const { membership, members: claims, cluster } = machine.state;
+    const members =
+      membership === undefined
+        ? foundersOf(local.configured).map((member) => {
+            return { ...member, nonce: claims.get(member.name) ?? EMPTY };
+          })
+        : resolveMembers(membership, local.configured);
+    const { leader } = group.status();
+    return { members, replicas: this.health(), leader, nextId: cluster.nextId };
+  }
+
+  /** The members must derive from the current state, with no await in between. */
+  async #put(members: readonly Member[], deadline: number): Promise<void> {
+    const { machine, propose } = this.#options;
+    const revision = (machine.state.membership?.revision ?? 0) + 1;
+    const command = { type: 'put-membership', membership: { revision, members } } as const;
+    if ((await propose(command, deadline)) === revision) return;
+    throw new MatrixError('UNAVAILABLE', "Another change of Prophet's membership came first");
+  }
+
+  #inBackground(task: string, work: () => Promise<unknown>): void {
+    if (this.#running.has(task)) return;
+    this.#running.add(task);
+    void work()
+      .catch((error: unknown) => {
+        if (!(error instanceof MatrixError)) throw error;
+        this.#options.observer.log.debug({ task, error }, 'Prophet will try again');
+      })
+      .finally(() => this.#running.delete(task));
+  }
+}
