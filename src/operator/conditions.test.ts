@@ -120,7 +120,7 @@ function check(world: World, conditions: readonly ClusterCondition[], hasServed:
   const [progressing, degraded] = [find('Progressing'), find('Degraded')];
   const { isSuspended, isPaused } = world.spec;
   const database = databaseOf(world);
-  const hasConflict = (world.conflicts ?? []).length > 0;
+  const hasConflict = world.conflicts.length > 0;
   const has = (reason: string): boolean => conditions.some((one) => one.reason === reason);
   const implies = (premise: boolean, conclusion: boolean, rule: string): void =>
     assert.ok(!premise || conclusion, `${rule}: ${JSON.stringify(conditions, null, 1)}`);

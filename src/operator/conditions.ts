@@ -46,7 +46,7 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
   const { available, progressing, degraded } = isSuspended(world)
     ? observeSuspended(world, planned)
     : observeRunning(world, planned);
-  const conflict = (world.conflicts ?? []).join('; ');
+  const conflict = world.conflicts.join('; ');
   const blocked = conflict === '' ? undefined : no('NameConflict', conflict);
   const paused = world.spec.isPaused
     ? no('Paused', 'spec.paused is true: the operator changes nothing')

@@ -134,6 +134,7 @@ export class Controller {
       database: await database.view(nodeAddresses(objects)),
       imageRepository,
       platformAssignsUserIds: this.#options.platformAssignsUserIds,
+      conflicts: [],
       admissions: this.#writer.admissionsOf(id),
       obstacle: this.#obstacles.get(id) ?? '',
       now: clock.wallNow(),

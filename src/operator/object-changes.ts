@@ -47,7 +47,7 @@ export function objectChanges(world: World): ObjectChanges {
 }
 
 export function desiredOf(world: World): DesiredObjects {
-  const { cluster, spec, imageRepository, platformAssignsUserIds = false } = world;
+  const { cluster, spec, imageRepository, platformAssignsUserIds } = world;
   const templatesOf = (component: Component): ReturnType<typeof claimTemplatesOf> =>
     claimTemplatesOf(setOf(world, component));
   return desiredObjects({
@@ -78,5 +78,5 @@ export function admissionOf(objects: {
 function isUpToDate(world: World, desired: KubeObject): boolean {
   const live = liveOf(world, desired);
   if (live === undefined) return false;
-  return isCovered(desired, live) || world.admissions?.has(admissionOf({ desired, live })) === true;
+  return isCovered(desired, live) || world.admissions.has(admissionOf({ desired, live }));
 }

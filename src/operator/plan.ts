@@ -10,8 +10,8 @@ import type { KubeObject } from './kube/objects.ts';
 import { objectChanges } from './object-changes.ts';
 import { deleteClaims } from './policies/delete-claims.ts';
 import { fitClaims } from './policies/fit-claims.ts';
-import { mendPods } from './policies/mend-pods.ts';
 import type { Move, Policy } from './policies/policy.ts';
+import { recreateStuckPods } from './policies/recreate-stuck-pods.ts';
 import { replaceStores } from './policies/replace-stores.ts';
 import { retainClaims } from './policies/retain-claims.ts';
 import { rollOutData, rollOutProphet } from './policies/rollout.ts';
@@ -48,7 +48,7 @@ export function plan(world: World): Plan {
   const move = isRunning ? firstMove(world) : undefined;
   const actions = [
     ...(isFrozen ? [] : fitClaims(world, clusterId)),
-    ...(isRunning ? [...deleteClaims(world), ...mendPods(world)] : []),
+    ...(isRunning ? [...deleteClaims(world), ...recreateStuckPods(world)] : []),
     ...(move?.actions ?? []),
   ];
   const status = { ...statusOf(world, { clusterId, move, isApplied }), volumesDeletedWithCluster };

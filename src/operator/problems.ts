@@ -4,7 +4,7 @@
 import { NODE_EXIT_CODES } from '../kernel/node-exit-codes.ts';
 import { counted } from '../kernel/quantity.ts';
 import type { Component } from './cluster/custom-resource.ts';
-import { setName } from './cluster/names.ts';
+import { COMPONENTS, podName, setName } from './cluster/names.ts';
 import type { DatabaseView } from './database/database-view.ts';
 import { hasServed } from './history.ts';
 import type { Pod } from './kube/objects.ts';
@@ -33,7 +33,6 @@ export interface Problem {
   readonly text: string;
 }
 
-const COMPONENTS: readonly Component[] = ['prophet', 'data'];
 /** Keeps the message short for a large cluster. */
 const NAMED_PODS_MAX = 5;
 
@@ -107,9 +106,9 @@ function missingPods(world: World, component: Component): readonly Problem[] {
     setOf(world, component)?.spec?.replicas ?? 0,
   );
   const existing = new Set(world.pods.map(({ metadata }) => metadata.name));
-  const missing = Array.from({ length }, (_, n) => `${set}-${n}`).filter(
-    (pod) => !existing.has(pod),
-  );
+  const missing = Array.from({ length }, (_, ordinal) =>
+    podName(world.cluster, { component, ordinal }),
+  ).filter((pod) => !existing.has(pod));
   if (missing.length === 0) return [];
   const names = missing.slice(0, NAMED_PODS_MAX).join(', ');
   const command = `kubectl describe statefulset -n ${world.cluster.metadata.namespace ?? 'default'} ${set}`;

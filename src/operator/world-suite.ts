@@ -208,6 +208,8 @@ export function worldOf(facts: WorldFacts = {}): World {
     nodes: undefined,
     volumes: new Map<string, PersistentVolume>(),
     conflicts: [],
+    admissions: new Set(),
+    platformAssignsUserIds: false,
     database: facts.database ?? databaseWith(),
     imageRepository: 'matrixkv/matrixkv',
     obstacle: '',

@@ -29,16 +29,16 @@ export interface World {
    * PersistentVolumes by name, for the PVCs of unschedulable pods only. Undefined when the operator
    * cannot read them.
    */
-  readonly volumes?: ReadonlyMap<string, PersistentVolume> | undefined;
+  readonly volumes: ReadonlyMap<string, PersistentVolume> | undefined;
   /** One sentence for each object that has a name this cluster needs and belongs to another. */
-  readonly conflicts?: readonly string[];
+  readonly conflicts: readonly string[];
   /** The results of recent applies, as `admissionOf` identifies them. */
-  readonly admissions?: ReadonlySet<string>;
+  readonly admissions: ReadonlySet<string>;
   readonly database: DatabaseView | Silence;
   /** Of the operator's own image. */
   readonly imageRepository: string;
   /** Pod templates omit user and group IDs, as OpenShift requires. */
-  readonly platformAssignsUserIds?: boolean;
+  readonly platformAssignsUserIds: boolean;
   /** Why the last act failed, in words; empty when it did not. */
   readonly obstacle: string;
   /** Wall clock. */
@@ -52,7 +52,7 @@ export function clusterIdOf({ cluster, spec, claims }: World): string {
   return spec.clusterId ?? cluster.status?.clusterID ?? kept ?? `${name}-${uid.slice(0, 8)}`;
 }
 
-export function hasConflicts({ conflicts = [] }: World): boolean {
+export function hasConflicts({ conflicts }: World): boolean {
   return conflicts.length > 0;
 }
 

@@ -3,12 +3,11 @@
 
 import type { Action } from '../actions.ts';
 import type { Component } from '../cluster/custom-resource.ts';
-import { LABELS } from '../cluster/names.ts';
+import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { isSameQuantity, quantityOf } from '../cluster/quantity.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
 import { conditionOf, type World } from '../world.ts';
 
-const COMPONENTS: readonly Component[] = ['prophet', 'data'];
 const MIB = 2 ** 20;
 
 /** The most urgent first. */

@@ -218,3 +218,9 @@ test('no data pod is deleted on the word of a Prophet that lost its state', () =
     assert.deepEqual(actionsIn(worldOf({ pods: each(DATA, facts), database, status: SERVED })), []);
   }
 });
+
+test('Prophet is rolled out before the bootstrap, so that a correction reaches the data pods', () => {
+  const database = databaseWith({ isBootstrapped: false, stores: [] });
+  const pods = { ...each(PROPHET, OLD), ...each(DATA, CREATING) };
+  assert.deepEqual(actionsIn(worldOf({ pods, database })), ['restart-pod demo-prophet-0']);
+});

@@ -27,8 +27,8 @@ import {
   storeOn,
   type World,
 } from '../world.ts';
-import { reasonToRecreate } from './mend-pods.ts';
 import type { Move } from './policy.ts';
+import { reasonToRecreate } from './recreate-stuck-pods.ts';
 
 /** A restarted node must stay up this long before the next one is restarted. */
 const SETTLED_MS = 5_000;

@@ -6,7 +6,7 @@
 
 import type { Action } from '../actions.ts';
 import type { Component } from '../cluster/custom-resource.ts';
-import { claimName } from '../cluster/names.ts';
+import { COMPONENTS, claimName } from '../cluster/names.ts';
 import { hasServed } from '../history.ts';
 import type { Pod } from '../kube/objects.ts';
 import { failureOf, type PodFailure } from '../pod-failure.ts';
@@ -16,8 +16,8 @@ import { claimOf, conditionOf, isOutdated, podsOf, setOf, type World } from '../
 /** No template can fix these. */
 const UNFIXABLE: ReadonlySet<PodFailure['kind']> = new Set(['NodeLost', 'VolumeUnreachable']);
 
-export function mendPods(world: World): readonly Action[] {
-  return (['prophet', 'data'] as const).flatMap((component) =>
+export function recreateStuckPods(world: World): readonly Action[] {
+  return COMPONENTS.flatMap((component) =>
     podsOf(world, component).flatMap((pod): Action[] => {
       const reason = reasonToRecreate(world, pod, component);
       return reason === undefined ? [] : [{ type: 'remake-pod', pod, reason }];
