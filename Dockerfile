@@ -15,10 +15,11 @@ RUN test -e /app || node scripts/build-image-app.ts /app
 
 FROM ${RUNTIME_IMAGE}
 LABEL org.opencontainers.image.title="MatrixKV" org.opencontainers.image.licenses="Apache-2.0"
-# A new volume takes over the owner of the folder that it is mounted on.
+# A new volume takes over the owner of the folder that it is mounted on. OpenShift runs the image under
+# an arbitrary user ID in group 0.
 RUN echo 'matrixkv:x:10001:10001:MatrixKV:/data:/bin/false' >> /etc/passwd \
   && echo 'matrixkv:x:10001:' >> /etc/group \
-  && mkdir /data && chown 10001:10001 /data \
+  && mkdir -m 775 /data && chown 10001:0 /data \
   && mkdir -p /usr/local/bin && ln -s /app/bin/mkv.js /usr/local/bin/mkv
 COPY --from=build /app /app
 ENV NODE_ENV=production \

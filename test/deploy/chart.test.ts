@@ -87,6 +87,24 @@ test('the operator has no rights outside of the namespaces that it watches', { s
   ]);
 });
 
+const OPENSHIFT = ['--api-versions', 'security.openshift.io/v1'];
+const USER_IDS: readonly (readonly [options: readonly string[], areFixed: boolean])[] = [
+  [[], true],
+  [OPENSHIFT, false],
+  [['--set', 'platformAssignsUserIds=Always'], false],
+  [[...OPENSHIFT, '--set', 'platformAssignsUserIds=Never'], true],
+];
+
+for (const [options, areFixed] of USER_IDS) {
+  const verb = areFixed ? 'fixes' : 'omits';
+  test(`the chart ${verb} user IDs with [${options.join(' ')}]`, { skip }, async () => {
+    const text = await template(...options);
+    assert.equal(/runAsUser|runAsGroup|fsGroup/.test(text), areFixed);
+    assert.equal(/PLATFORM_ASSIGNS_USER_IDS\s+value: "true"/.test(text), !areFixed);
+    assert.equal(text.match(/runAsNonRoot: true/g)?.length, 2);
+  });
+}
+
 const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [
   ['replica=1', /replica/],
   ['image.repo=matrixkv', /repo/],

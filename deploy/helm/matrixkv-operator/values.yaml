@@ -28,8 +28,14 @@ rbac:
   extendUserRoles: true
 
 deletionProtection:
-  # Lets the API server refuse to delete clusters that say `deletionProtection: true`.
+  # Admission policies that reject the deletion of a cluster with `deletionProtection: true`, of its
+  # namespace and its PVCs, and of the CRD. Once installed, Helm never removes them. To do so:
+  #   kubectl delete validatingadmissionpolicybindings,validatingadmissionpolicies -l matrixkv.io/policy=deletion-protection
   install: true
+
+# Omits runAsUser, runAsGroup and fsGroup from the pods of the operator and of all clusters. Auto: on
+# OpenShift, unless this release already has fixed IDs; Always; Never. A change restarts all clusters.
+platformAssignsUserIds: Auto
 
 # One works, the others wait to take over.
 replicas: 2

@@ -52,6 +52,31 @@ yes
 {{- end -}}
 {{- end }}
 
+{{/*
+Non-empty when pods must leave their user and group IDs to the platform. Auto keeps the fixed IDs of an
+existing release, because a change restarts the pods of every cluster.
+*/}}
+{{- define "operator.platformAssignsUserIds" -}}
+{{- $mode := .Values.platformAssignsUserIds | default "Auto" -}}
+{{- if eq $mode "Always" -}}
+yes
+{{- else if and (eq $mode "Auto") (.Capabilities.APIVersions.Has "security.openshift.io/v1") -}}
+{{- $existing := lookup "apps/v1" "Deployment" .Release.Namespace (include "operator.fullname" .) -}}
+{{- if not (dig "spec" "template" "spec" "securityContext" "runAsUser" 0 $existing) -}}
+yes
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{- define "operator.podSecurityContext" -}}
+runAsNonRoot: true
+{{- if not (include "operator.platformAssignsUserIds" .) }}
+runAsUser: 10001
+runAsGroup: 10001
+{{- end }}
+seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
 {{- define "operator.testNamespace" -}}
 {{- first (append .Values.watchNamespaces .Release.Namespace) -}}
 {{- end }}

@@ -37,10 +37,7 @@ spec:
       priorityClassName: {{ . }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        seccompProfile: {type: RuntimeDefault}
+        {{- include "operator.podSecurityContext" . | nindent 8 }}
       containers:
         - name: operator
           image: {{ include "operator.image" . | quote }}
@@ -61,6 +58,10 @@ spec:
               value: {{ include "operator.fullname" . }}
             - name: MATRIXKV_OPERATOR_LOG_LEVEL
               value: {{ .Values.logLevel }}
+            {{- if include "operator.platformAssignsUserIds" . }}
+            - name: MATRIXKV_OPERATOR_PLATFORM_ASSIGNS_USER_IDS
+              value: "true"
+            {{- end }}
           ports:
             - {name: http, containerPort: 8080}
           livenessProbe:

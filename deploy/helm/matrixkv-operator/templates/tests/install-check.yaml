@@ -103,10 +103,7 @@ spec:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   securityContext:
-    runAsNonRoot: true
-    runAsUser: 10001
-    runAsGroup: 10001
-    seccompProfile: {type: RuntimeDefault}
+    {{- include "operator.podSecurityContext" . | nindent 4 }}
   containers:
     - name: check
       image: {{ include "operator.image" . | quote }}
