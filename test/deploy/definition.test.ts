@@ -24,12 +24,18 @@ const SMALLEST = { version: '0.1.0', data: { replicas: 4, storage: { size: '1Gi'
 /** What is laid over the smallest spec, and the complaint about it. */
 const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
   [{ version: 'v0.1.0' }, /spec.version.*write a whole version such as 0.1.0, without v/],
+  [{ version: 0.1 }, /spec.version.*a version with three parts, such as 0.1.0/],
+  [{ version: 1 }, /spec.version.*a version with three parts, such as 0.1.0/],
   [{ clusterID: 'demo 1' }, /spec.clusterID.*copy it from `mkv recover`/],
   [{ replication: 2 }, /spec.replication.*supported values: "?1"?, "?3"?, "?5"?/i],
   [{ replication: 5 }, /spec.data.replicas.*write at least spec.replication/],
   [{ data: { replicas: 2 } }, /spec.data.replicas.*write at least spec.replication/],
   [{ data: { storage: { size: '20Gb' } } }, /spec.data.storage.size.*write one such as 20Gi/],
   [{ data: { storage: { size: '0' } } }, /spec.data.storage.size.*write one such as 20Gi/],
+  [{ data: { storage: { size: 20 } } }, /spec.data.storage.size.*write one such as 20Gi/],
+  [{ prophet: { storage: { size: '-1Gi' } } }, /spec.prophet.storage.size.*write one such as 20Gi/],
+  [{ data: { storage: { storageClassName: 'Fast SSD' } } }, /spec.data.storage.storageClassName/],
+  [{ data: { template: { metadata: { labels: { team: 'a b' } } } } }, /metadata.labels.team/],
   [{ data: { config: { '--ballast': 0 } } }, /spec.data.config.*write it without dashes/],
   [{ data: { config: { 'cluster-id': 'a' } } }, /spec.data.config.*remove that/],
   [{ prophet: { config: { 'max-replicas': 5 } } }, /spec.prophet.config.*write spec.replication/],
@@ -46,8 +52,19 @@ const ACCEPTED: readonly JsonObject[] = [
   { prophet: { storage: { storageClassName: 'fast' } } },
   { data: { config: { 'shard-capacity': '64MiB', ballast: 0 } } },
   { data: { resources: { requests: { cpu: 2, memory: '8Gi' } } } },
+  { data: { storage: { size: 1e10 } }, prophet: { storage: { size: '1.5e9' } } },
   { data: { template: { spec: { tolerations: [{ operator: 'Exists' }], hostNetwork: true } } } },
   { failover: { mode: 'Manual', downAfter: '1m30s', replaceAfter: '1h' } },
+];
+
+/** A pod is the reference for which of these are valid. */
+const QUANTITIES: readonly unknown[] = [
+  ...[0, 2, 0.5, 0.0001, 1e3, 1e12, -1, -0.5, true, [], ['1'], {}, { value: 1 }],
+  ...['0.5', '.5', '5.', '+1', ' 1Gi ', '007', '1e3', '1E+3', '1e-3', '1.5Gi', '-1', '-1Mi'],
+  ...['n', 'u', 'm', 'k', 'M', 'G', 'T', 'P', 'E', 'Ki', 'Mi', 'Ti', 'Pi', 'Ei'].map(
+    (s) => `1${s}`,
+  ),
+  ...['', '200MB', '1K', '1ki', '1gi', '1 Gi', '1,5', '1.2.3', '1e', '1e1.5', '1e3Mi', 'much'],
 ];
 
 /** Of a cluster that exists. */
@@ -114,6 +131,26 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
       assert.equal(status, 201, complaintIn(body));
     });
   }
+
+  test('resources accept exactly the quantities that a container accepts', async () => {
+    for (const [index, memory] of QUANTITIES.entries()) {
+      const component = index % 2 === 0 ? 'data' : 'prophet';
+      const list = index % 4 < 2 ? 'requests' : 'limits';
+      const resources = { [list]: { memory } };
+      const containers = [{ name: 'node', image: 'matrixkv', resources }];
+      const pod = await server().call({
+        ...{ method: 'POST', path: '/api/v1/namespaces/default/pods?dryRun=All' },
+        body: { metadata: { name: 'reference' }, spec: { containers } },
+      });
+      const spec = overlay(SMALLEST, { [component]: { resources } });
+      const { status, body } = await make('first', spec, '?dryRun=All');
+      const what = `${JSON.stringify(memory)}: ${complaintIn(body)}`;
+      assert.equal(status, pod.status === 201 ? 201 : 422, what);
+      if (status === 201) continue;
+      assert.ok(complaintIn(body).includes(`spec.${component}.resources.${list}.memory`), what);
+      if (typeof memory === 'string') assert.match(what, /such as 0.5, 500m or 200Mi/);
+    }
+  });
 
   for (const name of ['1st', 'a.b', 'orders-peers', 'a'.repeat(41)]) {
     test(`refuses the name ${name}`, async () => {

@@ -137,7 +137,7 @@ function readComponent(component: JsonObject, defaultSize: string | undefined): 
   return {
     replicas: count(component, 'replicas') ?? 3,
     storage: {
-      size: text(storage, 'size') ?? defaultSize ?? refuse('spec.data.storage.size is missing'),
+      size: quantity(storage, 'size') ?? defaultSize ?? refuse('spec.data.storage.size is missing'),
       storageClassName: text(storage, 'storageClassName'),
     },
     resources: isObject(resources) ? resources : undefined,
@@ -156,6 +156,11 @@ function part(object: JsonObject, name: string): JsonObject {
 function text(object: JsonObject, name: string): string | undefined {
   const value = object[name];
   return typeof value === 'string' && value !== '' ? value : undefined;
+}
+
+/** A plain number of bytes is a quantity too. */
+function quantity(object: JsonObject, name: string): string | undefined {
+  return text(object, name) ?? count(object, name)?.toString();
 }
 
 function count(object: JsonObject, name: string): number | undefined {

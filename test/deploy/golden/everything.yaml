@@ -353,6 +353,9 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -363,9 +366,140 @@ spec:
         operations: [DELETE]
   validations:
     - expression: "!oldObject.spec.?deletionProtection.orValue(false)"
+      messageExpression: >-
+        'spec.deletionProtection is true. To delete this cluster, first run: ' +
+        'kubectl patch mkv ' + oldObject.metadata.name + ' -n ' + oldObject.metadata.namespace
+        + ' --type merge -p \'{"spec":{"deletionProtection":false}}\''
+    # Orphaning deletes no PVC. A terminating namespace loses its PVCs anyway, and must not get stuck.
+    - expression: >-
+        oldObject.spec.?persistentVolumeClaimRetentionPolicy.?whenDeleted.orValue('Retain') != 'Retain'
+        || !oldObject.?status.?volumesDeletedWithCluster.orValue(false)
+        || request.?options.?propagationPolicy.orValue('') == 'Orphan'
+        || namespaceObject.status.phase == 'Terminating'
       message: >-
-        spec.deletionProtection is true. To delete this cluster all the same, first run: kubectl patch mkv
-        NAME --type merge -p '{"spec":{"deletionProtection":false}}'
+        whenDeleted is Retain, but the PVCs still have owner references that would delete them with the
+        cluster. Make sure that the operator is running and spec.paused is false, and retry when
+        status.volumesDeletedWithCluster is false
+
+---
+# Source: matrixkv-operator/templates/deletion-protection.yaml
+# Evaluated once per MatrixKVCluster in the namespace: the request for a Namespace carries its own name
+# as its namespace, which selects the parameters.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kv.matrixkv-system.namespace-protection
+  labels:
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/instance: matrixkv-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  # Fail would block every namespace while the API server cannot resolve the CRD, which lasts up to 30 s
+  # after an installation or a restart. The policy for PVCs keeps the data during that time.
+  failurePolicy: Ignore
+  paramKind: {apiVersion: matrixkv.io/v1alpha1, kind: MatrixKVCluster}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        resources: [namespaces]
+        operations: [DELETE]
+  validations:
+    - expression: "!params.spec.?deletionProtection.orValue(false)"
+      messageExpression: >-
+        'The namespace contains MatrixKVCluster ' + params.metadata.name
+        + ', whose spec.deletionProtection is true. To delete the namespace and all its data, first run: ' +
+        'kubectl patch mkv ' + params.metadata.name + ' -n ' + params.metadata.namespace
+        + ' --type merge -p \'{"spec":{"deletionProtection":false}}\''
+
+---
+# Source: matrixkv-operator/templates/deletion-protection.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kv.matrixkv-system.volume-protection
+  labels:
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/instance: matrixkv-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  # The API server applies objectSelector before it resolves parameters, so other PVCs never fail.
+  failurePolicy: Fail
+  paramKind: {apiVersion: matrixkv.io/v1alpha1, kind: MatrixKVCluster}
+  matchConstraints:
+    objectSelector:
+      matchLabels: {app.kubernetes.io/name: matrixkv}
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        resources: [persistentvolumeclaims]
+        operations: [DELETE]
+  matchConditions:
+    - name: belongs-to-protected-cluster
+      expression: >-
+        params.spec.?deletionProtection.orValue(false)
+        && oldObject.metadata.labels[?'app.kubernetes.io/instance'].orValue('') == params.metadata.name
+  variables:
+    - name: status
+      expression: >-
+        authorizer.group('matrixkv.io').resource('matrixkvclusters').subresource('status')
+        .namespace(params.metadata.namespace).name(params.metadata.name)
+  validations:
+    # The last line recognizes the operator of another release by its role. Administrators and the
+    # garbage collector may patch the status too, but their wildcards also include delete.
+    - expression: >-
+        oldObject.metadata.?annotations[?'matrixkv.io/allow-deletion'].orValue('') == 'true'
+        || request.userInfo.username == 'system:serviceaccount:matrixkv-system:keeper'
+        || (variables.status.check('patch').allowed() && !variables.status.check('delete').allowed())
+      messageExpression: >-
+        'The PVC belongs to MatrixKVCluster ' + params.metadata.name
+        + ', whose spec.deletionProtection is true. To delete this one volume, first run: kubectl annotate pvc '
+        + oldObject.metadata.name + ' -n ' + params.metadata.namespace + ' matrixkv.io/allow-deletion=true'
+
+---
+# Source: matrixkv-operator/templates/deletion-protection.yaml
+# Deleting a CRD deletes its objects without admission checks, and a policy cannot look up clusters in
+# all namespaces. So the CRD is protected whether or not a protected cluster exists.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kv.matrixkv-system.crd-protection
+  labels:
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/instance: matrixkv-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apiextensions.k8s.io]
+        apiVersions: ["*"]
+        resources: [customresourcedefinitions]
+        operations: [DELETE]
+  validations:
+    # Not resourceNames: a deletecollection request has no name.
+    - expression: oldObject.metadata.name != 'matrixkvclusters.matrixkv.io'
+      message: >-
+        Deleting this CRD deletes every MatrixKVCluster, including those with spec.deletionProtection.
+        To do so, first run: kubectl delete validatingadmissionpolicybindings,validatingadmissionpolicies -l matrixkv.io/policy=deletion-protection
 
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
@@ -380,8 +514,73 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   policyName: kv.matrixkv-system.deletion-protection
+  validationActions: [Deny]
+
+---
+# Source: matrixkv-operator/templates/deletion-protection.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kv.matrixkv-system.namespace-protection
+  labels:
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/instance: matrixkv-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: kv.matrixkv-system.namespace-protection
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+
+---
+# Source: matrixkv-operator/templates/deletion-protection.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kv.matrixkv-system.volume-protection
+  labels:
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/instance: matrixkv-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: kv.matrixkv-system.volume-protection
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+
+---
+# Source: matrixkv-operator/templates/deletion-protection.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: kv.matrixkv-system.crd-protection
+  labels:
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/instance: matrixkv-operator
+    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: matrixkv-operator-0.1.0
+    matrixkv.io/policy: deletion-protection
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  policyName: kv.matrixkv-system.crd-protection
   validationActions: [Deny]
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml

@@ -3,6 +3,11 @@
 # The API server checks everything itself, so there is no webhook that could be down. Texts and lists have
 # lengths because it refuses rules whose cost it cannot bound. Defaults of whole objects are written out in
 # full: a rule sees them before the defaults of their fields are filled in.
+#
+# No schema type takes both 0.5 and 500m, so quantities of resources have none. Their `not` holds a schema
+# that no string and no number satisfies, which leaves exactly those two types. Rules cannot read such
+# fields, and do not run after a type error. There, an `enum` under `anyOf` puts advice into the error
+# message; other constraints keep its text from being a valid value.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -66,6 +71,9 @@ spec:
                   type: string
                   maxLength: 64
                   description: Version of MatrixKV, which is also the tag of its image. A change is rolled out.
+                  anyOf:
+                    - enum: ['a version with three parts, such as 0.1.0 (YAML reads 0.1 as a number)']
+                    - {minimum: 1, maximum: 0}
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+(-[0-9A-Za-z.-]+)?$')
                       message: 'is the tag of the image: write a whole version such as 0.1.0, without v'
@@ -126,18 +134,21 @@ spec:
                           message: 'storageClassName is fixed when a cluster is made: write it as it was'
                       properties:
                         size:
-                          type: string
+                          x-kubernetes-int-or-string: true
                           maxLength: 32
                           default: 2Gi
                           description: Of each volume. May grow, and shrink as long as the volume has not grown yet.
                           x-kubernetes-validations:
-                            - rule: isQuantity(self) && !quantity(self).isLessThan(quantity('64Mi'))
+                            - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
                               message: 'is not a size of at least 64Mi: write one such as 20Gi'
                         storageClassName:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: Default, the StorageClass that is the default of the Kubernetes cluster.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: 'is not the name of a StorageClass: write one from `kubectl get storageclasses`'
                     resources:
                       type: object
                       description: As of any container. A CPU limit makes heartbeats late, so better set none.
@@ -145,11 +156,25 @@ spec:
                         requests:
                           type: object
                           maxProperties: 16
-                          additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32}
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
+                            not: {pattern: '^\b$', minimum: 1, maximum: 0}
+                            maxLength: 32
+                            anyOf:
+                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
+                              - minimum: 0
+                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                         limits:
                           type: object
                           maxProperties: 16
-                          additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32}
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
+                            not: {pattern: '^\b$', minimum: 1, maximum: 0}
+                            maxLength: 32
+                            anyOf:
+                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
+                              - minimum: 0
+                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                     config:
                       type: object
                       maxProperties: 64
@@ -171,7 +196,12 @@ spec:
                         metadata:
                           type: object
                           properties:
-                            labels: {type: object, additionalProperties: {type: string}}
+                            labels:
+                              type: object
+                              additionalProperties:
+                                type: string
+                                maxLength: 63
+                                pattern: '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'
                             annotations: {type: object, additionalProperties: {type: string}}
                         # A whole pod spec: its schema alone would be 400 KB. The operator reports what Kubernetes refuses.
                         spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
@@ -197,17 +227,20 @@ spec:
                           message: 'storageClassName is fixed when a cluster is made: write it as it was'
                       properties:
                         size:
-                          type: string
+                          x-kubernetes-int-or-string: true
                           maxLength: 32
                           description: Of each volume. May grow, and shrink as long as the volume has not grown yet.
                           x-kubernetes-validations:
-                            - rule: isQuantity(self) && !quantity(self).isLessThan(quantity('64Mi'))
+                            - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
                               message: 'is not a size of at least 64Mi: write one such as 20Gi'
                         storageClassName:
                           type: string
                           minLength: 1
                           maxLength: 253
                           description: Default, the StorageClass that is the default of the Kubernetes cluster.
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: 'is not the name of a StorageClass: write one from `kubectl get storageclasses`'
                     resources:
                       type: object
                       description: As of any container. A CPU limit makes heartbeats late, so better set none.
@@ -215,11 +248,25 @@ spec:
                         requests:
                           type: object
                           maxProperties: 16
-                          additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32}
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
+                            not: {pattern: '^\b$', minimum: 1, maximum: 0}
+                            maxLength: 32
+                            anyOf:
+                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
+                              - minimum: 0
+                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                         limits:
                           type: object
                           maxProperties: 16
-                          additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 32}
+                          additionalProperties:
+                            x-kubernetes-preserve-unknown-fields: true
+                            not: {pattern: '^\b$', minimum: 1, maximum: 0}
+                            maxLength: 32
+                            anyOf:
+                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
+                              - minimum: 0
+                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                     config:
                       type: object
                       maxProperties: 64
@@ -241,7 +288,12 @@ spec:
                         metadata:
                           type: object
                           properties:
-                            labels: {type: object, additionalProperties: {type: string}}
+                            labels:
+                              type: object
+                              additionalProperties:
+                                type: string
+                                maxLength: 63
+                                pattern: '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'
                             annotations: {type: object, additionalProperties: {type: string}}
                         # A whole pod spec: its schema alone would be 400 KB. The operator reports what Kubernetes refuses.
                         spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
@@ -285,7 +337,9 @@ spec:
                 deletionProtection:
                   type: boolean
                   default: false
-                  description: Refuses to delete the cluster, and with it its namespace, until this is false again.
+                  description: >-
+                    Rejects the deletion of the cluster, its namespace and its PVCs, except a PVC annotated with
+                    matrixkv.io/allow-deletion=true. Enforced by the admission policies of the Helm chart.
                 suspend:
                   type: boolean
                   default: false
