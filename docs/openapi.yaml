@@ -384,6 +384,67 @@ paths:
                   shardId: { $ref: '#/components/schemas/Id' }
                   storeId: { $ref: '#/components/schemas/Id' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/prophet/members:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [cluster]
+      operationId: addMember
+      summary: Adds a member to Prophet
+      description: |
+        The member is `pending` until a node of that name starts with the role prophet and `--join`. It
+        then becomes a `learner`, and a `voter` when it has caught up. Repeating the request is harmless.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, address]
+              unevaluatedProperties: false
+              properties:
+                name: { $ref: '#/components/schemas/NodeName' }
+                address: { type: string, description: HOST:PORT of the node's peer port. }
+                force:
+                  type: boolean
+                  default: false
+                  description: Asserts that the only member now has `--join` in its configuration.
+      responses:
+        '202': { $ref: '#/components/responses/MemberChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/prophet/members/{name}:
+    parameters:
+      - $ref: '#/components/parameters/memberName'
+      - $ref: '#/components/parameters/memberId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    delete:
+      tags: [cluster]
+      operationId: removeMember
+      summary: Removes a member from Prophet
+      description: |
+        Rejected for the last voter, and if the other voters that are up are no majority. The removal is
+        complete when `GET /v1/cluster` no longer lists the member.
+      responses:
+        '202': { $ref: '#/components/responses/MemberChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/prophet/members/{name}/replace:
+    parameters:
+      - $ref: '#/components/parameters/memberName'
+      - $ref: '#/components/parameters/memberId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [cluster]
+      operationId: replaceMember
+      summary: Replaces a Prophet member that lost its disk
+      description: |
+        Removes the member, and adds its name and address again under a new id. Rejected while the
+        member is up.
+      responses:
+        '202': { $ref: '#/components/responses/MemberChange' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/health:
     get:
       tags: [health]
@@ -603,6 +664,18 @@ components:
       in: path
       required: true
       schema: { $ref: '#/components/schemas/Id' }
+    memberName:
+      name: name
+      in: path
+      required: true
+      schema: { $ref: '#/components/schemas/NodeName' }
+    memberId:
+      name: id
+      in: query
+      description: |
+        The member's id from `GET /v1/cluster`. Nothing happens if the name has another id by now, so a
+        request with an id is safe to repeat.
+      schema: { $ref: '#/components/schemas/Id' }
     verbose:
       name: verbose
       in: query
@@ -657,6 +730,18 @@ components:
             properties:
               key: { type: string }
               error: { type: string, const: '' }
+    MemberChange:
+      description: Prophet has accepted the request. `GET /v1/cluster` shows the progress.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [action, name]
+            unevaluatedProperties: false
+            properties:
+              action: { type: string, enum: [add, remove, replace] }
+              name: { $ref: '#/components/schemas/NodeName' }
+              address: { type: string, description: 'Of an added member, as it is stored.' }
     Well:
       description: Yes.
       content:
@@ -772,6 +857,9 @@ components:
         next:
           type: string
           description: Opaque; there when there may be more.
+    NodeName:
+      type: string
+      pattern: '^[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$'
     Draining:
       type: object
       required: [storeId, draining]
@@ -862,11 +950,18 @@ components:
           items: { type: string }
     Cluster:
       type: object
-      required: [clusterId, version, bootstrapped, maxReplicas, prophet, stores, storesUp, shards, shardsUnderReplicated, underReplicatedShardIds, shardsWithoutLeader, damagedReplicas]
+      required: [clusterId, version, bootstrapped, maxReplicas, prophet, stores, storesUp, shards, shardsUnderReplicated, underReplicatedShardIds, shardsWithoutLeader, damagedReplicas, clusterVersion, clusterVersionBlockedBy]
       unevaluatedProperties: false
       properties:
         clusterId: { type: string }
         version: { type: string }
+        clusterVersion:
+          type: integer
+          minimum: 1
+          description: Prophet raises it when every node supports a higher one. Older releases omit it.
+        clusterVersionBlockedBy:
+          type: string
+          description: Why the cluster version is not raised yet; empty when there is nothing to raise.
         bootstrapped: { type: boolean }
         maxReplicas: { $ref: '#/components/schemas/Count' }
         prophet:
@@ -880,11 +975,17 @@ components:
               type: array
               items:
                 type: object
-                required: [name, address]
+                required: [name, address, id, state]
                 unevaluatedProperties: false
                 properties:
-                  name: { type: string }
+                  name: { type: string, description: Listed twice while the member is being replaced. }
                   address: { type: string }
+                  id: { $ref: '#/components/schemas/Id', description: A replacement gets a new one. }
+                  state:
+                    type: string
+                    enum: [voter, learner, pending, leaving]
+                    description: |
+                      `pending` waits for its node, `learner` is catching up, `leaving` is being removed.
                   isUp: { type: boolean, description: As the leader sees it; absent when it cannot tell. }
                   isCaughtUp: { type: boolean, description: 'It answers, and has all but the last entries.' }
         stores: { $ref: '#/components/schemas/Count' }

@@ -107,6 +107,7 @@ const PUT = { method: 'PUT', ...KEY };
 const BATCH = { method: 'POST', path: '/v1/batch' };
 const DRAIN = '/v1/stores/{id}/drain';
 const LEADER = '/v1/shards/{id}/leader';
+const MEMBERS = '/v1/prophet/members';
 
 const CALLS: readonly Call[] = [
   { ...PUT, init: { body: 'one' }, status: 201 },
@@ -152,6 +153,10 @@ const CALLS: readonly Call[] = [
     status: 200,
   },
   { method: 'POST', path: LEADER, url: '/v1/shards/2/leader', status: 400 },
+  { method: 'POST', path: MEMBERS, init: { body: '{"name":"a","address":"a:1"}' }, status: 202 },
+  { method: 'POST', path: MEMBERS, status: 400 },
+  { method: 'DELETE', path: `${MEMBERS}/{name}`, url: `${MEMBERS}/a?id=3`, status: 202 },
+  { method: 'POST', path: `${MEMBERS}/{name}/replace`, url: `${MEMBERS}/a/replace`, status: 202 },
   { method: 'GET', path: '/v1/health', status: 200 },
   { method: 'GET', path: '/livez', status: 200 },
   { method: 'GET', path: '/readyz', url: '/readyz?verbose', status: 200 },

@@ -21,6 +21,7 @@ const TIMEOUT_STATUS = 504;
 const BATCH =
   '{"writes":[{"type":"put","key":"YQ==","value":"AP8=","encoding":"base64"},' +
   '{"type":"delete","key":"b","if":3}]}';
+const MEMBER = '{"name":"node3","address":"node3.kv.:9080","force":true}';
 /** How an HTTP/2 client begins: its preface, settings, and a call without a path. */
 const HTTP2 =
   'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n' +
@@ -61,6 +62,9 @@ const SAMPLES = [
   request('POST /delete', { 'Content-Length': 11 }, '{"key":"k"}') + request('GET /get?key=k'),
   request('POST /v1/shards/2/leader', { 'Content-Length': 13 }, '{"storeId":7}'),
   request('POST /v1/stores/7/drain') + request('DELETE /v1/stores/7/drain'),
+  request('POST /v1/prophet/members', { 'Content-Length': MEMBER.length }, MEMBER),
+  request('POST /v1/prophet/members/node1/replace?id=2') +
+    request('DELETE /v1/prophet/members/node1?id=2'),
   request('GET /v1/shards?local=true', { Connection: 'Upgrade', Upgrade: 'websocket' }),
   request('GET /readyz?verbose') + request('GET /metrics') + request('GET /'),
 ];

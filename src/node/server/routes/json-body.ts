@@ -21,7 +21,8 @@ export function parseJsonObject(body: Uint8Array, limits: JsonLimits = {}): Json
 export function allowFields(object: JsonObject, names: readonly string[]): void {
   const unknown = Object.keys(object).find((name) => !names.includes(name));
   if (unknown === undefined) return;
-  throw invalid(`Field ${JSON.stringify(unknown)} is unknown here, known: ${names.join(', ')}`);
+  const known = names.length === 0 ? 'none' : names.join(', ');
+  throw invalid(`Field ${JSON.stringify(unknown)} is unknown here, known: ${known}`);
 }
 
 export function objectsField(object: JsonObject, name: string): readonly JsonObject[] {
@@ -47,6 +48,13 @@ export function idField(object: JsonObject, name: string): number {
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
     throw invalid(`Field "${name}" is not a whole number of at least 1`);
   }
+  return value;
+}
+
+/** False when the field is absent. */
+export function flagField(object: JsonObject, name: string): boolean {
+  const value = Object.hasOwn(object, name) ? object[name] : false;
+  if (typeof value !== 'boolean') throw invalid(`Field "${name}" is neither true nor false`);
   return value;
 }
 

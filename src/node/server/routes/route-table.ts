@@ -11,6 +11,7 @@ import type { MetricsText } from './health-routes.ts';
 import { healthRoutes } from './health-routes.ts';
 import { unknownPathAnswer, wrongMethodAnswer } from './http-errors.ts';
 import { KV_PREFIX, kvRoutes } from './kv-routes.ts';
+import { memberRoutes } from './member-routes.ts';
 import type { GivenNames } from './origin-check.ts';
 import type { Answer, Route } from './route.ts';
 import { jsonAnswer, rawAnswer } from './route.ts';
@@ -33,6 +34,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...batchRoutes(kv, limits),
     ...scanRoutes(kv),
     ...adminRoutes(admin),
+    ...memberRoutes(admin),
     ...healthRoutes(options),
   ];
   return [...routes, ...aboutRoutes(routes)];

@@ -1,0 +1,94 @@
+// Requests that change Prophet's membership (ADR 0041). They respond with 202 once Prophet has
+// committed the request; `GET /v1/cluster` shows the progress.
+
+import { MatrixError } from '../../../kernel/errors.ts';
+import { NODE_NAME, readHostPort } from '../../../kernel/node-names.ts';
+import { formatHostPort } from '../../../kernel/quantity.ts';
+import type { AdminService } from '../../routing/services.ts';
+import { allowFields, flagField, parseJsonObject, stringField } from './json-body.ts';
+import { type Answer, jsonAnswer, type Route, type RouteRequest } from './route.ts';
+
+const BODY_BYTES_MAX = 4096;
+/** The limit of DNS. */
+const HOST_LENGTH_MAX = 253;
+
+export function memberRoutes(admin: AdminService): Route[] {
+  return [
+    {
+      method: 'POST',
+      path: '/v1/prophet/members',
+      summary: 'Adds a member to Prophet: {"name":"node3","address":"10.0.0.4:9080"}',
+      kind: 'write',
+      bodyBytesMax: BODY_BYTES_MAX,
+      query: [],
+      handle: (request) => add(admin, request),
+    },
+    {
+      method: 'DELETE',
+      path: '/v1/prophet/members/{name}',
+      summary: 'Removes a member from Prophet',
+      kind: 'write',
+      bodyBytesMax: 0,
+      query: ['id'],
+      handle: (request) => retire('remove', { admin, request }),
+    },
+    {
+      method: 'POST',
+      path: '/v1/prophet/members/{name}/replace',
+      summary: 'Lets a Prophet member that lost its disk join again under a new id',
+      kind: 'write',
+      bodyBytesMax: BODY_BYTES_MAX,
+      query: ['id'],
+      handle: (request) => retire('replace', { admin, request }),
+    },
+  ];
+}
+
+async function add(admin: AdminService, request: RouteRequest): Promise<Answer> {
+  const body = parseJsonObject(request.body);
+  allowFields(body, ['name', 'address', 'force']);
+  const name = checkName(stringField(body, 'name'));
+  const address = normalizeAddress(stringField(body, 'address'));
+  const isForced = flagField(body, 'force');
+  await admin.changeMember({ action: 'add', name, address, isForced }, request.context);
+  return jsonAnswer({ action: 'add', name, address }, 202);
+}
+
+async function retire(
+  action: 'remove' | 'replace',
+  { admin, request }: { readonly admin: AdminService; readonly request: RouteRequest },
+): Promise<Answer> {
+  const name = checkName(request.params['name'] ?? '');
+  // An id in the body would be ignored, and the request could then hit the member's successor.
+  if (request.body.length > 0) allowFields(parseJsonObject(request.body), []);
+  const id = request.query.integer('id');
+  if (id === 0) throw invalid('Parameter id is 0, ids begin at 1');
+  await admin.changeMember({ action, name, id }, request.context);
+  return jsonAnswer({ action, name }, 202);
+}
+
+function checkName(name: string): string {
+  if (NODE_NAME.test(name)) return name;
+  throw invalid(
+    `${JSON.stringify(name)} is not a node name: use at most 63 letters, digits, dots and ` +
+      'dashes, such as node3',
+  );
+}
+
+function normalizeAddress(text: string): string {
+  const parsed = readHostPort(text.trim());
+  if (parsed === undefined || parsed.host.length > HOST_LENGTH_MAX) {
+    throw invalid(
+      `${JSON.stringify(text)} is not an address: use HOST:PORT with the node's peer port, ` +
+        'such as 10.0.0.4:9080',
+    );
+  }
+  if (parsed.host === '0.0.0.0' || parsed.host === '::') {
+    throw invalid(`${text} reaches no particular node: use an address that other nodes can call`);
+  }
+  return formatHostPort(parsed);
+}
+
+function invalid(text: string): MatrixError {
+  return new MatrixError('INVALID_ARGUMENT', text);
+}
