@@ -330,7 +330,7 @@ spec:
                 persistentVolumeClaimRetentionPolicy:
                   type: object
                   default: {whenDeleted: Retain, whenScaled: Delete}
-                  description: What becomes of volumes, in the words of a StatefulSet.
+                  description: Whether PVCs are deleted with the cluster, and after a scale-in has drained their stores.
                   properties:
                     whenDeleted: {type: string, enum: [Retain, Delete], default: Retain}
                     whenScaled: {type: string, enum: [Retain, Delete], default: Delete}
@@ -347,7 +347,7 @@ spec:
                 paused:
                   type: boolean
                   default: false
-                  description: The operator looks and reports, but changes nothing.
+                  description: The operator only reports, and makes no change except those that keep PVCs from being deleted.
             status:
               type: object
               properties:
