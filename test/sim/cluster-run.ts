@@ -1,12 +1,14 @@
 // One run of a cluster of real nodes: what the test, the command line and a search for bugs share,
 // so that a seed means the same run everywhere.
 
-import { between, chance, SeededRandom } from '../../src/kernel/random.ts';
+import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
+import type { Deployment } from './deployment.ts';
 import { inspectDisks } from './disk-inspection.ts';
 import { maySpareDisk, maySpareRecords } from './disk-losses.ts';
 import type { MayLose } from './fault-injector.ts';
-import type { PlannedFault } from './faults.ts';
+import type { FaultKind, PlannedFault } from './faults.ts';
 import { drawBatchPercent, drawLoad, drawRestMs } from './load.ts';
+import { maySpareMember, maySpareProphetRecords } from './member-losses.ts';
 import {
   drawQuietTicks,
   drawSettings,
@@ -33,6 +35,12 @@ const CLIENTS = 10;
 const KEYS = [2, 5, 12];
 const SCAN_PERCENT = 5;
 
+/** Where members change, only their administrator destroys disks: it knows when it may. */
+const DISK_LOSSES: readonly FaultKind[] = ['lose', 'wipe', 'flip-bit', 'put-back'];
+const MEMBER_CHANGES_MS = 40_000;
+/** Clients cost most of the time of a run, and Prophet's members do not serve them. */
+const MEMBER_CHANGES_CLIENTS = 3;
+
 /** What is the same in all runs. */
 export const EVERY_RUN = {
   prophets: PROPHETS,
@@ -52,14 +60,24 @@ export const DAMAGE = maySpareRecords({ prophets: PROPHETS, maxReplicas: MAX_REP
 /** One run as its seed draws it, or with less than that. Throws SimulationFailure. */
 export function runCluster(seed: number, reduction: Reduction = {}): Promise<SimulationReport> {
   const drawn = reduction.wipes === true ? withWipes(drawRun(seed)) : drawRun(seed);
+  return runDrawn(seed, drawn, reduction);
+}
+
+/** What the seed draws, in a cluster whose members of Prophet change. Throws SimulationFailure. */
+export function runMemberChanges(seed: number): Promise<SimulationReport> {
+  return runDrawn(seed, withMemberChanges(drawRun(seed), new SeededRandom(~seed)), {});
+}
+
+function runDrawn(seed: number, drawn: DrawnRun, reduction: Reduction): Promise<SimulationReport> {
   const run = reduceRun(drawn, reduction);
-  const { settings, errands, nodes, clients, keys, load, programs, faultsMs } = run;
+  const { settings, errands, founders, nodes, clients, keys, load, programs, faultsMs } = run;
+  const deployment = founders === undefined ? undefined : deploymentOf(nodes, founders);
   return simulate({
     ...EVERY_RUN,
     seed,
     nodes: drawn.nodes,
     absent: drawn.nodes.slice(nodes.length),
-    makeNode: makeRealNode(settings),
+    makeNode: makeRealNode(settings, deployment),
     faultsMs: drawn.faultsMs,
     faultsEndMs: faultsMs,
     clients,
@@ -70,9 +88,15 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
     mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings) : undefined,
     // Damage that nobody reads stays: only where replicas are compared is there none in the end.
     mayDamage: settings.hashCheckIntervalMs > 0 ? DAMAGE : undefined,
+    ...(deployment && {
+      ...{ deployment, prophets: deployment.candidates },
+      ...{ mayLose: maySpareMember(MAX_REPLICAS), mayDamage: maySpareProphetRecords },
+    }),
     plan: (plan) => {
       const wipes = reduction.wipes === true ? drawWipes(seed, drawn) : [];
-      const faults = [...plan.faults, ...wipes];
+      const faults = [...plan.faults, ...wipes].filter(
+        ({ fault }) => deployment === undefined || !DISK_LOSSES.includes(fault.type),
+      );
       return reducePlan({ ...plan, faults }, { reduction, nodes });
     },
     errands,
@@ -80,6 +104,7 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
       ...settings,
       ...errands,
       ...load,
+      founders,
       clients,
       keys,
       programs,
@@ -88,13 +113,33 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
   });
 }
 
+function deploymentOf(nodes: readonly string[], founders: number): Deployment {
+  const candidates = nodes.slice(0, FIVE.length);
+  return { candidates, listed: candidates.slice(0, founders), isJoining: false };
+}
+
+/** No store is drained: an administrator who does both at once could destroy a needed disk. */
+function withMemberChanges(run: DrawnRun, random: Random): DrawnRun {
+  const nodes = run.nodes === SIX ? SIX : FIVE;
+  return {
+    ...run,
+    nodes,
+    founders: chance(random, 1, 2) ? 1 : PROPHETS.length,
+    settings: { ...run.settings, drains: false, releases: 'current' },
+    errands: { ...run.errands, drains: false },
+    clients: MEMBER_CHANGES_CLIENTS,
+    faultsMs: MEMBER_CHANGES_MS,
+  };
+}
+
 /**
  * A disk may only be lost where another store can take its replicas. The runs are short: many begin
  * anew.
  */
 function withWipes(run: DrawnRun): DrawnRun {
   const nodes = run.nodes.length > MAX_REPLICAS ? run.nodes : FOUR;
-  return { ...run, nodes, faultsMs: WIPES_RUN_MS };
+  const settings = { ...run.settings, releases: USUAL_SETTINGS.releases };
+  return { ...run, settings, nodes, founders: undefined, faultsMs: WIPES_RUN_MS };
 }
 
 /** From chance of their own, so that all else stays as the seed draws it. */
@@ -122,5 +167,9 @@ function drawRun(seed: number): DrawnRun {
   const load = { ...steady, restMs, batchPercent: drawBatchPercent(random) };
   const programs = chance(random, 1, 2);
   const settings = { ...drawn, rolesApart: nodes === SIX, quietTicks, zones: drawZones(random) };
-  return { settings, errands, nodes, clients: CLIENTS, keys, load, programs, faultsMs };
+  const run = { settings, errands, nodes, clients: CLIENTS, keys, load, programs, faultsMs };
+  if (chance(random, 1, 6)) return withMemberChanges(run, random);
+  if (!chance(random, 1, 4)) return run;
+  // A store that has never registered may be left behind by an upgrade, so all must be members.
+  return { ...run, settings: { ...settings, releases: nodes === THREE ? 'upgraded' : 'reverted' } };
 }

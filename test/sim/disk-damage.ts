@@ -46,7 +46,7 @@ export async function findAllDamage(disks: ReadonlyMap<string, Engine>): Promise
   return damages;
 }
 
-/** A damaged member of Prophet is never replaced: what is left of it stays. */
+/** What is left of a corrupt member of Prophet stays until somebody replaces it. */
 export function isMemberOut(disk: Engine): boolean {
   return disk.get(quarantineKey(PROPHET_SHARD)) !== undefined;
 }

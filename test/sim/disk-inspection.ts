@@ -17,7 +17,7 @@ import { PROPHET_SHARD, type ReplicaId, type ShardId } from '../../src/kernel/id
 import type { ProphetState } from '../../src/node/prophet/state/command-checks.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
 import type { StoreRecord } from '../../src/node/prophet/state/records.ts';
-import { type ShardMeta, sameEpoch } from '../../src/node/shard/model/shard-meta.ts';
+import { replicaById, type ShardMeta, sameEpoch } from '../../src/node/shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../src/node/shard/model/state-ranges.ts';
 import {
   decodeApplyState,
@@ -74,6 +74,8 @@ export function inspectDisks(options: { readonly maxReplicas: number }): Inspect
         shards.set(replica.meta.id, [...others, replica]);
       }
     }
+    const members = checkMembers(prophet, shards.get(PROPHET_SHARD) ?? []);
+    if (members.type !== 'good') return members;
     for (const replicas of shards.values()) {
       const inspection = compareReplicas(replicas, options.maxReplicas);
       if (inspection.type !== 'good') return inspection;
@@ -176,7 +178,7 @@ function compareReplicas(replicas: readonly StoredReplica[], maxReplicas: number
       return wrong(`The metas differ at index ${first.applied}: ${both}`);
     }
   }
-  // Prophet's members are configured: a lost one is not made anew.
+  // A lost member of Prophet is only replaced on request: see `checkMembers`.
   if (id === PROPHET_SHARD) return GOOD;
   const wanted = first.meta.replicas.map(({ replicaId }) => replicaId).sort();
   const stored = replicas.map(({ replicaId }) => replicaId).sort();
@@ -188,6 +190,21 @@ function compareReplicas(replicas: readonly StoredReplica[], maxReplicas: number
     return unfinished(`Shard ${id} has ${voters} voters of ${wanted.length} replicas`);
   }
   return GOOD;
+}
+
+/** Once the membership has changed, exactly its members have a replica, and all of them vote. */
+function checkMembers(
+  { membership }: ProphetState,
+  replicas: readonly StoredReplica[],
+): Inspection {
+  if (membership === undefined) return GOOD;
+  const wanted = membership.members.map(({ name, replicaId }) => `${name} is voter ${replicaId}`);
+  const stored = replicas.map(({ machine, replicaId, meta }) => {
+    const role = meta.replicas.length === wanted.length ? replicaById(meta, replicaId)?.role : '?';
+    return `${machine} is ${role} ${replicaId}`;
+  });
+  if (wanted.toSorted().join() === stored.toSorted().join()) return GOOD;
+  return unfinished(`In Prophet ${stored.join(', ')} instead of ${wanted.join(', ')}`);
 }
 
 /** What both logs hold below the applied index was decided once and for all. */

@@ -41,6 +41,8 @@ export interface FaultInjectorOptions {
   readonly machines: ReadonlyMap<string, Machine>;
   /** The members of Prophet. */
   readonly prophets: readonly string[];
+  /** A member that has lost its disk is restarted until somebody has replaced it. */
+  readonly areMembersReplaced: boolean;
   readonly network: SimulatedNetwork;
   readonly wires: MemoryNetwork;
   readonly lookout: Lookout;
@@ -53,6 +55,8 @@ export interface FaultInjectorOptions {
   readonly onRestored: OlderCopiesOptions['onRestored'];
 }
 
+export type DiskHarm = Extract<Fault, { type: 'lose' | 'wipe' | 'flip-bit' }>;
+
 type Aimed = Extract<Fault, { readonly node: Aim }>;
 
 /** How soon a supervisor starts a process again that ended by itself. */
@@ -63,7 +67,7 @@ const LOOKS_MAX = 100;
 
 export class FaultInjector {
   readonly #options: FaultInjectorOptions;
-  readonly #counts = new Map<FaultKind | 'old-disk', number>();
+  readonly #counts = new Map<string, number>();
   /** Members of Prophet whose disk was changed: they may not vote, and end. */
   readonly #forgetful = new Set<string>();
   readonly #oldDisks: OldDisks;
@@ -116,7 +120,9 @@ export class FaultInjector {
     const machine = this.#machine(name);
     if (this.#takeDiskOut(machine, error)) return;
     const isForgotten = error instanceof MatrixError && error.code === 'PRECONDITION_FAILED';
-    if (tellsOfDisk(error)) {
+    const waitsForReplacement =
+      isForgotten && this.#options.areMembersReplaced && this.#counts.has('wipe');
+    if (tellsOfDisk(error) || waitsForReplacement) {
       machine.crash();
       // Also when all is healed by then: nobody else starts it.
       scheduler.after(RESTART_MS, () => machine.start());
@@ -134,6 +140,21 @@ export class FaultInjector {
   takeRetirement(name: string, error: unknown): void {
     const machine = this.#machine(name);
     if (!this.#takeDiskOut(machine, error)) machine.lose();
+  }
+
+  /** Outside the plan. False if the cluster cannot do without what it would destroy. */
+  async harm(fault: DiskHarm & { readonly node: string }): Promise<boolean> {
+    const before = this.#counts.get(fault.type);
+    if (!this.#isOver) await this.#harmDisk(fault, this.#machine(fault.node));
+    return this.#counts.get(fault.type) !== before;
+  }
+
+  restart(name: string, downMs: number): void {
+    this.#crash(this.#machine(name), downMs);
+  }
+
+  count(kind: string): void {
+    this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1);
   }
 
   #takeDiskOut(machine: Machine, error: unknown): boolean {
@@ -309,10 +330,7 @@ export class FaultInjector {
   }
 
   /** Only where the others can do without what it takes. */
-  async #harmDisk(
-    fault: Extract<Fault, { type: 'lose' | 'wipe' | 'flip-bit' }>,
-    machine: Machine,
-  ): Promise<void> {
+  async #harmDisk(fault: DiskHarm, machine: Machine): Promise<void> {
     const { machines, mayLose, mayDamage } = this.#options;
     const { name: victim } = machine;
     // A member of Prophet that has lost its disk is there for a while only.
@@ -349,6 +367,7 @@ export class FaultInjector {
     this.#oldDisks.wiped(machine);
     onWiped(machine.name);
     scheduler.after(this.#isOver ? 0 : downMs, () => machine.start());
+    if (this.#options.areMembersReplaced) return;
     if (prophets.includes(machine.name)) this.#forgetful.add(machine.name);
     else if (returnsMs !== undefined) {
       this.#later(downMs + returnsMs, () => this.#oldDisks.bringBack(machine));
@@ -396,7 +415,7 @@ export class FaultInjector {
 
   #count(kind: FaultKind | 'old-disk', text: string): void {
     this.#options.scheduler.record(text);
-    this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1);
+    this.count(kind);
   }
 
   #later(delayMs: number, action: () => void): void {

@@ -2,6 +2,10 @@
 // production over a simulated wire. Nothing of the node itself is replaced.
 
 import { sleep } from '../../src/kernel/clock.ts';
+import {
+  FIRST_CLUSTER_VERSION,
+  SUPPORTED_CLUSTER_VERSION,
+} from '../../src/kernel/cluster-version.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { chance, fork, type Random } from '../../src/kernel/random.ts';
 import { build, type Node } from '../../src/node/node.ts';
@@ -9,6 +13,7 @@ import type { NodeConfig } from '../../src/node/node-config.ts';
 import type { AdminService, KvService } from '../../src/node/routing/services.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { NodeTransport } from '../../src/node/transport/node-transport.ts';
+import type { Deployment } from './deployment.ts';
 import { lossyTransport } from './lossy-transport.ts';
 import type { MakeNode, NodePorts, SimulatedNode } from './machine.ts';
 import { recordingObserver } from './recording-observer.ts';
@@ -32,6 +37,11 @@ export interface ClusterSettings {
   readonly quietTicks: number;
   /** The nodes stand in so many zones, in turn, on two hosts each; none have a place when 0. */
   readonly zones: number;
+  /**
+   * `upgraded`: nodes start with a release of the first cluster version, until they are upgraded.
+   * `reverted`: every second upgrade goes back to that release, and one member never leaves it.
+   */
+  readonly releases: 'current' | 'upgraded' | 'reverted';
   /** In place of the usual ones: after a recovery. */
   readonly cluster?: { readonly clusterId: string; readonly prophets: readonly string[] };
 }
@@ -63,6 +73,7 @@ export const USUAL_SETTINGS: ClusterSettings = {
   hashCheckIntervalMs: 0,
   quietTicks: 60,
   zones: 0,
+  releases: 'current',
 };
 
 /** One entry is always sent and applied, however large. */
@@ -79,6 +90,7 @@ export function drawSettings(random: Random): ClusterSettings {
     hashCheckIntervalMs: drawOne(random, HASH_CHECKS_MS, hashCheckIntervalMs),
     quietTicks,
     zones: USUAL_SETTINGS.zones,
+    releases: USUAL_SETTINGS.releases,
   };
 }
 
@@ -90,20 +102,23 @@ export function drawQuietTicks(random: Random): number {
   return drawOne(random, SLEEPY_TICKS, USUAL_SETTINGS.quietTicks);
 }
 
-export function makeRealNode(settings: ClusterSettings): MakeNode {
-  return (ports) => new RealNode(ports, settings);
+/** Without a deployment Prophet's members are fixed. */
+export function makeRealNode(settings: ClusterSettings, deployment?: Deployment): MakeNode {
+  return (ports) => new RealNode(ports, settings, configOf(ports, settings, deployment));
 }
 
 class RealNode implements SimulatedNode {
   readonly kv: KvService;
   readonly #ports: NodePorts;
   readonly #settings: ClusterSettings;
+  readonly #config: NodeConfig;
   #node: Node | undefined;
   #isStarted = false;
   #isClosing = false;
   readonly #inFlight = new Set<Promise<unknown>>();
 
-  constructor(ports: NodePorts, settings: ClusterSettings) {
+  constructor(ports: NodePorts, settings: ClusterSettings, config: NodeConfig) {
+    this.#config = config;
     this.#ports = ports;
     this.#settings = settings;
     this.kv = {
@@ -120,7 +135,7 @@ class RealNode implements SimulatedNode {
     const { clock, diskSpace, openEngine, lossiness, name, wire } = this.#ports;
     const random = fork(this.#ports.random);
     const observer = recordingObserver(this.#ports);
-    const config = configOf(this.#ports, this.#settings);
+    const config = this.#config;
     const transport = new NodeTransport({
       wire,
       clock,
@@ -130,6 +145,7 @@ class RealNode implements SimulatedNode {
       listenAddress: name,
       address: name,
       prophetMembers: config.prophetMembers,
+      supportedVersion: config.supportedVersion,
     });
     const node = await build(
       {
@@ -197,21 +213,28 @@ class RealNode implements SimulatedNode {
   }
 }
 
-function configOf({ name, names, version }: NodePorts, settings: ClusterSettings): NodeConfig {
+function configOf(
+  ports: NodePorts,
+  settings: ClusterSettings,
+  deployment?: Deployment,
+): NodeConfig {
+  const { name, names, version } = ports;
   const { clusterId, prophets } = settings.cluster ?? {
     clusterId: CLUSTER_ID,
     prophets: PROPHETS.filter((prophet) => names.includes(prophet)),
   };
-  const isProphet = prophets.includes(name);
+  const { candidates = prophets, listed = prophets, isJoining = false } = deployment ?? {};
+  const isProphet = candidates.includes(name);
   // A run that was reduced may have too few nodes for it.
   const isApart = settings.rolesApart && names.length >= PROPHETS.length + MAX_REPLICAS;
   return {
     name,
     clusterId,
-    roles: { isProphet, isData: !(isProphet && isApart) },
+    roles: { isProphet, isData: !(prophets.includes(name) && isApart) },
     advertise: name,
     httpAdvertise: name,
-    prophetMembers: prophets.map((member) => ({ name: member, address: member })),
+    prophetMembers: listed.map((member) => ({ name: member, address: member })),
+    isJoining: isJoining || !listed.includes(name),
     maxReplicas: MAX_REPLICAS,
     bootstrapExpect: MAX_REPLICAS,
     shardCapacityBytes: settings.shardCapacityBytes,
@@ -230,7 +253,16 @@ function configOf({ name, names, version }: NodePorts, settings: ClusterSettings
     requestsMax: 8192,
     valueBytesMax: 2 ** 20,
     version,
+    supportedVersion: isOldRelease(ports, settings)
+      ? FIRST_CLUSTER_VERSION
+      : SUPPORTED_CLUSTER_VERSION,
   };
+}
+
+function isOldRelease({ name, version }: NodePorts, { releases }: ClusterSettings): boolean {
+  const major = Number.parseInt(version, 10);
+  if (releases === 'reverted') return name === PROPHETS.at(-1) || major % 2 === 1;
+  return releases === 'upgraded' && major === 1;
 }
 
 function labelsOf(position: number, zones: number): NodeConfig['labels'] {

@@ -27,6 +27,8 @@ export interface Reduction {
 export interface DrawnRun {
   readonly settings: ClusterSettings;
   readonly errands: Errands;
+  /** With how many members Prophet starts in a run that changes them; absent in other runs. */
+  readonly founders?: number | undefined;
   readonly nodes: readonly string[];
   readonly clients: number;
   readonly keys: number;
@@ -57,6 +59,8 @@ const MOVES = {
   'one-by-one': (run) => withSetting(run, 'oneByOne'),
   sleep: (run) => withSetting(run, 'quietTicks'),
   zones: (run) => withSetting(run, 'zones'),
+  'member-changes': (run) => ({ ...run, founders: undefined }),
+  'old-releases': (run) => withSetting(run, 'releases'),
 } satisfies Record<string, (run: DrawnRun) => DrawnRun>;
 type Move = keyof typeof MOVES;
 

@@ -10,7 +10,7 @@ import { CALM_NETWORK, NOTHING_LOST } from './fault-plan.ts';
 import type { Fault, PlannedFault } from './faults.ts';
 import { STEADY } from './load.ts';
 import type { Lossiness } from './lossy-transport.ts';
-import { makeRealNode, USUAL_SETTINGS } from './real-node.ts';
+import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './real-node.ts';
 import { type RunSeen, type SimulationReport, simulate } from './simulation.ts';
 import { THREE } from './topologies.ts';
 
@@ -31,6 +31,8 @@ export interface Scene {
   readonly drains?: boolean;
   /** See ClusterSettings. */
   readonly oneByOne?: boolean;
+  /** See ClusterSettings. */
+  readonly releases?: ClusterSettings['releases'];
   readonly keys?: number;
   readonly clients?: number;
   /** Longest pause of a client between two calls. */
@@ -117,6 +119,7 @@ export function simulateScene(scene: Scene): Promise<SimulationReport> {
       rolesApart: scene.rolesApart ?? false,
       zones: scene.zones ?? 0,
       oneByOne: scene.oneByOne ?? false,
+      releases: scene.releases ?? 'current',
     }),
     keys,
     scanPercent: scene.scanPercent ?? 0,

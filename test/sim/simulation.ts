@@ -1,16 +1,18 @@
 // One whole run of one seed: nodes and clients under faults, then a calm end in which everybody
 // must be served again within bounded time, then the judgement over the history.
 
-import { fork, SeededRandom } from '../../src/kernel/random.ts';
+import { fork, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { History, type Operation } from '../../src/verify/history.ts';
 import { checkLinearizable } from '../../src/verify/linearizable.ts';
 import { Administrator, type Errands } from './administrator.ts';
+import type { Deployment } from './deployment.ts';
 import type { MayDamage, MayLose } from './fault-injector.ts';
 import { describePlan, drawPlan, type RunPlan } from './fault-plan.ts';
 import { InvariantViolation } from './invariants/violation.ts';
 import { type Load, STEADY } from './load.ts';
 import type { MakeNode } from './machine.ts';
+import { MemberAdministrator } from './member-administrator.ts';
 import { Scheduler } from './scheduler.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 import { Workload } from './workload.ts';
@@ -47,6 +49,8 @@ export interface SimulationOptions {
   /** Which records of a disk may be damaged; none if left out. */
   readonly mayDamage?: MayDamage | undefined;
   readonly errands?: Errands;
+  /** Of `makeNode`. With it, an administrator changes Prophet's members throughout the run. */
+  readonly deployment?: Deployment | undefined;
   /** What is made of the plan that is drawn from the seed: less of it, or another one. */
   readonly plan?: (drawn: RunPlan) => RunPlan;
   /** What else was drawn for this run: printed with the plan. */
@@ -144,7 +148,7 @@ class Simulation {
   readonly #plan: RunPlan;
   readonly #world: World;
   readonly #workload: Workload;
-  readonly #administrator: Administrator;
+  readonly #administrators: (Administrator | MemberAdministrator)[] = [];
 
   constructor(options: SimulationOptions) {
     this.#options = options;
@@ -166,6 +170,7 @@ class Simulation {
       random: fork(random),
       names: nodes.filter((name) => !absent.includes(name)),
       prophets: prophets.filter((name) => !absent.includes(name)),
+      areMembersReplaced: options.deployment !== undefined,
       plan: this.#plan,
       makeNode,
       mayLose,
@@ -173,14 +178,7 @@ class Simulation {
     });
     const clock = new SimulatedClock({ scheduler });
     const targets = this.#world.targets();
-    this.#administrator = new Administrator({
-      random: fork(random),
-      clock,
-      targets,
-      errands: options.errands ?? { transfers: false, drains: false },
-      record: (line) => scheduler.record(line),
-      onBug: (error) => scheduler.fail(error),
-    });
+    this.#hireAdministrators(fork(random), clock);
     const calls = fork(random);
     const called = targets.filter(({ name }) => options.called?.includes(name) ?? true);
     const programs = options.programs === true ? this.#world.startPrograms(fork(random)) : [];
@@ -201,17 +199,33 @@ class Simulation {
     });
   }
 
+  #hireAdministrators(random: Random, clock: SimulatedClock): void {
+    const { errands = { transfers: false, drains: false }, deployment } = this.#options;
+    const world = this.#world;
+    const common = {
+      clock,
+      record: (line: string) => this.#scheduler.record(line),
+      onBug: (error: unknown) => this.#scheduler.fail(error),
+    };
+    const targets = world.targets();
+    this.#administrators.push(new Administrator({ ...common, random, targets, errands }));
+    if (deployment === undefined) return;
+    const own = { random: fork(random), world, deployment };
+    this.#administrators.push(new MemberAdministrator({ ...common, ...own }));
+  }
+
   async run(): Promise<SimulationReport> {
     const seen = { scheduler: this.#scheduler, world: this.#world, history: this.#history };
     this.#options.onBegin?.(seen);
     this.#world.start();
     this.#workload.start();
-    this.#administrator.start();
+    for (const administrator of this.#administrators) administrator.start();
     await this.#advance({ untilMs: this.#options.faultsEndMs ?? this.#options.faultsMs });
     const recoveryMs = await this.#recover();
     this.#workload.stop();
     const endMs = this.#scheduler.now() + this.#options.calmMsMax;
-    const until = (): boolean => this.#workload.isDone() && this.#administrator.isDone();
+    const until = (): boolean =>
+      this.#workload.isDone() && this.#administrators.every((one) => one.isDone());
     const isDone = await this.#advance({ untilMs: endMs, until });
     if (!isDone) throw this.#failure('not-live', 'A client never got an end of its call');
     this.#judge();
@@ -222,7 +236,7 @@ class Simulation {
   async #recover(): Promise<number> {
     const healedMs = this.#scheduler.now();
     this.#world.heal();
-    this.#administrator.leave();
+    for (const administrator of this.#administrators) administrator.leave();
     this.#workload.resetStreaks();
     const isServed = await this.#advance({
       untilMs: healedMs + this.#options.calmMsMax,

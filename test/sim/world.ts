@@ -4,7 +4,7 @@
 import { between, fork, type Random } from '../../src/kernel/random.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { MemoryNetwork } from '../../src/node/transport/memory/memory-wire.ts';
-import { FaultInjector, type MayDamage, type MayLose } from './fault-injector.ts';
+import { type DiskHarm, FaultInjector, type MayDamage, type MayLose } from './fault-injector.ts';
 import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from './fault-plan.ts';
 import { Invariants } from './invariants/invariants.ts';
 import { Lookout } from './lookout.ts';
@@ -22,6 +22,8 @@ export interface WorldOptions {
   readonly names: readonly string[];
   /** The members of Prophet among them; none when left out. */
   readonly prophets?: readonly string[];
+  /** Somebody replaces a member of Prophet that has lost its disk. */
+  readonly areMembersReplaced?: boolean;
   readonly plan: RunPlan;
   readonly makeNode: MakeNode;
   /**
@@ -70,6 +72,7 @@ export class World {
       scheduler,
       machines: this.#machines,
       prophets,
+      areMembersReplaced: options.areMembersReplaced ?? false,
       network: this.#network,
       wires,
       lookout: this.lookout,
@@ -86,6 +89,20 @@ export class World {
   /** How many faults of each kind were carried out so far. */
   faultsInjected(): Readonly<Record<string, number>> {
     return this.#faults.counts();
+  }
+
+  /** Outside the plan. False if the cluster cannot do without what it would destroy. */
+  harm(fault: DiskHarm & { readonly node: string }): Promise<boolean> {
+    return this.#faults.harm(fault);
+  }
+
+  restart(name: string, downMs: number): void {
+    this.#faults.restart(name, downMs);
+  }
+
+  /** Counts an event of this kind among the faults. */
+  count(kind: string): void {
+    this.#faults.count(kind);
   }
 
   start(): void {

@@ -2,13 +2,13 @@
 // can still be replaced, until an entry of the leader's own term lies behind it (Raft 5.4.2, figure
 // 8).
 //
-// Relies on groups of more than one voter: there, what a leader has committed it has sent to
-// somebody. Only appends say how far a leader has committed: a heartbeat names no more than its
-// receiver has.
+// A leader has sent what it commits to somebody, unless it is the only voter: then nothing on its
+// disk can be replaced. Only appends say how far a leader has committed: a heartbeat names no more
+// than its receiver has.
 
 import type { LogIndex, ShardId, Term } from '../../../src/kernel/ids.ts';
 import type { AppendRequest } from '../../../src/node/raft/messages.ts';
-import type { WriteSeen } from './stored-machine.ts';
+import type { StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
 interface Commits {
@@ -25,8 +25,9 @@ export class CommitTerms {
   written({ machine, before }: WriteSeen): void {
     for (const shardId of before.keys()) {
       const commits = this.#commits(shardId);
-      const { commit = 0 } = machine.shards.get(shardId)?.hardState ?? {};
-      commits.known = Math.max(commits.known, commit);
+      const shard = machine.shards.get(shardId);
+      const safe = shard !== undefined && isOnlyVoter(shard) ? shard.log.keys() : [];
+      commits.known = Math.max(commits.known, shard?.hardState?.commit ?? 0, ...safe);
     }
   }
 
@@ -52,4 +53,9 @@ export class CommitTerms {
     }
     return commits;
   }
+}
+
+function isOnlyVoter({ meta: record }: StoredShard): boolean {
+  const voters = record?.meta.replicas.filter(({ role }) => role === 'voter') ?? [];
+  return voters.length === 1 && voters[0]?.replicaId === record?.replicaId;
 }

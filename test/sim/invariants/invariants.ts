@@ -13,6 +13,7 @@ import { ForgottenVotes } from './forgotten-votes.ts';
 import { checkHardStates } from './hard-states.ts';
 import { Leaders } from './leaders.ts';
 import { MemberChanges } from './member-changes.ts';
+import { MemberIds } from './member-ids.ts';
 import { checkPromise } from './promises.ts';
 import { Removals } from './removals.ts';
 import { ReplicatedLogs } from './replicated-logs.ts';
@@ -27,6 +28,7 @@ export class Invariants {
   readonly #newest = new Map<string, StoredMachine>();
   readonly #leaders = new Leaders();
   readonly #changes = new MemberChanges();
+  readonly #memberIds = new MemberIds();
   readonly #forgotten = new ForgottenVotes();
   readonly #logs = new ReplicatedLogs();
   readonly #commitTerms = new CommitTerms();
@@ -44,6 +46,7 @@ export class Invariants {
     }
     const seen = machine.write(operations);
     checkHardStates(seen);
+    this.#memberIds.written(seen, operations);
     this.#logs.written(seen);
     this.#commitTerms.written(seen);
     this.#states.written(seen);

@@ -2,7 +2,7 @@
 // meet them. All that they do is legal: a node without a bug passes every one.
 
 import { between, type Random, SeededRandom } from '../../../src/kernel/random.ts';
-import { runCluster } from '../cluster-run.ts';
+import { runCluster, runMemberChanges } from '../cluster-run.ts';
 import type { Fault, PlannedFault } from '../faults.ts';
 import { type Scene, simulateScene } from '../scene.ts';
 import type { SimulationReport } from '../simulation.ts';
@@ -278,15 +278,23 @@ const AMBUSHES = {
     fromMs: 3_000,
     gapMsMax: 4_000,
   },
+  /** Upgrades that never reach the last member, and are reverted. */
+  'reverted-upgrades': {
+    scene: { nodes: FOUR, releases: 'reverted', keys: 2, clients: 2, faultsMs: 8_000 },
+    strikes: [[{ type: 'upgrade', downMs: 200 }]],
+    fromMs: 1_500,
+    gapMsMax: 4_000,
+  },
 } satisfies Readonly<Record<string, Ambush>>;
 
-export type AmbushName = keyof typeof AMBUSHES;
+export type AmbushName = keyof typeof AMBUSHES | 'member-changes';
 
-export const AMBUSH_NAMES = Object.keys(AMBUSHES) as readonly AmbushName[];
+export const AMBUSH_NAMES = [...Object.keys(AMBUSHES), 'member-changes'] as readonly AmbushName[];
 
 /** The ambush as this seed lays it, or all that the seed draws. Throws SimulationFailure. */
 export function runAmbush(name: AmbushName | undefined, seed: number): Promise<SimulationReport> {
   if (name === undefined) return runCluster(seed);
+  if (name === 'member-changes') return runMemberChanges(seed);
   const ambush: Ambush = AMBUSHES[name];
   return simulateScene({
     ...ambush.scene,

@@ -3,6 +3,7 @@
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
+import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PLACEMENT } from './placement.ts';
 import { SHARDS } from './shards.ts';
@@ -15,6 +16,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISKS,
   ...PLACEMENT,
   ...CLIENTS,
+  ...MEMBERS,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

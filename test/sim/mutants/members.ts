@@ -1,0 +1,76 @@
+// Bugs in the changes of Prophet's membership and of the cluster version.
+
+import type { Mutant } from './mutant.ts';
+
+export const MEMBERS: readonly Mutant[] = [
+  {
+    name: 'member-id-reused',
+    text: 'A new member of Prophet gets the lowest replica id that is not in use',
+    edits: [
+      {
+        file: 'node/prophet/members/member-changes.ts',
+        replace: 'Math.max(nextId, ...members.map((member) => member.replicaId + 1))',
+        by: '[1, 2, 3, 4, 5, 6, 7, 8].find((id) => !members.some((m) => m.replicaId === id))',
+      },
+    ],
+    ambush: 'member-changes',
+    runsMax: 15,
+  },
+  {
+    name: 'second-cluster',
+    text: 'A founder with an empty disk starts a new cluster despite `--join`',
+    edits: [
+      {
+        file: 'node/identity/prophet-start.ts',
+        replace: ' && options.isJoining !== true',
+        by: '',
+      },
+    ],
+    ambush: 'member-changes',
+    runsMax: 30,
+  },
+  {
+    name: 'empty-disk-joins',
+    text: "A node with an empty disk takes up the replica of its name's lost disk",
+    edits: [
+      {
+        file: 'node/identity/prophet-member.ts',
+        replace: 'members.find(({ nonce }) => equalBytes(nonce, identity.nonce))',
+        by: 'members.find((member) => member.name === name && isClaimed(member))',
+      },
+      {
+        file: 'node/cluster/address-book.ts',
+        replace: 'return this.#membership === undefined ||',
+        by: 'return true ||',
+      },
+    ],
+    ambush: 'member-changes',
+    runsMax: 15,
+  },
+  {
+    name: 'member-leaves-early',
+    text: 'A member of Prophet deletes its replica before its removal is committed',
+    edits: [
+      {
+        file: 'node/identity/prophet-member.ts',
+        replace: 'if (own !== undefined) await run(own, options);',
+        by: 'if (own?.isLeaving) await group.leave(); else if (own) await run(own, options);',
+      },
+    ],
+    ambush: 'member-changes',
+    runsMax: 15,
+  },
+  {
+    name: 'version-raised-early',
+    text: 'The cluster version is raised while a member runs an older release',
+    edits: [
+      {
+        file: 'node/prophet/members/version-upgrade.ts',
+        replace: 'if (blockers.length > 0) {',
+        by: 'if (false) {',
+      },
+    ],
+    ambush: 'reverted-upgrades',
+    runsMax: 3,
+  },
+];
