@@ -126,7 +126,9 @@ export class Node {
     this.#introductions = new Introductions({
       ...{ clock, transport, addressBook, identity },
       name: config.name,
-      isMember: () => ports.engine.get(metaKey(PROPHET_SHARD)) !== undefined,
+      isMember: () =>
+        addressBook.memberNamed(config.name) !== undefined &&
+        ports.engine.get(metaKey(PROPHET_SHARD)) !== undefined,
       onLeftBehind: (error) => this.#fatal(error),
     });
 

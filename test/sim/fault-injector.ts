@@ -150,7 +150,17 @@ export class FaultInjector {
   }
 
   restart(name: string, downMs: number): void {
-    this.#crash(this.#machine(name), downMs);
+    const machine = this.#machine(name);
+    machine.crash();
+    this.#options.scheduler.after(downMs, () => machine.start());
+  }
+
+  exchangeDisk(name: string): void {
+    const machine = this.#machine(name);
+    machine.crash();
+    machine.disk.exchange();
+    this.#options.onExchanged(name);
+    machine.start();
   }
 
   count(kind: string): void {

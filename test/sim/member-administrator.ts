@@ -73,7 +73,9 @@ export class MemberAdministrator {
     const outside = deployment.candidates.filter((name) => !staying.some((m) => m.name === name));
     const { name, id } = member;
     const isStable = members.every(({ state, isCaughtUp }) => state === 'voter' && isCaughtUp);
-    if (isStable && members.length >= 3 && chance(random, 2, 3)) await this.#destroy(member);
+    // The only listed founder is the one that could start a second cluster.
+    const victim = members.find((other) => other.name === deployment.listed.join()) ?? member;
+    if (isStable && members.length >= 3 && chance(random, 2, 3)) await this.#destroy(victim);
     else if (member.isUp === false && chance(random, 1, 2)) {
       await this.#change({ action: 'replace', name, id });
     } else if (outside.length > 0 && (staying.length === 1 || chance(random, 3, 5))) {
@@ -86,7 +88,8 @@ export class MemberAdministrator {
   async #destroy({ name, id }: MemberView): Promise<void> {
     const { random, clock, world } = this.#options;
     const downMs = between(random, 1, DOWN_MS_MAX);
-    const isDestroyed = chance(random, 3, 4)
+    const isWiped = chance(random, 3, 4);
+    const isDestroyed = isWiped
       ? await world.harm({ type: 'wipe', node: name, downMs })
       : await world.harm({ type: 'flip-bit', node: name, records: ['prophet'] });
     if (!isDestroyed) return;
@@ -94,6 +97,19 @@ export class MemberAdministrator {
     world.restart(name, downMs);
     while (!(await this.#change({ action: 'replace', name, id }))) await sleep(clock, RETRY_MS);
     while ((await this.#members()).some((other) => other.id === id)) await sleep(clock, RETRY_MS);
+    if (isWiped && chance(random, 1, 2)) await this.#startOnOldDisk(name);
+  }
+
+  /** For a while, and after the new disk has become the member. */
+  async #startOnOldDisk(name: string): Promise<void> {
+    const { random, clock, world } = this.#options;
+    const isPending = (member: MemberView): boolean => member.state === 'pending';
+    while ((await this.#members()).some(isPending)) await sleep(clock, RETRY_MS);
+    if (this.#isLeaving) return;
+    world.exchangeDisk(name);
+    world.count('old-member-disk');
+    await sleep(clock, between(random, 1, DOWN_MS_MAX));
+    world.exchangeDisk(name);
   }
 
   /** False if Prophet rejects it. */

@@ -100,6 +100,11 @@ export class World {
     this.#faults.restart(name, downMs);
   }
 
+  /** Restarts the machine on the disk that was wiped last, or on the one that replaced it. */
+  exchangeDisk(name: string): void {
+    this.#faults.exchangeDisk(name);
+  }
+
   /** Counts an event of this kind among the faults. */
   count(kind: string): void {
     this.#faults.count(kind);

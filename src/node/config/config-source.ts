@@ -3,13 +3,8 @@
 
 import { parseArgs } from 'node:util';
 import { MatrixError } from '../../kernel/errors.ts';
-import {
-  formatSize,
-  type HostPort,
-  parseDuration,
-  parseHostPort,
-  parseSize,
-} from '../../kernel/quantity.ts';
+import { readHostPort } from '../../kernel/node-names.ts';
+import { formatSize, type HostPort, parseDuration, parseSize } from '../../kernel/quantity.ts';
 import { OPTIONS, type Option, type OptionName } from './config-options.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -92,14 +87,6 @@ export class OptionSource {
       refuse(`--${name} ${value} is not an address: use HOST:PORT, such as 127.0.0.1:8080`)
     );
   }
-}
-
-/**
- * A final dot says that a name is whole, as `a.b.svc.cluster.local.` is. It is left out, since
- * addresses are compared as they are written.
- */
-export function readHostPort(text: string): HostPort | undefined {
-  return parseHostPort(text.replace(/(?<=[^.])\.(?=:\d+$)/, ''));
 }
 
 export function readSource(argv: readonly string[], environment: Environment): OptionSource {

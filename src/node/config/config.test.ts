@@ -186,3 +186,11 @@ test('parseConfig() takes variables from a file that was saved on Windows', () =
   const { maxReplicas, http } = parse({ http: undefined }, environment);
   assert.deepEqual([maxReplicas, http.port], [5, 8090]);
 });
+
+test('a member of Prophet that is not listed needs --join', () => {
+  assert.match(
+    refusal(() => parse({ name: 'node7' })),
+    /or --join for a member that is added/,
+  );
+  assert.equal(parse({ name: 'node7' }, { MATRIXKV_JOIN: 'true' }).isJoining, true);
+});

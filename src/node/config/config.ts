@@ -2,16 +2,11 @@
 // wrong and what to write instead. Flags win over MATRIXKV_<NAME> variables, those over defaults.
 
 import type { DiskThresholds } from '../../kernel/disk-level.ts';
+import { NODE_NAME, readHostPort } from '../../kernel/node-names.ts';
 import type { HostPort } from '../../kernel/quantity.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
 import type { OptionName } from './config-options.ts';
-import {
-  type Environment,
-  type OptionSource,
-  readHostPort,
-  readSource,
-  refuse,
-} from './config-source.ts';
+import { type Environment, type OptionSource, readSource, refuse } from './config-source.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 /** `auto` is `pretty` on a terminal and `json` elsewhere. */
@@ -78,7 +73,7 @@ const LABEL = /^[a-z0-9._-]{0,253}$/i;
 /** Throws MatrixError INVALID_ARGUMENT; its `text` is the sentence to print. */
 export function parseConfig(argv: readonly string[], environment: Environment): Config {
   const source = readSource(argv, environment);
-  const name = source.matching('name', /^[a-z0-9](?:[a-z0-9.-]{0,61}[a-z0-9])?$/i, 'node0');
+  const name = source.matching('name', NODE_NAME, 'node0');
   const roles = readRoles(source);
   const prophetMembers = readProphetMembers(source);
   const ownMember = prophetMembers.find((member) => member.name === name);

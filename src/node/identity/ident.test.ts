@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EMPTY } from '../../kernel/bytes.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { SeededRandom } from '../../kernel/random.ts';
-import { CorruptRecordError, sealRecord } from '../storage/checksum.ts';
+import { CorruptRecordError, openRecord, sealRecord } from '../storage/checksum.ts';
 import { identKey } from '../storage/keys.ts';
 import { lossRecord } from '../storage/loss-record.ts';
 import { MemoryEngine, MemoryState } from '../storage/memory-engine.ts';
@@ -108,4 +108,17 @@ test('a directory of a recovered cluster says what the cluster is called now', a
   const engine = new MemoryEngine();
   await openIdent(engine, owner(1, { clusterId: 'one-recovered-2' }));
   await assert.rejects(openIdent(engine, owner()), /--cluster-id one-recovered-2/);
+});
+
+test('a directory keeps format 3 until it stores a cluster version, which a release must support', async () => {
+  const engine = new MemoryEngine();
+  const first = await openIdent(engine, owner());
+  assert.equal(openRecord(identKey(), encodeIdent(first)).version, 3);
+  const member = { replicaId: 9, name: 'a', address: 'a:1', nonce: first.nonce, isLeaving: false };
+  const facts = { clusterVersion: 2, membership: { revision: 4, members: [member] } };
+  const value = encodeIdent({ ...first, facts });
+  assert.equal(openRecord(identKey(), value).version, 4);
+  await engine.write([{ type: 'put', key: identKey(), value }]);
+  await assert.rejects(openIdent(engine, { ...owner(), supportedVersion: 1 }), /has version 2/);
+  assert.deepEqual((await openIdent(engine, owner())).facts, facts);
 });

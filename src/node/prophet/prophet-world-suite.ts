@@ -126,7 +126,7 @@ export class Setting {
   readonly gauges = new Map<string, number>();
   readonly prophet: Prophet;
 
-  constructor(changes: Partial<ProphetConfig> = {}) {
+  constructor(changes: Partial<ProphetConfig> = {}, local = LOCAL) {
     this.prophet = new Prophet({
       clock: this.clock,
       observer: {
@@ -142,7 +142,7 @@ export class Setting {
       machine: this.machine,
       config: { ...DEFAULT_PROPHET_CONFIG, storeDownMs: 20_000, prepareMs: 5_000, ...changes },
       clusterId: 'c1',
-      local: LOCAL,
+      local,
     });
   }
 

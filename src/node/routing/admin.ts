@@ -119,7 +119,13 @@ export class Admin implements AdminService {
             isForced: false,
             replicaId: change.id ?? (await this.#idOf(name, context)),
           };
-    await this.#options.prophet.changeMember({ action, name, ...request }, context.deadline);
+    try {
+      await this.#options.prophet.changeMember({ action, name, ...request }, context.deadline);
+    } catch (error) {
+      if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
+      const text = 'A member of Prophet runs an older release: upgrade all nodes first';
+      throw new MatrixError('PRECONDITION_FAILED', text, { retry: 'no', cause: error });
+    }
   }
 
   async #idOf(name: string, context: CallContext): Promise<ReplicaId> {
