@@ -25,6 +25,8 @@ export interface Membership {
   /** Grows with each change. Only committed revisions are ever passed on. */
   readonly revision: number;
   readonly members: readonly Member[];
+  /** As they were configured: a node that has missed every change knows only these. */
+  readonly founders: readonly MemberAddress[];
 }
 
 /** Not counting those that are leaving. */

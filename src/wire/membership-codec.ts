@@ -5,15 +5,19 @@ import { MEMBERS_MAX, type Membership } from '../kernel/membership.ts';
 import type { Membership as WireMembership } from './gen/matrixkv/v1/peer_pb.ts';
 import { checkedId } from './shard-codec.ts';
 
-/** Each member may have a predecessor that is still leaving. */
-const LISTED_MAX = 2 * MEMBERS_MAX;
+/** The founders, the members, and their predecessors that are still leaving. */
+const LISTED_MAX = 3 * MEMBERS_MAX;
 const FIELD_LENGTH_MAX = 512;
 
 /** Throws INVALID_ARGUMENT. */
 export function fromMembership(wire: WireMembership | undefined): Membership | undefined {
   if (wire === undefined) return undefined;
-  const fields = wire.members.flatMap(({ name, address, nonce }) => [name, address, nonce]);
-  if (wire.members.length > LISTED_MAX || fields.some(({ length }) => length > FIELD_LENGTH_MAX)) {
+  const all = [...wire.members, ...wire.founders];
+  const fields = [
+    ...all.flatMap(({ name, address }) => [name, address]),
+    ...wire.members.map(({ nonce }) => nonce),
+  ];
+  if (all.length > LISTED_MAX || fields.some(({ length }) => length > FIELD_LENGTH_MAX)) {
     throw new MatrixError('INVALID_ARGUMENT', "Prophet's membership is too large");
   }
   return {
@@ -23,5 +27,6 @@ export function fromMembership(wire: WireMembership | undefined): Membership | u
       ...{ name, address, isLeaving },
       nonce: Uint8Array.from(nonce),
     })),
+    founders: wire.founders.map(({ name, address }) => ({ name, address })),
   };
 }

@@ -46,6 +46,7 @@ const CLUSTER: protocol.ClusterResponse = {
   clusterVersionBlockedBy: '',
   membership: {
     revision: 3,
+    founders: [{ name: 'a', address: 'a:1' }],
     members: [
       { replicaId: 2, name: 'b', address: 'b:1', nonce: Uint8Array.of(7), isLeaving: true },
     ],

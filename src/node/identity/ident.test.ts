@@ -115,7 +115,10 @@ test('a directory keeps format 3 until it stores a cluster version, which a rele
   const first = await openIdent(engine, owner());
   assert.equal(openRecord(identKey(), encodeIdent(first)).version, 3);
   const member = { replicaId: 9, name: 'a', address: 'a:1', nonce: first.nonce, isLeaving: false };
-  const facts = { clusterVersion: 2, membership: { revision: 4, members: [member] } };
+  const facts = {
+    clusterVersion: 2,
+    membership: { revision: 4, members: [member], founders: [{ name: 'f', address: 'f:1' }] },
+  };
   const value = encodeIdent({ ...first, facts });
   assert.equal(openRecord(identKey(), value).version, 4);
   await engine.write([{ type: 'put', key: identKey(), value }]);

@@ -17,7 +17,7 @@ function factsOf(names: string, revision = 1): ClusterFacts {
   const members = listOf(names).map((member, at) => {
     return { ...member, replicaId: at + 1, nonce: utf8(member.name), isLeaving: false };
   });
-  return { clusterVersion: 2, membership: { revision, members } };
+  return { clusterVersion: 2, membership: { revision, members, founders: listOf('a') } };
 }
 
 function nodeOf(list: string, facts = NO_FACTS, supportedVersion = 2) {
@@ -40,6 +40,7 @@ describe('two nodes with different lists of members', () => {
     ['a', 'a b c', 'a b c', true, 'after it has grown'],
     ['a b c', 'a', 'a', true, 'after it has shrunk'],
     ['a', 'd e f', 'd e f', true, 'after every founder was replaced'],
+    ['d e f', 'a', 'd e f', true, 'if one has missed the replacement of every founder'],
     ['a', "a'", 'a b c', false, 'if one belongs to a copy'],
     ['a', "a' b' c'", 'a b c', false, 'if one belongs to a copy of the grown cluster'],
     ['a', "d' e' f'", 'd e f', false, 'if one belongs to a copy without the founders'],
@@ -60,6 +61,12 @@ describe('two nodes with different lists of members', () => {
       assert.equal(other.heard.length, isAccepted ? 1 : 0);
     });
   }
+});
+
+test('a copy is told apart although it stores the same membership', () => {
+  const original = nodeOf('a', factsOf('a b c'));
+  const copy = nodeOf("a'", factsOf('a b c'));
+  assert.throws(() => original.handshake.verify(copy.hello()), { code: 'STORE_MISMATCH' });
 });
 
 test('only a newer membership is passed on', () => {

@@ -156,12 +156,12 @@ export class Handshake {
           `at least ${PROTOCOL_VERSION} is needed`,
       );
     }
-    const facts = mergeFacts(this.#heard, {
-      clusterVersion: reportedVersion(hello.clusterVersion),
-      membership: fromMembership(hello.membership),
-    });
-    const lists = { ours: this.#prophetMembers, theirs: hello.prophetMembers };
-    if (!isSameCluster(lists, facts.membership)) throw refuseStranger(hello);
+    const membership = fromMembership(hello.membership);
+    const ours = { configured: this.#prophetMembers, membership: this.#heard.membership };
+    const theirs = { configured: hello.prophetMembers, membership };
+    if (!isSameCluster(ours, theirs)) throw refuseStranger(hello);
+    const clusterVersion = reportedVersion(hello.clusterVersion);
+    const facts = mergeFacts(this.#heard, { clusterVersion, membership });
     this.checkTarget(hello.toStoreId);
     const peer = {
       storeId: hello.fromStoreId,

@@ -2,7 +2,6 @@
 // the same cluster id and the same data, but their members of Prophet listen at other addresses.
 
 import type { MemberAddress, Membership } from '../../kernel/membership.ts';
-import { resolveMembers } from '../../kernel/membership.ts';
 
 /** Far more than anybody has. */
 const LISTED_MAX = 64;
@@ -12,29 +11,36 @@ export function formatMembers(members: readonly MemberAddress[]): string {
   return members.map(({ name, address }) => `${name}=${normalize(address)}`).join(',');
 }
 
-/** Both lists are from `formatMembers`; the membership is the newer one of the two nodes. */
-export function isSameCluster(
-  lists: { readonly ours: string; readonly theirs: string },
-  membership: Membership | undefined,
-): boolean {
+/** What a node knows of Prophet's members. */
+export interface Knowledge {
+  /** From `formatMembers`. */
+  readonly configured: string;
+  readonly membership: Membership | undefined;
+}
+
+export function isSameCluster(one: Knowledge, other: Knowledge): boolean {
   // An older release does not send its list.
-  if (lists.ours === '' || lists.theirs === '') return true;
-  const ours = parseMembers(lists.ours);
-  const theirs = parseMembers(lists.theirs);
+  if (one.configured === '' || other.configured === '') return true;
+  const ours = parseMembers(one.configured);
+  const theirs = parseMembers(other.configured);
   // Most members are the same: a list may change one member at a time, and two groups that both
   // elect a leader never count as one.
   if (2 * compare(theirs, ours).same >= Math.max(ours.length, theirs.length)) return true;
-  if (membership === undefined) return false;
-  // Nodes that were configured before and after a membership change may share few members or none.
-  const agrees = (list: readonly MemberAddress[], other: readonly MemberAddress[]): boolean => {
-    const { same, moved } = compare(list, [...other, ...resolveMembers(membership, other)]);
-    return same >= moved;
-  };
-  const isConnected = (list: readonly MemberAddress[]): boolean =>
-    compare(list, membership.members).same > 0;
-  const haveCommonMember = compare(ours, theirs).same > 0;
-  const isRelated = haveCommonMember || isConnected(ours) || isConnected(theirs);
-  return isRelated && agrees(ours, theirs) && agrees(theirs, ours);
+  if (one.membership === undefined && other.membership === undefined) return false;
+  // Lists from before and after a membership change may share few members, or none. A copy shows
+  // by the addresses that it has configured, because it stores the same membership.
+  const weKnow = everyone(ours, one.membership);
+  const theyKnow = everyone(theirs, other.membership);
+  const configured = [compare(ours, theyKnow), compare(theirs, weKnow)];
+  return compare(weKnow, theyKnow).same > 0 && configured.every(({ same, moved }) => same >= moved);
+}
+
+/** The first entry of a name has the address that the node would use. */
+function everyone(
+  configured: readonly MemberAddress[],
+  membership: Membership | undefined,
+): readonly MemberAddress[] {
+  return [...configured, ...(membership?.members ?? []), ...(membership?.founders ?? [])];
 }
 
 /** How many of these members the other list has at the same address, and at another one. */
@@ -44,7 +50,7 @@ function compare(
 ): { readonly same: number; readonly moved: number } {
   const matches = members.flatMap(({ name, address }) => {
     const other = others.find((candidate) => candidate.name === name);
-    return other === undefined ? [] : [normalize(other.address) === address];
+    return other === undefined ? [] : [normalize(other.address) === normalize(address)];
   });
   const same = matches.filter(Boolean).length;
   return { same, moved: matches.length - same };

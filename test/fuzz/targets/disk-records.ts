@@ -100,6 +100,7 @@ export const DISK_RECORDS: readonly Target[] = [
           clusterVersion: 2,
           membership: {
             revision: 1,
+            founders: [],
             members: [
               { replicaId: 1, name: 'node0', address: 'a:1', nonce: NONCE, isLeaving: false },
             ],

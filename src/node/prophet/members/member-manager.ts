@@ -177,10 +177,10 @@ export class MemberManager {
 
   /** The members must derive from the current state, with no await in between. */
   async #put(members: readonly Member[], deadline: number): Promise<void> {
-    const { machine, propose } = this.#options;
-    const revision = (machine.state.membership?.revision ?? 0) + 1;
-    const command = { type: 'put-membership', membership: { revision, members } } as const;
-    if ((await propose(command, deadline)) === revision) return;
+    const { machine, local, propose } = this.#options;
+    const { revision = 0, founders = local.configured } = machine.state.membership ?? {};
+    const membership = { revision: revision + 1, members, founders };
+    if ((await propose({ type: 'put-membership', membership }, deadline)) > 0) return;
     throw new MatrixError('UNAVAILABLE', "Another change of Prophet's membership came first");
   }
 

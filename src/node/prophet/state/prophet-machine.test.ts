@@ -301,7 +301,10 @@ test('lesson 23: each flipped byte of a record is noticed when it is loaded', as
     isLeaving: false,
   };
   machine.apply({ type: 'raise-version', version: 2 });
-  machine.apply({ type: 'put-membership', membership: { revision: 1, members: [member] } });
+  machine.apply({
+    type: 'put-membership',
+    membership: { revision: 1, members: [member], founders: [{ name: 'f', address: 'f:1' }] },
+  });
   const sound = await disk.list(PROPHET_RANGE);
   const kinds = new Set(sound.map(({ key }) => key[1]));
   assert.deepEqual([...kinds].sort(), Object.values(RECORD_KINDS));

@@ -131,11 +131,14 @@ export function decodeMembership(key: Uint8Array, bytes: Uint8Array): Membership
   return open(key, bytes, readMembership);
 }
 
-export function writeMembership(writer: ByteWriter, { revision, members }: Membership): ByteWriter {
+export function writeMembership(writer: ByteWriter, membership: Membership): ByteWriter {
+  const { revision, members, founders } = membership;
   writer.u64(revision).u32(members.length);
   for (const { replicaId, name, address, nonce, isLeaving } of members) {
     writer.u64(replicaId).text(name).text(address).bytes(nonce).bool(isLeaving);
   }
+  writer.u32(founders.length);
+  for (const { name, address } of founders) writer.text(name).text(address);
   return writer;
 }
 
@@ -149,6 +152,7 @@ export function readMembership(reader: ByteReader): Membership {
       nonce: copyOf(item.bytes()),
       isLeaving: item.bool(),
     })),
+    founders: readList(reader, (item) => ({ name: item.text(), address: item.text() })),
   };
 }
 
