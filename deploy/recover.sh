@@ -34,7 +34,8 @@ kubectl_text="kubectl${namespace:+ --namespace $namespace}"
 flags=$(k get mkv "$name" -o 'jsonpath={.spec.suspend},{.spec.paused},{.spec.deletionProtection}')
 IFS=, read -r was_suspended was_paused is_protected <<<"$flags"
 # The nodes derive the members' replica IDs from this list, so the plan must name the same members.
-members=$(k get configmap "$name-prophet" -o 'jsonpath={.data.MATRIXKV_INITIAL_PROPHET}' | sed 's/=[^,]*//g')
+list_members() { k get configmap "$name-prophet" -o 'jsonpath={.data.MATRIXKV_INITIAL_PROPHET}' | sed 's/=[^,]*//g'; }
+members=$(list_members)
 [ -n "$members" ] || { say "ConfigMap $name-prophet lists no members of Prophet" >&2; exit 1; }
 
 # Prints the commands that give the named pods empty volumes.
@@ -131,6 +132,8 @@ for pod in $(k get pod --selector "$cluster" -o 'jsonpath={.items[*].metadata.na
   # A pod on a Node that is gone never terminates.
   is_lost "$pod" || k wait "pod/$pod" --for=delete --timeout=5m
 done
+# The operator updates the list for as long as Prophet responds.
+members=$(list_members)
 
 say 'Opening the remaining volumes'
 pods=() stale=()

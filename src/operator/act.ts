@@ -6,7 +6,10 @@ import { LABELS } from './cluster/names.ts';
 import type { DatabaseClient } from './database/database-client.ts';
 import { KINDS, type KubeClient } from './kube/kube-client.ts';
 import type { KubeObject, Pod } from './kube/objects.ts';
-import { databaseOf, isReady, storeOn, type World } from './world.ts';
+import { isLostUntilUpgrade } from './member-loss.ts';
+import { isJoinConfigured } from './membership.ts';
+import { votersOf } from './policies/member-changes.ts';
+import { databaseOf, isReady, podNamed, storeOn, type World } from './world.ts';
 
 export interface Hands {
   readonly kube: KubeClient;
@@ -26,6 +29,7 @@ export async function carryOut(
       await remove(kube, action.pod);
       return;
     case 'replace-volume':
+    case 'replace-member-volume':
       // The claim waits for its pod. The other way round, a new pod could still get the old volume.
       await remove(kube, action.claim);
       await remove(kube, action.pod);
@@ -35,6 +39,19 @@ export async function carryOut(
       return;
     case 'fit-claim':
       await kube.apply(claimAsWanted(action));
+      return;
+    case 'add-member':
+      await database.addMember(addresses, {
+        name: action.pod,
+        address: action.address,
+        force: isJoinConfigured(world),
+      });
+      return;
+    case 'remove-member':
+      await database.removeMember(addresses, { name: action.pod, id: action.memberId });
+      return;
+    case 'replace-member':
+      await database.replaceMember(addresses, { name: action.pod, id: action.memberId });
       return;
     case 'drain':
       await database.drain(addresses, action.storeId);
@@ -102,10 +119,13 @@ async function objectionToStore(
   return safety[may] ? '' : safety.blockers.join(', ') || `store ${store.id} is still needed`;
 }
 
-/** The others have to be a majority without this one, and as far as their leader. */
+/** The other voters must be up and caught up, except one that only an upgrade can bring back. */
 function objectionToMember(world: World, pod: Pod): string {
-  const others = databaseOf(world)?.members.filter(({ name }) => name !== pod.metadata.name);
-  if (others === undefined) return 'Prophet does not answer';
+  if (databaseOf(world) === undefined) return 'Prophet does not answer';
+  const others = votersOf(world).filter(({ name }) => {
+    const other = podNamed(world, name);
+    return name !== pod.metadata.name && !(other && isLostUntilUpgrade(world, other));
+  });
   const behind = others.find(({ isUp, isCaughtUp }) => isUp === false || isCaughtUp === false);
   return behind === undefined ? '' : `member ${behind.name} of Prophet is behind`;
 }

@@ -31,11 +31,28 @@ export type Action =
       readonly pod: string;
       readonly reason: string;
     }
+  /** Planned only while the ConfigMap sets `--join`. */
+  | { readonly type: 'add-member'; readonly pod: string; readonly address: string }
+  | { readonly type: 'remove-member'; readonly pod: string; readonly memberId: number }
+  | {
+      readonly type: 'replace-member';
+      readonly pod: string;
+      readonly memberId: number;
+      readonly reason: string;
+    }
+  /** Of a pending member, whose predecessor Prophet no longer lists. */
+  | {
+      readonly type: 'replace-member-volume';
+      readonly pod: Pod;
+      readonly claim: VolumeClaim;
+      readonly reason: string;
+    }
   | { readonly type: 'drain'; readonly storeId: number; readonly pod: string }
   | { readonly type: 'cancel-drain'; readonly storeId: number; readonly pod: string };
 
-/** Changes what Kubernetes deletes by itself. These need neither Prophet nor a valid spec. */
+/** Decides which PVCs outlive the cluster, and what they record. Runs before all other changes. */
 export type RetentionAction =
+  | { readonly type: 'annotate-claim'; readonly claim: VolumeClaim; readonly members: number }
   | { readonly type: 'retain-claims'; readonly set: StatefulSet }
   /** Replaces the owner references. Only `own-claim` adds one, which points to the cluster. */
   | {
@@ -45,11 +62,11 @@ export type RetentionAction =
     };
 
 /** Such an action is planned again from live objects before it runs. */
-export function isDeletion(action: Action): boolean {
-  return isDisruptive(action) || action.type === 'remake-pod' || action.type === 'delete-claim';
+export function needsLiveCheck({ type }: Action): boolean {
+  return type !== 'fit-claim' && type !== 'drain' && type !== 'cancel-drain';
 }
 
 /** Takes something away that may be in use: there is never more than one of these at a time. */
 export function isDisruptive({ type }: Action): boolean {
-  return type === 'restart-pod' || type === 'replace-volume';
+  return type === 'restart-pod' || type === 'replace-volume' || type === 'replace-member-volume';
 }

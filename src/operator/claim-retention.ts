@@ -1,7 +1,8 @@
-// Carries out the actions of `policies/retain-claims.ts`.
+// Carries out the actions of `policies/retain-claims.ts` and `policies/annotate-claims.ts`.
 
 import type { RetentionAction } from './actions.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
+import { MEMBERS_ANNOTATION } from './cluster/names.ts';
 import { KINDS, type KubeClient, KubeError } from './kube/kube-client.ts';
 import { keyOf } from './kube/object-key.ts';
 import { RETAIN_CLAIMS } from './objects/desired.ts';
@@ -20,6 +21,13 @@ export async function changeRetention(
         spec: { persistentVolumeClaimRetentionPolicy: RETAIN_CLAIMS },
       });
       if (deletesClaims(set)) throw new Error('an admission webhook restored the policy Delete');
+      return true;
+    }
+    if (action.type === 'annotate-claim') {
+      const annotations = { [MEMBERS_ANNOTATION]: String(action.members) };
+      await kube.patch(KINDS.volumeClaim, keyOf(action.claim), {
+        metadata: { uid: action.claim.metadata.uid, annotations },
+      });
       return true;
     }
     if (action.type === 'own-claim' && !(await mayOwnClaims(cluster, kube))) return false;

@@ -26,6 +26,9 @@ const PROGRESS_REASONS: Readonly<Record<OperationType, string>> = {
   ScaleIn: 'Draining',
   Upgrade: 'Upgrading',
   Replace: 'ReplacingStore',
+  AddMember: 'AddingMember',
+  RemoveMember: 'RemovingMember',
+  ReplaceMember: 'ReplacingMember',
 };
 
 interface Planned {

@@ -9,6 +9,7 @@ import { KINDS, type KubeClient } from './kube/kube-client.ts';
 import { keyOf } from './kube/object-key.ts';
 import type { KubeObject } from './kube/objects.ts';
 import { kindOf } from './kube/resource-paths.ts';
+import { prophetReplicasNow } from './membership.ts';
 import { desiredOf, liveOf } from './object-changes.ts';
 import { dataReplicasNow } from './policies/scale-in.ts';
 import { setOf, type World } from './world.ts';
@@ -52,7 +53,9 @@ export function describeConflict(object: KubeObject, cluster: MatrixKVCluster): 
 function upcomingClaims(world: World): readonly string[] {
   const { cluster, spec, claims } = world;
   if (spec.isSuspended) return [];
-  const replicas = { prophet: spec.prophet.replicas, data: dataReplicasNow(world) };
+  // A conflict must show before a member is added, while lowering the count still resolves it.
+  const prophet = Math.max(spec.prophet.replicas, prophetReplicasNow(world));
+  const replicas = { prophet, data: dataReplicasNow(world) };
   return COMPONENTS.flatMap((component) =>
     Array.from({ length: replicas[component] }, (_, ordinal) =>
       claimName(podName(cluster, { component, ordinal })),

@@ -134,6 +134,9 @@ test('a cluster gets its objects, its name is kept first, and a second look writ
   assert.equal(others.length, 9);
   runPods(stage);
   const controller = stage.controllerWith(HEALTHY);
+  // The bootstrap is noted in Prophet's ConfigMap, and then in that of the data pods.
+  await controller.reconcile(KEY);
+  await controller.reconcile(KEY);
   const ready = await controller.reconcile(KEY);
   assert.equal(ready.status?.conditions?.[0]?.reason, 'AllHealthy');
   const before = writesIn(stage).length;

@@ -49,10 +49,13 @@ const RETRY_MS = 2_000;
 
 /** Reasons for not being ready that somebody has asked for. */
 const EXPECTED: ReadonlySet<string> = new Set([
+  'AddingMember',
   'Applying',
   'Bootstrapping',
   'Draining',
   'Paused',
+  'RemovingMember',
+  'ReplacingMember',
   'ReplacingStore',
   'ResizingVolumes',
   'ScalingOut',

@@ -6,7 +6,7 @@ import type { Clock } from '../kernel/clock.ts';
 import type { Observer } from '../kernel/observer.ts';
 import type { Random } from '../kernel/random.ts';
 import { carryOut, objectionTo } from './act.ts';
-import { type Action, isDeletion, type RetentionAction } from './actions.ts';
+import { type Action, needsLiveCheck, type RetentionAction } from './actions.ts';
 import { Attempts } from './attempts.ts';
 import { changeRetention } from './claim-retention.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
@@ -96,7 +96,7 @@ export class Executor {
   async #act(action: Action, world: World): Promise<string> {
     const { kube, database, lookLive } = this.#options;
     let now = world;
-    if (isDeletion(action)) {
+    if (needsLiveCheck(action)) {
       const live = await lookLive(world.cluster);
       if (live === undefined) return 'the cluster is being deleted';
       const isWanted = plan(live).actions.some((wanted) => isSameAct(wanted, action));
@@ -158,6 +158,11 @@ const EVENT_REASONS: Readonly<Record<(Action | RetentionAction)['type'], string>
   'retain-claims': 'VolumeRetentionChanged',
   'own-claim': 'VolumeRetentionChanged',
   'disown-claim': 'VolumeRetentionChanged',
+  'annotate-claim': 'VolumeClaimChanged',
+  'add-member': 'MemberAdded',
+  'remove-member': 'MemberRemoved',
+  'replace-member': 'MemberReplaced',
+  'replace-member-volume': 'VolumeReplaced',
   drain: 'StoreDraining',
   'cancel-drain': 'StoreTakenBack',
 };
@@ -169,6 +174,7 @@ function describeAction(action: Action | RetentionAction): string {
     case 'restart-pod':
       return `restart pod ${action.pod.metadata.name}: ${action.reason}`;
     case 'replace-volume':
+    case 'replace-member-volume':
       return `replace volume and pod ${action.pod.metadata.name}: ${action.reason}`;
     case 'fit-claim':
       return `set claim ${action.claim.metadata.name} to ${action.size} of ${action.clusterId}`;
@@ -180,6 +186,14 @@ function describeAction(action: Action | RetentionAction): string {
       return `mark PVC ${action.claim.metadata.name} for deletion with the cluster`;
     case 'disown-claim':
       return `remove owner references from PVC ${action.claim.metadata.name}`;
+    case 'annotate-claim':
+      return `record Prophet's member count ${action.members} on PVC ${action.claim.metadata.name}`;
+    case 'add-member':
+      return `add Prophet member ${action.pod}`;
+    case 'remove-member':
+      return `remove Prophet member ${action.memberId} (${action.pod})`;
+    case 'replace-member':
+      return `replace Prophet member ${action.memberId} (${action.pod}): ${action.reason}`;
     case 'drain':
       return `empty store ${action.storeId} (${action.pod})`;
     case 'cancel-drain':
@@ -193,9 +207,10 @@ function isSameAct(a: Action, b: Action): boolean {
   return a.type === b.type && targetsOf(a) === targetsOf(b);
 }
 
-/** The uids of the objects that an action deletes. */
+/** The uids of the objects that an action deletes, and the member that it changes. */
 function targetsOf(action: Action): string {
-  const pod = 'pod' in action && typeof action.pod !== 'string' ? action.pod : undefined;
+  const pod = 'pod' in action ? action.pod : '';
+  const memberId = 'memberId' in action ? action.memberId : undefined;
   const claim = 'claim' in action ? action.claim : undefined;
-  return `${pod?.metadata.uid}/${claim?.metadata.uid}`;
+  return `${typeof pod === 'string' ? pod : pod.metadata.uid}/${claim?.metadata.uid}/${memberId}`;
 }

@@ -6,6 +6,7 @@
 
 import type { Component } from './cluster/custom-resource.ts';
 import type { KubeObject, StatefulSet } from './kube/objects.ts';
+import { isFounded, memberCountOf, prophetReplicasNow } from './membership.ts';
 import {
   claimTemplatesOf,
   type DesiredObjects,
@@ -14,9 +15,10 @@ import {
 } from './objects/desired.ts';
 import { hashOf } from './objects/hash.ts';
 import { isCovered } from './objects/is-covered.ts';
+import { CONFIG_HASH_ANNOTATION } from './objects/pod-template.ts';
 import { isProphetRolledOut } from './policies/rollout.ts';
 import { dataReplicasNow } from './policies/scale-in.ts';
-import { clusterIdOf, hasConflicts, setOf, type World } from './world.ts';
+import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from './world.ts';
 
 export interface ObjectChanges {
   /** What can be written now, in this order. */
@@ -53,9 +55,22 @@ export function desiredOf(world: World): DesiredObjects {
   return desiredObjects({
     ...{ cluster, spec, imageRepository, platformAssignsUserIds },
     clusterId: clusterIdOf(world),
-    dataReplicas: dataReplicasNow(world),
+    replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
+    members: memberCountOf(world),
+    isFounded: isFounded(world),
+    configHashes: {
+      prophet: configHashesOf(world, 'prophet'),
+      data: configHashesOf(world, 'data'),
+    },
     claimTemplates: { prophet: templatesOf('prophet'), data: templatesOf('data') },
   });
+}
+
+/** The template's hash first. Those of the pods matter when a change is reverted half-way. */
+function configHashesOf(world: World, component: Component): readonly string[] {
+  return [setOf(world, component)?.spec?.template, ...podsOf(world, component)].flatMap(
+    (source) => source?.metadata?.annotations?.[CONFIG_HASH_ANNOTATION] ?? [],
+  );
 }
 
 export function liveOf({ owned }: World, desired: KubeObject): KubeObject | undefined {

@@ -8,14 +8,17 @@ import { type Action, isDisruptive, type RetentionAction } from './actions.ts';
 import type { ClusterStatus } from './cluster/custom-resource.ts';
 import type { KubeObject } from './kube/objects.ts';
 import { objectChanges } from './object-changes.ts';
+import { annotateClaims } from './policies/annotate-claims.ts';
 import { deleteClaims } from './policies/delete-claims.ts';
 import { fitClaims } from './policies/fit-claims.ts';
 import type { Move, Policy } from './policies/policy.ts';
 import { recreateStuckPods } from './policies/recreate-stuck-pods.ts';
+import { replaceMembers } from './policies/replace-members.ts';
 import { replaceStores } from './policies/replace-stores.ts';
 import { retainClaims } from './policies/retain-claims.ts';
 import { rollOutData, rollOutProphet } from './policies/rollout.ts';
 import { scaleIn } from './policies/scale-in.ts';
+import { scaleMembers } from './policies/scale-members.ts';
 import { statusOf } from './status.ts';
 import { clusterIdOf, databaseOf, hasConflicts, type World } from './world.ts';
 
@@ -32,7 +35,14 @@ export interface Plan {
  * Repair before scaling before upgrades: each relies on what the one before it has put right.
  * Prophet is first, as data pods get no new template before it has its own.
  */
-const POLICIES: readonly Policy[] = [rollOutProphet, replaceStores, scaleIn, rollOutData];
+const POLICIES: readonly Policy[] = [
+  replaceMembers,
+  scaleMembers,
+  rollOutProphet,
+  replaceStores,
+  scaleIn,
+  rollOutData,
+];
 
 /** Prophet cannot be watched, so it is asked: often while something is going on. */
 const LOOK_AGAIN_BUSY_MS = 2_000;
@@ -44,7 +54,8 @@ export function plan(world: World): Plan {
   const isFrozen = isPaused || hasConflicts(world);
   const isRunning = !isFrozen && !isSuspended;
   const { apply, isApplied } = isPaused ? { apply: [], isApplied: true } : objectChanges(world);
-  const { actions: retention, volumesDeletedWithCluster } = retainClaims(world, { isFrozen });
+  const { actions: retained, volumesDeletedWithCluster } = retainClaims(world, { isFrozen });
+  const retention = [...retained, ...(isFrozen ? [] : annotateClaims(world))];
   const move = isRunning ? firstMove(world) : undefined;
   const actions = [
     ...(isFrozen ? [] : fitClaims(world, clusterId)),

@@ -55,7 +55,7 @@ export function isUpForProphet(world: World, { metadata: { name } }: Pod): boole
   const database = databaseOf(world);
   if (database === undefined) return undefined;
   const member = database.members.find((one) => one.name === name);
-  if (member !== undefined) return member.isUp;
+  if (member !== undefined) return member.state === 'Pending' ? false : member.isUp;
   const state = storeOn(world, name)?.state;
   if (state === undefined && !database.isBootstrapped) return undefined;
   return state === 'Up' || state === 'Draining';

@@ -8,6 +8,7 @@ import { COMPONENTS, podName, setName } from './cluster/names.ts';
 import type { DatabaseView } from './database/database-view.ts';
 import { hasServed } from './history.ts';
 import type { Pod } from './kube/objects.ts';
+import { memberCountOf } from './membership.ts';
 import { failureOf, type PodFailure, recentCrashOf } from './pod-failure.ts';
 import { isOverdue } from './pod-state.ts';
 import { claimOf, conditionOf, databaseOf, isReady, podsOf, setOf, type World } from './world.ts';
@@ -60,7 +61,9 @@ export function outagesOf(world: World): readonly Problem[] {
   const { database } = world;
   if (!hasServed(world) || database === 'unreachable') return [];
   if (database === 'leaderless') {
-    const text = 'Prophet has no leader: reads and writes continue, but no replica is repaired';
+    const text =
+      'Prophet has no leader: reads and writes continue, but no replica is repaired. ' +
+      'If most of its volumes are permanently lost, see docs/recovery.md';
     return [{ reason: 'ProphetQuorumLost', text }];
   }
   if (!database.isBootstrapped) {
@@ -89,20 +92,30 @@ function describeUnready(world: World, pod: Pod, component: Component): Problem 
     return { reason: 'PodNotReady', text: `pod ${name} is not ready${cause ? `: ${cause}` : ''}` };
   }
   if (component === 'prophet' && failure.exitCode === NODE_EXIT_CODES.forgottenMember) {
-    const text = `pod ${name} lost its disk and with it its votes: see "A member of Prophet lost its volume" in docs/kubernetes.md`;
-    return { reason: 'ProphetMemberLost', text };
+    const remedy = isMajorityLost(world)
+      ? 'Prophet has lost its majority, so run deploy/recover.sh'
+      : 'it must be replaced as a member of Prophet';
+    return { reason: 'ProphetMemberLost', text: `pod ${name} lost its volume: ${remedy}` };
   }
   return { reason: failure.kind, text: `pod ${name}: ${failure.text}` };
 }
 
+function isMajorityLost(world: World): boolean {
+  const lost = podsOf(world, 'prophet').filter((pod) => {
+    const failure = failureOf(world, pod) ?? recentCrashOf(world, pod);
+    return failure?.exitCode === NODE_EXIT_CODES.forgottenMember;
+  });
+  return databaseOf(world) === undefined && 2 * lost.length >= memberCountOf(world);
+}
+
 /**
- * The StatefulSet may be missing or scaled down by hand, so the resource's count applies too. A
+ * The StatefulSet may be missing or scaled down by hand, so the wanted count applies too. A
  * StatefulSet reports a pod that quota or admission rejects only as an event.
  */
 function missingPods(world: World, component: Component): readonly Problem[] {
   const set = setName(world.cluster, component);
   const length = Math.max(
-    world.spec[component].replicas,
+    component === 'prophet' ? memberCountOf(world) : world.spec.data.replicas,
     setOf(world, component)?.spec?.replicas ?? 0,
   );
   const existing = new Set(world.pods.map(({ metadata }) => metadata.name));
@@ -135,8 +148,8 @@ function databaseProblems(world: World, database: DatabaseView): readonly Proble
       problems.push({ reason: 'ReplicaDamaged', text });
     }
   }
-  for (const { name, isUp } of database.members) {
-    if (isUp !== false) continue;
+  for (const { name, state, isUp } of database.members) {
+    if (isUp !== false || state === 'Leaving') continue;
     problems.push({ reason: 'ProphetMemberDown', text: `Prophet member ${name} is unreachable` });
   }
   const { shardsUnderReplicated: count } = database;

@@ -2,15 +2,18 @@
 // are as they are. Nothing in it changes by the second, so that a calm cluster is not written to.
 
 import { formatTime } from '../kernel/clock.ts';
+import { FIRST_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
 import type {
   ClusterStatus,
   Component,
   ComponentStatus,
+  MemberLine,
   Operation,
   StoreLine,
 } from './cluster/custom-resource.ts';
 import { PEER_PORT, peerServiceName, selectorOf, USER_PORT } from './cluster/names.ts';
 import { conditionsOf } from './conditions.ts';
+import { lineOf } from './member-loss.ts';
 import { CONTAINER } from './objects/pod-template.ts';
 import type { Move } from './policies/policy.ts';
 import { leavingPod } from './policies/scale-in.ts';
@@ -21,6 +24,7 @@ import {
   newestRevision,
   podsOf,
   setOf,
+  trustedDatabaseOf,
   type World,
 } from './world.ts';
 
@@ -38,6 +42,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
   const { cluster, spec } = world;
   const { name, namespace = 'default', generation = 0 } = cluster.metadata;
   const version = runningVersion(world);
+  const clusterVersion = clusterVersionOf(world);
   const operation = operationOf(world, planned.move);
   const leaving = leavingPod(world);
   const selector = Object.entries(selectorOf(cluster, 'data')).map((pair) => pair.join('='));
@@ -45,6 +50,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
     observedGeneration: generation,
     clusterID: planned.clusterId,
     ...(version === undefined ? {} : { version }),
+    ...(clusterVersion === undefined ? {} : { clusterVersion }),
     selector: selector.join(','),
     endpoints: {
       client: `${name}.${namespace}.svc:${USER_PORT}`,
@@ -53,6 +59,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
     prophet: {
       ...componentStatus(world, 'prophet'),
       leader: databaseOf(world)?.leader ?? cluster.status?.prophet?.leader ?? '',
+      members: memberLines(world),
     },
     data: componentStatus(world, 'data'),
     stores: storeLines(world),
@@ -77,6 +84,25 @@ function runningVersion(world: World): string | undefined {
   );
   const [version] = versions;
   return versions.size === 1 && version !== undefined ? version : cluster.status?.version;
+}
+
+function clusterVersionOf(world: World): number | undefined {
+  const database = trustedDatabaseOf(world);
+  if (database === undefined) return world.cluster.status?.clusterVersion;
+  return database.clusterVersion ?? FIRST_CLUSTER_VERSION;
+}
+
+function memberLines(world: World): readonly MemberLine[] {
+  const database = trustedDatabaseOf(world);
+  if (database === undefined) return world.cluster.status?.prophet?.members ?? [];
+  const now = formatTime(world.now);
+  return database.members.map((member) => {
+    const { id, name: pod, state, isUp } = member;
+    const known = lineOf(world, member);
+    const since = known?.state === state ? known.since : now;
+    const down = isUp === false ? { downSince: known?.downSince ?? now } : {};
+    return { id: String(id), pod, state, since, ...down };
+  });
 }
 
 function componentStatus(world: World, component: Component): ComponentStatus {

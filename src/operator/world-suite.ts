@@ -10,8 +10,8 @@ import type {
   MatrixKVCluster,
 } from './cluster/custom-resource.ts';
 import { readSpec } from './cluster/custom-resource.ts';
-import { claimName, LABELS, selectorOf, setName } from './cluster/names.ts';
-import type { DatabaseView, StoreView } from './database/database-view.ts';
+import { claimName, LABELS, MEMBERS_ANNOTATION, selectorOf, setName } from './cluster/names.ts';
+import type { DatabaseView, MemberView, StoreView } from './database/database-view.ts';
 import type {
   ClusterNode,
   Condition,
@@ -66,6 +66,7 @@ export interface PodFacts {
   readonly unscheduled?: string;
   readonly waiting?: { readonly reason: string; readonly message?: string };
   readonly exitCode?: number;
+  readonly exitedAt?: string;
   /** The startup probe has succeeded. */
   readonly hasStarted?: boolean;
   /** When the node container started and the condition Ready last changed. */
@@ -108,13 +109,14 @@ export function podOf(cluster: MatrixKVCluster, name: string, facts: PodFacts = 
 function scheduledStatus(facts: PodFacts): NonNullable<Pod['status']> {
   const { isReady = true, waiting, exitCode, sidecar, init, readinessGate } = facts;
   const since = facts.since ?? LONG_AGO;
+  const finishedAt = facts.exitedAt ?? LONG_AGO;
   const node: ContainerStatus = {
     name: 'node',
     ready: isReady,
     started: facts.hasStarted ?? isReady,
     restartCount: 0,
     state: waiting === undefined ? { running: { startedAt: since } } : { waiting },
-    ...(exitCode === undefined ? {} : { lastState: { terminated: { exitCode } } }),
+    ...(exitCode === undefined ? {} : { lastState: { terminated: { exitCode, finishedAt } } }),
   };
   const containerStatuses = sidecar === undefined ? [node] : [sidecar, node];
   const initContainerStatuses = init === undefined ? [] : [init];
@@ -154,6 +156,7 @@ export function claimFor(cluster: MatrixKVCluster, pod: string, phase = 'Bound')
       namespace: 'kv',
       uid: `uid-of-claim-${pod}`,
       labels: { ...selectorOf(cluster, component), [LABELS.clusterId]: 'demo-0a1b2c3d' },
+      annotations: { [MEMBERS_ANNOTATION]: '3' },
     },
     spec: { volumeName: `pv-${pod}`, resources: { requests: { storage: size } } },
     status: { phase, capacity: { storage: size } },
@@ -165,12 +168,18 @@ export function storeFacts(id: number, name: string, more: Partial<StoreView> = 
   return { id, name, address, state: 'Up', leaders: 1, blockedBy: '', damagedReplicas: 0, ...more };
 }
 
+export function memberFacts(ordinal: number, more: Partial<MemberView> = {}): MemberView {
+  const name = `demo-prophet-${ordinal}`;
+  return { id: ordinal + 1, name, state: 'Voter', isUp: true, isCaughtUp: true, ...more };
+}
+
 export function databaseWith(more: Partial<DatabaseView> = {}): DatabaseView {
   return {
     clusterId: 'demo-0a1b2c3d',
     isBootstrapped: true,
+    clusterVersion: 2,
     leader: 'demo-prophet-1',
-    members: [0, 1, 2].map((n) => ({ name: `demo-prophet-${n}`, isUp: true, isCaughtUp: true })),
+    members: [0, 1, 2].map((n) => memberFacts(n)),
     stores: [0, 1, 2, 3].map((n) => storeFacts(n + 1, `demo-data-${n}`)),
     shards: 4,
     shardsUnderReplicated: 0,

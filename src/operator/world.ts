@@ -74,6 +74,10 @@ export function podsOf(world: World, component: Component): readonly Pod[] {
     .sort((a, b) => ordinalOf(a.metadata.name) - ordinalOf(b.metadata.name));
 }
 
+export function podNamed({ pods }: World, name: string): Pod | undefined {
+  return pods.find(({ metadata }) => metadata.name === name);
+}
+
 export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | undefined {
   const name = claimName(pod.metadata.name);
   return world.claims.find((claim) => claim.metadata.name === name);
@@ -81,6 +85,13 @@ export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | u
 
 export function databaseOf(world: World): DatabaseView | undefined {
   return typeof world.database === 'string' ? undefined : world.database;
+}
+
+/** Another cluster may respond at a reused pod IP, and its nodes may have the same names. */
+export function trustedDatabaseOf(world: World): DatabaseView | undefined {
+  const database = databaseOf(world);
+  const isTrusted = database?.isBootstrapped === true && database.clusterId === clusterIdOf(world);
+  return isTrusted ? database : undefined;
 }
 
 export function storeOn(world: World, pod: string): StoreView | undefined {

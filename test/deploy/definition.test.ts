@@ -70,7 +70,6 @@ const QUANTITIES: readonly unknown[] = [
 /** Of a cluster that exists. */
 const FIXED: readonly (readonly [change: JsonObject, complaint: RegExp])[] = [
   [{ replication: 1 }, /spec.replication.*write it as it was, or make/],
-  [{ prophet: { replicas: 5 } }, /spec.prophet.replicas.*write it as it was, or make/],
   [{ data: { storage: { storageClassName: 'slow' } } }, /spec.data.storage.*write it as it was/],
 ];
 
@@ -166,6 +165,13 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     for (const [spec, complaint] of FIXED) {
       assert.match(complaintIn((await change(spec)).body), complaint);
     }
+    for (const replicas of [5, 1, 3]) {
+      assert.equal((await change({ prophet: { replicas } })).status, 200);
+    }
+    assert.match(
+      complaintIn((await change({ prophet: { replicas: 2 } })).body),
+      /spec.prophet.replicas/,
+    );
     // A size typed too large must not be final, and smaller volumes are the operator's business.
     for (const size of ['10Ti', '1Gi']) {
       assert.equal((await change({ data: { storage: { size } } })).status, 200);

@@ -54,13 +54,29 @@ export interface StoreLine {
   readonly since: string;
 }
 
+export type MemberState = 'Voter' | 'Learner' | 'Pending' | 'Leaving';
+
+export interface MemberLine {
+  readonly id: string;
+  readonly pod: string;
+  readonly state: MemberState;
+  readonly since: string;
+  readonly downSince?: string;
+}
+
 export interface ComponentStatus {
   readonly replicas: number;
   readonly readyReplicas: number;
   readonly updatedReplicas: number;
 }
 
-export type OperationType = 'ScaleIn' | 'Upgrade' | 'Replace';
+export type OperationType =
+  | 'ScaleIn'
+  | 'Upgrade'
+  | 'Replace'
+  | 'AddMember'
+  | 'RemoveMember'
+  | 'ReplaceMember';
 
 /** What the operator is in the middle of; it goes on with it after a restart. */
 export interface Operation {
@@ -79,9 +95,14 @@ export interface ClusterStatus {
   readonly observedGeneration?: number;
   readonly clusterID?: string;
   readonly version?: string;
+  /** Set once the cluster has bootstrapped. */
+  readonly clusterVersion?: number;
   readonly selector?: string;
   readonly endpoints?: { readonly client: string; readonly prophet: string };
-  readonly prophet?: ComponentStatus & { readonly leader: string };
+  readonly prophet?: ComponentStatus & {
+    readonly leader: string;
+    readonly members?: readonly MemberLine[];
+  };
   readonly data?: ComponentStatus;
   readonly stores?: readonly StoreLine[];
   readonly operation?: Operation;

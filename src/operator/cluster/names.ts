@@ -17,6 +17,9 @@ export const LABELS = {
   clusterId: 'matrixkv.io/cluster-id',
 } as const;
 
+/** On the PVCs of a bootstrapped cluster: how many members Prophet has. */
+export const MEMBERS_ANNOTATION = 'matrixkv.io/prophet-members';
+
 export const MANAGER = 'matrixkv-operator';
 
 export function instanceLabels(cluster: MatrixKVCluster): Readonly<Record<string, string>> {
@@ -60,6 +63,10 @@ export function peerServiceName(cluster: MatrixKVCluster): string {
 /** Under which every pod finds this one, in any namespace. */
 export function podHost(cluster: MatrixKVCluster, pod: string): string {
   return `${pod}.${peerServiceName(cluster)}.${cluster.metadata.namespace ?? 'default'}.svc`;
+}
+
+export function peerAddress(cluster: MatrixKVCluster, pod: string): string {
+  return `${podHost(cluster, pod)}:${PEER_PORT}`;
 }
 
 export const CLAIM_TEMPLATE = 'data';

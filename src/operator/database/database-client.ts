@@ -16,8 +16,21 @@ import {
 /** One HTTP request with a time limit of its own; `fetch` behind it, or a test's. */
 export type Fetch = (
   url: string,
-  request: { readonly method: string; readonly timeoutMs: number },
+  request: { readonly method: string; readonly body?: string; readonly timeoutMs: number },
 ) => Promise<{ readonly status: number; readonly text: string }>;
+
+interface Call {
+  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: JsonObject;
+}
+
+/** The id makes a repeated request harmless: it cannot affect a successor of the same name. */
+interface MemberKey {
+  readonly name: string;
+  readonly id: number;
+}
 
 /** Why nothing is known: no node answers, or those that do find no leader of Prophet. */
 export type Silence = 'unreachable' | 'leaderless';
@@ -50,8 +63,8 @@ export class DatabaseClient {
     for (const address of addresses.slice(0, ASKED_MAX)) {
       try {
         const [cluster, { stores }] = await Promise.all([
-          this.#ask(address, 'GET', '/v1/cluster'),
-          this.#ask(address, 'GET', '/v1/stores').then((answer) => ({
+          this.#ask(address, { method: 'GET', path: '/v1/cluster' }),
+          this.#ask(address, { method: 'GET', path: '/v1/stores' }).then((answer) => ({
             stores: objectsIn(answer, 'stores'),
           })),
         ]);
@@ -65,23 +78,42 @@ export class DatabaseClient {
   }
 
   async safety(addresses: readonly string[], storeId: number): Promise<Safety> {
-    return readSafety(await this.#order(addresses, 'GET', `/v1/stores/${storeId}/safety`));
+    const path = `/v1/stores/${storeId}/safety`;
+    return readSafety(await this.#order(addresses, { method: 'GET', path }));
   }
 
   async drain(addresses: readonly string[], storeId: number): Promise<void> {
-    await this.#order(addresses, 'POST', `/v1/stores/${storeId}/drain`);
+    await this.#order(addresses, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
   }
 
   async cancelDrain(addresses: readonly string[], storeId: number): Promise<void> {
-    await this.#order(addresses, 'DELETE', `/v1/stores/${storeId}/drain`);
+    await this.#order(addresses, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
+  }
+
+  /** `force` asserts that the members' configuration has `--join`. */
+  async addMember(
+    addresses: readonly string[],
+    body: { readonly name: string; readonly address: string; readonly force: boolean },
+  ): Promise<void> {
+    await this.#order(addresses, { method: 'POST', path: '/v1/prophet/members', body });
+  }
+
+  async removeMember(addresses: readonly string[], { name, id }: MemberKey): Promise<void> {
+    const path = `/v1/prophet/members/${name}`;
+    await this.#order(addresses, { method: 'DELETE', path, query: { id: String(id) } });
+  }
+
+  async replaceMember(addresses: readonly string[], { name, id }: MemberKey): Promise<void> {
+    const path = `/v1/prophet/members/${name}/replace`;
+    await this.#order(addresses, { method: 'POST', path, query: { id: String(id) } });
   }
 
   /** All orders can be repeated, so that a lost answer is no reason not to ask the next node. */
-  async #order(addresses: readonly string[], method: string, path: string): Promise<JsonObject> {
+  async #order(addresses: readonly string[], call: Call): Promise<JsonObject> {
     let last: unknown = new Error('No node of the cluster can be reached');
     for (const address of addresses) {
       try {
-        return await this.#ask(address, method, path);
+        return await this.#ask(address, call);
       } catch (error) {
         if (error instanceof RefusedError) throw error;
         last = error;
@@ -90,9 +122,12 @@ export class DatabaseClient {
     throw last;
   }
 
-  async #ask(address: string, method: string, path: string): Promise<JsonObject> {
-    const url = `http://${formatHostPort({ host: address, port: USER_PORT })}${path}?timeout=${TIMEOUT_MS}`;
-    const { status, text } = await this.#fetch(url, { method, timeoutMs: TIMEOUT_MS });
+  async #ask(address: string, call: Call): Promise<JsonObject> {
+    const { method, path } = call;
+    const query = new URLSearchParams({ ...call.query, timeout: String(TIMEOUT_MS) });
+    const url = `http://${formatHostPort({ host: address, port: USER_PORT })}${path}?${query}`;
+    const content = call.body === undefined ? {} : { body: JSON.stringify(call.body) };
+    const { status, text } = await this.#fetch(url, { method, ...content, timeoutMs: TIMEOUT_MS });
     const body: unknown = text === '' ? {} : JSON.parse(text);
     if (status >= 400 && status < 500 && status !== 408 && status !== 429) {
       throw new RefusedError(errorTextIn(body) || `The node answers ${status}`);

@@ -9,7 +9,7 @@ import {
   objectsIn,
   stringIn,
 } from '../../kernel/json-reader.ts';
-import type { StoreState } from '../cluster/custom-resource.ts';
+import type { MemberState, StoreState } from '../cluster/custom-resource.ts';
 
 export interface StoreView {
   readonly id: number;
@@ -25,8 +25,11 @@ export interface StoreView {
 }
 
 export interface MemberView {
+  /** A replacement has the same name and a new id. */
+  readonly id: number;
   readonly name: string;
-  /** Undefined when the node does not tell. */
+  readonly state: MemberState;
+  /** Undefined for a pending member, and when the node does not tell. */
   readonly isUp: boolean | undefined;
   readonly isCaughtUp: boolean | undefined;
 }
@@ -34,6 +37,8 @@ export interface MemberView {
 export interface DatabaseView {
   readonly clusterId: string;
   readonly isBootstrapped: boolean;
+  /** Undefined for a release that has no cluster versions. */
+  readonly clusterVersion: number | undefined;
   /** Name of the pod that leads Prophet; empty when none is known. */
   readonly leader: string;
   readonly members: readonly MemberView[];
@@ -61,14 +66,25 @@ const STORE_STATES: Readonly<Record<string, StoreState>> = {
   removed: 'Removed',
 };
 
+const MEMBER_STATES: Readonly<Record<string, MemberState>> = {
+  voter: 'Voter',
+  learner: 'Learner',
+  pending: 'Pending',
+  leaving: 'Leaving',
+};
+
 export function readDatabase(cluster: JsonObject, stores: readonly JsonObject[]): DatabaseView {
   const prophet = objectIn(cluster, 'prophet');
   return {
     clusterId: stringIn(cluster, 'clusterId'),
     isBootstrapped: cluster['bootstrapped'] === true,
+    clusterVersion: optionalNumberIn(cluster, 'clusterVersion'),
     leader: stringIn(prophet, 'leader'),
-    members: objectsIn(prophet, 'members').map((member) => ({
+    // An older release lists only the founders, which all vote and have their positions as ids.
+    members: objectsIn(prophet, 'members').map((member, position) => ({
+      id: optionalNumberIn(member, 'id') ?? position + 1,
       name: stringIn(member, 'name'),
+      state: 'state' in member ? (MEMBER_STATES[stringIn(member, 'state')] ?? 'Learner') : 'Voter',
       isUp: flagIn(member, 'isUp'),
       isCaughtUp: flagIn(member, 'isCaughtUp'),
     })),
@@ -100,6 +116,10 @@ export function readSafety(answer: JsonObject): Safety {
 export function storeOf(database: DatabaseView, pod: string): StoreView | undefined {
   const own = database.stores.filter(({ name }) => name === pod).sort((a, b) => b.id - a.id);
   return own.find(({ state }) => state !== 'Removed') ?? own[0];
+}
+
+function optionalNumberIn(object: JsonObject, name: string): number | undefined {
+  return name in object ? numberIn(object, name) : undefined;
 }
 
 function flagIn(object: JsonObject, name: string): boolean | undefined {

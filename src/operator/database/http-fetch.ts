@@ -4,13 +4,15 @@ import type { Clock } from '../../kernel/clock.ts';
 import type { Fetch } from './database-client.ts';
 
 export function httpFetch(clock: Clock): Fetch {
-  return async (url, { method, timeoutMs }) => {
+  return async (url, { method, body, timeoutMs }) => {
     const abort = new AbortController();
     const timer = clock.after(timeoutMs, () =>
       abort.abort(new Error(`No answer in ${timeoutMs} ms`)),
     );
     try {
-      const answer = await fetch(url, { method, signal: abort.signal });
+      const content =
+        body === undefined ? {} : { body, headers: { 'content-type': 'application/json' } };
+      const answer = await fetch(url, { method, ...content, signal: abort.signal });
       return { status: answer.status, text: await answer.text() };
     } finally {
       timer.cancel();

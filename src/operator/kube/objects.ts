@@ -127,9 +127,17 @@ export interface PersistentVolume extends KubeObject {
   };
 }
 
+export interface ConfigMap extends KubeObject {
+  readonly data?: Readonly<Record<string, string>>;
+}
+
 export interface StatefulSet extends KubeObject {
   readonly spec?: {
     readonly replicas?: number;
+    readonly template?: {
+      readonly metadata?: Pick<ObjectMeta, 'annotations'>;
+      readonly spec?: Pod['spec'];
+    };
     readonly persistentVolumeClaimRetentionPolicy?: {
       readonly whenDeleted?: 'Retain' | 'Delete';
       readonly whenScaled?: 'Retain' | 'Delete';

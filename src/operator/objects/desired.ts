@@ -3,14 +3,15 @@
 
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { isObject } from '../../kernel/json-reader.ts';
+import { MEMBERS_MAX } from '../../kernel/membership.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
   CLAIM_TEMPLATE,
   instanceLabels,
   LABELS,
   PEER_PORT,
+  peerAddress,
   peerServiceName,
-  podHost,
   podName,
   selectorOf,
   setName,
@@ -32,10 +33,14 @@ export interface DesiredInput {
   readonly clusterId: string;
   /** Of clusters that name no repository. */
   readonly imageRepository: string;
-  /**
-   * How many data pods there are to be now: more than the resource says while a store is emptied.
-   */
-  readonly dataReplicas: number;
+  /** How many pods there are to be now, on the way to what the resource says. */
+  readonly replicas: Readonly<Record<Component, number>>;
+  /** How many of Prophet's pods `--initial-prophet` lists. */
+  readonly members: number;
+  /** The cluster has bootstrapped, so nodes get `--join`. */
+  readonly isFounded: boolean;
+  /** The config hashes that are in use, the preferred one first. */
+  readonly configHashes: Readonly<Record<Component, readonly string[]>>;
   readonly platformAssignsUserIds: boolean;
   /** The claim templates of sets that exist: they cannot change, volumes grow one by one. */
   readonly claimTemplates: Readonly<Record<Component, readonly unknown[] | undefined>>;
@@ -148,8 +153,8 @@ function port(name: string, number: number): JsonObject {
  * may always go, or its machine could never be emptied.
  */
 function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
-  const { cluster, spec } = input;
-  const replicas = of === 'data' ? input.dataReplicas : spec.prophet.replicas;
+  const { cluster } = input;
+  const replicas = input.replicas[of];
   const minAvailable =
     of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
   return object(
@@ -166,22 +171,32 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
 }
 
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
-  const settings = nodeSettings(input, of);
+  const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
   const name = setName(input.cluster, of);
   const configMap = object(
     input,
     { apiVersion: 'v1', kind: 'ConfigMap', name },
-    { data: settings },
+    { data: { ...nodeSettings(input, of), ...join } },
   );
-  return [configMap, statefulSet(input, of, hashOf(settings))];
+  return [configMap, statefulSet(input, of, configHashOf(input, of))];
+}
+
+/**
+ * Running nodes learn the membership from each other, so neither the member list nor `--join` may
+ * restart them. A hash in use therefore stays if it fits the settings with any member count.
+ */
+function configHashOf(input: DesiredInput, of: Component): string {
+  const hashWith = (members: number): string => hashOf(nodeSettings({ ...input, members }, of));
+  const fitting = Array.from({ length: MEMBERS_MAX }, (_, index) => hashWith(index + 1));
+  return input.configHashes[of].find((hash) => fitting.includes(hash)) ?? hashWith(input.members);
 }
 
 /** What all nodes of a set have in common, as their environment. */
 function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<string, string>> {
   const { cluster, spec, clusterId } = input;
-  const members = Array.from({ length: spec.prophet.replicas }, (_, ordinal) => {
+  const members = Array.from({ length: input.members }, (_, ordinal) => {
     const name = podName(cluster, { component: 'prophet', ordinal });
-    return `${name}=${podHost(cluster, name)}:${PEER_PORT}`;
+    return `${name}=${peerAddress(cluster, name)}`;
   });
   return {
     MATRIXKV_CLUSTER_ID: clusterId,
@@ -198,15 +213,14 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
 }
 
 function statefulSet(input: DesiredInput, of: Component, configHash: string): KubeObject {
-  const { cluster, spec, imageRepository, dataReplicas, platformAssignsUserIds } = input;
-  const replicas = of === 'data' ? dataReplicas : spec.prophet.replicas;
+  const { cluster, spec, imageRepository, replicas, platformAssignsUserIds } = input;
   const image = `${spec.image.repository ?? imageRepository}:${spec.version}`;
   return object(
     input,
     { apiVersion: 'apps/v1', kind: 'StatefulSet', name: setName(cluster, of) },
     {
       spec: {
-        replicas: spec.isSuspended ? 0 : replicas,
+        replicas: spec.isSuspended ? 0 : replicas[of],
         serviceName: peerServiceName(cluster),
         podManagementPolicy: 'Parallel',
         // The operator restarts pods, one at a time and only when no shard loses its majority.

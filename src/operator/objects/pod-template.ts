@@ -20,6 +20,7 @@ import {
 } from '../cluster/names.ts';
 
 export const CONTAINER = 'node';
+export const CONFIG_HASH_ANNOTATION = 'matrixkv.io/config-hash';
 /** As in the image. */
 const USER_ID = 10_001;
 const USER_IDS = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
@@ -38,7 +39,7 @@ export interface TemplateInput {
   readonly spec: ClusterSpec;
   readonly component: Component;
   readonly image: string;
-  /** Changes with the ConfigMap, so that pods are restarted for it. */
+  /** Changes with the settings in the ConfigMap that need a restart. */
   readonly configHash: string;
   /** OpenShift assigns IDs from a range per namespace, and rejects pods that request others. */
   readonly platformAssignsUserIds: boolean;
@@ -50,7 +51,7 @@ export function podTemplate(input: TemplateInput): JsonObject {
     metadata: {
       labels: { ...instanceLabels(cluster), [LABELS.component]: component },
       annotations: {
-        'matrixkv.io/config-hash': configHash,
+        [CONFIG_HASH_ANNOTATION]: configHash,
         'prometheus.io/scrape': 'true',
         'prometheus.io/port': String(USER_PORT),
         'prometheus.io/path': '/metrics',

@@ -14,6 +14,7 @@ const RESERVED: Readonly<Record<string, string>> = {
   http: '',
   'http-advertise': '',
   'initial-prophet': '',
+  join: '',
   'max-replicas': 'spec.replication',
   'store-down-after': 'spec.failover.downAfter',
   labels: '',

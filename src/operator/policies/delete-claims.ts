@@ -8,18 +8,19 @@ import type { Component } from '../cluster/custom-resource.ts';
 import { parseClaimName, podName } from '../cluster/names.ts';
 import { controllerOf } from '../cluster/ownership.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
-import { clusterIdOf, databaseOf, setOf, storeOn, type World } from '../world.ts';
+import { membersOf } from '../membership.ts';
+import { setOf, storeOn, trustedDatabaseOf, type World } from '../world.ts';
 
 /** Says why Prophet no longer needs the volume of a pod. Undefined keeps the volume. */
 type Consent = (world: World, pod: string, claim: VolumeClaim) => string | undefined;
 
-/** The PVCs of a component without an entry are never deleted. */
-const CONSENTS: Readonly<Partial<Record<Component, Consent>>> = { data: describeDrainedStore };
+const CONSENTS: Readonly<Record<Component, Consent>> = {
+  prophet: describeRemovedMember,
+  data: describeDrainedStore,
+};
 
 export function deleteClaims(world: World): readonly Action[] {
-  const database = databaseOf(world);
-  // Another cluster may respond at a reused pod IP, and its stores may have the same names.
-  const isTrusted = database?.isBootstrapped === true && database.clusterId === clusterIdOf(world);
+  const isTrusted = trustedDatabaseOf(world) !== undefined;
   if (!isTrusted || world.spec.claimRetention.whenScaled !== 'Delete') return [];
   return world.claims.flatMap((claim) => deleteIfReleased(world, claim));
 }
@@ -34,8 +35,14 @@ function deleteIfReleased(world: World, claim: VolumeClaim): readonly Action[] {
     ordinal >= (setOf(world, component)?.spec?.replicas ?? Number.POSITIVE_INFINITY) &&
     !world.pods.some(({ metadata }) => metadata.name === pod);
   if (!isScaledIn || controllerOf(claim) !== undefined) return [];
-  const reason = CONSENTS[component]?.(world, pod, claim);
+  const reason = CONSENTS[component](world, pod, claim);
   return reason === undefined ? [] : [{ type: 'delete-claim', claim, pod, reason }];
+}
+
+function describeRemovedMember(world: World, pod: string): string | undefined {
+  if (membersOf(world) === undefined) return undefined;
+  const isListed = trustedDatabaseOf(world)?.members.some(({ name }) => name === pod);
+  return isListed ? undefined : `${pod} is not a member of Prophet`;
 }
 
 function describeDrainedStore(world: World, pod: string, claim: VolumeClaim): string | undefined {

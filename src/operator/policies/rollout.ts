@@ -6,6 +6,9 @@
 // serve: a broken sidecar can be fixed even when it affects every pod.
 //
 // Prophet's pods do not wait for data pods, which get a corrected template only after them.
+//
+// A lost member can be replaced only from cluster version 2 on. The upgrade to it therefore goes on
+// without that member, although each restart may then cost Prophet its majority for a moment.
 
 import { parseTime } from '../../kernel/clock.ts';
 import { counted } from '../../kernel/quantity.ts';
@@ -13,6 +16,8 @@ import type { Component } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import { hasServed } from '../history.ts';
 import type { Pod } from '../kube/objects.ts';
+import { isLostUntilUpgrade } from '../member-loss.ts';
+import { CONTAINER } from '../objects/pod-template.ts';
 import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../pod-state.ts';
 import {
   claimOf,
@@ -27,6 +32,7 @@ import {
   storeOn,
   type World,
 } from '../world.ts';
+import { votersOf } from './member-changes.ts';
 import type { Move } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';
 
@@ -48,14 +54,21 @@ export function rollOutData(world: World): Move | undefined {
 export function isProphetRolledOut(world: World): boolean {
   const set = setOf(world, 'prophet');
   if (newestRevision(set) === undefined) return false;
-  return podsOf(world, 'prophet').every((pod) => !isOutdated(pod, set));
+  return outdatedPods(world, 'prophet').length === 0;
+}
+
+/** Recreating a pod whose volume is unreachable would not start it either. */
+function outdatedPods(world: World, component: Component): readonly Pod[] {
+  const set = setOf(world, component);
+  const isStranded = (pod: Pod): boolean =>
+    pod.spec?.nodeName === undefined && isLostUntilUpgrade(world, pod);
+  return podsOf(world, component).filter((pod) => isOutdated(pod, set) && !isStranded(pod));
 }
 
 function rollOut(world: World, component: Component): Move | undefined {
-  const set = setOf(world, component);
-  const outdated = podsOf(world, component)
-    .filter((pod) => isOutdated(pod, set))
-    .sort((a, b) => leadershipsOf(world, a) - leadershipsOf(world, b));
+  const outdated = outdatedPods(world, component).toSorted(
+    (a, b) => leadershipsOf(world, a) - leadershipsOf(world, b),
+  );
   // The least useful pod is the cheapest to restart, and the others may be waiting for it.
   const next =
     outdated.find((pod) => isStuck(world, pod)) ??
@@ -86,6 +99,7 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
     if (pods.length !== wanted) return `${pods.length} of ${wanted} ${of} pods exist`;
     const blocker = pods.find((pod) => {
       if (reasonToRecreate(world, pod, of) !== undefined) return true;
+      if (isLostUntilUpgrade(world, pod) && getsNewImage(world, next, component)) return false;
       if (of === component && isReady(next)) return !isPodSettled(world, pod);
       // Pods that are stuck on the old template must not block each other: Prophet decides.
       return !isNodeSettled(world, pod) && !(isOutdated(pod, set) && isStuck(world, pod));
@@ -95,7 +109,25 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
   if (claimOf(world, next)?.metadata.deletionTimestamp !== undefined) {
     return `the PVC of pod ${next.metadata.name} is being deleted, so a restart would delete its volume`;
   }
-  return component === 'data' ? describeDataBlocker(database, next.metadata.name) : '';
+  const { name } = next.metadata;
+  return component === 'data'
+    ? describeDataBlocker(database, name)
+    : describeMemberBlocker(world, name);
+}
+
+function getsNewImage(world: World, pod: Pod, component: Component): boolean {
+  const imageIn = (spec: Pod['spec']): string | undefined =>
+    spec?.containers?.find(({ name }) => name === CONTAINER)?.image;
+  return imageIn(pod.spec) !== imageIn(setOf(world, component)?.spec?.template?.spec);
+}
+
+/** Two voters have no majority without either one, and occur only during a membership change. */
+function describeMemberBlocker(world: World, next: string): string {
+  const voters = votersOf(world);
+  const isChanging =
+    voters.length === 2 || databaseOf(world)?.members.some(({ state }) => state === 'Leaving');
+  const isVoter = voters.some(({ name }) => name === next);
+  return isChanging && isVoter ? "Prophet's membership is changing" : '';
 }
 
 function describeDataBlocker(database: DatabaseView, next: string): string {

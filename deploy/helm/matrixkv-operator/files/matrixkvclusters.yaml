@@ -121,9 +121,7 @@ spec:
                       type: integer
                       enum: [1, 3, 5]
                       default: 3
-                      x-kubernetes-validations:
-                        - rule: self == oldSelf
-                          message: 'is fixed when a cluster is made: write it as it was, or make a new cluster'
+                      description: Members of Prophet. The operator adds or removes one at a time while the cluster serves.
                     storage:
                       type: object
                       default: {size: 2Gi}
@@ -185,7 +183,7 @@ spec:
                           message: 'has a name that no option has: write it without dashes in front, such as shard-capacity'
                         - rule: >-
                             !self.exists(key, key in ['name', 'data-dir', 'cluster-id', 'roles', 'listen', 'advertise', 'http',
-                            'http-advertise', 'initial-prophet', 'labels', 'exit-with-parent'])
+                            'http-advertise', 'initial-prophet', 'join', 'labels', 'exit-with-parent'])
                           message: 'sets what the operator sets (name, addresses, roles, cluster-id, labels…): remove that'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
                           message: 'has options with a field of their own: write spec.replication, spec.failover.downAfter'
@@ -277,7 +275,7 @@ spec:
                           message: 'has a name that no option has: write it without dashes in front, such as shard-capacity'
                         - rule: >-
                             !self.exists(key, key in ['name', 'data-dir', 'cluster-id', 'roles', 'listen', 'advertise', 'http',
-                            'http-advertise', 'initial-prophet', 'labels', 'exit-with-parent'])
+                            'http-advertise', 'initial-prophet', 'join', 'labels', 'exit-with-parent'])
                           message: 'sets what the operator sets (name, addresses, roles, cluster-id, labels…): remove that'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
                           message: 'has options with a field of their own: write spec.replication, spec.failover.downAfter'
@@ -357,6 +355,9 @@ spec:
                   type: string
                   maxLength: 64
                   description: What runs on every node, which during an upgrade is still the old one.
+                clusterVersion:
+                  type: integer
+                  description: Prophet raises it once every node supports a higher one. Older nodes are then rejected.
                 selector: {type: string, maxLength: 512}
                 endpoints:
                   type: object
@@ -370,6 +371,19 @@ spec:
                     readyReplicas: {type: integer}
                     updatedReplicas: {type: integer}
                     leader: {type: string, maxLength: 253}
+                    members:
+                      type: array
+                      maxItems: 14
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        required: [id, state]
+                        properties:
+                          id: {type: string, maxLength: 32}
+                          pod: {type: string, maxLength: 253}
+                          state: {type: string, enum: [Voter, Learner, Pending, Leaving]}
+                          since: {type: string, format: date-time}
+                          downSince: {type: string, format: date-time}
                 data:
                   type: object
                   properties:

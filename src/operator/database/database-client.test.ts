@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DatabaseClient } from './database-client.ts';
+import { readDatabase } from './database-view.ts';
+
+const CLUSTER = {
+  ...{ clusterId: 'demo', bootstrapped: true },
+  ...{ shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 },
+};
+
+test('the members of an older release are voters, with their positions as ids', () => {
+  const members = [{ name: 'a', isUp: true }, { name: 'b' }];
+  const view = readDatabase({ ...CLUSTER, prophet: { leader: 'a', members } }, []);
+  assert.equal(view.clusterVersion, undefined);
+  assert.deepEqual(
+    view.members.map(({ id, state }) => `${id} ${state}`),
+    ['1 Voter', '2 Voter'],
+  );
+});
+
+test('the members of this release have ids and states', () => {
+  const states = ['voter', 'learner', 'pending', 'leaving'];
+  const members = states.map((state, n) => ({ name: 'a', id: n + 5, state }));
+  const prophet = { leader: 'a', members };
+  const view = readDatabase({ ...CLUSTER, clusterVersion: 2, prophet }, []);
+  assert.equal(view.clusterVersion, 2);
+  assert.deepEqual(
+    view.members.map(({ id, state }) => `${id} ${state}`),
+    ['5 Voter', '6 Learner', '7 Pending', '8 Leaving'],
+  );
+});
+
+test('membership changes use the documented routes', async () => {
+  const requests: string[] = [];
+  const client = new DatabaseClient((url, { method, body = '' }) => {
+    requests.push(`${method} ${url.replace('http://node:8080', '')} ${body}`.trim());
+    return Promise.resolve({ status: 202, text: '{}' });
+  });
+  await client.addMember(['node'], { name: 'a', address: 'a:9080', force: true });
+  await client.removeMember(['node'], { name: 'a', id: 4 });
+  await client.replaceMember(['node'], { name: 'a', id: 4 });
+  assert.deepEqual(requests, [
+    'POST /v1/prophet/members?timeout=3000 {"name":"a","address":"a:9080","force":true}',
+    'DELETE /v1/prophet/members/a?id=4&timeout=3000',
+    'POST /v1/prophet/members/a/replace?id=4&timeout=3000',
+  ]);
+});

@@ -1,0 +1,16 @@
+// Records Prophet's member count on every PVC of a bootstrapped cluster. PVCs may outlive all other
+// objects, and a resource that is recreated over them must neither found a second cluster nor start
+// with the wrong members.
+
+import type { RetentionAction } from '../actions.ts';
+import { memberCountOf, membersOf, recordedCountOf } from '../membership.ts';
+import type { World } from '../world.ts';
+
+export function annotateClaims(world: World): readonly RetentionAction[] {
+  if (membersOf(world) === undefined) return [];
+  const members = memberCountOf(world);
+  return world.claims
+    .filter((claim) => claim.metadata.deletionTimestamp === undefined)
+    .filter((claim) => recordedCountOf(claim) !== members)
+    .map((claim) => ({ type: 'annotate-claim', claim, members }));
+}

@@ -1,0 +1,128 @@
+// Moves Prophet's membership towards `spec.prophet.replicas`, one member at a time. The StatefulSet
+// follows the member list (`membership.ts`): a member is added before its pod exists, and its pod
+// stops after it was removed. Each step depends only on the current state, so the direction may
+// change at any time.
+
+import type { Action } from '../actions.ts';
+import type { OperationType } from '../cluster/custom-resource.ts';
+import { claimName, ordinalOf, peerAddress } from '../cluster/names.ts';
+import type { MemberView } from '../database/database-view.ts';
+import {
+  isFounded,
+  isJoinConfigured,
+  memberCountOf,
+  memberName,
+  membersOf,
+} from '../membership.ts';
+import { podNamed, podsOf, type World } from '../world.ts';
+import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
+import type { Move } from './policy.ts';
+
+export function scaleMembers(world: World): Move | undefined {
+  const members = membersOf(world);
+  if (members === undefined) return waitForProphet(world);
+  const { replicas: wanted } = world.spec.prophet;
+  const surplus = members.filter(
+    ({ name, state }) => state !== 'Leaving' && ordinalOf(name) >= wanted,
+  );
+  // Removing a member that does not vote never weakens the majority, and others may wait for it.
+  const idle = surplus.findLast(({ state, isUp }) => state !== 'Voter' || isUp === false);
+  const changing = members.find(({ state }) => state === 'Leaving');
+  if (changing !== undefined) return waitForChange(world, changing, members);
+  if (idle !== undefined) return remove(world, idle, describeMajorityBlocker(world, idle));
+  const joining = members.find(({ state }) => state !== 'Voter');
+  if (joining !== undefined) return waitForChange(world, joining, members);
+  const missing = Array.from({ length: wanted }, (_, ordinal) => memberName(world, ordinal)).find(
+    (name) => !members.some((member) => member.name === name),
+  );
+  if (missing !== undefined) return add(world, missing, members);
+  const last = surplus.at(-1);
+  if (last === undefined) return waitForPod(world);
+  return remove(world, last, describeUnsteady(world, members.slice(0, -1)));
+}
+
+function add(world: World, pod: string, members: readonly MemberView[]): Move {
+  const waitsFor =
+    describeVersionBlocker(world, pod) ||
+    describeUnsteady(world, members) ||
+    describeLeftover(world, pod) ||
+    (isJoinConfigured(world) ? '' : 'the ConfigMap must set MATRIXKV_JOIN first');
+  const action: Action = { type: 'add-member', pod, address: peerAddress(world.cluster, pod) };
+  if (waitsFor !== '') return waiting('AddMember', { pod, step: 'Waiting', waitsFor });
+  return { operation: { type: 'AddMember', pod, step: 'Adding' }, waitsFor, actions: [action] };
+}
+
+function remove(world: World, { name: pod, id }: MemberView, blocker: string): Move {
+  const waitsFor = describeVersionBlocker(world, pod) || blocker;
+  if (waitsFor !== '') return waiting('RemoveMember', { pod, step: 'Waiting', waitsFor });
+  return {
+    operation: { type: 'RemoveMember', pod, step: 'Removing' },
+    waitsFor,
+    actions: [{ type: 'remove-member', pod, memberId: id }],
+  };
+}
+
+/** A change may pass through two voters, and the loss of either one would then be fatal. */
+function describeUnsteady(world: World, members: readonly MemberView[]): string {
+  for (const { name, isUp, isCaughtUp } of members) {
+    if (isUp !== true) return `member ${name} is down`;
+    if (isCaughtUp !== true) return `member ${name} is behind`;
+    const pod = podNamed(world, name);
+    if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) {
+      return `pod ${name} is restarting`;
+    }
+    if (isClaimTerminating(world, name)) return `the PVC of pod ${name} is being deleted`;
+  }
+  return '';
+}
+
+/** A pod that is about to stop would claim the new member, and take its vote along. */
+function describeLeftover(world: World, name: string): string {
+  if (isClaimTerminating(world, name)) return 'its previous PVC is still being deleted';
+  const pod = podNamed(world, name);
+  const isStopping =
+    pod !== undefined &&
+    (pod.metadata.deletionTimestamp !== undefined || ordinalOf(name) >= memberCountOf(world));
+  return isStopping ? 'its previous pod is still stopping' : '';
+}
+
+function isClaimTerminating({ claims }: World, pod: string): boolean {
+  const claim = claims.find(({ metadata }) => metadata.name === claimName(pod));
+  return claim?.metadata.deletionTimestamp !== undefined;
+}
+
+function waitForChange(world: World, member: MemberView, members: readonly MemberView[]): Move {
+  const { name: pod, state } = member;
+  const { operation } = world.cluster.status ?? {};
+  const isReplacement =
+    members.filter(({ name }) => name === pod).length > 1 ||
+    (operation?.type === 'ReplaceMember' && operation.pod === pod);
+  if (state === 'Leaving') {
+    return waiting(isReplacement ? 'ReplaceMember' : 'RemoveMember', { pod, step: 'Leaving' });
+  }
+  const step = state === 'Pending' ? 'WaitingForPod' : 'CatchingUp';
+  return waiting(isReplacement ? 'ReplaceMember' : 'AddMember', { pod, step });
+}
+
+function waitForPod(world: World): Move | undefined {
+  const pod = podsOf(world, 'prophet').at(-1)?.metadata.name;
+  if (pod === undefined || ordinalOf(pod) < world.spec.prophet.replicas) return undefined;
+  return waiting('RemoveMember', { pod, step: 'StoppingPod' });
+}
+
+function waitForProphet(world: World): Move | undefined {
+  const count = memberCountOf(world);
+  const { replicas: wanted } = world.spec.prophet;
+  if (count === wanted || !isFounded(world)) return undefined;
+  const pod = memberName(world, count < wanted ? count : count - 1);
+  const type = count < wanted ? 'AddMember' : 'RemoveMember';
+  return waiting(type, { pod, step: 'Waiting', waitsFor: 'Prophet does not respond' });
+}
+
+function waiting(
+  type: OperationType,
+  at: { readonly pod: string; readonly step: string; readonly waitsFor?: string },
+): Move {
+  const { pod, step, waitsFor = '' } = at;
+  return { operation: { type, pod, step }, waitsFor, actions: [] };
+}
