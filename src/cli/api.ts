@@ -1,8 +1,10 @@
-import { type JsonObject, objectsIn, parseObject } from '../kernel/json-reader.ts';
+import { type JsonObject, objectsIn, parseObject, stringIn } from '../kernel/json-reader.ts';
 import { CliError } from './exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
 import type { HttpCaller } from './http-caller.ts';
 import type { HttpAnswer } from './http-exchange.ts';
+
+const MEMBERS = '/v1/prophet/members';
 
 export class Api {
   readonly #caller: Pick<HttpCaller, 'call'>;
@@ -29,6 +31,31 @@ export class Api {
   async setDraining(storeId: number, isDraining: boolean): Promise<void> {
     const method = isDraining ? 'POST' : 'DELETE';
     await this.#caller.call({ method, path: `/v1/stores/${storeId}/drain` });
+  }
+
+  /** Resolves with the address as Prophet stores it. */
+  async addMember(member: {
+    readonly name: string;
+    readonly address: string;
+    readonly force: boolean;
+  }): Promise<string> {
+    const body = JSON.stringify(member);
+    const json = await this.#json({ method: 'POST', path: MEMBERS, body, isIdempotent: true });
+    return decode(() => stringIn(json, 'address'));
+  }
+
+  /** The id keeps a repeated request from affecting the member's successor. */
+  async retireMember(request: {
+    readonly action: 'remove' | 'replace';
+    readonly name: string;
+    readonly id: number;
+  }): Promise<void> {
+    const member = `${MEMBERS}/${encodeURIComponent(request.name)}`;
+    const [method, path] =
+      request.action === 'remove'
+        ? (['DELETE', member] as const)
+        : (['POST', `${member}/replace`] as const);
+    await this.#caller.call({ method, path: `${path}?id=${request.id}`, isIdempotent: true });
   }
 
   async #json(request: ApiRequest): Promise<JsonObject> {

@@ -1,5 +1,6 @@
 // The cluster in a few lines, and the verdict: healthy, or every reason why not.
 
+import { FIRST_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
 import { describeUsed } from '../kernel/disk-level.ts';
 import {
   booleanIn,
@@ -10,6 +11,7 @@ import {
   stringIn,
 } from '../kernel/json-reader.ts';
 import { counted } from '../kernel/quantity.ts';
+import { membersOf } from './listed-members.ts';
 import { formatTable } from './table.ts';
 
 /** More are only counted: a disk that went bad may have damaged hundreds. */
@@ -31,10 +33,9 @@ export function findProblems(
   const problems: string[] = [];
   const prophet = objectIn(cluster, 'prophet');
   if (stringIn(prophet, 'leader') === '') problems.push('Prophet has no leader');
-  for (const member of objectsIn(prophet, 'members')) {
-    // Nodes of older releases say nothing about it.
-    if (member['isUp'] !== false) continue;
-    problems.push(`member ${stringIn(member, 'name')} of Prophet is silent`);
+  for (const { name, state, isUp } of membersOf(cluster)) {
+    if (isUp === false) problems.push(`member ${name} of Prophet is silent`);
+    else if (state === 'pending') problems.push(`member ${name} of Prophet waits for its node`);
   }
   if (!booleanIn(cluster, 'bootstrapped')) {
     const needed = counted(numberIn(cluster, 'maxReplicas'), 'store');
@@ -120,6 +121,14 @@ function describeStores(cluster: JsonObject, stores: readonly JsonObject[]): str
   return `${text}; ${names.join(', ')}${more} ${silent.length === 1 ? 'is' : 'are'} silent`;
 }
 
+/** Nodes of older releases report none, and run only in clusters of the first version. */
+function describeClusterVersion(cluster: JsonObject): string {
+  if (cluster['clusterVersion'] === undefined) return `cluster version ${FIRST_CLUSTER_VERSION}`;
+  const text = `cluster version ${numberIn(cluster, 'clusterVersion')}`;
+  const blockedBy = stringIn(cluster, 'clusterVersionBlockedBy');
+  return blockedBy === '' ? text : `${text}; not raised yet: ${blockedBy}`;
+}
+
 export interface ClusterStatus {
   readonly cluster: JsonObject;
   readonly stores: readonly JsonObject[];
@@ -128,7 +137,9 @@ export interface ClusterStatus {
 
 export function formatStatus({ cluster, stores, problems }: ClusterStatus): string {
   const prophet = objectIn(cluster, 'prophet');
-  const members = objectsIn(prophet, 'members').map((member) => stringIn(member, 'name'));
+  const members = membersOf(cluster).map(({ name, state }) =>
+    state === 'voter' ? name : `${name} (${state})`,
+  );
   const leader = stringIn(prophet, 'leader');
   const replicas = counted(numberIn(cluster, 'maxReplicas'), 'replica');
   const rows: [string, string][] = [
@@ -138,6 +149,7 @@ export function formatStatus({ cluster, stores, problems }: ClusterStatus): stri
     ['Stores', describeStores(cluster, stores)],
     ['Shards', `${numberIn(cluster, 'shards')}, ${replicas} each`],
     ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],
+    ['Version', describeClusterVersion(cluster)],
   ];
   return formatTable(
     [],

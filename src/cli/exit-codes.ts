@@ -17,7 +17,7 @@ export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 
 export const EXIT_CODE_HELP = `Exit codes:
   0  done
-  1  the key, store or shard is not there, or a precondition did not hold
+  1  the key, store, shard or member is not there, or a precondition did not hold
   2  wrong usage, or a key or value that the cluster refuses
   3  the cluster or a node cannot be reached, or is not healthy; nothing was changed
   4  outcome unknown: the write may have happened, or may yet; read before you repeat it

@@ -17,6 +17,9 @@ export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   /** Path and query, encoded. */
   readonly path: string;
+  readonly body?: string;
+  /** It may be sent again although an earlier attempt may have taken effect. */
+  readonly isIdempotent?: boolean;
 }
 
 export interface Attempt {
@@ -48,6 +51,7 @@ export async function attempt(
     answer = await exchange(`${endpoint}${request.path}`, {
       method: request.method,
       headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
+      ...(request.body !== undefined && { body: request.body }),
       signal: controller.signal,
       onProgress: () => {
         clearTimeout(timer);

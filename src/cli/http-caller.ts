@@ -1,6 +1,6 @@
 // One request to whichever node answers, within one deadline. What changes something is repeated
-// only when it is certain that it did not happen: the node said so, or the connection was never
-// made.
+// only when it is idempotent, or when it is certain that it did not happen: the node said so, or
+// the connection was never made.
 
 import { MatrixError } from '../kernel/errors.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
@@ -21,6 +21,8 @@ export class HttpCaller {
   /** Throws MatrixError: the node's own, UNAVAILABLE, TIMEOUT or OUTCOME_UNKNOWN. */
   async call(request: ApiRequest): Promise<HttpAnswer> {
     const deadline = performance.now() + this.#timeoutMs;
+    // Once an attempt may have taken effect, no later failure may claim that nothing was changed.
+    let uncertain: MatrixError | undefined;
     for (;;) {
       const failures: Failure[] = [];
       for (const endpoint of this.#endpoints) {
@@ -29,13 +31,19 @@ export class HttpCaller {
         const timeoutMs = attemptTime(totalMs, request, isLast);
         const result = await attempt(request, { endpoint, timeoutMs, totalMs });
         if ('status' in result) return result;
-        if (!result.mayRepeat) throw result.error;
+        if (request.isIdempotent === true && result.error.outcome === 'unknown') {
+          uncertain = result.error;
+        } else if (!result.mayRepeat) {
+          throw uncertain ?? result.error;
+        }
         failures.push(result);
         if (performance.now() >= deadline) break;
       }
       const last = failures.findLast(({ isSent }) => isSent);
-      if (last === undefined) throw this.#nobodyThere(failures);
-      if (isLastWord(failures) || performance.now() + ROUND_PAUSE_MS >= deadline) throw last.error;
+      if (last === undefined) throw uncertain ?? this.#nobodyThere(failures);
+      if (isLastWord(failures) || performance.now() + ROUND_PAUSE_MS >= deadline) {
+        throw uncertain ?? last.error;
+      }
       await new Promise((resolve) => setTimeout(resolve, ROUND_PAUSE_MS));
     }
   }
@@ -56,8 +64,8 @@ function isLastWord(failures: readonly Failure[]): boolean {
   return failures.every(({ isSent, error }) => !isSent || error.retry === 'elsewhere');
 }
 
-/** A read leaves time for the next node; a write that is on its way must be waited for. */
+/** What may be repeated leaves time for the next node; any other write must be waited for. */
 function attemptTime(remainingMs: number, request: ApiRequest, isLast: boolean): number {
-  const mayMoveOn = request.method === 'GET' && !isLast;
+  const mayMoveOn = (request.method === 'GET' || request.isIdempotent === true) && !isLast;
   return Math.max(ATTEMPT_MS_MIN, Math.ceil(mayMoveOn ? remainingMs / 2 : remainingMs));
 }

@@ -12,6 +12,7 @@ export interface HttpAnswer {
 export interface HttpRequest {
   readonly method: string;
   readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
   /** Its reason is what the exchange fails with. */
   readonly signal: AbortSignal;
   /** Called whenever a part of the body has arrived. */
@@ -42,7 +43,7 @@ function exchangePlainly(url: string, options: HttpRequest): Promise<HttpAnswer>
       readBody(response, options).then((body) => resolve({ status, body }), fail);
     });
     sent.once('error', fail);
-    sent.end();
+    sent.end(options.body);
   });
 }
 

@@ -139,14 +139,14 @@ test('status and stores say how full the disks are', async () => {
 
 test('status and stores tell which replicas are damaged, and what becomes of them', async () => {
   const damage = { shardId: 5, replicaId: 7, storeId: 4, blockedBy: '' };
-  const damagedReplicas = [damage, { ...damage, shardId: 0, blockedBy: 'the members are fixed' }];
+  const damagedReplicas = [damage, { ...damage, shardId: 0, blockedBy: 'it has no majority' }];
   serveCluster({ ...CLUSTER, damagedReplicas }, { ...STORE, damagedReplicas: 3 });
   const { code, out } = await mkv(['status']);
   assert.equal(code, 3);
   assert.match(out, /- shard 5: replica on store 4 \(node3\) is damaged and being replaced$/m);
   assert.match(
     out,
-    /- the member of Prophet on store 4 .* cannot be replaced: the members are fixed$/m,
+    /- the member of Prophet on store 4 .* cannot be replaced: it has no majority$/m,
   );
   assert.match(out, /- 1 more damaged replica$/m);
   assert.match((await mkv(['stores'])).notes, /node3 has 3 damaged replicas out of service/);
@@ -210,6 +210,101 @@ test('a name means the store that is there, not a removed one of the same name',
   assert.match(drained.out, /store 4 is draining: .* removed for good\n$/);
   await mkv(['stores', 'drain', '3']);
   assert.equal(seen.at(-1), 'POST /v1/stores/3/drain');
+});
+
+const VOTER = { name: 'node0', address: 'h:1', id: 1, state: 'voter', isUp: true };
+const LOST = { name: 'node1', address: 'h:2', id: 2, state: 'voter', isUp: false };
+const SUCCESSOR = { name: 'node1', address: 'h:2', id: 9, state: 'pending' };
+
+function clusterWith(members: readonly object[]): object {
+  const prophet = { ...CLUSTER.prophet, members };
+  return { ...CLUSTER, prophet, clusterVersion: 2, clusterVersionBlockedBy: '' };
+}
+
+/** Each read gets the next list of members, and the last one stays. */
+function serveMembers(lists: readonly (readonly object[])[], onChange?: Handler): void {
+  let reads = 0;
+  handler = (request, response) => {
+    if (request.method === 'GET') {
+      response.end(JSON.stringify(clusterWith(lists[reads] ?? lists.at(-1) ?? [])));
+      reads += 1;
+    } else if (onChange === undefined) response.writeHead(202).end('{}');
+    else onChange(request, response);
+  };
+}
+
+test('status shows the cluster version, and members that do not vote', async () => {
+  serveCluster(CLUSTER, STORE);
+  assert.match((await mkv(['status'])).out, /^Prophet: +node0; leader node0\nVersion: .* 1$/m);
+  const blocked = { clusterVersion: 1, clusterVersionBlockedBy: 'node2 runs an older release' };
+  serveCluster({ ...CLUSTER, ...blocked }, STORE);
+  const upgrading = await mkv(['status']);
+  assert.equal(upgrading.code, 0);
+  assert.match(upgrading.out, /cluster version 1; not raised yet: node2 runs an older release$/m);
+  serveCluster(clusterWith([VOTER, SUCCESSOR]), STORE);
+  const { code, out } = await mkv(['status']);
+  assert.equal(code, 3);
+  assert.match(out, /- member node1 of Prophet waits for its node$/m);
+  assert.match(out, /^Prophet: +node0, node1 \(pending\); leader node0\nVersion: .* 2$/m);
+});
+
+test('prophet lists the members of an older release, and does not try to change them', async () => {
+  serveCluster(CLUSTER, STORE);
+  assert.match((await mkv(['prophet'])).out, /^- +node0 +h:1 +voter \(leader\) +-$/m);
+  for (const args of [
+    ['add', 'node1', 'h:2'],
+    ['remove', 'node0'],
+  ]) {
+    const { code, notes } = await mkv(['prophet', ...args]);
+    assert.equal(code, 5);
+    assert.match(notes, /upgrade all nodes/);
+  }
+  assert.ok(seen.every((request) => request === 'GET /v1/cluster'));
+});
+
+test('prophet replace repeats a lost request with the id that it read first', async () => {
+  const lists = [
+    [VOTER, LOST],
+    [VOTER, { ...LOST, state: 'leaving' }, SUCCESSOR],
+    [VOTER, SUCCESSOR],
+  ];
+  serveMembers(lists, ({ socket }, response) => {
+    if (seen.length === 2) socket.destroy();
+    else response.writeHead(202).end('{}');
+  });
+  const { code, out } = await mkv(['-e', `${endpoint},${endpoint}`, 'prophet', 'replace', 'node1']);
+  assert.equal(code, 0);
+  assert.match(out, /Start its node/);
+  const [read, replace] = ['GET /v1/cluster', 'POST /v1/prophet/members/node1/replace?id=2'];
+  assert.deepEqual(seen, [read, replace, replace, read, read]);
+  seen = [];
+  assert.equal((await mkv(['prophet', 'replace', 'node1'])).code, 0);
+  assert.deepEqual(seen, [read, read]);
+});
+
+test('prophet remove succeeds only when the member is gone', async () => {
+  const remove = (): Promise<Result> => mkv(['prophet', 'remove', 'node1', '--timeout', '300ms']);
+  serveMembers([[VOTER, LOST], [VOTER]]);
+  assert.equal((await remove()).code, 0);
+  assert.equal(seen[1], 'DELETE /v1/prophet/members/node1?id=2');
+  assert.match((await remove()).notes, /Prophet has no member node1/);
+  serveMembers([
+    [VOTER, LOST],
+    [VOTER, { ...LOST, state: 'leaving' }],
+  ]);
+  assert.equal((await remove()).code, 4);
+  serveMembers([
+    [VOTER, LOST],
+    [VOTER, SUCCESSOR],
+  ]);
+  assert.match((await remove()).notes, /Another request changed node1/);
+  seen = [];
+  serveMembers([[VOTER, LOST]], ({ socket }, response) => {
+    const rejection = { code: 'UNAVAILABLE', retry: 'no', outcome: 'not-applied' };
+    if (seen.length === 2) socket.destroy();
+    else response.writeHead(503).end(JSON.stringify(rejection));
+  });
+  assert.equal((await remove()).code, 4, 'The first attempt may have taken effect');
 });
 
 test('help of draining says that it is for good', async () => {
@@ -311,6 +406,7 @@ test('help of every command is there, with the exit codes on the first page', as
     'shards',
     'stores',
     'status',
+    'prophet',
     'verify',
   ]) {
     assert.match(main.out, new RegExp(`^  ${name} `, 'm'));

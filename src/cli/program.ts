@@ -14,6 +14,7 @@ import {
 } from './exit-codes.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLocalCommand } from './local/local-command.ts';
+import { addProphetCommands } from './prophet-commands.ts';
 import { addRecoverCommand } from './recover-command.ts';
 import { addScanCommand } from './scan-command.ts';
 import { requireText } from './text-arguments.ts';
@@ -27,6 +28,7 @@ Examples:
   mkv scan user: --limit 20
   mkv status
   mkv stores drain node3                 move everything off a store and remove it for good
+  mkv prophet replace node1              let a Prophet member that lost its disk join again
   mkv verify --duration 60s              is every answer of this cluster linearizable?
 
 Options may stand before or behind the command. \`mkv <command> --help\` tells more about each. Nodes take
@@ -95,6 +97,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addKeyCommands(program, context);
   addScanCommand(program, context);
   addClusterCommands(program, context);
+  addProphetCommands(program, context);
   addVerifyCommand(program, context);
   addRecoverCommand(program);
   return program;
