@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { must } from '../../kernel/assert.ts';
 import { textOf } from '../../kernel/file-text.ts';
 import {
+  booleanIn,
   type JsonObject,
   numberIn,
   objectsIn,
@@ -28,6 +29,8 @@ export interface LocalNode {
   readonly httpPort: number;
   readonly peerPort: number;
   readonly isProphet: boolean;
+  /** It has the role prophet without being a founder: `mkv prophet add` makes it a member. */
+  readonly isJoining?: boolean;
 }
 
 export interface LocalCluster {
@@ -35,7 +38,7 @@ export interface LocalCluster {
   readonly shardCapacityBytes: number;
   /** node0, node1, ... in this order. */
   readonly nodes: readonly LocalNode[];
-  /** The record that edited roles are compared with; undefined in files of earlier versions. */
+  /** The founders, which edited roles are compared with; undefined in files of older releases. */
   readonly prophetMembers?: readonly string[] | undefined;
 }
 
@@ -66,13 +69,14 @@ export function planCluster(wish: ClusterWish, existing: LocalCluster | undefine
       `--port ${port} is too high: each node also uses the port ${PEER_PORT_OFFSET} above`,
     );
   }
-  // Prophet's members are fixed when the cluster is born: later nodes hold data only.
+  // Only the nodes of a new cluster found Prophet: later nodes hold data only.
   const prophetCount = Math.min(PROPHET_NODES_MAX, known.length === 0 ? count : known.length);
   const nodes = Array.from({ length: count }, (_, index) => ({
     name: `node${index}`,
     httpPort: port + index,
     peerPort: port + PEER_PORT_OFFSET + index,
     isProphet: known[index]?.isProphet ?? index < prophetCount,
+    ...(known[index]?.isJoining === true && { isJoining: true }),
   }));
   return {
     clusterId: existing?.clusterId ?? newClusterId(),
@@ -81,12 +85,17 @@ export function planCluster(wish: ClusterWish, existing: LocalCluster | undefine
       existing?.shardCapacityBytes ??
       CLUSTER_DEFAULTS.shardCapacityBytes,
     nodes,
-    prophetMembers: existing === undefined ? prophetNamesOf(nodes) : existing.prophetMembers,
+    prophetMembers: existing === undefined ? founderNamesOf(nodes) : existing.prophetMembers,
   };
 }
 
-export function prophetNamesOf(nodes: readonly LocalNode[]): readonly string[] {
-  return nodes.filter(({ isProphet }) => isProphet).map(({ name }) => name);
+/** The nodes that `--initial-prophet` lists. */
+export function isFounder({ isProphet, isJoining }: LocalNode): boolean {
+  return isProphet && isJoining !== true;
+}
+
+export function founderNamesOf(nodes: readonly LocalNode[]): readonly string[] {
+  return nodes.filter(isFounder).map(({ name }) => name);
 }
 
 /** A new cluster in the place of another, of which it keeps the options and nothing else. */
@@ -156,10 +165,12 @@ function decodeCluster(json: JsonObject): LocalCluster {
       httpPort: portIn(node, 'httpPort'),
       peerPort: numberIn(node, 'peerPort'),
       isProphet: rolesIn(node).includes('prophet'),
+      ...(node['join'] !== undefined && booleanIn(node, 'join') && { isJoining: true }),
     };
   });
   if (nodes.length === 0 || nodes.length > NODES_MAX) throw new Error(`${nodes.length} nodes`);
   if (!nodes.some(({ isProphet }) => isProphet)) throw new Error('no node has the role prophet');
+  if (!nodes.some(isFounder)) throw new Error('every node with the role prophet has "join"');
   return {
     clusterId: stringIn(json, 'clusterId'),
     shardCapacityBytes: numberIn(json, 'shardCapacityBytes'),
@@ -222,11 +233,12 @@ function encodeCluster(cluster: LocalCluster) {
     clusterId: cluster.clusterId,
     shardCapacityBytes: cluster.shardCapacityBytes,
     prophetMembers: cluster.prophetMembers,
-    nodes: cluster.nodes.map(({ name, httpPort, peerPort, isProphet }) => ({
+    nodes: cluster.nodes.map(({ name, httpPort, peerPort, isProphet, isJoining }) => ({
       name,
       httpPort,
       peerPort,
       roles: rolesOf({ isProphet }),
+      join: isJoining,
     })),
   };
 }

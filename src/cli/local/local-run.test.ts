@@ -33,6 +33,10 @@ if (existsSync(flag('data-dir') + '/left-behind')) {
   console.error('Cluster a was recovered as b without this node');
   process.exit(4);
 }
+if (existsSync(flag('data-dir') + '/wiped')) {
+  console.error('Prophet member took part before with another data directory');
+  process.exit(6);
+}
 const [host, port] = flag('http').split(':');
 const end = () => setTimeout(() => process.exit(0), 100);
 process.on('SIGTERM', end);
@@ -55,14 +59,14 @@ afterEach(async () => {
 });
 
 /**
- * Where two nodes have room. Others may take the ports in the next moment: then a test fails
+ * Where three nodes have room. Others may take the ports in the next moment: then a test fails
  * loudly.
  */
 async function freePort(): Promise<number> {
   for (;;) {
     const port = await anyPort();
     try {
-      await checkPorts(planCluster({ nodes: 2, port }, undefined));
+      await checkPorts(planCluster({ nodes: 3, port }, undefined));
       return port;
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
@@ -92,6 +96,7 @@ interface Running {
 }
 
 interface RunOptions {
+  readonly nodes?: number;
   readonly capacity?: number;
   readonly port?: number;
   /** Deletes all data first, and names no other option. */
@@ -112,8 +117,8 @@ async function run(options: RunOptions = {}): Promise<Running> {
     isInteractive: false,
     strong: (text) => text,
   };
-  const { isReset = false, port, capacity: shardCapacityBytes } = options;
-  const named = isReset ? {} : { nodes: 2, port: port ?? (await freePort()), shardCapacityBytes };
+  const { isReset = false, nodes = 2, port, capacity: shardCapacityBytes } = options;
+  const named = isReset ? {} : { nodes, port: port ?? (await freePort()), shardCapacityBytes };
   const ended = runLocal(
     { directory: path, isReset, ...named },
     {
@@ -336,6 +341,24 @@ test('a drained node keeps no other from starting, and the way back is told', as
   assert.ok(notes.every((note) => !note.includes('Start it again')));
 });
 
+test('a wiped member of Prophet does not keep a majority from starting', async () => {
+  const path = join(directory, 'local');
+  await mkdir(join(path, 'node1'), { recursive: true });
+  await writeFile(join(path, 'node1', 'wiped'), '');
+  await writeCluster(path, planCluster({ nodes: 2 }, undefined));
+  await assert.rejects((await run()).ended, /node1 could not start: Prophet member took part/);
+  await writeCluster(path, planCluster({ nodes: 3 }, undefined));
+  const { notes, ready, ended, interrupt } = await run({ nodes: 3 });
+  try {
+    await ready;
+    const remedy = /run `npx mkv -e \S+ prophet replace node1`\. Then: npx mkv local start node1/;
+    assert.match(notes.join('\n'), remedy);
+  } finally {
+    interrupt();
+    await ended;
+  }
+});
+
 test('start --fresh empties a drained node, and no other', async () => {
   const path = await shutOutNode1('drained');
   const { ready, ended, interrupt } = await run();
@@ -345,7 +368,7 @@ test('start --fresh empties a drained node, and no other', async () => {
   try {
     await assert.rejects(fresh(), /name the one node/);
     await assert.rejects(fresh('node0', 'node1'), /name the one node/);
-    await assert.rejects(fresh('node0'), /node0 is a member of Prophet and must keep its disk/);
+    await assert.rejects(fresh('node0'), /node0 has the role prophet, and --fresh is for/);
     assert.match(await fresh('node1'), /^node1 \(pid \d+\) is ready/);
     assert.deepEqual(
       (await readdir(path)).filter((name) => name.startsWith('node1')),

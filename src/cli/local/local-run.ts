@@ -77,8 +77,8 @@ async function runLocked(wish: LocalWish, ports: LocalPorts): Promise<void> {
   const stop = AbortSignal.any([ports.interrupts.stop, shutdown.signal, failed.signal]);
   const onExit = (node: LocalNode, exit: NodeExit): void => {
     if (stop.aborted) return;
-    // A node that was drained or left behind has no part in the cluster, which is no failure of the
-    // others.
+    // A node that was drained, left behind or wiped has no part in the cluster, which is no failure
+    // of the others.
     if (progress.isReady || exit.isWanted || supervisor.isOut(node.name)) {
       ports.terminal.note(exitLine(run, node, exit));
       return;

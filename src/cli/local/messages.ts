@@ -11,6 +11,7 @@ import {
   isDrained,
   isLeftBehind,
   type NodeExit,
+  needsReplacement,
 } from './node-process.ts';
 import { httpAddressOf } from './readiness.ts';
 
@@ -80,6 +81,13 @@ function commandsToTry(
 export function exitLine(run: LocalRun, node: LocalNode, exit: NodeExit): string {
   const final = finalText(run.directory, { node, exit });
   if (final !== undefined) return final;
+  if (needsReplacement(exit)) {
+    const replace = `npx mkv${endpointFlag(run.cluster, run.directory)} prophet replace ${node.name}`;
+    return (
+      `${node.name} is a member of Prophet and has lost its data directory. Restore that, or run ` +
+      `\`${replace}\`. Then: ${startCommand(run.directory, node.name)}`
+    );
+  }
   if (hasUnfitDisk(exit)) return `${node.name} ${describeExit(exit)}`;
   const how = exit.isWanted ? 'is stopped' : describeExit(exit);
   return `${node.name} ${how}. Start it again: ${startCommand(run.directory, node.name)}`;

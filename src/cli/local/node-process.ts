@@ -8,7 +8,7 @@ import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import { RUNTIME_FLAGS } from '../../kernel/runtime-flags.ts';
 import { CliError } from '../exit-codes.ts';
 import { PROGRAM_FLAGS } from '../programs.ts';
-import { type LocalCluster, type LocalNode, reasonOf, rolesOf } from './cluster-file.ts';
+import { isFounder, type LocalCluster, type LocalNode, reasonOf, rolesOf } from './cluster-file.ts';
 import { dataDirectoryOf, logFileOf } from './directory.ts';
 import { lastWords, logSize } from './last-words.ts';
 import { LOCAL_HOST } from './ports.ts';
@@ -47,7 +47,7 @@ export interface NodeProcessOptions {
 }
 
 function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'program'>): string[] {
-  const prophets = cluster.nodes.filter(({ isProphet }) => isProphet);
+  const prophets = cluster.nodes.filter(isFounder);
   const members = prophets.map(({ name, peerPort }) => `${name}=${LOCAL_HOST}:${peerPort}`);
   const flags: Readonly<Record<string, string>> = {
     name: node.name,
@@ -65,7 +65,9 @@ function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'progr
     ...DISK_FLAGS,
   };
   const pairs = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-  return [...pairs, '--exit-with-parent'];
+  // The founders need it too: with an empty disk, a sole founder would start a second cluster.
+  const join = cluster.nodes.some(({ isJoining }) => isJoining) ? ['--join'] : [];
+  return [...pairs, ...join, '--exit-with-parent'];
 }
 
 export class NodeProcess {
@@ -142,10 +144,14 @@ export function isLeftBehind(exit: NodeExit): boolean {
   return exit.code === NODE_EXIT_CODES.leftBehind;
 }
 
+/** A member of Prophet lost its disk: it starts again after `mkv prophet replace`. */
+export function needsReplacement(exit: NodeExit): boolean {
+  return exit.code === NODE_EXIT_CODES.forgottenMember;
+}
+
 /** Another start ends alike: what the node said last tells the way out. */
 export function hasUnfitDisk(exit: NodeExit): boolean {
-  const { foreign, forgottenMember, damaged } = NODE_EXIT_CODES;
-  return [foreign, forgottenMember, damaged].some((code) => code === exit.code);
+  return exit.code === NODE_EXIT_CODES.foreign || exit.code === NODE_EXIT_CODES.damaged;
 }
 
 /** For people: why a node is gone. */

@@ -14,6 +14,17 @@ test('removing or adding the role prophet is rejected with the node and the reme
   assert.throws(() => check([0, 1, 2, 3]), /set "roles" of node3 to "data"/);
 });
 
+test('a node with "join" may have the role prophet, but a founder may not have "join"', () => {
+  const joining = (name: string) =>
+    planCluster({}, undefined).nodes.map((node) =>
+      node.name === name ? { ...node, isProphet: true, isJoining: true } : node,
+    );
+  assert.deepEqual(check([], { nodes: joining('node3') }), {
+    prophetMembers: ['node0', 'node1', 'node2'],
+  });
+  assert.throws(() => check([], { nodes: joining('node2') }), /set "join" of node2 to false/);
+});
+
 test('a cluster that has grown keeps its members without a warning', () => {
   const grown = planCluster({ nodes: 4 }, planCluster({ nodes: 1 }, undefined));
   assert.deepEqual(checkProphetMembers(grown, 'cluster.json'), { prophetMembers: ['node0'] });

@@ -6,7 +6,13 @@ import { CliError } from '../exit-codes.ts';
 import type { LocalCluster, LocalNode } from './cluster-file.ts';
 import { deleteData, runFileOf } from './directory.ts';
 import { leftBehindText } from './messages.ts';
-import { isDrained, isLeftBehind, type NodeExit, NodeProcess } from './node-process.ts';
+import {
+  isDrained,
+  isLeftBehind,
+  type NodeExit,
+  NodeProcess,
+  needsReplacement,
+} from './node-process.ts';
 import { writeRunState } from './run-file.ts';
 
 export const STOP_GRACE_MS = 10_000;
@@ -83,10 +89,21 @@ export class Supervisor {
   /**
    * The others start without it: it was drained or left behind. A member of Prophet that was left
    * behind is none of these, as the others may need it: its end is a failure of the start.
+   * A member that lost its disk is out too, because only a running cluster can replace it.
    */
   isOut(name: string): boolean {
-    if (this.isDrained(name)) return true;
+    if (this.isDrained(name) || this.#isReplaceable(name)) return true;
     return this.isLeftBehind(name) && !this.nodeNamed(name).isProphet;
+  }
+
+  /** It lost its disk, and most members of Prophet did not. */
+  #isReplaceable(name: string): boolean {
+    const prophets = this.cluster.nodes.filter(({ isProphet }) => isProphet);
+    const lost = prophets.filter((node) => {
+      const exit = this.#lastExits.get(node.name);
+      return exit !== undefined && !this.isRunning(node.name) && needsReplacement(exit);
+    });
+    return lost.some((node) => node.name === name) && 2 * lost.length < prophets.length;
   }
 
   /** In a word, of a node that does not run. */
@@ -143,7 +160,7 @@ export class Supervisor {
   /** Why the data of a node must stay; empty when it may go. */
   #whyKeep(name: string): string {
     if (this.nodeNamed(name).isProphet) {
-      return `${name} is a member of Prophet and must keep its disk: --fresh is for nodes with data alone`;
+      return `${name} has the role prophet, and --fresh is for nodes with data alone: if its disk is lost, see \`mkv prophet replace --help\``;
     }
     if (this.isRunning(name)) {
       return `${name} runs: --fresh is for a node that was drained and has ended`;
