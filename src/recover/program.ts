@@ -33,7 +33,8 @@ const MARK_BYTES = 4;
 
 const HELP = `
 For clusters in which most replicas of a shard, or most members of Prophet, are lost for good. If their
-disks can still be read, start them instead: that loses nothing.
+disks can still be read, start them instead: that loses nothing. While most members of Prophet are
+left, \`mkv prophet replace\` replaces a lost one without stopping the cluster.
 
   1. Stop every node that is left, and copy its data directory to a safe place.
   2. For each of them, where its disk is:   mkv recover collect DATA-DIR --to node0.report
@@ -190,7 +191,11 @@ async function apply(
   const result = await withEngine(directory, (engine) => applyPlan(engine, agreed));
   terminal.out(`The plan ${result === 'applied' ? 'is' : 'was already'} applied to ${directory}\n`);
   terminal.out(`When it is applied everywhere, start the nodes with --cluster-id ${clusterId}\n`);
-  if (agreed.prophet === undefined) return;
+  if (agreed.prophet === undefined) {
+    if (agreed.lost.length === 0) return;
+    terminal.out('Then use `mkv prophet replace` or `remove` for each lost member of Prophet\n');
+    return;
+  }
   const members = agreed.prophet.members.map((name) => `${name}=HOST:PORT`).join(',');
   terminal.out(`and --initial-prophet ${members}; the role prophet is for these nodes only\n`);
 }
