@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LocalCluster, mkv } from '../process/local-cluster.ts';
+import { listMembers, untilVoters } from '../process/prophet-members.ts';
 import { until } from '../process/until.ts';
 import { contentOf, EXPECTED_FILE } from './content.ts';
 
@@ -28,11 +29,19 @@ async function startOn(cluster: LocalCluster, archive: string): Promise<void> {
   });
 }
 
-for (const format of [1, 2, 3]) {
+/** The nodes are still configured with three founders: node1 was replaced, and node2 removed. */
+async function assertChangedMembers(cluster: LocalCluster): Promise<void> {
+  await untilVoters(cluster, [0, 1]);
+  const hasFounderId = (await listMembers(cluster)).map(({ id = 0 }) => id <= 3);
+  assert.deepEqual(hasFounderId, [true, false]);
+}
+
+for (const format of [1, 2, 3, 4]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
       await startOn(cluster, `format-${format}.tar.gz`);
+      if (format >= 4) await assertChangedMembers(cluster);
       if (format > 1) return;
       // A program of format 1 compares it with the database before it sees that it must refuse.
       const archive = join(import.meta.dirname, 'format-1.tar.gz');

@@ -9,7 +9,8 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { must } from '../../src/kernel/assert.ts';
-import { LocalCluster } from '../process/local-cluster.ts';
+import { LocalCluster, mkv } from '../process/local-cluster.ts';
+import { PATIENCE_MS, replaceLost, runProphet, untilVoters } from '../process/prophet-members.ts';
 import { until } from '../process/until.ts';
 import { contentOf, EXPECTED_FILE } from './content.ts';
 
@@ -21,6 +22,7 @@ const NAMES = must(
     1: { tombstone: 'buryReplica', staging: 'node/store/staging.ts' },
     2: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     3: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    4: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -47,6 +49,20 @@ async function write(cluster: LocalCluster, round: number): Promise<void> {
   const body = JSON.stringify({ writes });
   const headers = { 'content-type': 'application/json' };
   await ask(`${cluster.url(0)}/v1/batch`, { method: 'POST', headers, body });
+}
+
+/** Afterwards the members have other ids, and are fewer, than `--initial-prophet` says. */
+async function changeMembers(cluster: LocalCluster): Promise<void> {
+  await cluster.local('stop', 'node1', '--force');
+  rmSync(join(cluster.directory, 'node1'), { recursive: true });
+  await replaceLost(cluster, 'node1');
+  await cluster.local('start', 'node1');
+  await untilVoters(cluster, [0, 1, 2]);
+  await runProphet(cluster, 'remove', 'node2');
+  await until({ what: 'the cluster is healthy', withinMs: 2 * PATIENCE_MS }, async () => {
+    const { code, output } = await mkv('--endpoint', cluster.url(0), 'status');
+    return code === 0 ? '' : output;
+  });
 }
 
 /** With the functions of that release, as what lasts for a moment only is hard to catch. */
@@ -108,6 +124,7 @@ try {
     const text = await (await ask(`${cluster.url(0)}/v1/stores`)).text();
     return text.includes('"removed"') ? '' : text;
   });
+  if (Number(format) >= 4) await changeMembers(cluster);
   await write(cluster, 4);
   const expected = await contentOf(cluster.url(0));
   await cluster.killAll();
