@@ -2,6 +2,7 @@
 // not a peer that sends a snapshot: so what is changed here is sealed again, as the sender would.
 
 import { utf8 } from '../../../src/kernel/bytes.ts';
+import { type ClusterFacts, NO_FACTS } from '../../../src/kernel/membership.ts';
 import { decodeIdent, encodeIdent } from '../../../src/node/identity/ident.ts';
 import { decodeMemberDisk, encodeMemberDisk } from '../../../src/node/identity/member-disks.ts';
 import * as prophet from '../../../src/node/prophet/state/records.ts';
@@ -28,7 +29,7 @@ import { openRecord, sealRecord } from '../../../src/node/storage/checksum.ts';
 import * as keys from '../../../src/node/storage/keys.ts';
 import { bytesDecoder, isDamage, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
-import { MapBatch, META, STORE } from './sample-values.ts';
+import { MapBatch, MEMBERSHIP, META, STORE } from './sample-values.ts';
 
 const VERSION = 1;
 const NONCE = new Uint8Array(16).fill(3);
@@ -89,31 +90,8 @@ export const DISK_RECORDS: readonly Target[] = [
     encode: ({ version, payload }) => sealRecord(version, dataKey, payload),
     isRefusal: isDamage,
   }),
-  sealed('identity', {
-    key: keys.identKey(),
-    samples: [
-      encodeIdent({
-        clusterId: 'c',
-        name: 'node0',
-        nonce: NONCE,
-        facts: {
-          clusterVersion: 2,
-          membership: {
-            revision: 1,
-            founders: [],
-            members: [
-              { replicaId: 1, name: 'node0', address: 'a:1', nonce: NONCE, isLeaving: false },
-            ],
-          },
-        },
-        storeId: 1,
-        incarnation: 2,
-        earlier: [1],
-      }),
-    ],
-    decode: (_key, record) => decodeIdent(record),
-    encode: encodeIdent,
-  }),
+  identity('identity', { clusterVersion: 2, membership: MEMBERSHIP }),
+  identity('identity-format-3', NO_FACTS),
   sealed('value', {
     key: dataKey,
     samples: [encodeValue(dataKey, { version: 4, value: utf8('value') })],
@@ -205,6 +183,18 @@ export const DISK_RECORDS: readonly Target[] = [
     decode: prophet.decodeMember,
     encode: (nonce) => prophet.encodeMember(member.name, nonce),
   }),
+  sealed('prophet-version', {
+    key: prophet.VERSION_KEY,
+    samples: [prophet.encodeVersion(2)],
+    decode: prophet.decodeVersion,
+    encode: prophet.encodeVersion,
+  }),
+  sealed('prophet-membership', {
+    key: prophet.MEMBERSHIP_KEY,
+    samples: [prophet.encodeMembership(MEMBERSHIP)],
+    decode: prophet.decodeMembership,
+    encode: prophet.encodeMembership,
+  }),
   sealed('member-disk', {
     key: memberDisk,
     samples: [encodeMemberDisk(memberDisk, { clusterId: 'c', nonce: NONCE, incarnation: 3 })],
@@ -213,6 +203,16 @@ export const DISK_RECORDS: readonly Target[] = [
   }),
   ...KEYS(),
 ];
+
+function identity(name: string, facts: ClusterFacts): Target {
+  const store = { storeId: 1, incarnation: 2, earlier: [1] };
+  return sealed(name, {
+    key: keys.identKey(),
+    samples: [encodeIdent({ clusterId: 'c', ...member, ...store, facts })],
+    decode: (_key, record) => decodeIdent(record),
+    encode: encodeIdent,
+  });
+}
 
 function KEYS(): Target[] {
   const kinds = [

@@ -13,19 +13,22 @@ import {
   toErrorMessage,
 } from '../../../src/wire/error-codec.ts';
 import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import type {
-  PeerRequest,
-  PeerResponse,
-  ShardRequest,
-  ShardRequestInit,
-  ShardResponse,
-  ShardResponseInit,
+import {
+  ChangeMemberRequest,
+  Membership,
+  type PeerRequest,
+  type PeerResponse,
+  type ShardRequest,
+  type ShardRequestInit,
+  type ShardResponse,
+  type ShardResponseInit,
 } from '../../../src/wire/gen/matrixkv/v1/peer_pb.ts';
 import {
   ExchangeRequest,
   ExchangeResponse,
 } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
 import * as kv from '../../../src/wire/kv-codec.ts';
+import { fromMembership } from '../../../src/wire/membership-codec.ts';
 import type { MessageCodec } from '../../../src/wire/message-codec.ts';
 import { decodeOperationSlice } from '../../../src/wire/operation-slices.ts';
 import type { PeerAnswer, PeerQuestion } from '../../../src/wire/peer-messages.ts';
@@ -34,7 +37,7 @@ import { bytesDecoder, refusesWith } from '../decoder.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';
 import type { Target } from '../target.ts';
-import { META } from './sample-values.ts';
+import { MEMBERSHIP, META } from './sample-values.ts';
 
 const isInvalid = refusesWith('INVALID_ARGUMENT');
 const SENDER = 1;
@@ -84,6 +87,17 @@ export const MESSAGES: readonly Target[] = [
         return answer === undefined ? {} : { response: { response: answer } };
       }),
     }),
+  }),
+  messages('membership', Membership, {
+    samples: [Membership.encode(MEMBERSHIP)],
+    again: (membership) => fromMembership(membership) ?? {},
+  }),
+  messages('member-change', ChangeMemberRequest, {
+    samples: [
+      ChangeMemberRequest.encode({ action: 'add', name: 'node3', address: 'a:1', isForced: true }),
+      ChangeMemberRequest.encode({ action: 'replace', name: 'node1', replicaId: 2 }),
+    ],
+    again: prophet.fromMemberChange,
   }),
   bytesDecoder('operations', {
     samples: [
@@ -200,7 +214,7 @@ function answerAgain({ case: kind, value }: PeerResponse['response']): PeerAnswe
         value: { stores: value.stores.map((store) => prophet.toStatus(prophet.fromStatus(store))) },
       };
     case 'cluster':
-      return { case: kind, value };
+      return { case: kind, value: prophet.fromCluster(value) };
     case 'safety':
       return { case: kind, value: prophet.toSafety(prophet.fromSafety(value)) };
     case 'shard':

@@ -1,6 +1,7 @@
 // Values that several samples are made of.
 
 import { toMapKey, utf8 } from '../../../src/kernel/bytes.ts';
+import type { Membership } from '../../../src/kernel/membership.ts';
 import type { StoreDescriptor } from '../../../src/node/prophet/protocol.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../src/node/shard/model/state-machine.ts';
@@ -44,3 +45,13 @@ export class MapBatch implements ApplyBatch {
     this.#records.delete(toMapKey(key));
   }
 }
+
+/** In the middle of a replacement. */
+export const MEMBERSHIP: Membership = {
+  revision: 3,
+  founders: [{ name: 'node0', address: 'a:1' }],
+  members: [
+    { replicaId: 1, name: 'node0', address: 'a:1', nonce: new Uint8Array(16), isLeaving: true },
+    { replicaId: 9, name: 'node0', address: 'a:1', nonce: new Uint8Array(), isLeaving: false },
+  ],
+};

@@ -21,10 +21,12 @@ import {
 } from '../../../src/node/server/routes/preconditions.ts';
 import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/query.ts';
 import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
+import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
 import { parseAnswer } from '../../../src/operator/kube/answers.ts';
 import { KubeError } from '../../../src/operator/kube/kube-client.ts';
 import { formatKey, parseKey } from '../../../src/operator/kube/object-key.ts';
+import { clusterOf } from '../../../src/operator/world-suite.ts';
 import { HistoryReader, headerLine, operationLine } from '../../../src/verify/history-file.ts';
 import { refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';
@@ -87,6 +89,11 @@ export const TEXTS: readonly Target[] = [
     samples: ['kv/demo', 'worker-1'],
     decode: parseKey,
     encode: formatKey,
+    isRefusal: never,
+  }),
+  textDecoder('kubernetes-claim', {
+    samples: ['data-demo-data-12', 'data-demo-prophet-0'],
+    decode: (name) => parseClaimName(clusterOf(), name),
     isRefusal: never,
   }),
   textDecoder('address', {
