@@ -11,6 +11,7 @@ import type {
   OperationType,
 } from './cluster/custom-resource.ts';
 import { hasServed } from './history.ts';
+import { isFounded } from './membership.ts';
 import { resizeOf } from './policies/fit-claims.ts';
 import type { Move } from './policies/policy.ts';
 import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
@@ -138,7 +139,11 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
 function describeBootstrap(world: World): string {
   const { database, spec } = world;
   if (database === 'unreachable') return 'no node responds yet';
-  if (database === 'leaderless') return 'Prophet is electing its first leader';
+  if (database === 'leaderless') {
+    return isFounded(world)
+      ? 'Prophet has no leader yet: if most of its volumes are lost, see docs/recovery.md'
+      : 'Prophet is electing its first leader';
+  }
   if (!database.isBootstrapped) {
     const { length } = database.stores;
     return length < spec.replication

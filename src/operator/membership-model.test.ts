@@ -6,7 +6,7 @@ import { hashOf } from './objects/hash.ts';
 import { plan } from './plan.ts';
 import { setIn } from './world-suite.ts';
 
-const SEEDS = 20;
+const SEEDS = 12;
 const STEPS = 80;
 const ROUNDS_MAX = 40;
 

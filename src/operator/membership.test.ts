@@ -4,6 +4,7 @@ import { formatTime } from '../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../kernel/node-exit-codes.ts';
 import { objectionTo } from './act.ts';
 import { type ClusterStatus, readSpec } from './cluster/custom-resource.ts';
+import { MEMBERS_ANNOTATION } from './cluster/names.ts';
 import { DatabaseClient } from './database/database-client.ts';
 import type { DatabaseView, MemberView } from './database/database-view.ts';
 import type { ConfigMap, VolumeClaim } from './kube/objects.ts';
@@ -324,6 +325,14 @@ describe('no second cluster forms', () => {
     assert.deepEqual(outcomeOf(recreated(unrecorded, 1)), [3, 3, false]);
     const deleted = changeClaims(kept, { deletionTimestamp: ago(0) });
     assert.deepEqual(outcomeOf(recreated(deleted, 1)), [1, 1, false]);
+  });
+
+  test('a start runs a pod for every PVC, because the recorded count may lack the newest member', () => {
+    const kept = changeClaims(worldOf(), { annotations: { [MEMBERS_ANNOTATION]: '1' } });
+    const starting = recreated(kept, 1);
+    assert.deepEqual(outcomeOf(starting), [3, 1, true]);
+    assert.deepEqual(outcomeOf({ ...applied(starting), database: prophetOf({}) }), [1, 1, true]);
+    assert.match(progressOf({ ...starting, database: 'leaderless' }), /docs\/recovery.md/);
   });
 
   test('a recovery keeps the list that recover.sh read', () => {

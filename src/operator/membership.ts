@@ -38,11 +38,15 @@ export function memberCountOf(world: World): number {
   return configured ?? countFromClaims(world) ?? world.spec.prophet.replicas;
 }
 
-/** No pod is removed without Prophet's list, because the cached ConfigMap may be stale. */
+/**
+ * The last known count may lack a member that Prophet needs for its majority. So no pod is removed
+ * without Prophet's list, and a stopped cluster starts a pod for every PVC.
+ */
 export function prophetReplicasNow(world: World): number {
   const count = memberCountOf(world);
   if (membersOf(world) !== undefined) return count;
-  return Math.max(count, setOf(world, 'prophet')?.spec?.replicas ?? 0);
+  const running = setOf(world, 'prophet')?.spec?.replicas ?? 0;
+  return Math.max(count, running === 0 && isFounded(world) ? claimSpanOf(world) : running);
 }
 
 /** The cluster has bootstrapped at some time, so no node may ever found it again. */
@@ -86,16 +90,20 @@ function isUnstarted(world: World): boolean {
  * a record the PVCs are those of the founders, whose number is odd.
  */
 function countFromClaims(world: World): number | undefined {
-  const claims = keptClaims(world);
-  const recorded = claims.flatMap((claim) => recordedCountOf(claim) ?? []);
+  const recorded = keptClaims(world).flatMap((claim) => recordedCountOf(claim) ?? []);
   if (recorded.length > 0) return Math.max(...recorded);
-  const ordinals = claims.flatMap(({ metadata }) => {
+  const count = claimSpanOf(world);
+  if (count === 0) return undefined;
+  return count % 2 === 1 ? count : count + 1;
+}
+
+/** How many pods it takes to mount every PVC of Prophet. */
+function claimSpanOf(world: World): number {
+  const ordinals = keptClaims(world).flatMap(({ metadata }) => {
     const slot = parseClaimName(world.cluster, metadata.name);
     return slot?.component === 'prophet' ? [slot.ordinal] : [];
   });
-  if (ordinals.length === 0) return undefined;
-  const count = Math.max(...ordinals) + 1;
-  return count % 2 === 1 ? count : count + 1;
+  return Math.max(-1, ...ordinals) + 1;
 }
 
 function keptClaims({ claims }: World): readonly VolumeClaim[] {

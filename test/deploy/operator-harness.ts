@@ -79,6 +79,10 @@ export class Scenario {
     ...{ id: n + 1, name: `demo-data-${n}`, state: 'up', address: `demo-data-${n}:9080` },
     ...{ leaders: 0, blockedBy: '', damagedReplicas: 0 },
   }));
+  /** Prophet's members, which change only when a test changes them. */
+  readonly members = [0, 1, 2].map((n) => ({
+    ...{ id: n + 1, name: `demo-prophet-${n}`, state: 'voter', isUp: true, isCaughtUp: true },
+  }));
   /** Every Ready reason that the operator reported in an event, and the reasons of its actions. */
   readonly events: string[] = [];
   readonly #plane: ControlPlane;
@@ -262,9 +266,9 @@ export class Scenario {
   #respondAsProphet(path: string): JsonObject {
     if (path === '/v1/stores') return { stores: this.stores };
     if (path.endsWith('/safety')) return { canRestart: true, canForget: false, blockers: [] };
-    const prophet = { leader: 'demo-prophet-0', members: [] };
+    const prophet = { leader: 'demo-prophet-0', members: this.members };
     const shards = { shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 };
-    return { clusterId: CLUSTER_ID, bootstrapped: true, prophet, ...shards };
+    return { clusterId: CLUSTER_ID, clusterVersion: 2, bootstrapped: true, prophet, ...shards };
   }
 
   #connect(token: string | undefined): ReturnType<typeof connectApiServer> {

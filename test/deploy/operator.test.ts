@@ -12,6 +12,7 @@ import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../src/kernel/assert.ts';
 import type { JsonObject } from '../../src/kernel/json-reader.ts';
+import { MEMBERS_ANNOTATION } from '../../src/operator/cluster/names.ts';
 import { KINDS } from '../../src/operator/kube/kube-client.ts';
 import type { StatefulSet } from '../../src/operator/kube/objects.ts';
 import { type ControlPlane, post, Scenario, startControlPlane } from './operator-harness.ts';
@@ -46,6 +47,7 @@ suite('The operator on a control plane', { skip: kube.skip, concurrency: 4 }, ()
   after(() => started?.server.close());
 
   testScaling();
+  testMembers();
   testDeletion();
   testMigration();
   testConflicts();
@@ -84,6 +86,27 @@ function testScaling(): void {
     await s.untilEqual(
       () => s.names(PVC),
       claims.filter((name) => name !== 'data-demo-data-3'),
+    );
+  });
+}
+
+function testMembers(): void {
+  scenario("Prophet's pods and PVCs follow its members, and no other pod restarts", async (s) => {
+    await s.runCluster();
+    const [templates, pods] = [await templatesOf(s), await s.uids(POD)];
+    await s.changeSpec({ prophet: { replicas: 1 } });
+    await s.untilEqual(async () => s.events.includes('MemberRemoved'), true);
+    assert.deepEqual(await s.uids(POD), pods, 'a listed member keeps its pod');
+    s.members.splice(1);
+    await s.untilEqual(async () => (await s.names(PVC)).length, 5);
+    await s.untilReason('AllHealthy');
+    assert.deepEqual(await templatesOf(s), templates);
+    assert.ok((await s.uids(POD)).every((uid) => pods.includes(uid)));
+    const { status } = await s.cluster();
+    assert.deepEqual([status?.clusterVersion, status?.prophet?.members?.length], [2, 1]);
+    assert.deepEqual(
+      (await s.list(PVC)).map(({ metadata }) => metadata.annotations?.[MEMBERS_ANNOTATION]),
+      Array(5).fill('1'),
     );
   });
 }
