@@ -167,7 +167,7 @@ suite('Deletion protection', { skip }, () => {
 
   test('the CRD cannot be deleted, by name or as a collection', async () => {
     for (const path of [`${CRDS}/matrixkvclusters.matrixkv.io`, CRDS]) {
-      assert.match(messageOf(await remove(path)), /deletes every MatrixKVCluster.*kubectl delete/);
+      assert.match(messageOf(await remove(path)), /deletes every MatrixKVCluster.*helm uninstall/);
     }
   });
 
@@ -186,13 +186,6 @@ suite('Deletion protection', { skip }, () => {
       await patch(path, { spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted } } });
       assert.equal((await tryRemove()) === '', whenDeleted === 'Delete');
     }
-  });
-
-  test('uninstalling the chart keeps the protection', async () => {
-    await helm('uninstall');
-    const kept = await kubectl('get', 'validatingadmissionpolicybindings', '--output=name');
-    assert.equal(kept.match(/-protection$/gm)?.length, 4);
-    assert.match(messageOf(await remove('/api/v1/namespaces/kv')), /deletionProtection is true/);
   });
 
   test('without protection, nothing blocks the deletion of the namespace', async () => {
@@ -215,11 +208,10 @@ suite('Deletion protection', { skip }, () => {
     assert.equal(messageOf(await remove('/api/v1/namespaces/matrixkv-system')), '');
   });
 
-  test('the command in the message removes the policies', async () => {
-    const path = `${CRDS}/matrixkvclusters.matrixkv.io`;
-    const [, command = ''] = messageOf(await remove(path)).split('first run: kubectl ');
-    await kubectl(...command.split(' '));
-    await untilAllowed(path);
+  test('after the chart is uninstalled, the CRD and the remaining PVCs can be deleted', async () => {
+    await helm('uninstall');
+    await untilAllowed(`${CRDS}/matrixkvclusters.matrixkv.io`);
+    await untilAllowed(`${claims('default')}/data-old-data-0`);
   });
 });
 

@@ -29,8 +29,7 @@ rbac:
 
 deletionProtection:
   # Admission policies that reject the deletion of a cluster with `deletionProtection: true`, of its
-  # namespace and its PVCs, and of the CRD. Once installed, Helm never removes them. To do so:
-  #   kubectl delete validatingadmissionpolicybindings,validatingadmissionpolicies -l matrixkv.io/policy=deletion-protection
+  # namespace and its PVCs, and of the CRD.
   install: true
 
 # Omits runAsUser, runAsGroup and fsGroup from the pods of the operator and of all clusters. Auto: on

@@ -328,9 +328,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -371,9 +368,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   # Fail would block every namespace while the API server cannot resolve the CRD, which lasts up to 30 s
   # after an installation or a restart. The policy for PVCs keeps the data during that time.
@@ -406,9 +400,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   # The API server applies objectSelector before it resolves parameters, so other PVCs never fail.
   failurePolicy: Fail
@@ -458,9 +449,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -474,7 +462,7 @@ spec:
     - expression: oldObject.metadata.name != 'matrixkvclusters.matrixkv.io'
       message: >-
         Deleting this CRD deletes every MatrixKVCluster, including those with spec.deletionProtection.
-        To do so, first run: kubectl delete validatingadmissionpolicybindings,validatingadmissionpolicies -l matrixkv.io/policy=deletion-protection
+        To do so, first run: helm uninstall matrixkv-operator -n matrixkv-system
 
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
@@ -489,9 +477,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: matrixkv-operator.matrixkv-system.deletion-protection
   validationActions: [Deny]
@@ -509,9 +494,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: matrixkv-operator.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -530,9 +512,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: matrixkv-operator.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -551,9 +530,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: matrixkv-operator.matrixkv-system.crd-protection
   validationActions: [Deny]

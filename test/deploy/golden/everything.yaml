@@ -353,9 +353,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -396,9 +393,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   # Fail would block every namespace while the API server cannot resolve the CRD, which lasts up to 30 s
   # after an installation or a restart. The policy for PVCs keeps the data during that time.
@@ -431,9 +425,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   # The API server applies objectSelector before it resolves parameters, so other PVCs never fail.
   failurePolicy: Fail
@@ -483,9 +474,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -499,7 +487,7 @@ spec:
     - expression: oldObject.metadata.name != 'matrixkvclusters.matrixkv.io'
       message: >-
         Deleting this CRD deletes every MatrixKVCluster, including those with spec.deletionProtection.
-        To do so, first run: kubectl delete validatingadmissionpolicybindings,validatingadmissionpolicies -l matrixkv.io/policy=deletion-protection
+        To do so, first run: helm uninstall matrixkv-operator -n matrixkv-system
 
 ---
 # Source: matrixkv-operator/templates/deletion-protection.yaml
@@ -514,9 +502,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: kv.matrixkv-system.deletion-protection
   validationActions: [Deny]
@@ -534,9 +519,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: kv.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -555,9 +537,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: kv.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -576,9 +555,6 @@ metadata:
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: matrixkv-operator-0.1.0
-    matrixkv.io/policy: deletion-protection
-  annotations:
-    helm.sh/resource-policy: keep
 spec:
   policyName: kv.matrixkv-system.crd-protection
   validationActions: [Deny]

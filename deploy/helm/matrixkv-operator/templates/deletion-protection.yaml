@@ -1,18 +1,11 @@
 {{- /*
-The API server enforces these policies, so they work while no operator runs. Like the CRD and the
-clusters, they outlive the release.
+The API server enforces these policies, so they work while no operator runs. They are removed
+with the release: once the CRD is deleted, the policy for PVCs would reject every deletion.
 */ -}}
 {{- define "operator.protectionMetadata" -}}
 name: {{ include "operator.globalName" .root }}.{{ .name }}
 labels:
   {{- include "operator.labels" .root | nindent 2 }}
-  matrixkv.io/policy: deletion-protection
-annotations:
-  helm.sh/resource-policy: keep
-{{- end }}
-
-{{- define "operator.removeProtection" -}}
-kubectl delete validatingadmissionpolicybindings,validatingadmissionpolicies -l matrixkv.io/policy=deletion-protection
 {{- end }}
 
 {{- /* A CEL string with the command that unprotects the cluster named by the given variable. */ -}}
@@ -131,7 +124,7 @@ spec:
     - expression: oldObject.metadata.name != 'matrixkvclusters.matrixkv.io'
       message: >-
         Deleting this CRD deletes every MatrixKVCluster, including those with spec.deletionProtection.
-        To do so, first run: {{ include "operator.removeProtection" . }}
+        To do so, first run: helm uninstall {{ .Release.Name }} -n {{ .Release.Namespace }}
 {{- range $name := list "deletion-protection" "namespace-protection" "volume-protection" "crd-protection" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
