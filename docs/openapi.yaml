@@ -409,7 +409,7 @@ paths:
                 force:
                   type: boolean
                   default: false
-                  description: Asserts that the only member now has `--join` in its configuration.
+                  description: Asserts that all founders now have `--join` in their configuration.
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
         default: { $ref: '#/components/responses/Error' }
@@ -426,6 +426,11 @@ paths:
       description: |
         Rejected for the last voter, and if the other voters that are up are no majority. The removal is
         complete when `GET /v1/cluster` no longer lists the member.
+      parameters:
+        - name: force
+          in: query
+          description: As for an addition.
+          schema: { type: boolean, default: false }
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
         default: { $ref: '#/components/responses/Error' }

@@ -78,8 +78,7 @@ const LAST_WORD_MS = 300;
  */
 export async function build(ports: NodePorts, config: NodeConfig): Promise<Node> {
   const { engine, random } = ports;
-  const hasChanged = config.isJoining === true || readIdent(engine)?.facts.membership !== undefined;
-  if (!hasChanged) checkProphetMembers(engine, config.prophetMembers);
+  if (readIdent(engine)?.facts.membership === undefined) checkProphetMembers(engine, config);
   const ident = await openIdent(engine, { ...config, random });
   return new Node(ports, config, ident);
 }

@@ -43,8 +43,6 @@ export class ProphetRole {
     const { clock, observer, engine, config, store, machine, addressBook, identity } = options;
     this.#options = options;
     this.#group = new ProphetGroup(store, (id) => addressBook.mayActAs(id, identity.nonce));
-    const [first, ...others] = config.prophetMembers;
-    const isSoleFounder = first?.name === config.name && others.length === 0;
     this.service = new Prophet({
       ...{ clock, observer, machine },
       group: this.#group,
@@ -52,7 +50,7 @@ export class ProphetRole {
       local: {
         name: config.name,
         configured: config.prophetMembers,
-        mayFoundAlone: isSoleFounder && config.isJoining !== true,
+        isJoining: config.isJoining === true,
         versions: options.versions,
         storeVersion: (clusterVersion) => options.learn({ clusterVersion, membership: undefined }),
         askVersions: ({ address }) => askVersions(options, address),

@@ -48,7 +48,11 @@ export async function carryOut(
       });
       return;
     case 'remove-member':
-      await database.removeMember(addresses, { name: action.pod, id: action.memberId });
+      await database.removeMember(addresses, {
+        name: action.pod,
+        id: action.memberId,
+        force: isJoinConfigured(world),
+      });
       return;
     case 'replace-member':
       await database.replaceMember(addresses, { name: action.pod, id: action.memberId });

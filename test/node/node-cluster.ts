@@ -11,6 +11,7 @@ import { type Observer, SILENT } from '../../src/kernel/observer.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
 import type { Ballast } from '../../src/node/disk/disk-watch.ts';
 import { build, type Node } from '../../src/node/node.ts';
+import type { NodeConfig } from '../../src/node/node-config.ts';
 import type { ClusterView, StoreView } from '../../src/node/routing/services.ts';
 import { lossRecord } from '../../src/node/storage/loss-record.ts';
 import { MemoryEngine, MemoryState } from '../../src/node/storage/memory-engine.ts';
@@ -51,6 +52,8 @@ export interface NodeClusterOptions {
   readonly wireOf?: (wire: Wire, name: string) => Wire;
   /** Its disk lost synced writes before the start: all that it knows is that. */
   readonly forgetful?: string;
+  /** Overrides the usual settings at each start of a node. */
+  readonly configOf?: (name: string) => Partial<NodeConfig>;
 }
 
 export class NodeCluster {
@@ -245,7 +248,9 @@ export class NodeCluster {
     const prophets = this.#names.slice(0, REPLICAS);
     const network = this.#network.wire(name);
     const wire = this.#options.wireOf?.(network, name) ?? network;
+    const overrides = this.#options.configOf?.(name);
     const transport = new NodeTransport({
+      supportedVersion: overrides?.supportedVersion,
       ...{ wire, clock, random, observer },
       ...{ clusterId: 'test', listenAddress: name, address: name },
     });
@@ -273,6 +278,7 @@ export class NodeCluster {
         hashCheckIntervalMs: 0,
         ...{ prepareAfterMs: 10_000, labels: {}, requestsMax: 1000, valueBytesMax: 2 ** 20 },
         version: 'test',
+        ...overrides,
       },
     );
     this.members.set(name, Object.assign(space, { name, node, clock, disk, state }));

@@ -20,9 +20,13 @@ test('the record of a recovery is read as it was written, and tells who is Proph
   };
   await engine.write([putRecovery(record)]);
   assert.deepEqual(readRecovery(engine), record);
-  checkProphetMembers(engine, [{ name: 'node0' }]);
+  checkProphetMembers(engine, { name: 'node0', prophetMembers: [{ name: 'node0' }] });
   for (const names of [['node1'], ['node0', 'node1'], []]) {
     const configured = names.map((name) => ({ name }));
-    assert.throws(() => checkProphetMembers(engine, configured), { code: 'INVALID_ARGUMENT' });
+    const check = (name: string, isJoining: boolean) =>
+      checkProphetMembers(engine, { name, isJoining, prophetMembers: configured });
+    assert.throws(() => check('node9', false), { code: 'INVALID_ARGUMENT' });
+    assert.throws(() => check('node0', true), { code: 'INVALID_ARGUMENT' });
+    check('node9', true);
   }
 });

@@ -38,9 +38,16 @@ export function readRecovery(engine: Pick<Engine, 'get'>): RecoveryRecord | unde
  */
 export function checkProphetMembers(
   engine: Pick<Engine, 'get'>,
-  configured: readonly { readonly name: string }[],
+  node: {
+    readonly name: string;
+    readonly isJoining?: boolean;
+    readonly prophetMembers: readonly { readonly name: string }[];
+  },
 ): void {
   const members = readRecovery(engine)?.decision.prophetMembers ?? [];
+  // Such a node may have been down during a membership change, and learns of it from its peers.
+  if (node.isJoining === true && !members.some(({ name }) => name === node.name)) return;
+  const configured = node.prophetMembers;
   const [known, given] = [members, configured].map((list) => list.map(({ name }) => name).sort());
   if (members.length === 0 || String(known) === String(given)) return;
   const text =

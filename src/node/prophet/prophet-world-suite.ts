@@ -20,7 +20,7 @@ export const LATER = Number.POSITIVE_INFINITY;
 export const LOCAL: LocalMember = {
   name: 'n1',
   configured: ['n1', 'n2', 'n3'].map((name) => ({ name, address: `${name}:1` })),
-  mayFoundAlone: false,
+  isJoining: true,
   versions: () => ({ supportedVersion: 1, clusterVersion: 1 }),
   storeVersion: () => assert.fail('No version is raised'),
   askVersions: async () => undefined,

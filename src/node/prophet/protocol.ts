@@ -229,7 +229,7 @@ export interface ChangeMemberRequest {
   readonly address: string;
   /** For `remove` and `replace`: nothing happens if the name has another member by now. */
   readonly replicaId: ReplicaId;
-  /** For `add`: the only member is configured with `--join`, although it was not started so. */
+  /** The founders are configured with `--join`, although they were not started so. */
   readonly isForced: boolean;
 }
 

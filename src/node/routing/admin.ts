@@ -110,17 +110,16 @@ export class Admin implements AdminService {
   }
 
   async changeMember(change: MemberChange, context: CallContext): Promise<void> {
-    const { action, name } = change;
+    const { action, name, isForced = false } = change;
     const request =
       action === 'add'
-        ? { address: change.address, isForced: change.isForced === true, replicaId: NO_ID }
-        : {
-            address: '',
-            isForced: false,
-            replicaId: change.id ?? (await this.#idOf(name, context)),
-          };
+        ? { address: change.address, replicaId: NO_ID }
+        : { address: '', replicaId: change.id ?? (await this.#idOf(name, context)) };
     try {
-      await this.#options.prophet.changeMember({ action, name, ...request }, context.deadline);
+      await this.#options.prophet.changeMember(
+        { action, name, isForced, ...request },
+        context.deadline,
+      );
     } catch (error) {
       if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
       const text = 'A member of Prophet runs an older release: upgrade all nodes first';

@@ -109,20 +109,18 @@ export interface MemberView {
   readonly isCaughtUp?: boolean;
 }
 
-export type MemberChange =
-  | {
-      readonly action: 'add';
-      readonly name: string;
-      readonly address: string;
-      /** The only member is configured with `--join`, although it was not started so. */
-      readonly isForced?: boolean | undefined;
-    }
+export type MemberChange = {
+  readonly name: string;
+  /** The founders are configured with `--join`, although they were not started so. */
+  readonly isForced?: boolean | undefined;
+} & (
+  | { readonly action: 'add'; readonly address: string }
   | {
       readonly action: 'remove' | 'replace';
-      readonly name: string;
       /** Nothing happens if the name has another member by now; the current one by default. */
       readonly id?: number | undefined;
-    };
+    }
+);
 
 export interface Health {
   /**

@@ -25,6 +25,8 @@ import type { StoreContext } from './store-context.ts';
 export interface BootOptions extends SweepOptions, Pick<StoreContext, 'host' | 'observer'> {
   readonly quarantine: Quarantine;
   readonly factory: Pick<ReplicaFactory, 'open'>;
+  /** Whether the node has the role `prophet`, and so the state machine for that group. */
+  readonly runsProphet: boolean;
 }
 
 const PAGE_SHARDS = 1000;
@@ -53,6 +55,13 @@ async function openOrQuarantine(options: BootOptions, shardId: ShardId): Promise
 async function openOne(options: BootOptions, shardId: ShardId): Promise<void> {
   const record = await wholeMeta(options, shardId);
   if (record === undefined || record.state === 'tombstone') return;
+  if (shardId === PROPHET_SHARD && !options.runsProphet) {
+    options.observer.log.warn(
+      {},
+      'The node holds a replica of Prophet, but lacks the role prophet',
+    );
+    return;
+  }
   requireRemembered(options.engine, record.replicaId);
   const { meta } =
     record.state === 'applying'
@@ -92,10 +101,14 @@ async function clearStagings(options: BootOptions): Promise<void> {
 
 /**
  * What an installation could not finish stays with all else of its damaged replica, until that is
- * replaced. A member of Prophet may wait for that indefinitely.
+ * replaced. Prophet's replica keeps it only while it is not opened for lack of the role.
  */
-function isLeftOfReplica({ engine, quarantine }: BootOptions, shardId: ShardId): boolean {
-  if (shardId === PROPHET_SHARD || quarantine.get(shardId) === undefined) return false;
+function isLeftOfReplica(
+  { engine, quarantine, runsProphet }: BootOptions,
+  shardId: ShardId,
+): boolean {
+  const isClosed = shardId === PROPHET_SHARD ? !runsProphet : quarantine.get(shardId) !== undefined;
+  if (!isClosed) return false;
   try {
     return readMeta(engine, shardId)?.state === 'applying';
   } catch (error) {

@@ -176,7 +176,9 @@ export class Store implements LocalStore {
     const context = this.#context;
     await this.#quarantine.load();
     await this.#garbage.resume();
-    await openReplicas({ ...context, quarantine: this.#quarantine, factory: this.#factory });
+    const runsProphet = this.#options.prophetMachine !== undefined;
+    const parts = { quarantine: this.#quarantine, factory: this.#factory };
+    await openReplicas({ ...context, ...parts, runsProphet });
     this.#hibernation.startLater(this.#host.all());
     const drawing = drawLine(context);
     if (drawing !== undefined) this.#timers.push(drawing);

@@ -199,6 +199,11 @@ export class Handshake {
     return this.#heard;
   }
 
+  /** Whether the cluster version has been raised beyond the peer's release. */
+  isOutdated({ supportedVersion }: Peer): boolean {
+    return supportedVersion < this.#heard.clusterVersion;
+  }
+
   /** Throws UNSUPPORTED unless both nodes support the version of the cluster. */
   #checkVersion({ address, supportedVersion }: Peer, { clusterVersion }: ClusterFacts): void {
     const isPeerOld = supportedVersion < clusterVersion;

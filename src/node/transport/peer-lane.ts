@@ -23,6 +23,7 @@ import type {
 import type { Link, LinkEvents } from '../../wire/link.ts';
 import { OpenCalls } from '../../wire/open-calls.ts';
 import { toWireEnvelope } from './envelope-codec.ts';
+import type { Peer } from './handshake.ts';
 import { HeartbeatColumns } from './heartbeat-columns.ts';
 import type { CallOptions, Envelope } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
@@ -67,6 +68,8 @@ export class PeerLane {
   readonly #queue: FrameQueue<Item>;
   readonly #calls: OpenCalls<PeerResponse>;
   #phase: Phase = { type: 'idle' };
+  /** As of its last hello. */
+  #peer: Peer | undefined;
   #failures = 0;
   /** More than one hello went out on the present link. */
   #hasSaidMore = false;
@@ -136,6 +139,16 @@ export class PeerLane {
   /** Says again who this node is. */
   sendHello(): void {
     if (this.#phase.type !== 'open' && this.#phase.type !== 'connecting') return;
+    // It must not receive the commands of the new cluster version, even if it never responds again.
+    if (
+      this.#phase.type === 'open' &&
+      this.#peer &&
+      this.#context.handshake.isOutdated(this.#peer)
+    ) {
+      const text = `The node at ${this.#address} does not support the cluster version`;
+      this.#phase.link.destroy(new MatrixError('UNAVAILABLE', text));
+      return;
+    }
     this.#hasSaidMore = true;
     this.#phase.link.write({ hello: this.#context.handshake.hello(0) });
   }
@@ -216,7 +229,7 @@ export class PeerLane {
     if (phase.type !== 'connecting' && phase.type !== 'open') return;
     if (phase.type === 'connecting' || frame.hello !== undefined) {
       try {
-        this.#context.handshake.verify(frame.hello);
+        this.#peer = this.#context.handshake.verify(frame.hello);
       } catch (error) {
         const refusal = MatrixError.from(error);
         // That the peer was left behind must not be taken for its word that we were.

@@ -37,11 +37,11 @@ test('membership changes use the documented routes', async () => {
     return Promise.resolve({ status: 202, text: '{}' });
   });
   await client.addMember(['node'], { name: 'a', address: 'a:9080', force: true });
-  await client.removeMember(['node'], { name: 'a', id: 4 });
+  await client.removeMember(['node'], { name: 'a', id: 4, force: true });
   await client.replaceMember(['node'], { name: 'a', id: 4 });
   assert.deepEqual(requests, [
     'POST /v1/prophet/members?timeout=3000 {"name":"a","address":"a:9080","force":true}',
-    'DELETE /v1/prophet/members/a?id=4&timeout=3000',
+    'DELETE /v1/prophet/members/a?id=4&force=true&timeout=3000',
     'POST /v1/prophet/members/a/replace?id=4&timeout=3000',
   ]);
 });

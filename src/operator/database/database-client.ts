@@ -98,9 +98,16 @@ export class DatabaseClient {
     await this.#order(addresses, { method: 'POST', path: '/v1/prophet/members', body });
   }
 
-  async removeMember(addresses: readonly string[], { name, id }: MemberKey): Promise<void> {
+  async removeMember(
+    addresses: readonly string[],
+    { name, id, force }: MemberKey & { readonly force: boolean },
+  ): Promise<void> {
     const path = `/v1/prophet/members/${name}`;
-    await this.#order(addresses, { method: 'DELETE', path, query: { id: String(id) } });
+    await this.#order(addresses, {
+      method: 'DELETE',
+      path,
+      query: { id: String(id), force: String(force) },
+    });
   }
 
   async replaceMember(addresses: readonly string[], { name, id }: MemberKey): Promise<void> {

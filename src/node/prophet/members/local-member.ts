@@ -22,8 +22,8 @@ export interface LocalMember {
   readonly name: string;
   /** From `--initial-prophet`. */
   readonly configured: readonly MemberAddress[];
-  /** With an empty data directory it would start a new cluster without asking another node. */
-  readonly mayFoundAlone: boolean;
+  /** It was started with `--join`. */
+  readonly isJoining: boolean;
   versions(): VersionReport;
   /** Stores the version durably and passes it on to all peers. */
   storeVersion(clusterVersion: number): Promise<void>;

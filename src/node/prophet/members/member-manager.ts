@@ -2,6 +2,7 @@
 // membership, binds new members to their data directories, and moves the Raft configuration towards
 // the membership one step at a time. All progress is replicated, so any later leader continues.
 
+import { AssertionError } from '../../../kernel/assert.ts';
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
 import { MEMBERSHIP_VERSION } from '../../../kernel/cluster-version.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -35,12 +36,14 @@ export interface MemberManagerOptions extends VersionUpgradeOptions {
 export class MemberManager {
   readonly upgrade: VersionUpgrade;
   readonly #options: MemberManagerOptions;
+  readonly #startedAt: number;
   readonly #seenAt = new Map<ReplicaId, number>();
   /** Background tasks that are in flight. */
   readonly #running = new Set<string>();
 
   constructor(options: MemberManagerOptions) {
     this.#options = options;
+    this.#startedAt = options.clock.now();
     this.upgrade = new VersionUpgrade(options);
   }
 
@@ -90,7 +93,11 @@ export class MemberManager {
     // Raising the version cannot be undone, so the request is checked first.
     if (this.#plan(request) === undefined) return;
     if (this.#options.machine.state.clusterVersion < MEMBERSHIP_VERSION) {
-      await this.upgrade.raise(deadline, request.name);
+      const { members, replicas } = this.#view();
+      const isUp = ({ replicaId }: Member): boolean =>
+        replicas.some((replica) => replica.replicaId === replicaId && replica.isUp);
+      const down = members.filter((member) => !isUp(member)).map(({ name }) => name);
+      await this.upgrade.raise(deadline, down);
     }
     const members = this.#plan(request);
     if (members === undefined) return;
@@ -124,10 +131,15 @@ export class MemberManager {
   #plan(request: ChangeMemberRequest): readonly Member[] | undefined {
     const view = this.#view();
     if (view.replicas.length === 0) throw new MatrixError('NOT_LEADER', 'Prophet has a new leader');
+    const isNew = this.#options.clock.now() - this.#startedAt < LIMITS.memberSilenceMs;
+    if (isNew && view.replicas.some(({ isUp }) => !isUp)) {
+      throw new MatrixError('UNAVAILABLE', "Prophet's leader is new and has not heard all members");
+    }
     const members = changeMembers(view, request);
     if (members === view.members) return undefined;
     if (this.#options.machine.state.membership === undefined) this.#checkFounders(view, request);
-    if (request.action === 'add') this.#checkAddition(request);
+    if (request.action === 'add') this.#checkAddress(request);
+    if (request.action !== 'replace') this.#checkJoining(view, request);
     return members;
   }
 
@@ -148,17 +160,28 @@ export class MemberManager {
     }
   }
 
-  #checkAddition({ name, address, isForced }: ChangeMemberRequest): void {
-    const { local } = this.#options;
-    const configured = local.configured.find((member) => member.name === name)?.address ?? address;
-    if (configured !== address) {
-      throw rejected(`--initial-prophet lists ${name} at ${configured}, not at ${address}`);
-    }
-    const isFirst = this.#view().members.length === 1;
-    if (!local.mayFoundAlone || !isFirst || isForced) return;
+  #checkAddress({ name, address }: ChangeMemberRequest): void {
+    const configured = this.#options.local.configured.find((member) => member.name === name);
+    if (configured === undefined || configured.address === address) return;
+    throw rejected(`--initial-prophet lists ${name} at ${configured.address}, not at ${address}`);
+  }
+
+  /**
+   * A majority of the founders with empty disks starts a new cluster. While the founders are the
+   * members, that takes a lost majority. Afterwards it can happen beside a healthy cluster.
+   */
+  #checkJoining({ members }: GroupView, { isForced }: ChangeMemberRequest): void {
+    const { local, machine } = this.#options;
+    const founders = machine.state.membership?.founders ?? local.configured;
+    const staying = members.filter(({ isLeaving }) => !isLeaving);
+    const areFounders =
+      staying.length === founders.length &&
+      founders.every(({ name }) => stayingMember(staying, name));
+    if (!areFounders || local.isJoining || isForced) return;
     throw rejected(
-      `${local.name} would start a second cluster if it lost its disk. Add --join to its ` +
-        'configuration, then restart it or repeat this request with --force',
+      'After this change, nodes that lose their disks could start a second cluster. Add --join to ' +
+        `the configuration of ${founders.map(({ name }) => name).join(', ')}. ` +
+        'Then restart them, or repeat this request with --force',
     );
   }
 
@@ -189,7 +212,7 @@ export class MemberManager {
     this.#running.add(task);
     void work()
       .catch((error: unknown) => {
-        if (!(error instanceof MatrixError)) throw error;
+        if (error instanceof AssertionError) throw error;
         this.#options.observer.log.debug({ task, error }, 'Prophet will try again');
       })
       .finally(() => this.#running.delete(task));

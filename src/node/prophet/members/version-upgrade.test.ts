@@ -24,6 +24,8 @@ async function clusterOf(releases: { n2: number; n3: number; store: number }) {
   for (const name of ['n1', 'n2', 'n3']) {
     await setting.prophet.probeMember({ name, nonce: utf8(name) }, LATER);
   }
+  // By now the leader knows which members are up.
+  setting.clock.pass(3_000);
   const storeId = await setting.register('s1');
   await setting.heartbeat(storeId, { supportedVersion: releases.store });
   const status = async () => {

@@ -54,50 +54,53 @@ export class VersionUpgrade {
 
   /**
    * Rejects PRECONDITION_FAILED while a node is too old or unreachable. A lost member could never
-   * be replaced if it had to agree, so `without` leaves out its node and all stores that are down.
+   * be replaced if it had to agree, so a membership change names the members that are `down`.
+   * Then these do not count, nor do the stores that are down.
    */
-  async raise(deadline: number, without?: string): Promise<void> {
+  async raise(deadline: number, down?: readonly string[]): Promise<void> {
     const { local, propose } = this.#options;
     const { supportedVersion: version, clusterVersion: stored } = local.versions();
-    const reports = await this.#askMembers(without);
+    const reports = await this.#askMembers(down);
     const blockers = [
       ...[...reports].flatMap(([name, report]) => blocker(name, report?.supportedVersion, version)),
       // Once a member has stored the version, older stores are rejected anyway.
-      ...(stored < version ? this.#storeBlockers(version, without) : []),
+      ...(stored < version ? this.#storeBlockers(version, down) : []),
     ];
     this.#blockedBy = [...new Set(blockers)].slice(0, NAMED_MAX).join(', ');
     if (blockers.length > 0) {
       throw rejected(`Cluster version ${version} is not available yet: ${this.#blockedBy}`);
     }
     await local.storeVersion(version);
-    const confirmed = await this.#askMembers(without);
+    const confirmed = await this.#askMembers(down);
     if ([...confirmed.values()].some((report) => (report?.clusterVersion ?? 0) < version)) {
       throw new MatrixError('UNAVAILABLE', `Prophet's members are storing version ${version}`);
     }
     await propose({ type: 'raise-version', version }, deadline);
   }
 
-  async #askMembers(without?: string): Promise<ReadonlyMap<string, VersionReport | undefined>> {
+  async #askMembers(
+    down: readonly string[] = [],
+  ): Promise<ReadonlyMap<string, VersionReport | undefined>> {
     const { machine, local } = this.#options;
     const { membership } = machine.state;
     const hasReplica = (member: Member): boolean => membership === undefined || isClaimed(member);
     const asked = resolveMembers(membership, local.configured)
-      .filter((member) => hasReplica(member) && ![local.name, without].includes(member.name))
+      .filter((member) => hasReplica(member) && ![local.name, ...down].includes(member.name))
       .map(async (member) => [member.name, await local.askVersions(member)] as const);
     return new Map(await Promise.all(asked));
   }
 
-  #storeBlockers(version: number, without: string | undefined): readonly string[] {
+  #storeBlockers(version: number, down: readonly string[] | undefined): readonly string[] {
     const { machine, heartbeats } = this.#options;
     const { state } = machine;
     const now = this.#options.clock.now();
     return [...state.stores.values()].flatMap((store) => {
       const { id, name } = store;
       if (store.state === 'removed' || successorOf(state, store) !== undefined) return [];
-      const isDown = heartbeats.liveness(id, now) === 'down';
-      if (without !== undefined && (name === without || isDown)) return [];
       // A store that has just stopped may be going back to its older release.
       const isRecent = heartbeats.silentMs(id, now) < LIMITS.safetySilenceMs;
+      const isDown = down?.includes(name) === true || heartbeats.liveness(id, now) === 'down';
+      if (down !== undefined && isDown && !isRecent) return [];
       return blocker(name, isRecent ? this.#supportedByStore.get(id) : undefined, version);
     });
   }

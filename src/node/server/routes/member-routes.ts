@@ -29,7 +29,7 @@ export function memberRoutes(admin: AdminService): Route[] {
       summary: 'Removes a member from Prophet',
       kind: 'write',
       bodyBytesMax: 0,
-      query: ['id'],
+      query: ['id', 'force'],
       handle: (request) => retire('remove', { admin, request }),
     },
     {
@@ -63,7 +63,8 @@ async function retire(
   if (request.body.length > 0) allowFields(parseJsonObject(request.body), []);
   const id = request.query.integer('id');
   if (id === 0) throw invalid('Parameter id is 0, ids begin at 1');
-  await admin.changeMember({ action, name, id }, request.context);
+  const forced = action === 'remove' && request.query.flag('force') ? { isForced: true } : {};
+  await admin.changeMember({ action, name, id, ...forced }, request.context);
   return jsonAnswer({ action, name }, 202);
 }
 

@@ -2432,7 +2432,7 @@ export interface ChangeMemberRequest {
   address: string;
   /** For remove and replace: nothing happens if the name has another member by now. */
   replicaId: number;
-  /** For add: the only member is configured with --join, although it was not started so. */
+  /** The founders are configured with --join, although they were not started so. */
   isForced: boolean;
 }
 

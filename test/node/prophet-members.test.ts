@@ -1,0 +1,81 @@
+// Changes of Prophet's membership with whole nodes, for an administrator's possible mistakes.
+// The simulator covers the changes themselves.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
+import type { NodeConfig } from '../../src/node/node-config.ts';
+import type { MemberChange } from '../../src/node/routing/services.ts';
+import { applyStateKey } from '../../src/node/storage/keys.ts';
+import { NodeCluster } from './node-cluster.ts';
+
+function change(cluster: NodeCluster, request: MemberChange): Promise<void> {
+  const { node, clock } = cluster.member('n1');
+  return cluster.settle(node.admin.changeMember(request, { deadline: clock.now() + 10_000 }));
+}
+
+async function members(cluster: NodeCluster): Promise<string> {
+  await cluster.run(5_000);
+  const { prophet } = await cluster.view('n1');
+  return prophet.members.map(({ name, state, isUp }) => `${name} ${isUp ? state : 'down'}`).join();
+}
+
+test('founders that could start a second cluster block the first addition or removal', async () => {
+  const cluster = await NodeCluster.start(3);
+  await members(cluster);
+  await assert.rejects(change(cluster, { action: 'remove', name: 'n3' }), /--join/);
+  await assert.rejects(change(cluster, { action: 'add', name: 'n4', address: 'n4' }), /--join/);
+  await change(cluster, { action: 'remove', name: 'n3', isForced: true });
+  assert.equal(await members(cluster), 'n1 voter,n2 voter');
+  await change(cluster, { action: 'remove', name: 'n2' });
+  assert.equal(await members(cluster), 'n1 voter');
+});
+
+test('a member that is started without the role leaves its replica untouched', async () => {
+  const n4 = { isJoining: true, roles: { isProphet: true, isData: true } };
+  const cluster = await NodeCluster.start(4, { configOf: (name) => (name === 'n4' ? n4 : {}) });
+  await members(cluster);
+  await change(cluster, { action: 'add', name: 'n4', address: 'n4', isForced: true });
+  assert.match(await members(cluster), /n4 voter/);
+  n4.roles = { isProphet: false, isData: true };
+  const { disk } = await cluster.restart('n4');
+  const applied = disk.engine.get(applyStateKey(PROPHET_SHARD));
+  await cluster.restart('n2');
+  assert.match(await members(cluster), /n4 down/);
+  assert.deepEqual(disk.engine.get(applyStateKey(PROPHET_SHARD)), applied);
+  n4.roles = { isProphet: true, isData: true };
+  await cluster.restart('n4');
+  assert.match(await members(cluster), /n4 voter/);
+});
+
+/** All nodes are members. Those that are named run a release of the first cluster version. */
+async function mixedCluster(nodes: number, old: readonly string[]): Promise<NodeCluster> {
+  const names = Array.from({ length: nodes }, (_, at) => `n${at + 1}`);
+  const configOf = (name: string): Partial<NodeConfig> => ({
+    roles: { isProphet: true, isData: true },
+    prophetMembers: names.map((member) => ({ name: member, address: member })),
+    supportedVersion: old.includes(name) ? 1 : 2,
+  });
+  const cluster = await NodeCluster.start(nodes, { configOf, storeDownAfterMs: 10_000 });
+  await members(cluster);
+  for (const name of old) await cluster.restart(name);
+  await members(cluster);
+  return cluster;
+}
+
+test('a request never locks out a node of an older release that is up', async () => {
+  const cluster = await mixedCluster(3, ['n3']);
+  const removal = change(cluster, { action: 'remove', name: 'n3', isForced: true });
+  await assert.rejects(removal, /n3 runs an older release/);
+  assert.equal((await cluster.view('n1')).clusterVersion, 1);
+});
+
+test('two of five members that were lost before the upgrade can be removed', async () => {
+  const cluster = await mixedCluster(5, ['n4', 'n5']);
+  const isLost = (name: string): boolean => name === 'n4' || name === 'n5';
+  cluster.isCut = ({ from, to }) => isLost(from) || isLost(to);
+  await cluster.run(15_000);
+  await change(cluster, { action: 'remove', name: 'n4', isForced: true });
+  cluster.isCut = () => false;
+  assert.equal(await members(cluster), 'n1 voter,n2 voter,n3 voter,n5 down');
+});
