@@ -49,13 +49,15 @@ export class Api {
     readonly action: 'remove' | 'replace';
     readonly name: string;
     readonly id: number;
+    readonly force: boolean;
   }): Promise<void> {
     const member = `${MEMBERS}/${encodeURIComponent(request.name)}`;
     const [method, path] =
       request.action === 'remove'
         ? (['DELETE', member] as const)
         : (['POST', `${member}/replace`] as const);
-    await this.#caller.call({ method, path: `${path}?id=${request.id}`, isIdempotent: true });
+    const query = `id=${request.id}${request.force ? '&force=true' : ''}`;
+    await this.#caller.call({ method, path: `${path}?${query}`, isIdempotent: true });
   }
 
   async #json(request: ApiRequest): Promise<JsonObject> {

@@ -288,6 +288,9 @@ test('prophet remove succeeds only when the member is gone', async () => {
   assert.equal((await remove()).code, 0);
   assert.equal(seen[1], 'DELETE /v1/prophet/members/node1?id=2');
   assert.match((await remove()).notes, /Prophet has no member node1/);
+  serveMembers([[VOTER, LOST], [VOTER]]);
+  await mkv(['prophet', 'remove', 'node1', '--force']);
+  assert.ok(seen.includes('DELETE /v1/prophet/members/node1?id=2&force=true'));
   serveMembers([
     [VOTER, LOST],
     [VOTER, { ...LOST, state: 'leaving' }],

@@ -14,6 +14,7 @@ const POLL_MS = 100;
 
 const HELP = `
 The cluster keeps serving, but a majority of the members must be up. Use 1, 3 or 5 members.
+Before the first add or remove, give --join to the founders: the nodes in the first --initial-prophet.
 add and replace print how to start the node; the member votes once \`mkv prophet list\` shows it as
 voter. remove and replace wait until the old member is gone, and exit with 4 if that exceeds --timeout.
 
@@ -23,7 +24,11 @@ Examples:
   mkv prophet remove node3               its node keeps running, and so does a store on it
   mkv prophet replace node1              node1 lost its disk and exits with code 6`;
 
-const FORCE = 'confirm that the only member has --join in its configuration, without restarting it';
+const FORCE = 'confirm that all founders have --join in their configuration, without a restart';
+
+interface ChangeOptions extends GlobalOptions {
+  readonly force?: boolean;
+}
 
 export function addProphetCommands(program: Command, context: CommandContext): void {
   const prophet = program
@@ -44,18 +49,21 @@ export function addProphetCommands(program: Command, context: CommandContext): v
     .action((name: string, address: string, _options: unknown, command: Command) =>
       runAdd({ name, address }, command.optsWithGlobals(), context),
     );
-  for (const [action, description] of [
-    ['remove', 'remove a member, whether it is up or down'],
-    ['replace', 'let a member that lost its disk, or is damaged, join again'],
-  ] as const) {
-    prophet
-      .command(action)
-      .description(description)
-      .argument('<name>', 'as `mkv prophet list` shows it')
-      .action((name: string, _options: unknown, command: Command) =>
-        runRetire({ action, name }, command.optsWithGlobals(), context),
-      );
-  }
+  prophet
+    .command('remove')
+    .description('remove a member, whether it is up or down')
+    .argument('<name>', 'as `mkv prophet list` shows it')
+    .option('--force', FORCE)
+    .action((name: string, _options: unknown, command: Command) =>
+      runRetire({ action: 'remove', name }, command.optsWithGlobals(), context),
+    );
+  prophet
+    .command('replace')
+    .description('let a member that lost its disk, or is damaged, join again')
+    .argument('<name>', 'as `mkv prophet list` shows it')
+    .action((name: string, _options: unknown, command: Command) =>
+      runRetire({ action: 'replace', name }, command.optsWithGlobals(), context),
+    );
 }
 
 async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
@@ -80,7 +88,7 @@ function describeHealth({ isUp, isCaughtUp }: ListedMember): string {
 
 async function runAdd(
   { name, address: given }: { readonly name: string; readonly address: string },
-  options: GlobalOptions & { readonly force?: boolean },
+  options: ChangeOptions,
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
@@ -111,7 +119,7 @@ async function runAdd(
 
 async function runRetire(
   { action, name }: { readonly action: 'remove' | 'replace'; readonly name: string },
-  options: GlobalOptions,
+  options: ChangeOptions,
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
@@ -122,7 +130,9 @@ async function runRetire(
     throw new CliError('notFound', `${name} is being removed: add it again afterwards`);
   }
   // A pending member already waits for an empty disk, as after an earlier `replace`.
-  if (action === 'remove' || state !== 'pending') await api.retireMember({ action, name, id });
+  if (action === 'remove' || state !== 'pending') {
+    await api.retireMember({ action, name, id, force: options.force === true });
+  }
   const members = await waitUntilLeft(api, { name, timeoutMs: options.timeout });
   const isListed = members.some((member) => member.name === name);
   if (isListed !== (action === 'replace')) {

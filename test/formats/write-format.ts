@@ -58,7 +58,7 @@ async function changeMembers(cluster: LocalCluster): Promise<void> {
   await replaceLost(cluster, 'node1');
   await cluster.local('start', 'node1');
   await untilVoters(cluster, [0, 1, 2]);
-  await runProphet(cluster, 'remove', 'node2');
+  await runProphet(cluster, 'remove', 'node2', '--force');
   await until({ what: 'the cluster is healthy', withinMs: 2 * PATIENCE_MS }, async () => {
     const { code, output } = await mkv('--endpoint', cluster.url(0), 'status');
     return code === 0 ? '' : output;

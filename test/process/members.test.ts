@@ -44,10 +44,11 @@ describe("Prophet's members", { concurrency: true }, () => {
       });
       const healthy = await prophet(nodes, 'replace', 'node0');
       assert.match(healthy.notes, /node0 is up: only a member that is down can be replaced/);
+      assert.match((await prophet(nodes, 'remove', 'node2')).notes, /Add --join/);
 
       // Without node2, a change commits only with the vote of the new node1.
       await nodes.kill(2);
-      await runProphet(nodes, 'remove', 'node2');
+      await runProphet(nodes, 'remove', 'node2', '--force');
       await untilVoters(nodes, [0, 1]);
     });
   });
@@ -66,7 +67,7 @@ describe("Prophet's members", { concurrency: true }, () => {
     await whileWriting([nodes.url(3)], async () => {
       const unsafe = await prophet(nodes, 'add', 'node1', nodes.peerAddress(1));
       assert.equal(unsafe.code, 1);
-      assert.match(unsafe.notes, /node0 would start a second cluster .* --join/);
+      assert.match(unsafe.notes, /second cluster\. Add --join to the configuration of node0/);
       for (const index of [1, 2]) {
         const options = await addMember(nodes, `node${index}`, nodes.peerAddress(index), '--force');
         flags.set(index, [...options, '--roles', 'prophet']);

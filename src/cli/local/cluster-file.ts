@@ -40,6 +40,8 @@ export interface LocalCluster {
   readonly nodes: readonly LocalNode[];
   /** The founders, which edited roles are compared with; undefined in files of older releases. */
   readonly prophetMembers?: readonly string[] | undefined;
+  /** All nodes get `--join`, which a change of Prophet's members requires. */
+  readonly isJoining?: boolean;
 }
 
 /** What was asked for; undefined: as it is, or the default. */
@@ -86,6 +88,7 @@ export function planCluster(wish: ClusterWish, existing: LocalCluster | undefine
       CLUSTER_DEFAULTS.shardCapacityBytes,
     nodes,
     prophetMembers: existing === undefined ? founderNamesOf(nodes) : existing.prophetMembers,
+    ...(existing?.isJoining === true && { isJoining: true }),
   };
 }
 
@@ -165,7 +168,7 @@ function decodeCluster(json: JsonObject): LocalCluster {
       httpPort: portIn(node, 'httpPort'),
       peerPort: numberIn(node, 'peerPort'),
       isProphet: rolesIn(node).includes('prophet'),
-      ...(node['join'] !== undefined && booleanIn(node, 'join') && { isJoining: true }),
+      ...joinIn(node),
     };
   });
   if (nodes.length === 0 || nodes.length > NODES_MAX) throw new Error(`${nodes.length} nodes`);
@@ -176,7 +179,12 @@ function decodeCluster(json: JsonObject): LocalCluster {
     shardCapacityBytes: numberIn(json, 'shardCapacityBytes'),
     nodes,
     prophetMembers: prophetMembersIn(json),
+    ...joinIn(json),
   };
+}
+
+function joinIn(json: JsonObject): { readonly isJoining?: boolean } {
+  return json['join'] !== undefined && booleanIn(json, 'join') ? { isJoining: true } : {};
 }
 
 function prophetMembersIn(json: JsonObject): readonly string[] | undefined {
@@ -233,6 +241,7 @@ function encodeCluster(cluster: LocalCluster) {
     clusterId: cluster.clusterId,
     shardCapacityBytes: cluster.shardCapacityBytes,
     prophetMembers: cluster.prophetMembers,
+    join: cluster.isJoining,
     nodes: cluster.nodes.map(({ name, httpPort, peerPort, isProphet, isJoining }) => ({
       name,
       httpPort,

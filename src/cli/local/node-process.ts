@@ -65,8 +65,8 @@ function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'progr
     ...DISK_FLAGS,
   };
   const pairs = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-  // The founders need it too: with an empty disk, a sole founder would start a second cluster.
-  const join = cluster.nodes.some(({ isJoining }) => isJoining) ? ['--join'] : [];
+  // The founders need it too: with empty disks, they could start a second cluster.
+  const join = [cluster, ...cluster.nodes].some(({ isJoining }) => isJoining) ? ['--join'] : [];
   return [...pairs, ...join, '--exit-with-parent'];
 }
 

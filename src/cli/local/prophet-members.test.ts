@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { type LocalCluster, planCluster } from './cluster-file.ts';
+import {
+  type LocalCluster,
+  planCluster,
+  readCluster,
+  replaceCluster,
+  writeCluster,
+} from './cluster-file.ts';
 import { checkProphetMembers } from './prophet-members.ts';
 
 function check(prophets: readonly number[], changes: Partial<LocalCluster> = {}) {
@@ -23,6 +32,19 @@ test('a node with "join" may have the role prophet, but a founder may not have "
     prophetMembers: ['node0', 'node1', 'node2'],
   });
   assert.throws(() => check([], { nodes: joining('node2') }), /set "join" of node2 to false/);
+});
+
+test('"join" survives a start, but not a reset', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'matrixkv-test-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const plain = planCluster({}, undefined);
+  const nodes = plain.nodes.map((node) =>
+    node.isProphet ? node : { ...node, isProphet: true, isJoining: true },
+  );
+  const edited = { ...plain, nodes, isJoining: true };
+  await writeCluster(directory, edited);
+  assert.deepEqual(planCluster({}, await readCluster(directory)), edited);
+  assert.deepEqual({ ...replaceCluster({}, edited), clusterId: plain.clusterId }, plain);
 });
 
 test('a cluster that has grown keeps its members without a warning', () => {
