@@ -1,7 +1,7 @@
 // Who a data directory belongs to: cluster, node and store. Written before anything else, checked
 // before anything else; an address is no part of it (lesson 12).
 
-import { type ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
 import { FIRST_CLUSTER_VERSION, SUPPORTED_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -113,6 +113,9 @@ export function decodeIdent(record: Uint8Array): Ident {
 
 function readFacts(reader: ByteReader): ClusterFacts {
   const clusterVersion = reader.u32();
+  if (clusterVersion <= FIRST_CLUSTER_VERSION) {
+    throw new DecodeError(`Format ${FORMAT} cannot have cluster version ${clusterVersion}`);
+  }
   return { clusterVersion, membership: reader.bool() ? readMembership(reader) : undefined };
 }
 
