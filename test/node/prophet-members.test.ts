@@ -79,3 +79,17 @@ test('two of five members that were lost before the upgrade can be removed', asy
   cluster.isCut = () => false;
   assert.equal(await members(cluster), 'n1 voter,n2 voter,n3 voter,n5 down');
 });
+
+test('founders that never joined block no change, and can still join later', async () => {
+  const names = ['n1', 'n2', 'n3', 'n4', 'n5'];
+  const prophetMembers = names.map((name) => ({ name, address: name }));
+  const roles = { isProphet: true, isData: true };
+  const cluster = await NodeCluster.open(5, { configOf: () => ({ roles, prophetMembers }) });
+  const isLate = (name: string): boolean => name === 'n4' || name === 'n5';
+  cluster.isCut = ({ from, to }) => isLate(from) || isLate(to);
+  await cluster.run(10_000);
+  await change(cluster, { action: 'remove', name: 'n5', isForced: true });
+  cluster.isCut = () => false;
+  await cluster.run(5_000);
+  assert.equal(await members(cluster), 'n1 voter,n2 voter,n3 voter,n4 voter');
+});

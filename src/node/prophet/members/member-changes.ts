@@ -36,6 +36,24 @@ export function changeMembers(view: GroupView, request: ChangeMemberRequest): re
   return request.action === 'remove' ? members : withNewMember({ ...view, members }, member);
 }
 
+/**
+ * For the first change. A founder that never claimed its name may still have voted, with a disk
+ * that nobody knows, so no disk can be given its id.
+ */
+export function withAbsentFoundersReplaced(view: GroupView): readonly Member[] {
+  const absent = view.members.filter(
+    (member) =>
+      !isClaimed(member) &&
+      !member.isLeaving &&
+      view.replicas.some(({ replicaId }) => replicaId === member.replicaId),
+  );
+  return absent.reduce(
+    (members, member) =>
+      changeMembers({ ...view, members }, { ...member, action: 'replace', isForced: false }),
+    view.members,
+  );
+}
+
 function add(view: GroupView, { name, address }: MemberAddress): readonly Member[] {
   const staying = view.members.filter(({ isLeaving }) => !isLeaving);
   const same = staying.find((member) => member.name === name || member.address === address);

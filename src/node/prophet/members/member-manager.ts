@@ -24,6 +24,7 @@ import {
   type GroupView,
   nextSteps,
   rejected,
+  withAbsentFoundersReplaced,
   withoutRemoved,
 } from './member-changes.ts';
 import { VersionUpgrade, type VersionUpgradeOptions } from './version-upgrade.ts';
@@ -137,27 +138,28 @@ export class MemberManager {
     }
     const members = changeMembers(view, request);
     if (members === view.members) return undefined;
-    if (this.#options.machine.state.membership === undefined) this.#checkFounders(view, request);
     if (request.action === 'add') this.#checkAddress(request);
     if (request.action !== 'replace') this.#checkJoining(view, request);
-    return members;
+    if (this.#options.machine.state.membership !== undefined) return members;
+    this.#checkFounders(view);
+    return withAbsentFoundersReplaced({ ...view, members });
   }
 
   /** The first change turns the leader's configuration into the replicated membership. */
-  #checkFounders({ members, replicas, leader }: GroupView, request: ChangeMemberRequest): void {
+  #checkFounders({ members, replicas, leader }: GroupView): void {
     const { name } = this.#options.local;
     const isLeaderListed = stayingMember(members, name)?.replicaId === leader;
     if (members.length !== replicas.length || !isLeaderListed) {
       throw rejected(`--initial-prophet of ${name} must list the current members and no others`);
     }
-    for (const member of members.filter((other) => !isClaimed(other))) {
-      const text = `Prophet member ${member.name} has not joined yet`;
-      // It is about to claim its name. Listed without a nonce, it would be locked out.
-      if (replicas.some(({ replicaId, isUp }) => replicaId === member.replicaId && isUp)) {
-        throw new MatrixError('UNAVAILABLE', text);
-      }
-      if (member.name !== request.name) throw rejected(`${text}: start or remove it first`);
-    }
+    // It is about to claim its name. Listed without a nonce, it would be locked out.
+    const joining = members.find(
+      (member) =>
+        !isClaimed(member) &&
+        replicas.some(({ replicaId, isUp }) => replicaId === member.replicaId && isUp),
+    );
+    if (joining === undefined) return;
+    throw new MatrixError('UNAVAILABLE', `Prophet member ${joining.name} has not joined yet`);
   }
 
   #checkAddress({ name, address }: ChangeMemberRequest): void {
