@@ -10,6 +10,7 @@ import { readStores, replicationProblem } from './cluster-views.ts';
 import { PlainNodes } from './plain-nodes.ts';
 import {
   addMember,
+  cachedStart,
   listMembers,
   PATIENCE_MS,
   prophet,
@@ -25,7 +26,7 @@ const FLAGS = ['--prepare-after', '1s', '--store-down-after', '2s'];
 
 describe("Prophet's members", { concurrency: true }, () => {
   test('a member that lost its disk exits with code 6, is replaced, and votes again', async (t) => {
-    const nodes = await PlainNodes.prepare({ nodes: 3, flags: FLAGS });
+    const nodes = await PlainNodes.prepare({ nodes: 3, flags: FLAGS, start: cachedStart() });
     t.after(() => nodes.close());
     for (const index of [0, 1, 2]) await nodes.start(index);
     await nodes.untilReady([0, 1, 2], PATIENCE_MS);
@@ -54,7 +55,11 @@ describe("Prophet's members", { concurrency: true }, () => {
   });
 
   test('one member grows to three, survives a wiped founder, and shrinks to another', async (t) => {
-    const nodes = await PlainNodes.prepare({ nodes: 4, flags: [...FLAGS, '--max-replicas', '1'] });
+    const nodes = await PlainNodes.prepare({
+      nodes: 4,
+      flags: [...FLAGS, '--max-replicas', '1'],
+      start: cachedStart(),
+    });
     t.after(() => nodes.close());
     const founder = ['--initial-prophet', `node0=${nodes.peerAddress(0)}`];
     const flags = new Map<number, readonly string[]>([

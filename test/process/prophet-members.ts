@@ -1,11 +1,18 @@
 // `mkv prophet` against real nodes. It runs in this process, which saves a start each time.
 
 import assert from 'node:assert/strict';
+import { enableCompileCache } from 'node:module';
 import type { ListedMember } from '../../src/cli/listed-members.ts';
 import { type Result, runMkv } from '../../src/cli/mkv-suite.ts';
+import type { StartOptions } from './started-processes.ts';
 import { until } from './until.ts';
 
 export const PATIENCE_MS = 60_000;
+
+/** For tests that start many nodes: they share the cache of compiled code that `mkv` uses. */
+export function cachedStart(): StartOptions {
+  return { environment: { NODE_COMPILE_CACHE: enableCompileCache().directory } };
+}
 
 interface Cluster {
   urls(): readonly string[];

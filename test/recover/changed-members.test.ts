@@ -9,7 +9,13 @@ import { runRecover } from '../../src/recover/program.ts';
 import { readShards, readStores, replicationProblem } from '../process/cluster-views.ts';
 import { call } from '../process/http-calls.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
-import { addMember, PATIENCE_MS, replaceLost, untilVoters } from '../process/prophet-members.ts';
+import {
+  addMember,
+  cachedStart,
+  PATIENCE_MS,
+  replaceLost,
+  untilVoters,
+} from '../process/prophet-members.ts';
 import { until } from '../process/until.ts';
 
 const ALL = [0, 1, 2];
@@ -17,7 +23,7 @@ const ALL = [0, 1, 2];
 const FLAGS = ['--max-replicas', '2', '--prepare-after', '1s', '--store-down-after', '2s'];
 
 test('a cluster that has grown is recovered, with and without a majority of Prophet', async (t) => {
-  const nodes = await PlainNodes.prepare({ nodes: ALL.length, flags: FLAGS });
+  const nodes = await PlainNodes.prepare({ nodes: ALL.length, flags: FLAGS, start: cachedStart() });
   t.after(() => nodes.close());
   const founder = ['--initial-prophet', `node0=${nodes.peerAddress(0)}`];
   await nodes.start(0, ...founder);
