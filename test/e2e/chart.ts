@@ -1,26 +1,48 @@
 // The operator, as its users have it: installed by its chart.
 
 import { fileURLToPath } from 'node:url';
+import { until } from '../process/until.ts';
 import { run } from './command.ts';
 
 export const OPERATOR_NAMESPACE = 'matrixkv-system';
 export const RELEASE = 'matrixkv-operator';
-const CHART = fileURLToPath(new URL('../../deploy/helm/matrixkv-operator', import.meta.url));
+export const CHART_PATH = 'deploy/helm/matrixkv-operator';
+const CHART = fileURLToPath(new URL(`../../${CHART_PATH}`, import.meta.url));
 const TIMEOUT = '180s';
+const PURGE_MS = 30_000;
 
 export interface Image {
   readonly repository: string;
   readonly version: string;
 }
 
-export async function installChart({ repository, version }: Image, signal?: AbortSignal) {
+export function nameOf({ repository, version }: Image): string {
+  return `${repository}:${version}`;
+}
+
+export async function installChart(
+  { repository, version }: Image,
+  { chart = CHART, signal }: { readonly chart?: string; readonly signal?: AbortSignal } = {},
+): Promise<void> {
   const values = [`image.repository=${repository}`, `image.tag=${version}`];
   const where = ['--namespace', OPERATOR_NAMESPACE, '--create-namespace'];
   const wait = ['--wait', '--timeout', TIMEOUT, '--set', values.join(',')];
-  await run(['helm', 'upgrade', '--install', RELEASE, CHART, ...where, ...wait], { signal });
+  await run(['helm', 'upgrade', '--install', RELEASE, chart, ...where, ...wait], { signal });
 }
 
 export async function uninstallChart(): Promise<void> {
   const wait = ['--wait', '--timeout', TIMEOUT];
   await run(['helm', 'uninstall', RELEASE, '--namespace', OPERATOR_NAMESPACE, ...wait]);
+}
+
+/** Also deletes what outlives the release: the admission policies, the CRD and so all clusters. */
+export async function purgeChart(): Promise<void> {
+  await uninstallChart();
+  const policies = 'validatingadmissionpolicybindings,validatingadmissionpolicies';
+  await run(['kubectl', 'delete', policies, '-l', 'matrixkv.io/policy=deletion-protection']);
+  // The API server enforces a deleted policy for another moment.
+  await until({ what: 'the CRD is deleted', withinMs: PURGE_MS }, async () => {
+    await run(['kubectl', 'delete', 'crd', 'matrixkvclusters.matrixkv.io', '--ignore-not-found']);
+    return '';
+  });
 }

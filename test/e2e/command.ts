@@ -8,6 +8,8 @@ import { must } from '../../src/kernel/assert.ts';
 export interface CommandOptions {
   /** Written to its standard input. */
   readonly input?: string;
+  /** Its working directory. */
+  readonly directory?: string;
   /** Ends it, and what it has started. */
   readonly signal?: AbortSignal | undefined;
   /** Beside the environment of this process. */
@@ -22,12 +24,13 @@ export class CommandFailure extends Error {
 
 /** Its standard output. Throws with what it complained about when it does not end well. */
 export async function run(command: readonly string[], options: CommandOptions = {}) {
-  const { input = '', signal, environment = {}, isShown = false } = options;
+  const { input = '', directory, signal, environment = {}, isShown = false } = options;
   signal?.throwIfAborted();
   const output = isShown ? 'inherit' : 'pipe';
   const child = spawn(must(command[0], 'A command has a program'), command.slice(1), {
     stdio: ['pipe', output, output],
     env: { ...process.env, ...environment },
+    cwd: directory,
     detached: true,
   });
   const endGroup = (): void => {

@@ -3,6 +3,7 @@
 
 import { must } from '../../src/kernel/assert.ts';
 import { until } from '../process/until.ts';
+import type { Image } from './chart.ts';
 import {
   apply,
   type Condition,
@@ -18,6 +19,7 @@ import { readSession } from './session.ts';
 
 export const NAMESPACE = 'kv';
 export const NAME = 'demo';
+export const PROPHET_PODS = 3;
 export const DATA_PODS = 4;
 /** Short, so that a test need not wait for long until a lost machine counts as lost. */
 export const DOWN_AFTER_MS = 20_000;
@@ -39,6 +41,7 @@ export interface Cluster {
   };
   readonly status?: {
     readonly conditions?: readonly Condition[];
+    readonly volumesDeletedWithCluster?: boolean;
     readonly operation?: { readonly type: string; readonly pod?: string; readonly step?: string };
   };
 }
@@ -69,8 +72,17 @@ const CONFIG = {
   ballast: '0',
 };
 
-function manifest(): object {
-  const { repository, version } = readSession().image;
+/** How a scenario's cluster differs from the usual one. */
+export interface Variant {
+  readonly image?: Image;
+  readonly prophetPods?: number;
+  readonly whenDeleted?: 'Retain' | 'Delete';
+}
+
+function manifest(variant: Variant = {}): object {
+  const { image = readSession().image, prophetPods = PROPHET_PODS } = variant;
+  const { whenDeleted = 'Retain' } = variant;
+  const { repository, version } = image;
   const resources = { requests: { cpu: '50m', memory: '128Mi' } };
   const storage = { size: '1Gi' };
   const each = { storage, resources, config: CONFIG };
@@ -81,9 +93,10 @@ function manifest(): object {
     spec: {
       version,
       image: { repository },
-      prophet: { replicas: 3, ...each },
+      prophet: { replicas: prophetPods, ...each },
       data: { replicas: DATA_PODS, ...each },
       failover: { downAfter: `${DOWN_AFTER_MS / 1_000}s`, replaceAfter: '60s' },
+      persistentVolumeClaimRetentionPolicy: { whenDeleted },
     },
   };
 }
@@ -100,11 +113,20 @@ export async function wholeDatabase(): Promise<void> {
       () => false,
     );
     if (isWhole) return;
-    await kubectl('delete', 'namespace', NAMESPACE, '--timeout=120s');
   }
+  await createDatabase();
+}
+
+/** Replaces an existing cluster. The next `wholeDatabase()` restores the usual spec. */
+export async function createDatabase(variant: Variant = {}): Promise<void> {
+  await deleteDatabase();
   await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
-  await apply(manifest());
+  await apply(manifest(variant));
   await untilWhole(MAKE_MS);
+}
+
+export async function deleteDatabase(): Promise<void> {
+  await kubectl('delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s');
 }
 
 /** Resolves with the milliseconds that it took. */
@@ -147,6 +169,18 @@ export function dataPods(): Promise<readonly Pod[]> {
 
 export function allPods(): Promise<readonly Pod[]> {
   return podsOf(NAMESPACE, SELECTOR);
+}
+
+export async function allClaims(): Promise<readonly { readonly metadata: Meta }[]> {
+  const path = `/api/v1/namespaces/${NAMESPACE}/persistentvolumeclaims`;
+  return (await look<{ readonly items: readonly { readonly metadata: Meta }[] }>(path)).items;
+}
+
+/** Does not wait for the deletion. */
+export async function deleteWithVolume(...pods: readonly string[]): Promise<void> {
+  const options = ['-n', NAMESPACE, '--wait=false'];
+  await kubectl('delete', 'pvc', ...pods.map((pod) => `data-${pod}`), ...options);
+  await kubectl('delete', 'pod', ...pods, ...options);
 }
 
 /** The one that leads most shards; `notOn` is a machine that must go on. */

@@ -76,11 +76,11 @@ export async function deleteCluster({ name, kubeconfig }: KindCluster): Promise<
   await run(['rm', '-f', kubeconfig]);
 }
 
-/** The workers get it; nothing of ours runs on the control plane. */
-export async function loadImage({ name }: KindCluster, image: string): Promise<void> {
+/** The workers get them; nothing of ours runs on the control plane. */
+export async function loadImages({ name }: KindCluster, images: readonly string[]): Promise<void> {
   const workers = (await machinesOf(name)).filter((node) => !node.endsWith('control-plane'));
-  await step(`Loading ${image} into ${workers.length} workers`, () =>
-    run(['kind', 'load', 'docker-image', image, '--name', name, '--nodes', workers.join(',')]),
+  await step(`Loading ${images.join(' and ')} into ${workers.length} workers`, () =>
+    run(['kind', 'load', 'docker-image', ...images, '--name', name, '--nodes', workers.join(',')]),
   );
 }
 

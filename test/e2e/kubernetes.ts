@@ -13,6 +13,7 @@ export interface Meta {
   readonly uid: string;
   readonly generation?: number;
   readonly deletionTimestamp?: string;
+  readonly ownerReferences?: readonly { readonly kind: string }[];
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
 }

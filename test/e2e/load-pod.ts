@@ -1,17 +1,18 @@
-// The pod that uses the database while a promise is tested: `mkv verify` judges all answers, and a
-// plain client (`markers.ts`) writes keys that must not get lost. Both go through the Service, as
-// users do.
+// The pod that uses the database while a promise is tested: `mkv verify` judges all answers, and
+// `markers.ts` writes keys that must not get lost. Both go through the Service, as users do.
 
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { must } from '../../src/kernel/assert.ts';
 import { until } from '../process/until.ts';
+import { type Image, nameOf } from './chart.ts';
 import { apply, kubectl, look, type Pod, readText } from './kubernetes.ts';
-import { readSession } from './session.ts';
 
 const NAME = 'load';
 const PROGRAM = 'markers.mts';
 const SOURCE = fileURLToPath(new URL('markers.ts', import.meta.url));
+/** Its path in the image. */
+const LIBRARY = '/app/dist/client/connect.js';
 const START_MS = 60_000;
 const JUDGE_MS = 120_000;
 const POLL_MS = 250;
@@ -21,6 +22,8 @@ export interface LoadPodOptions {
   readonly namespace: string;
   /** The Service, as a URL. */
   readonly service: string;
+  /** Provides `mkv` and the client library. */
+  readonly image: Image;
 }
 
 export class LoadPod {
@@ -34,15 +37,17 @@ export class LoadPod {
   }
 
   /** Resolves once the checking clients have found the cluster. */
-  static async start({ namespace, service }: LoadPodOptions): Promise<LoadPod> {
+  static async start({ namespace, service, image }: LoadPodOptions): Promise<LoadPod> {
     await remove(namespace);
     const text = await readFile(SOURCE, 'utf8');
     const metadata = { name: NAME, namespace };
     await apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [PROGRAM]: text } });
-    await apply({ apiVersion: 'v1', kind: 'Pod', metadata, spec: specFor(service) });
+    await apply({ apiVersion: 'v1', kind: 'Pod', metadata, spec: specFor(service, image) });
     await until({ what: 'the load has begun', withinMs: START_MS, pollMs: POLL_MS }, async () => {
       const log = await readText(`${pathIn(namespace)}/log?container=verify`);
-      return log.includes('Verifying cluster') ? '' : `more than: ${log}`;
+      if (!log.includes('Verifying cluster')) return `more than: ${log}`;
+      const markers = await readText(`${pathIn(namespace)}/log?container=markers`);
+      return markers.includes('Writing markers') ? '' : `more than: ${markers}`;
     });
     const { spec } = await look<Pod>(pathIn(namespace));
     return new LoadPod(namespace, must(spec.nodeName, 'A pod that runs has a machine'));
@@ -76,10 +81,9 @@ async function remove(namespace: string): Promise<void> {
   await kubectl('delete', 'pod', NAME, '-n', namespace, '--ignore-not-found', '--now');
 }
 
-function specFor(service: string): object {
-  const { repository, version } = readSession().image;
+function specFor(service: string, image: Image): object {
   const shared = {
-    image: `${repository}:${version}`,
+    image: nameOf(image),
     imagePullPolicy: 'IfNotPresent',
     // `mkv verify` writes its evidence into the directory where it is started.
     workingDir: '/evidence',
@@ -96,7 +100,7 @@ function specFor(service: string): object {
   };
   const wish = ['--duration', '1h', '--clients', '4', '--output', 'json'];
   const verify = ['mkv', 'verify', '--endpoint', service, ...wish];
-  const markers = ['node', `/program/${PROGRAM}`, service, `marker/${Date.now()}/`];
+  const markers = ['node', `/program/${PROGRAM}`, LIBRARY, service, `marker/${Date.now()}/`];
   return {
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: 5,

@@ -3,9 +3,11 @@
 
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import type { Image } from './chart.ts';
 import { NAME, NAMESPACE, untilWhole, wholeDatabase } from './database.ts';
 import { saveEvidence } from './evidence.ts';
 import { LoadPod } from './load-pod.ts';
+import type { MarkersReport } from './markers.ts';
 import { readSession } from './session.ts';
 
 const HEAL_MS = 240_000;
@@ -14,15 +16,6 @@ interface Verdict {
   readonly verdict: string;
   readonly answered: number;
   readonly longestSilenceSeconds: number;
-}
-
-interface Markers {
-  readonly acknowledged: number;
-  readonly failures: number;
-  readonly lastFailure: string;
-  readonly longestSilenceMs: number;
-  readonly lost: number;
-  readonly firstLost: readonly string[];
 }
 
 export interface Surroundings {
@@ -34,22 +27,32 @@ export interface Surroundings {
 
 export interface LoadOptions {
   readonly context: TestContext;
-  /** Not one write may fail, although the plain client never tries again. */
-  readonly isSeamless?: boolean;
+  /** The clients that must not see a failed operation. The HTTP client never retries. */
+  readonly noFailuresAt?: readonly ('http' | 'library')[];
+  /** Provides the cluster; by default the shared one. */
+  readonly setUp?: () => Promise<void>;
+  /** Of the clients; by default the current one. */
+  readonly image?: Image;
 }
 
 export async function underLoad(
-  { context, isSeamless = false }: LoadOptions,
+  { context, noFailuresAt = [], setUp = wholeDatabase, image = readSession().image }: LoadOptions,
   act: (surroundings: Surroundings) => Promise<void>,
 ): Promise<void> {
   const tell = (figure: string): void => context.diagnostic(figure);
   try {
-    await wholeDatabase();
-    const load = await LoadPod.start({ namespace: NAMESPACE, service: `http://${NAME}:8080` });
+    await setUp();
+    const service = `http://${NAME}:8080`;
+    const load = await LoadPod.start({ namespace: NAMESPACE, service, image });
+    const start = performance.now();
     await act({ loadMachine: load.machine, tell });
-    tell(`whole again ${seconds(await untilWhole(HEAL_MS))} later`);
-    const { failures, lastFailure } = await judge(load, tell);
-    if (isSeamless) assert.equal(failures, 0, `Writes failed, the last one: ${lastFailure}`);
+    await untilWhole(HEAL_MS);
+    tell(`duration until healthy: ${seconds(performance.now() - start)}`);
+    const markers = await judge(load, tell);
+    for (const client of noFailuresAt) {
+      const { failures, lastFailure } = markers[client];
+      assert.equal(failures, 0, `Operations failed at the ${client} client, last: ${lastFailure}`);
+    }
     await load.remove();
   } catch (error) {
     await saveEvidence(`${readSession().evidence}/${context.name.replaceAll(/\W+/g, '-')}`);
@@ -57,15 +60,21 @@ export async function underLoad(
   }
 }
 
-async function judge(load: LoadPod, tell: Surroundings['tell']): Promise<Markers> {
+async function judge(load: LoadPod, tell: Surroundings['tell']): Promise<MarkersReport> {
   const verify = await load.finish<Verdict>('verify');
-  const markers = await load.finish<Markers>('markers');
-  const silence = seconds(verify.longestSilenceSeconds * 1_000);
-  tell(`longest silence: ${silence} for all, ${seconds(markers.longestSilenceMs)} for one client`);
-  tell(`judged: ${verify.answered} answers, ${markers.acknowledged} keys written once`);
+  const markers = await load.finish<MarkersReport>('markers');
+  const { http, library } = markers;
+  const outages = [
+    `${seconds(library.longestOutageMs)} at the library (${library.failures} failed)`,
+    `${seconds(http.longestOutageMs)} over HTTP (${http.failures} failed)`,
+    `${seconds(verify.longestSilenceSeconds * 1_000)} for all checking clients`,
+  ];
+  tell(`longest outage: ${outages.join(', ')}`);
+  tell(`checked: ${verify.answered} responses, ${http.acknowledged + library.acknowledged} keys`);
   assert.equal(verify.verdict, 'linearizable');
   assert.equal(markers.lost, 0, `Acknowledged and lost: ${markers.firstLost.join(', ')}`);
-  assert.ok(markers.acknowledged > 0, `Not one key was written: ${markers.lastFailure}`);
+  assert.ok(http.acknowledged > 0, `No key was written over HTTP: ${http.lastFailure}`);
+  assert.ok(library.isServed, `The client library did not recover: ${library.lastFailure}`);
   return markers;
 }
 

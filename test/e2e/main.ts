@@ -13,6 +13,7 @@ import { installChart } from './chart.ts';
 import { succeeds } from './command.ts';
 import { saveEvidence } from './evidence.ts';
 import { type EndToEndOptions, HELP, readOptions } from './options.ts';
+import { buildPreviousImage } from './previous-release.ts';
 import { say, step } from './progress.ts';
 import { fileOf } from './promises.ts';
 import { type Session, sessionVariable } from './session.ts';
@@ -47,12 +48,13 @@ async function runEndToEnd(options: EndToEndOptions): Promise<number> {
   const { signal } = stop;
   if (options.isPreparation) {
     await prepare({ undo, signal });
+    await buildPreviousImage(signal);
     return EXIT.good;
   }
   const place = await findPlace({ options, undo, signal });
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-e2e-'));
   try {
-    await step('Installing the chart', () => installChart(place.image, signal));
+    await step('Installing the chart', () => installChart(place.image, { signal }));
     const api = join(directory, 'api');
     undo.defer(await serveApi(api));
     const isKept = await testPromises(options, { ...place, api, evidence: directory });

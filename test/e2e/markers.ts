@@ -1,6 +1,24 @@
-// Runs in a pod beside `mkv verify`, as the image finds it: one plain HTTP client that writes a new
-// key again and again through the Service. At the end (SIGTERM) each key whose write was
-// acknowledged must still be there. It prints what it found as one line of JSON.
+// Runs in a pod beside `mkv verify`. Two clients keep writing new keys through the Service: an HTTP
+// client that never retries, and the client library with its defaults. After SIGTERM every
+// acknowledged key must still exist. The result is printed as one line of JSON.
+
+import type { connect } from '../../src/client/connect.ts';
+
+export interface WriterReport {
+  readonly acknowledged: number;
+  readonly failures: number;
+  readonly lastFailure: string;
+  readonly longestOutageMs: number;
+  /** The last operation succeeded. */
+  readonly isServed: boolean;
+}
+
+export interface MarkersReport {
+  readonly http: WriterReport;
+  readonly library: WriterReport;
+  readonly lost: number;
+  readonly firstLost: readonly string[];
+}
 
 const PACE_MS = 50;
 /** Enough for shards to be split while a promise is tested. */
@@ -11,44 +29,77 @@ const PAGE_KEYS = 1_000;
 const READ_MS = 60_000;
 const LISTED_MAX = 10;
 
-const [service = '', prefix = ''] = process.argv.slice(2);
+const [libraryPath = '', service = '', prefix = ''] = process.argv.slice(2);
 const acknowledged = new Set<string>();
-let failures = 0;
-let lastFailure = '';
-let longestSilenceMs = 0;
 let isStopped = false;
 
 process.on('SIGTERM', () => {
   isStopped = true;
 });
 
-let lastSuccessAt = performance.now();
-for (let number = 0; !isStopped; number += 1) {
-  const key = `${prefix}${String(number).padStart(6, '0')}`;
-  try {
-    await call(`/v1/kv/${key}`, { method: 'PUT', body: VALUE });
-    acknowledged.add(key);
-    const now = performance.now();
-    longestSilenceMs = Math.max(longestSilenceMs, now - lastSuccessAt);
-    lastSuccessAt = now;
-  } catch (error) {
-    failures += 1;
-    lastFailure = `${new Date().toISOString()} ${describe(error)}`;
-  }
-  await pause(PACE_MS);
-}
-longestSilenceMs = Math.max(longestSilenceMs, performance.now() - lastSuccessAt);
+const client: { readonly connect: typeof connect } = await import(libraryPath);
+let clusterId = await readClusterId();
+let kv = await client.connect({ endpoints: [service] });
+console.log('Writing markers');
+const [http, library] = await Promise.all([
+  writeUntilStopped('http', (key) => call(`/v1/kv/${key}`, { method: 'PUT', body: VALUE })),
+  writeUntilStopped('library', writeWithLibrary),
+]);
+await kv.close();
 const found = await readBack();
 const lost = [...acknowledged].filter((key) => !found.has(key));
-const counts = { acknowledged: acknowledged.size, failures, lastFailure };
+const firstLost = lost.slice(0, LISTED_MAX);
 console.log(
-  JSON.stringify({
-    ...counts,
-    longestSilenceMs: Math.round(longestSilenceMs),
-    lost: lost.length,
-    firstLost: lost.slice(0, LISTED_MAX),
-  }),
+  JSON.stringify({ http, library, lost: lost.length, firstLost } satisfies MarkersReport),
 );
+
+async function writeUntilStopped(
+  writer: string,
+  write: (key: string) => Promise<unknown>,
+): Promise<WriterReport> {
+  const report = { acknowledged: 0, failures: 0, lastFailure: '', longestOutageMs: 0 };
+  let isServed = false;
+  let lastSuccessAt = performance.now();
+  for (let number = 0; !isStopped; number += 1) {
+    // Both clients write at the end of the range, where the shards split.
+    const key = `${prefix}${Date.now()}-${writer}-${number}`;
+    try {
+      await write(key);
+      acknowledged.add(key);
+      report.acknowledged += 1;
+      isServed = true;
+    } catch (error) {
+      isServed = false;
+      report.failures += 1;
+      report.lastFailure = `${new Date().toISOString()} ${describe(error)}`;
+    }
+    const now = performance.now();
+    report.longestOutageMs = Math.max(report.longestOutageMs, now - lastSuccessAt);
+    if (isServed) lastSuccessAt = now;
+    await pause(PACE_MS);
+  }
+  return { ...report, isServed };
+}
+
+async function writeWithLibrary(key: string): Promise<void> {
+  try {
+    await kv.put(key, key);
+    if ((await kv.get(key))?.text !== key) throw new Error(`Cannot read ${key} back`);
+  } catch (error) {
+    // A client stays with one cluster ID, so an application must reconnect after a recovery.
+    const current = await readClusterId().catch(() => clusterId);
+    if (current !== clusterId) {
+      await kv.close();
+      kv = await client.connect({ endpoints: [service] });
+      clusterId = current;
+    }
+    throw error;
+  }
+}
+
+async function readClusterId(): Promise<string> {
+  return (JSON.parse(await call('/v1/cluster')) as { readonly clusterId: string }).clusterId;
+}
 
 async function readBack(): Promise<ReadonlySet<string>> {
   const deadline = performance.now() + READ_MS;

@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { orUsageError, UsageError } from '../usage-error.ts';
-import { PROMISE_NAMES, PROMISES, type PromiseName } from './promises.ts';
+import { CORE, PROMISE_NAMES, PROMISES, type PromiseName } from './promises.ts';
 
 export interface EndToEndOptions {
   readonly promises: readonly PromiseName[];
@@ -22,13 +22,15 @@ export const HELP = `MatrixKV on Kubernetes, as its users have it: chart, operat
 
 ${PROMISE_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${PROMISES[name]}`).join('\n')}
 
+  --core          adds the set that CI runs: ${CORE.join(', ')}
   --keep          leaves the cluster, and says how to reach it
   --reuse NAME    takes a cluster that was kept, and leaves it again
-  --prepare       only builds what takes long and is kept for later runs: the node image, kind, kubectl and helm
+  --prepare       only builds what takes long and is kept for later runs: the node image, kind, kubectl, helm,
+                  and the image of the previous release
   --image NAME    another image than the one built here, as REPOSITORY:VERSION; it must be reachable for the cluster
 
 Without a cluster it makes one on this machine with kind, which needs root on Debian, or Docker, debootstrap and jq, and
-Go 1.26. With KUBECONFIG set it uses that cluster and --image; what stops machines is left out then.
+Go 1.26. With KUBECONFIG set it uses that cluster and --image; from-release and what stops machines are left out then.
 Ends with 0 when all promises are kept, 1 when not, 2 for wrong options, 130 after Ctrl-C.
 `;
 
@@ -38,6 +40,7 @@ export function readOptions(argv: readonly string[]): EndToEndOptions | 'help' {
       args: [...argv],
       allowPositionals: true,
       options: {
+        core: { type: 'boolean', default: false },
         keep: { type: 'boolean', default: false },
         reuse: { type: 'string' },
         prepare: { type: 'boolean', default: false },
@@ -56,10 +59,9 @@ export function readOptions(argv: readonly string[]): EndToEndOptions | 'help' {
       `--image ${values.image} has no version: write one such as matrixkv:0.1.0`,
     );
   }
+  const chosen = [...positionals, ...(values.core ? CORE : [])];
   return {
-    promises: PROMISE_NAMES.filter(
-      (name) => positionals.length === 0 || positionals.includes(name),
-    ),
+    promises: PROMISE_NAMES.filter((name) => chosen.length === 0 || chosen.includes(name)),
     isKept: values.keep,
     reuse: values.reuse,
     image: values.image,

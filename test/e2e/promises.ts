@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url';
 
 export const PROMISES = {
   install: 'installed by its chart, and a cluster is ready within a minute',
+  'from-release':
+    'operator and nodes are upgraded from the previous release without a failed operation',
   failover: 'a leader that is deleted or killed is replaced at once',
   volume: 'a lost volume is made up for',
   operators: 'the operator may die in the middle of its work, and only one of two leads',
@@ -14,13 +16,26 @@ export const PROMISES = {
   partition: 'a machine that is cut off does no harm, and comes back',
   machine: 'the spare takes over from a dead machine, which is cleaned when it comes back',
   gone: 'a machine that never returns costs a volume and nothing else, although the operator dies over it',
-  member: 'a member of Prophet that lost its volume is told, and brought back by the script for it',
+  member: 'a Prophet member that lost its volume is replaced without a failed operation',
+  'prophet-scale':
+    'from one Prophet member to three and back; the founder never starts a second cluster',
+  recover: 'deploy/recover.sh restores a cluster that lost the majority of Prophet',
   uninstall: 'clusters outlive the operator and its chart',
 } as const;
 
 export type PromiseName = keyof typeof PROMISES;
 
 export const PROMISE_NAMES = Object.keys(PROMISES) as readonly PromiseName[];
+
+/** What CI runs. Together they must take at most 10 minutes on two cores. */
+export const CORE: readonly PromiseName[] = [
+  'install',
+  'from-release',
+  'failover',
+  'volume',
+  'member',
+  'uninstall',
+];
 
 export function fileOf(name: PromiseName): string {
   return fileURLToPath(new URL(`promises/${name}.test.ts`, import.meta.url));

@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import type { Image } from './chart.ts';
+import { type Image, nameOf } from './chart.ts';
 import { run, succeeds } from './command.ts';
 import { findDocker } from './docker.ts';
 import {
@@ -11,10 +11,11 @@ import {
   createCluster,
   deleteCluster,
   findCluster,
-  loadImage,
+  loadImages,
   PROGRAMS,
 } from './kind-cluster.ts';
 import type { EndToEndOptions } from './options.ts';
+import { buildPreviousImage, PREVIOUS_IMAGE } from './previous-release.ts';
 import { say, step } from './progress.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -67,6 +68,8 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   if (options.image === undefined) {
     await step(`Building ${image}`, () => run([process.execPath, BUILD], { signal }));
   }
+  const isUpgraded = options.promises.includes('from-release');
+  if (isUpgraded) await buildPreviousImage(signal);
   const cluster = reuse === undefined ? await createCluster(signal) : await findCluster(reuse);
   process.env['KUBECONFIG'] = cluster.kubeconfig;
   if (isKept || reuse !== undefined) {
@@ -78,7 +81,7 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   } else {
     undo.defer(() => deleteCluster(cluster));
   }
-  await loadImage(cluster, image);
+  await loadImages(cluster, isUpgraded ? [image, nameOf(PREVIOUS_IMAGE)] : [image]);
   return { image: imageOf(image), ownsMachines: true };
 }
 

@@ -10,7 +10,7 @@ import { readSession } from '../session.ts';
 const WHOLE_MS = 120_000;
 
 test('the chart is uninstalled, and installed again', async (context) => {
-  await underLoad({ context, isSeamless: true }, async () => {
+  await underLoad({ context, noFailuresAt: ['http', 'library'] }, async () => {
     const before = await identities();
     await uninstallChart();
     assert.deepEqual(await identities(), before);

@@ -5,12 +5,11 @@ import { test } from 'node:test';
 import {
   busiestStore,
   DATA_PODS,
+  deleteWithVolume,
   missingReplicas,
-  NAMESPACE,
   readStores,
   untilTrue,
 } from '../database.ts';
-import { kubectl } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';
 
 const REPAIR_MS = 240_000;
@@ -18,9 +17,7 @@ const REPAIR_MS = 240_000;
 test('a volume and its pod are deleted', async (context) => {
   await underLoad({ context }, async ({ tell }) => {
     const lost = await busiestStore();
-    const gone = ['-n', NAMESPACE, '--wait=false'];
-    await kubectl('delete', 'pvc', `data-${lost.name}`, ...gone);
-    await kubectl('delete', 'pod', lost.name, ...gone);
+    await deleteWithVolume(lost.name);
     const tookMs = await untilTrue('a new store has its place, and each shard three replicas', {
       withinMs: REPAIR_MS,
       problem: async () => {

@@ -1,0 +1,120 @@
+// An installation of the previous release is upgraded: first the operator, which must migrate the
+// cluster without restarting a pod, then the nodes.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { installChart, purgeChart } from '../chart.ts';
+import {
+  allClaims,
+  allPods,
+  changeCluster,
+  createDatabase,
+  DATA_PODS,
+  deleteDatabase,
+  NAME,
+  NAMESPACE,
+  PROPHET_PODS,
+  readCluster,
+  untilTrue,
+  untilWhole,
+} from '../database.ts';
+import { look } from '../kubernetes.ts';
+import { seconds, underLoad } from '../load.ts';
+import { installPreviousChart, PREVIOUS_IMAGE } from '../previous-release.ts';
+import { readReport } from '../prophet.ts';
+import { incarnationsOf, rollOut } from '../rollout.ts';
+import { needsMachines, readSession } from '../session.ts';
+
+const MIGRATE_MS = 120_000;
+const CLUSTER_VERSION = 2;
+
+interface StatefulSet {
+  readonly metadata: { readonly generation: number };
+  readonly spec: {
+    readonly persistentVolumeClaimRetentionPolicy: Record<'whenDeleted' | 'whenScaled', string>;
+  };
+  readonly status: { readonly observedGeneration: number; readonly updateRevision: string };
+}
+
+// It deletes the CRD, so it runs only in a Kubernetes cluster that the tests created.
+test(
+  'operator and nodes are upgraded from the previous release',
+  needsMachines(),
+  async (context) => {
+    const { image } = readSession();
+    // The scenarios that follow need the current operator, even after a failure.
+    context.after(() => installChart(image));
+    // Applications keep their old client library during an upgrade.
+    const load = { context, setUp: installPreviousRelease, image: PREVIOUS_IMAGE };
+    await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
+      assert.equal((await readReport()).clusterVersion, undefined);
+      const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
+      const start = performance.now();
+      await installChart(image);
+      await untilMigrated();
+      tell(`operator upgraded and PVCs migrated after ${seconds(performance.now() - start)}`);
+      await untilWhole(MIGRATE_MS);
+      assert.deepEqual(await readRevisions(), revisions, 'The pod templates changed');
+      assert.deepEqual(incarnationsOf(await allPods()), pods);
+
+      const { repository, version } = image;
+      tell(await rollOut(() => changeCluster({ version, image: { repository } })));
+      const tookMs = await untilTrue(`the cluster version is ${CLUSTER_VERSION}`, {
+        withinMs: MIGRATE_MS,
+        problem: async () => {
+          const report = await readReport();
+          return report.clusterVersion === CLUSTER_VERSION ? '' : JSON.stringify(report);
+        },
+      });
+      tell(`cluster version ${CLUSTER_VERSION} ${seconds(tookMs)} later`);
+    });
+  },
+);
+
+async function installPreviousRelease(): Promise<void> {
+  await deleteDatabase();
+  await purgeChart();
+  await installPreviousChart();
+  await createDatabase({ image: PREVIOUS_IMAGE, whenDeleted: 'Delete' });
+  await untilTrue('the StatefulSets own the PVCs', {
+    withinMs: MIGRATE_MS,
+    problem: () => claimsNotOwnedBy('StatefulSet'),
+  });
+}
+
+async function untilMigrated(): Promise<void> {
+  await untilTrue('the StatefulSets retain the PVCs, and the cluster owns them', {
+    withinMs: MIGRATE_MS,
+    problem: async () => {
+      for (const { metadata, spec, status } of await readSets()) {
+        const policy = spec.persistentVolumeClaimRetentionPolicy;
+        if (Object.values(policy).includes('Delete')) return JSON.stringify(policy);
+        if (status.observedGeneration !== metadata.generation) return 'the status of a StatefulSet';
+      }
+      const { volumesDeletedWithCluster } = (await readCluster()).status ?? {};
+      if (volumesDeletedWithCluster !== true) return 'status.volumesDeletedWithCluster';
+      return await claimsNotOwnedBy('MatrixKVCluster');
+    },
+  });
+}
+
+/** Names the PVCs whose only owner is not of this kind. */
+async function claimsNotOwnedBy(kind: string): Promise<string> {
+  const claims = await allClaims();
+  if (claims.length !== PROPHET_PODS + DATA_PODS) return `${claims.length} PVCs exist`;
+  return claims
+    .filter(({ metadata }) => metadata.ownerReferences?.map((owner) => owner.kind).join() !== kind)
+    .map(({ metadata }) => `${metadata.name}: ${JSON.stringify(metadata.ownerReferences)}`)
+    .join(', ');
+}
+
+function readSets(): Promise<readonly StatefulSet[]> {
+  const sets = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets`;
+  return Promise.all(
+    ['prophet', 'data'].map((part) => look<StatefulSet>(`${sets}/${NAME}-${part}`)),
+  );
+}
+
+async function readRevisions(): Promise<readonly string[]> {
+  return (await readSets()).map(({ status }) => status.updateRevision);
+}
