@@ -9,7 +9,7 @@ import type { KubeObject, Pod } from './kube/objects.ts';
 import { isLostUntilUpgrade } from './member-loss.ts';
 import { isJoinConfigured } from './membership.ts';
 import { votersOf } from './policies/member-changes.ts';
-import { databaseOf, isReady, podNamed, storeOn, type World } from './world.ts';
+import { databaseOf, podNamed, storeOn, type World } from './world.ts';
 
 export interface Hands {
   readonly kube: KubeClient;
@@ -22,7 +22,6 @@ export async function carryOut(
   world: World,
   { kube, database }: Hands,
 ): Promise<void> {
-  const addresses = nodeAddresses(world);
   switch (action.type) {
     case 'remake-pod':
     case 'restart-pod':
@@ -41,27 +40,27 @@ export async function carryOut(
       await kube.apply(claimAsWanted(action));
       return;
     case 'add-member':
-      await database.addMember(addresses, {
+      await database.addMember(sourceOf(world), {
         name: action.pod,
         address: action.address,
         force: isJoinConfigured(world),
       });
       return;
     case 'remove-member':
-      await database.removeMember(addresses, {
+      await database.removeMember(sourceOf(world), {
         name: action.pod,
         id: action.memberId,
         force: isJoinConfigured(world),
       });
       return;
     case 'replace-member':
-      await database.replaceMember(addresses, { name: action.pod, id: action.memberId });
+      await database.replaceMember(sourceOf(world), { name: action.pod, id: action.memberId });
       return;
     case 'drain':
-      await database.drain(addresses, action.storeId);
+      await database.drain(sourceOf(world), action.storeId);
       return;
     case 'cancel-drain':
-      await database.cancelDrain(addresses, action.storeId);
+      await database.cancelDrain(sourceOf(world), action.storeId);
       return;
     default:
       unreachable(action);
@@ -119,7 +118,7 @@ async function objectionToStore(
   const store = storeOn(world, pod.metadata.name);
   // Nobody relies on what was removed, or never joined.
   if (store === undefined || store.state === 'Removed') return '';
-  const safety = await database.safety(nodeAddresses(world), store.id);
+  const safety = await database.safety(sourceOf(world), store.id);
   return safety[may] ? '' : safety.blockers.join(', ') || `store ${store.id} is still needed`;
 }
 
@@ -134,11 +133,11 @@ function objectionToMember(world: World, pod: Pod): string {
   return behind === undefined ? '' : `member ${behind.name} of Prophet is behind`;
 }
 
-/** Of nodes that may answer, the ready ones first. */
-export function nodeAddresses({ pods }: Pick<World, 'pods'>): readonly string[] {
-  return [...pods]
-    .sort((a, b) => Number(isReady(b)) - Number(isReady(a)))
-    .flatMap(({ status }) => (status?.podIP === undefined ? [] : [status.podIP]));
+/** Only the node that supplied the view is known to belong to this cluster. */
+function sourceOf(world: World): string {
+  const source = databaseOf(world)?.source;
+  if (source === undefined) throw new Error('No node of the cluster can be reached');
+  return source;
 }
 
 function isOfProphet({ metadata }: Pod): boolean {

@@ -2,14 +2,15 @@
 // our labels, so each needed name that they lack is looked up on the API server. A complete cluster
 // therefore costs no request.
 
-import type { MatrixKVCluster } from './cluster/custom-resource.ts';
-import { COMPONENTS, claimName, podName, selectorOf } from './cluster/names.ts';
+import type { Component, MatrixKVCluster } from './cluster/custom-resource.ts';
+import { COMPONENTS, claimName, ordinalOf, podName, selectorOf } from './cluster/names.ts';
 import { controllerOf, isOwnClaim, isOwnObject, otherClusterOf } from './cluster/ownership.ts';
+import { hasServed } from './history.ts';
 import { KINDS, type KubeClient } from './kube/kube-client.ts';
 import { keyOf } from './kube/object-key.ts';
 import type { KubeObject } from './kube/objects.ts';
 import { kindOf } from './kube/resource-paths.ts';
-import { prophetReplicasNow } from './membership.ts';
+import { memberCountOf, prophetReplicasNow } from './membership.ts';
 import { desiredOf, liveOf } from './object-changes.ts';
 import { dataReplicasNow } from './policies/scale-in.ts';
 import { setOf, type World } from './world.ts';
@@ -59,8 +60,17 @@ function upcomingClaims(world: World): readonly string[] {
   return COMPONENTS.flatMap((component) =>
     Array.from({ length: replicas[component] }, (_, ordinal) =>
       claimName(podName(cluster, { component, ordinal })),
-    ).slice(setOf(world, component)?.spec?.replicas ?? 0),
+    ).slice(usedClaimCount(world, component)),
   ).filter((name) => !claims.some(({ metadata }) => metadata.name === name));
+}
+
+/** A PVC that the cluster has used stays its own during a suspension, also without the labels. */
+function usedClaimCount(world: World, component: Component): number {
+  const running = setOf(world, component)?.spec?.replicas ?? 0;
+  if (running > 0 || !hasServed(world)) return running;
+  if (component === 'prophet') return memberCountOf(world);
+  const stores = (world.cluster.status?.stores ?? []).filter(({ state }) => state !== 'Removed');
+  return Math.max(-1, ...stores.map(({ pod }) => ordinalOf(pod))) + 1;
 }
 
 async function found(

@@ -4,6 +4,7 @@ import { FakeApiServer } from '../../test/operator/fake-api-server.ts';
 import { SystemClock } from '../kernel/clock.ts';
 import { SILENT } from '../kernel/observer.ts';
 import { SeededRandom } from '../kernel/random.ts';
+import type { MatrixKVCluster } from './cluster/custom-resource.ts';
 import { liveSource, type ObjectSource } from './cluster-objects.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
@@ -49,7 +50,7 @@ interface Stage {
   readonly controllerWith: (answers: Answers, caches?: ObjectSource) => Controller;
 }
 
-async function setUp(t: TestContext, cluster: KubeObject = clusterOf()): Promise<Stage> {
+async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Promise<Stage> {
   const fake = await FakeApiServer.start();
   const clock = new SystemClock();
   const api = connectApiServer({ clock, timeoutMs: 5_000, credentials: fake.credentials });
@@ -57,7 +58,11 @@ async function setUp(t: TestContext, cluster: KubeObject = clusterOf()): Promise
     api.close();
     await fake.close();
   });
-  place(fake, cluster);
+  const named: MatrixKVCluster = {
+    ...cluster,
+    spec: { ...cluster.spec, clusterID: 'demo-0a1b2c3d' },
+  };
+  place(fake, named);
   const events: Happening[] = [];
   const controllerWith: Stage['controllerWith'] = (answers, caches = liveSource(api)) =>
     new Controller({
@@ -307,4 +312,47 @@ test('a drained PVC survives a scale-out that the cache does not show yet', asyn
   assert.deepEqual(deletionsIn(stage), [
     'DELETE /api/v1/namespaces/kv/persistentvolumeclaims/data-demo-data-3',
   ]);
+});
+
+test('another cluster that responds at a reused pod IP is ignored', async (t) => {
+  const stage = await setUp(t);
+  await stage.controllerWith({}).reconcile(KEY);
+  runPods(stage, ['demo-data-0']);
+  const foreign = {
+    ...HEALTHY,
+    '/v1/cluster': { ...Object(HEALTHY['/v1/cluster']), clusterId: 'twin' },
+    '/v1/stores/1/safety': { canRestart: true, canForget: true, blockers: [] },
+  };
+  const { status } = await stage.controllerWith(foreign).reconcile(KEY);
+  assert.deepEqual([status?.stores, status?.version, deletionsIn(stage)], [[], undefined, []]);
+});
+
+test("a recreated resource does not take its predecessor's pods for its own", async (t) => {
+  const stage = await setUp(t);
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'demo-data', uid: 'old', controller: true },
+  ];
+  for (const pod of PODS.map((name) => podOf(clusterOf(), name))) {
+    place(stage.fake, { ...pod, metadata: { ...pod.metadata, ownerReferences } });
+  }
+  for (const _ of [1, 2]) await stage.controllerWith(HEALTHY).reconcile(KEY);
+  assert.doesNotMatch(JSON.stringify(stage.fake.objects.list(KINDS.configMap)), /MATRIXKV_JOIN/);
+});
+
+test('a cluster on PVCs without its labels resumes after a suspension', async (t) => {
+  const stage = await setUp(t);
+  await stage.controllerWith({}).reconcile(KEY);
+  runPods(stage);
+  for (const { metadata, ...claim } of stage.fake.objects.list(KINDS.volumeClaim)) {
+    place(stage.fake, { ...claim, metadata: { ...metadata, labels: {} } });
+  }
+  await stage.controllerWith(HEALTHY).reconcile(KEY);
+  const reasons = [];
+  for (const suspend of [true, false]) {
+    await changeSpec(stage, { suspend });
+    const { status } = await stage.controllerWith({}).reconcile(KEY);
+    reasons.push(status?.conditions?.[0]?.reason);
+  }
+  assert.equal(reasons[0], 'Suspended');
+  assert.notEqual(reasons[1], 'NameConflict');
 });

@@ -3,16 +3,11 @@
 // a cluster run at a time.
 
 import type { Clock } from '../kernel/clock.ts';
-import { nodeAddresses } from './act.ts';
-import {
-  type ClusterCondition,
-  type ClusterStatus,
-  type MatrixKVCluster,
-  readSpec,
-} from './cluster/custom-resource.ts';
+import { type ClusterStatus, type MatrixKVCluster, readSpec } from './cluster/custom-resource.ts';
 import {
   type ClusterObjects,
   liveSource,
+  nodeAddresses,
   type ObjectSource,
   readObjects,
 } from './cluster-objects.ts';
@@ -22,12 +17,12 @@ import { Executor, type ExecutorOptions } from './executor.ts';
 import type { ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { ObjectWriter } from './object-writer.ts';
-import { hashOf } from './objects/hash.ts';
 import { objectionToSpec } from './objects/reserved-options.ts';
 import { readVolumes } from './persistent-volumes.ts';
 import { plan } from './plan.ts';
 import { retainClaims } from './policies/retain-claims.ts';
-import type { World } from './world.ts';
+import { writeStatus } from './status-writer.ts';
+import { clusterIdOf, type World } from './world.ts';
 
 export interface ControllerOptions extends Omit<ExecutorOptions, 'lookLive' | 'writer'> {
   readonly clock: Clock;
@@ -46,22 +41,6 @@ export interface Outcome {
 }
 
 const RETRY_MS = 2_000;
-
-/** Reasons for not being ready that somebody has asked for. */
-const EXPECTED: ReadonlySet<string> = new Set([
-  'AddingMember',
-  'Applying',
-  'Bootstrapping',
-  'Draining',
-  'Paused',
-  'RemovingMember',
-  'ReplacingMember',
-  'ReplacingStore',
-  'ResizingVolumes',
-  'ScalingOut',
-  'Suspended',
-  'Upgrading',
-]);
 
 export class Controller {
   readonly #options: ControllerOptions;
@@ -106,7 +85,7 @@ export class Controller {
     const planned = plan(world);
     // The status comes first: it must record the cluster id before a pod uses it, and
     // `volumesDeletedWithCluster` before a PVC gets an owner.
-    await this.#writeStatus(cluster, planned.status);
+    await writeStatus(cluster, planned.status, this.#options);
     const obstacles = await this.#executor.execute(planned, world);
     this.#obstacles.set(id, describeFew(obstacles));
     return { status: planned.status, lookAgainMs: planned.lookAgainMs };
@@ -117,7 +96,7 @@ export class Controller {
     const { actions, volumesDeletedWithCluster } = retainClaims(objects, { isFrozen: true });
     const invalid = invalidSpecStatus(cluster, objection, this.#options.clock.wallNow());
     const status = { ...invalid, volumesDeletedWithCluster };
-    await this.#writeStatus(cluster, status);
+    await writeStatus(cluster, status, this.#options);
     await this.#executor.retain(actions, cluster);
     return { status, lookAgainMs: actions.length > 0 ? RETRY_MS : undefined };
   }
@@ -130,11 +109,12 @@ export class Controller {
   async #ask(objects: ClusterObjects): Promise<World> {
     const { database, imageRepository, clock, kube, mayReadNodes } = this.#options;
     const id = formatKey(keyOf(objects.cluster));
+    const spec = readSpec(objects.cluster);
     const world: World = {
       ...objects,
-      spec: readSpec(objects.cluster),
+      spec,
       volumes: mayReadNodes ? await readVolumes(kube, objects) : undefined,
-      database: await database.view(nodeAddresses(objects)),
+      database: await database.view(nodeAddresses(objects), clusterIdOf({ ...objects, spec })),
       imageRepository,
       platformAssignsUserIds: this.#options.platformAssignsUserIds,
       conflicts: [],
@@ -143,30 +123,6 @@ export class Controller {
       now: clock.wallNow(),
     };
     return withConflicts(world, kube);
-  }
-
-  /**
-   * An unchanged status is not written: each write would wake whoever watches the cluster, us
-   * included.
-   */
-  async #writeStatus(cluster: MatrixKVCluster, status: ClusterStatus): Promise<void> {
-    if (hashOf(status) === hashOf(cluster.status)) return;
-    const { apiVersion, kind, metadata } = cluster;
-    const { name, namespace = 'default' } = metadata;
-    const written = { apiVersion, kind, metadata: { name, namespace }, status };
-    await this.#options.kube.apply(written, { subresource: 'status' });
-    this.#tellTurn(cluster, status);
-  }
-
-  /** Says in an event when a cluster became ready, or why it is not any more. */
-  #tellTurn(cluster: MatrixKVCluster, status: ClusterStatus): void {
-    const before = readyIn(cluster.status);
-    const after = readyIn(status);
-    if (after === undefined || after.reason === before?.reason) return;
-    const { reason, message } = after;
-    const isExpected = after.status === 'True' || EXPECTED.has(reason);
-    const type = isExpected ? 'Normal' : 'Warning';
-    this.#options.events.record({ about: cluster, type, reason, message });
   }
 }
 
@@ -179,10 +135,6 @@ function mayClearDeletionFlag(objects: ClusterObjects): boolean {
     objects.cluster.status?.volumesDeletedWithCluster === true &&
     !retainClaims(objects, { isFrozen: true }).volumesDeletedWithCluster
   );
-}
-
-function readyIn(status: ClusterStatus | undefined): ClusterCondition | undefined {
-  return status?.conditions?.find(({ type }) => type === 'Ready');
 }
 
 /** Why a resource cannot be carried out although its schema allows it; empty when it can. */

@@ -9,7 +9,15 @@ import type { Pod } from './kube/objects.ts';
 import { canChangeMembers, membersOf } from './membership.ts';
 import { failureOf } from './pod-failure.ts';
 import { nodeContainerOf } from './pod-state.ts';
-import { claimOf, databaseOf, isOutdated, setOf, type World } from './world.ts';
+import {
+  claimOf,
+  databaseOf,
+  isOutdated,
+  podNamed,
+  setOf,
+  unschedulableSince,
+  type World,
+} from './world.ts';
 
 export interface MemberLoss {
   readonly kind: 'EmptyVolume' | 'VolumeLost' | 'VolumeUnreachable' | 'Corrupt' | 'NotVoting';
@@ -44,7 +52,9 @@ export function lossOf(world: World, pod: Pod): MemberLoss | undefined {
 /** When the member may be replaced. Waiting is pointless if its data is provably gone. */
 export function dueTimeOf(world: World, member: MemberView, { kind }: MemberLoss): number {
   if (kind === 'EmptyVolume' || kind === 'VolumeLost') return world.now;
-  return downSince(world, member) + world.spec.failover.replaceAfterMs;
+  const pod = podNamed(world, member.name);
+  const since = Math.max(downSince(world, member), pod === undefined ? 0 : unschedulableSince(pod));
+  return since + world.spec.failover.replaceAfterMs;
 }
 
 /** A running member is briefly reported as down after each election or network hiccup. */

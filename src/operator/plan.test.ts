@@ -269,3 +269,14 @@ test('lesson 13: whatever the world is like, at most one act disrupts, and no vo
     { seed: 20261220, numRuns: 500 },
   );
 });
+
+test('PVCs that are being deleted do not pass their cluster id on', () => {
+  const { claims, cluster, ...world } = worldOf();
+  const deleted = { deletionTimestamp: '2026-12-20T11:59:00Z' };
+  const { status } = plan({
+    ...world,
+    cluster: { ...cluster, metadata: { ...cluster.metadata, uid: 'ffffffff-1' } },
+    claims: claims.map((claim) => ({ ...claim, metadata: { ...claim.metadata, ...deleted } })),
+  });
+  assert.equal(status.clusterID, 'demo-ffffffff');
+});

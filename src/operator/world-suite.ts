@@ -100,7 +100,12 @@ export function podOf(cluster: MatrixKVCluster, name: string, facts: PodFacts = 
     status: isScheduled
       ? scheduledStatus(facts)
       : {
-          conditions: [conditionWith('PodScheduled', false, { message: facts.unscheduled ?? '' })],
+          conditions: [
+            conditionWith('PodScheduled', false, {
+              message: facts.unscheduled ?? '',
+              lastTransitionTime: facts.since ?? LONG_AGO,
+            }),
+          ],
         },
   };
 }
@@ -175,6 +180,7 @@ export function memberFacts(ordinal: number, more: Partial<MemberView> = {}): Me
 
 export function databaseWith(more: Partial<DatabaseView> = {}): DatabaseView {
   return {
+    source: '10.0.0.1',
     clusterId: 'demo-0a1b2c3d',
     isBootstrapped: true,
     clusterVersion: 2,

@@ -46,9 +46,16 @@ export interface World {
 }
 
 /** Chosen once. A resource that is recreated over retained PVCs takes the id from their labels. */
-export function clusterIdOf({ cluster, spec, claims }: World): string {
+export function clusterIdOf({
+  cluster,
+  spec,
+  claims,
+}: Pick<World, 'cluster' | 'spec' | 'claims'>): string {
   const { name, uid = '' } = cluster.metadata;
-  const kept = claims.map(({ metadata }) => metadata.labels?.[LABELS.clusterId]).find(Boolean);
+  const kept = claims
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map(({ metadata }) => metadata.labels?.[LABELS.clusterId])
+    .find(Boolean);
   return spec.clusterId ?? cluster.status?.clusterID ?? kept ?? `${name}-${uid.slice(0, 8)}`;
 }
 
@@ -92,6 +99,12 @@ export function trustedDatabaseOf(world: World): DatabaseView | undefined {
   const database = databaseOf(world);
   const isTrusted = database?.isBootstrapped === true && database.clusterId === clusterIdOf(world);
   return isTrusted ? database : undefined;
+}
+
+/** When the pod became unschedulable, which is at the earliest when its Node disappeared. */
+export function unschedulableSince(pod: Pod): number {
+  const condition = conditionOf(pod, 'PodScheduled');
+  return (condition?.status === 'False' && parseTime(condition.lastTransitionTime ?? '')) || 0;
 }
 
 export function storeOn(world: World, pod: string): StoreView | undefined {

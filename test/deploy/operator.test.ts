@@ -54,6 +54,25 @@ suite('The operator on a control plane', { skip: kube.skip, concurrency: 4 }, ()
   testMutation();
 });
 
+test('the operator works with a CRD that lacks its newest status fields', {
+  skip: kube.skip,
+}, async (t) => {
+  const own = await startControlPlane(kube);
+  const status = '/spec/versions/0/schema/openAPIV3Schema/properties/status/properties';
+  const fields = ['clusterVersion', 'volumesDeletedWithCluster', 'prophet/properties/members'];
+  const patched = await own.server.call({
+    method: 'PATCH',
+    path: '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/matrixkvclusters.matrixkv.io',
+    contentType: 'application/json-patch+json',
+    body: fields.map((field) => ({ op: 'remove', path: `${status}/${field}` })),
+  });
+  const s = await Scenario.open(t, own, 'old-crd');
+  t.after(() => own.server.close());
+  assert.equal(patched.status, 200);
+  await s.runCluster();
+  await s.untilEqual(async () => s.events.includes('OutdatedCRD'), true);
+});
+
 function testScaling(): void {
   scenario('kubectl scale deletes no PVC while no operator runs', async (s) => {
     await s.runCluster();

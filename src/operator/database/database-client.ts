@@ -58,7 +58,8 @@ export class DatabaseClient {
     this.#fetch = fetch;
   }
 
-  async view(addresses: readonly string[]): Promise<DatabaseView | Silence> {
+  /** Another cluster may respond at a pod IP that was reused, so the cluster id must match. */
+  async view(addresses: readonly string[], clusterId: string): Promise<DatabaseView | Silence> {
     let silence: Silence = 'unreachable';
     for (const address of addresses.slice(0, ASKED_MAX)) {
       try {
@@ -68,7 +69,8 @@ export class DatabaseClient {
             stores: objectsIn(answer, 'stores'),
           })),
         ]);
-        return readDatabase(cluster, stores);
+        const view = { ...readDatabase(cluster, stores), source: address };
+        if (view.clusterId === clusterId) return view;
       } catch (error) {
         // This node is starting, ending or cut off: the next one may know.
         if (error instanceof NodeError) silence = 'leaderless';
@@ -77,56 +79,42 @@ export class DatabaseClient {
     return silence;
   }
 
-  async safety(addresses: readonly string[], storeId: number): Promise<Safety> {
+  async safety(address: string, storeId: number): Promise<Safety> {
     const path = `/v1/stores/${storeId}/safety`;
-    return readSafety(await this.#order(addresses, { method: 'GET', path }));
+    return readSafety(await this.#ask(address, { method: 'GET', path }));
   }
 
-  async drain(addresses: readonly string[], storeId: number): Promise<void> {
-    await this.#order(addresses, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
+  async drain(address: string, storeId: number): Promise<void> {
+    await this.#ask(address, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
   }
 
-  async cancelDrain(addresses: readonly string[], storeId: number): Promise<void> {
-    await this.#order(addresses, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
+  async cancelDrain(address: string, storeId: number): Promise<void> {
+    await this.#ask(address, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
   }
 
   /** `force` asserts that the members' configuration has `--join`. */
   async addMember(
-    addresses: readonly string[],
+    address: string,
     body: { readonly name: string; readonly address: string; readonly force: boolean },
   ): Promise<void> {
-    await this.#order(addresses, { method: 'POST', path: '/v1/prophet/members', body });
+    await this.#ask(address, { method: 'POST', path: '/v1/prophet/members', body });
   }
 
   async removeMember(
-    addresses: readonly string[],
+    address: string,
     { name, id, force }: MemberKey & { readonly force: boolean },
   ): Promise<void> {
     const path = `/v1/prophet/members/${name}`;
-    await this.#order(addresses, {
+    await this.#ask(address, {
       method: 'DELETE',
       path,
       query: { id: String(id), force: String(force) },
     });
   }
 
-  async replaceMember(addresses: readonly string[], { name, id }: MemberKey): Promise<void> {
+  async replaceMember(address: string, { name, id }: MemberKey): Promise<void> {
     const path = `/v1/prophet/members/${name}/replace`;
-    await this.#order(addresses, { method: 'POST', path, query: { id: String(id) } });
-  }
-
-  /** All orders can be repeated, so that a lost answer is no reason not to ask the next node. */
-  async #order(addresses: readonly string[], call: Call): Promise<JsonObject> {
-    let last: unknown = new Error('No node of the cluster can be reached');
-    for (const address of addresses) {
-      try {
-        return await this.#ask(address, call);
-      } catch (error) {
-        if (error instanceof RefusedError) throw error;
-        last = error;
-      }
-    }
-    throw last;
+    await this.#ask(address, { method: 'POST', path, query: { id: String(id) } });
   }
 
   async #ask(address: string, call: Call): Promise<JsonObject> {

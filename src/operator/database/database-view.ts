@@ -35,6 +35,8 @@ export interface MemberView {
 }
 
 export interface DatabaseView {
+  /** The address of the node that responded. */
+  readonly source: string;
   readonly clusterId: string;
   readonly isBootstrapped: boolean;
   /** Undefined for a release that has no cluster versions. */
@@ -73,7 +75,10 @@ const MEMBER_STATES: Readonly<Record<string, MemberState>> = {
   leaving: 'Leaving',
 };
 
-export function readDatabase(cluster: JsonObject, stores: readonly JsonObject[]): DatabaseView {
+export function readDatabase(
+  cluster: JsonObject,
+  stores: readonly JsonObject[],
+): Omit<DatabaseView, 'source'> {
   const prophet = objectIn(cluster, 'prophet');
   return {
     clusterId: stringIn(cluster, 'clusterId'),

@@ -115,3 +115,10 @@ test('a crashing sidecar hides neither a corrupt database nor a hung node', () =
   assert.deepEqual(actionsIn(downWith(corrupt)), REPLACED);
   assert.deepEqual(actionsIn(downWith({ sidecar })), ['restart-pod demo-data-3']);
 });
+
+test('the wait starts again when the Node disappears, because it may be registering again', () => {
+  const since = formatTime(NOW - MINUTE);
+  const world = withMachines(downWith({ unscheduled: 'no Node fits', since }), ['worker-0']);
+  assert.deepEqual(actionsIn(world), []);
+  assert.deepEqual(actionsIn({ ...world, now: NOW + 10 * MINUTE }), REPLACED);
+});

@@ -13,7 +13,7 @@ import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
 import { failureOf, type PodFailure } from '../pod-failure.ts';
 import { isNodeReady } from '../pod-state.ts';
-import { claimOf, podsOf, storeOn, type World } from '../world.ts';
+import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../world.ts';
 import type { Move } from './policy.ts';
 
 export function replaceStores(world: World): Move | undefined {
@@ -59,7 +59,8 @@ function replaceVolume(world: World, pod: Pod, store: StoreView): Move | undefin
     const remedy = `delete claim ${claim.metadata.name} and pod ${pod.metadata.name} to get a new store`;
     return moveOf(pod, 'WaitingForHuman', [], `${loss.text}; ${why}: ${remedy}`);
   }
-  const dueAt = (downSince(world, store) ?? world.now) + replaceAfterMs;
+  const dueAt =
+    Math.max(downSince(world, store) ?? world.now, unschedulableSince(pod)) + replaceAfterMs;
   if (!loss.isFinal && world.now < dueAt) {
     return moveOf(pod, 'Waiting', [], `${loss.text}; replaced from ${formatTime(dueAt)} on`);
   }
