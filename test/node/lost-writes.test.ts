@@ -8,7 +8,10 @@ test('lesson 24: a node that forgot that it is a member of Prophet does not vote
   const { node, disk } = cluster.member('n3');
   const { checks } = node.admin.health();
   const member = checks.find(({ name }) => name === 'prophet');
-  assert.match(member?.warning ?? '', /stays out of its group for good: .*the log was cut/);
+  assert.match(
+    member?.warning ?? '',
+    /stays out of its group until `mkv prophet replace`: .*the log was cut/,
+  );
   for (const name of ['n1', 'n2', 'n3']) {
     assert.equal(await cluster.write(name, 'a', name), 'done');
     assert.equal(await cluster.read('n3', 'a'), name);

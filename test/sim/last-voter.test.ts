@@ -21,7 +21,7 @@ async function shrinkAndCrash({ world, scheduler }: RunSeen): Promise<boolean> {
   const remove = async (name: string) => {
     const endpoint = world.targets()[0]?.endpoint() ?? assert.fail();
     const context = { deadline: endpoint.clock.now() + 10_000 };
-    await endpoint.admin?.changeMember({ action: 'remove', name }, context);
+    await endpoint.admin?.changeMember({ action: 'remove', name, isForced: true }, context);
     while (metaOf(name)?.state !== 'tombstone') await sleep(clock, 5);
   };
   await sleep(clock, 3_000);

@@ -7,6 +7,7 @@ import { NO_ID } from '../../src/kernel/ids.ts';
 import type { WriteResult } from '../../src/kernel/kv-types.ts';
 import { type Observer, SILENT } from '../../src/kernel/observer.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
+import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
 import type { ConfChange } from '../../src/node/shard/conf-change.ts';
 import type { WriteCommand } from '../../src/node/shard/kv/commands.ts';
 import type { LogLimits } from '../../src/node/shard/log-compaction.ts';
@@ -101,6 +102,7 @@ export class StoreCluster {
       timing: TIMING,
       shardCapacityBytes: this.#capacity,
       limits: this.#limits,
+      prophetMachine: new ProphetMachine(),
       ...(this.#spaceOf && { space: this.#spaceOf(storeId) }),
       listener: {
         onShardChanged: () => {},
