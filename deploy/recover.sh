@@ -193,6 +193,7 @@ say "Starting $name as $cluster_id"
 k delete pod --selector "$opened" --grace-period=1 >/dev/null
 k patch mkv "$name" --type merge --patch "{\"spec\":{\"suspend\":false,\"clusterID\":\"$cluster_id\"}}"
 rm "$plan"
+say 'Restart applications that use the client library: they stay with the old cluster id.'
 if [ ${#stale[@]} -gt 0 ]; then
   say 'The cluster rejects the volumes of the lost pods from now on. To replace them with empty ones, run:'
   say_how_to_replace "${stale[@]}"
