@@ -5,6 +5,7 @@
 import { must, unreachable } from '../../src/kernel/assert.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
+import { identKey } from '../../src/node/storage/keys.ts';
 import type { MemoryNetwork } from '../../src/node/transport/memory/memory-wire.ts';
 import { tellsOfDisk } from './disk-troubles.ts';
 import {
@@ -155,12 +156,14 @@ export class FaultInjector {
     this.#options.scheduler.after(downMs, () => machine.start());
   }
 
-  exchangeDisk(name: string): void {
+  exchangeDisk(name: string): boolean {
     const machine = this.#machine(name);
+    if (machine.disk.formerRecord(identKey()) === undefined) return false;
     machine.crash();
     machine.disk.exchange();
     this.#options.onExchanged(name);
     machine.start();
+    return true;
   }
 
   count(kind: string): void {

@@ -105,8 +105,7 @@ export class MemberAdministrator {
     const { random, clock, world } = this.#options;
     const isPending = (member: MemberView): boolean => member.state === 'pending';
     while ((await this.#members()).some(isPending)) await sleep(clock, RETRY_MS);
-    if (this.#isLeaving) return;
-    world.exchangeDisk(name);
+    if (this.#isLeaving || !world.exchangeDisk(name)) return;
     world.count('old-member-disk');
     await sleep(clock, between(random, 1, DOWN_MS_MAX));
     world.exchangeDisk(name);

@@ -100,9 +100,12 @@ export class World {
     this.#faults.restart(name, downMs);
   }
 
-  /** Restarts the machine on the disk that was wiped last, or on the one that replaced it. */
-  exchangeDisk(name: string): void {
-    this.#faults.exchangeDisk(name);
+  /**
+   * Restarts the machine on the disk that was wiped last, or on the one that replaced it. False if
+   * the wiped disk was corrupt, because such a disk is not kept.
+   */
+  exchangeDisk(name: string): boolean {
+    return this.#faults.exchangeDisk(name);
   }
 
   /** Counts an event of this kind among the faults. */
