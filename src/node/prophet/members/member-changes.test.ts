@@ -105,6 +105,12 @@ describe('the Raft group follows the membership', () => {
     });
   }
 
+  test('a learner that was unlisted while its addition was in flight is removed', () => {
+    const view = groupOf('a', 'b:learner');
+    const steps = nextSteps({ ...view, members: view.members.slice(0, 1) });
+    assert.deepEqual(steps, [{ type: 'remove', replicaId: 2 }]);
+  });
+
   test('a leaving member stays listed until it has left the group', () => {
     const listed = withoutRemoved(groupOf('a', 'b:leaving', 'c:leaving,outside', 'd:pending'));
     assert.deepEqual(

@@ -106,7 +106,11 @@ export function withoutRemoved({ members, replicas }: GroupView): readonly Membe
 /** What would bring the Raft configuration closer to the membership, the most urgent first. */
 export function nextSteps(view: GroupView): readonly MemberStep[] {
   const leavingFirst = view.members.toSorted((a, b) => Number(b.isLeaving) - Number(a.isLeaving));
-  return leavingFirst.flatMap((member) => stepFor(view, member) ?? []);
+  // A member can be unlisted while the step that adds it as a learner is still in the log.
+  const unlisted = view.replicas
+    .filter(({ replicaId }) => !view.members.some((member) => member.replicaId === replicaId))
+    .map(({ replicaId }): MemberStep => ({ type: 'remove', replicaId }));
+  return [...unlisted, ...leavingFirst.flatMap((member) => stepFor(view, member) ?? [])];
 }
 
 function stepFor(view: GroupView, member: Member): MemberStep | undefined {
