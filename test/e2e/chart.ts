@@ -35,12 +35,10 @@ export async function uninstallChart(): Promise<void> {
   await run(['helm', 'uninstall', RELEASE, '--namespace', OPERATOR_NAMESPACE, ...wait]);
 }
 
-/** Also deletes what outlives the release: the admission policies, the CRD and so all clusters. */
+/** Also deletes the CRD, which outlives the release, and with it all clusters. */
 export async function purgeChart(): Promise<void> {
   await uninstallChart();
-  const policies = 'validatingadmissionpolicybindings,validatingadmissionpolicies';
-  await run(['kubectl', 'delete', policies, '-l', 'matrixkv.io/policy=deletion-protection']);
-  // The API server enforces a deleted policy for another moment.
+  // The API server enforces the chart's protection of the CRD for another moment.
   await until({ what: 'the CRD is deleted', withinMs: PURGE_MS }, async () => {
     await run(['kubectl', 'delete', 'crd', 'matrixkvclusters.matrixkv.io', '--ignore-not-found']);
     return '';
