@@ -17,10 +17,17 @@ export const PREVIOUS_IMAGE: Image = {
   version: `0.1.0-${COMMIT.slice(0, 7)}`,
 };
 
-/** Does nothing if the image exists. */
-export async function buildPreviousImage(signal: AbortSignal): Promise<void> {
+/** For the options of the scenario. A shallow clone or a source archive lacks the commit. */
+export async function needsHistory(): Promise<{ readonly skip?: string }> {
+  if (await succeeds(['git', '-C', ROOT, 'cat-file', '-e', `${COMMIT}^{commit}`])) return {};
+  return { skip: `This checkout lacks commit ${COMMIT.slice(0, 7)}: run git fetch --unshallow` };
+}
+
+/** False if the checkout lacks the release. Builds nothing if the image exists. */
+export async function buildPreviousImage(signal: AbortSignal): Promise<boolean> {
+  if ((await needsHistory()).skip !== undefined) return false;
   const name = nameOf(PREVIOUS_IMAGE);
-  if (await succeeds(['docker', 'image', 'inspect', name])) return;
+  if (await succeeds(['docker', 'image', 'inspect', name])) return true;
   await step(`Building ${name}`, async () => {
     await using source = await extractSource();
     const options = { directory: source.path, signal };
@@ -29,6 +36,7 @@ export async function buildPreviousImage(signal: AbortSignal): Promise<void> {
     await run(['npm', 'pkg', 'set', `version=${PREVIOUS_IMAGE.version}`], options);
     await run(['npm', 'run', 'image'], options);
   });
+  return true;
 }
 
 export async function installPreviousChart(): Promise<void> {
@@ -37,11 +45,6 @@ export async function installPreviousChart(): Promise<void> {
 }
 
 async function extractSource(): Promise<AsyncDisposable & { readonly path: string }> {
-  if (!(await succeeds(['git', '-C', ROOT, 'cat-file', '-e', `${COMMIT}^{commit}`]))) {
-    throw new Error(
-      `The scenario from-release needs commit ${COMMIT.slice(0, 7)}, which this checkout lacks. In a shallow clone, run: git fetch --unshallow`,
-    );
-  }
   const source = await mkdtempDisposable(join(tmpdir(), 'matrixkv-release-'));
   const archive = join(source.path, 'source.tar');
   await run(['git', '-C', ROOT, 'archive', '--output', archive, COMMIT]);

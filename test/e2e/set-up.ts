@@ -68,8 +68,8 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   if (options.image === undefined) {
     await step(`Building ${image}`, () => run([process.execPath, BUILD], { signal }));
   }
-  const isUpgraded = options.promises.includes('from-release');
-  if (isUpgraded) await buildPreviousImage(signal);
+  const isUpgraded =
+    options.promises.includes('from-release') && (await buildPreviousImage(signal));
   const cluster = reuse === undefined ? await createCluster(signal) : await findCluster(reuse);
   process.env['KUBECONFIG'] = cluster.kubeconfig;
   if (isKept || reuse !== undefined) {

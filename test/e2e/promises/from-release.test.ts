@@ -20,7 +20,7 @@ import {
 } from '../database.ts';
 import { look } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';
-import { installPreviousChart, PREVIOUS_IMAGE } from '../previous-release.ts';
+import { installPreviousChart, needsHistory, PREVIOUS_IMAGE } from '../previous-release.ts';
 import { readReport } from '../prophet.ts';
 import { incarnationsOf, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
@@ -37,39 +37,38 @@ interface StatefulSet {
 }
 
 // It deletes the CRD, so it runs only in a Kubernetes cluster that the tests created.
-test(
-  'operator and nodes are upgraded from the previous release',
-  needsMachines(),
-  async (context) => {
-    const { image } = readSession();
-    // The scenarios that follow need the current operator, even after a failure.
-    context.after(() => installChart(image));
-    // Applications keep their old client library during an upgrade.
-    const load = { context, setUp: installPreviousRelease, image: PREVIOUS_IMAGE };
-    await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
-      assert.equal((await readReport()).clusterVersion, undefined);
-      const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
-      const start = performance.now();
-      await installChart(image);
-      await untilMigrated();
-      tell(`operator upgraded and PVCs migrated after ${seconds(performance.now() - start)}`);
-      await untilWhole(MIGRATE_MS);
-      assert.deepEqual(await readRevisions(), revisions, 'The pod templates changed');
-      assert.deepEqual(incarnationsOf(await allPods()), pods);
+test('operator and nodes are upgraded from the previous release', {
+  ...needsMachines(),
+  ...(await needsHistory()),
+}, async (context) => {
+  const { image } = readSession();
+  // The scenarios that follow need the current operator, even after a failure.
+  context.after(() => installChart(image));
+  // Applications keep their old client library during an upgrade.
+  const load = { context, setUp: installPreviousRelease, image: PREVIOUS_IMAGE };
+  await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
+    assert.equal((await readReport()).clusterVersion, undefined);
+    const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
+    const start = performance.now();
+    await installChart(image);
+    await untilMigrated();
+    tell(`operator upgraded and PVCs migrated after ${seconds(performance.now() - start)}`);
+    await untilWhole(MIGRATE_MS);
+    assert.deepEqual(await readRevisions(), revisions, 'The pod templates changed');
+    assert.deepEqual(incarnationsOf(await allPods()), pods);
 
-      const { repository, version } = image;
-      tell(await rollOut(() => changeCluster({ version, image: { repository } })));
-      const tookMs = await untilTrue(`the cluster version is ${CLUSTER_VERSION}`, {
-        withinMs: MIGRATE_MS,
-        problem: async () => {
-          const report = await readReport();
-          return report.clusterVersion === CLUSTER_VERSION ? '' : JSON.stringify(report);
-        },
-      });
-      tell(`cluster version ${CLUSTER_VERSION} ${seconds(tookMs)} later`);
+    const { repository, version } = image;
+    tell(await rollOut(() => changeCluster({ version, image: { repository } })));
+    const tookMs = await untilTrue(`the cluster version is ${CLUSTER_VERSION}`, {
+      withinMs: MIGRATE_MS,
+      problem: async () => {
+        const report = await readReport();
+        return report.clusterVersion === CLUSTER_VERSION ? '' : JSON.stringify(report);
+      },
     });
-  },
-);
+    tell(`cluster version ${CLUSTER_VERSION} ${seconds(tookMs)} later`);
+  });
+});
 
 async function installPreviousRelease(): Promise<void> {
   await deleteDatabase();
