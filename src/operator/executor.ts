@@ -115,6 +115,8 @@ export class Executor {
     const message = describeAction(action);
     observer.metrics.count('matrixkv_operator_actions_total', 1, { action: action.type });
     observer.log.info({ cluster: formatKey(keyOf(cluster)), what: message }, 'Acted');
+    // It happens to every PVC with each change of members, which has its own event.
+    if (action.type === 'annotate-claim') return;
     const reason = EVENT_REASONS[action.type];
     events.record({ about: cluster, type: 'Normal', reason, message, action: reason });
   }
@@ -149,7 +151,9 @@ export class Executor {
   }
 }
 
-const EVENT_REASONS: Readonly<Record<(Action | RetentionAction)['type'], string>> = {
+const EVENT_REASONS: Readonly<
+  Record<Exclude<(Action | RetentionAction)['type'], 'annotate-claim'>, string>
+> = {
   'remake-pod': 'PodRemade',
   'restart-pod': 'PodRestarted',
   'replace-volume': 'VolumeReplaced',
@@ -158,7 +162,6 @@ const EVENT_REASONS: Readonly<Record<(Action | RetentionAction)['type'], string>
   'retain-claims': 'VolumeRetentionChanged',
   'own-claim': 'VolumeRetentionChanged',
   'disown-claim': 'VolumeRetentionChanged',
-  'annotate-claim': 'VolumeClaimChanged',
   'add-member': 'MemberAdded',
   'remove-member': 'MemberRemoved',
   'replace-member': 'MemberReplaced',

@@ -46,7 +46,7 @@ test('what happens again much later is a new event', async (t) => {
   await world.until(2);
 });
 
-test('an object has a bounded number of events, and others are not kept from theirs', async (t) => {
+test('events are bounded for each object and reason, and crowd out no others', async (t) => {
   const world = await World.open(t);
   for (let number = 0; number < 100; number += 1) world.record({ message: `Attempt ${number}` });
   world.record({ about: cluster('other'), message: 'Last' });
@@ -57,6 +57,9 @@ test('an object has a bounded number of events, and others are not kept from the
   world.clock.advance(10 * MINUTE_MS);
   world.record({ message: 'Attempt 100' });
   await world.until(27);
+  for (let number = 0; number < 100; number += 1) world.record({ message: `Again ${number}` });
+  world.record({ reason: 'MemberReplaced', message: 'Another reason' });
+  await world.until(52);
 });
 
 test('a failure disturbs neither the caller nor later events', async (t) => {

@@ -2,8 +2,8 @@
 // events are for information, and whoever records one has something better to do.
 //
 // - What happens again is the same event with a higher count, written at most once a minute.
-// - An object has a bounded number of different events in its time. A message with a number in it
-//   could otherwise fill the API server's store.
+// - An object has a bounded number of different events for each reason. A message with a number in
+//   it could otherwise fill the API server's store, or crowd out the other reasons.
 
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { formatTime } from '../../kernel/clock.ts';
@@ -48,7 +48,7 @@ const CONTROLLER = 'matrixkv.io/operator';
 /** What did not happen for so long is told as something new. */
 const SERIES_MS = 600_000;
 const WRITE_AGAIN_MS = 60_000;
-const EVENTS_PER_OBJECT_MAX = 25;
+const EVENTS_PER_REASON_MAX = 25;
 const EVENTS_MAX = 1_000;
 /** The API takes no longer ones. */
 const NOTE_LENGTH_MAX = 1_000;
@@ -71,7 +71,7 @@ export class EventRecorder {
     const { about, type, reason, message, action } = happening;
     const now = this.#options.clock.now();
     this.#forgetOld(now);
-    const object = `${about.kind} ${formatKey(keyOf(about))} ${about.metadata.uid}`;
+    const object = `${about.kind} ${formatKey(keyOf(about))} ${about.metadata.uid} ${reason}`;
     const id = JSON.stringify([object, type, reason, message, action]);
     const known = this.#series.get(id);
     if (known !== undefined) {
@@ -114,7 +114,7 @@ export class EventRecorder {
 
   #hasRoom(object: string): boolean {
     const ofObject = [...this.#series.values()].filter(({ about }) => about === object);
-    return ofObject.length < EVENTS_PER_OBJECT_MAX && this.#series.size < EVENTS_MAX;
+    return ofObject.length < EVENTS_PER_REASON_MAX && this.#series.size < EVENTS_MAX;
   }
 
   #write(series: Series): void {
