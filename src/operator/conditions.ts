@@ -131,6 +131,10 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
   if (world.database === 'unreachable') {
     return unknown({ reason: 'ProphetUnreachable', message: 'no node responds to the operator' });
   }
+  if ((databaseOf(world)?.shardsWithoutLeader ?? 0) > 0) {
+    const message = "Prophet's new leader has not heard from all stores yet";
+    return unknown({ reason: 'AwaitingReports', message });
+  }
   const reason = problems.length === 0 ? 'QuorumHealthy' : 'QuorumAvailable';
   return yes(reason, 'every shard has a leader');
 }
@@ -199,7 +203,14 @@ function describeDegraded(problems: readonly Problem[], available: Finding): Fin
   return yes(first.reason, [...texts, ...(more > 0 ? [`${more} more`] : [])].join('; '));
 }
 
-function describeReady({ available, progressing, degraded }: Findings): Finding {
+function describeReady(findings: Findings): Finding {
+  const ready = describeCause(findings);
+  const { reason, message } = findings.progressing;
+  if (reason !== 'Paused' || ready.message.includes(message)) return ready;
+  return { ...ready, message: `${message}; ${ready.message}` };
+}
+
+function describeCause({ available, progressing, degraded }: Findings): Finding {
   const isDegraded = degraded.status === 'True';
   // A failure explains more than the operation that waits for it.
   if (isDegraded && !isRoutine(degraded)) return no(degraded.reason, degraded.message);

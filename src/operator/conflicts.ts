@@ -44,7 +44,7 @@ export function describeConflict(object: KubeObject, cluster: MatrixKVCluster): 
   if (owner !== undefined)
     return `${subject} already exists and belongs to ${owner.kind} ${owner.name}`;
   if (object.kind !== KINDS.volumeClaim.kind) {
-    return `${subject} already exists and does not belong to this cluster`;
+    return `${subject} already exists and does not belong to this cluster: delete it, or use another name for the cluster`;
   }
   const labels = Object.entries(selectorOf(cluster)).map((label) => label.join('='));
   return `${subject} already exists without the labels ${labels.join(' and ')}`;

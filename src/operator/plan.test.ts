@@ -280,3 +280,17 @@ test('PVCs that are being deleted do not pass their cluster id on', () => {
   });
   assert.equal(status.clusterID, 'demo-ffffffff');
 });
+
+test('a new leader of Prophet that waits for reports causes no outage in the status', () => {
+  const database = databaseWith({ isAwaitingReports: true, shardsWithoutLeader: 4 });
+  const { conditions = [] } = plan(worldOf({ database, status: { version: '0.1.0' } })).status;
+  const available = conditions.find(({ type }) => type === 'Available');
+  assert.deepEqual([available?.status, available?.reason], ['Unknown', 'AwaitingReports']);
+  assert.doesNotMatch(JSON.stringify(conditions), /ShardsUnavailable/);
+});
+
+test('the condition Ready of a paused cluster says why nothing is repaired', () => {
+  const world = worldOf({ spec: { paused: true }, status: { version: '0.1.0' } });
+  const [ready] = plan({ ...world, pods: [] }).status.conditions ?? [];
+  assert.match(ready?.message ?? '', /spec.paused is true/);
+});

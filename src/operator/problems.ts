@@ -72,7 +72,9 @@ export function outagesOf(world: World): readonly Problem[] {
   }
   const { shards, shardsWithoutLeader: leaderless } = database;
   const text = `${leaderless} of ${counted(shards, 'shard')} without a leader`;
-  return leaderless > 0 ? [{ reason: 'ShardsUnavailable', text }] : [];
+  return leaderless > 0 && !database.isAwaitingReports
+    ? [{ reason: 'ShardsUnavailable', text }]
+    : [];
 }
 
 function podProblems(world: World, pod: Pod, component: Component): readonly Problem[] {

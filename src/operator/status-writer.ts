@@ -18,6 +18,7 @@ interface Ports {
 const EXPECTED: ReadonlySet<string> = new Set([
   'AddingMember',
   'Applying',
+  'AwaitingReports',
   'Bootstrapping',
   'Draining',
   'Paused',

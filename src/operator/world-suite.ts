@@ -190,6 +190,7 @@ export function databaseWith(more: Partial<DatabaseView> = {}): DatabaseView {
     shards: 4,
     shardsUnderReplicated: 0,
     shardsWithoutLeader: 0,
+    isAwaitingReports: false,
     ...more,
   };
 }

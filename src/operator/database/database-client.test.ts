@@ -45,3 +45,13 @@ test('membership changes use the documented routes', async () => {
     'POST /v1/prophet/members/a/replace?id=4&timeout=3000',
   ]);
 });
+
+test('a store that is up without a capacity has not reported to the new leader yet', () => {
+  const awaits = (store: object) =>
+    readDatabase({ ...CLUSTER, prophet: { leader: 'a', members: [] } }, [
+      { id: 1, name: 'a', address: 'a:1', leaders: 0, blockedBy: '', damagedReplicas: 0, ...store },
+    ]).isAwaitingReports;
+  assert.equal(awaits({ state: 'up', capacityBytes: 0 }), true);
+  assert.equal(awaits({ state: 'up', capacityBytes: 9 }), false);
+  assert.equal(awaits({ state: 'down', capacityBytes: 0 }), false);
+});

@@ -48,6 +48,8 @@ export interface DatabaseView {
   readonly shards: number;
   readonly shardsUnderReplicated: number;
   readonly shardsWithoutLeader: number;
+  /** Prophet's leader is new, and does not know the leaders of all shards yet. */
+  readonly isAwaitingReports: boolean;
 }
 
 /**
@@ -105,6 +107,10 @@ export function readDatabase(
     shards: numberIn(cluster, 'shards'),
     shardsUnderReplicated: numberIn(cluster, 'shardsUnderReplicated'),
     shardsWithoutLeader: numberIn(cluster, 'shardsWithoutLeader'),
+    // A leader learns a store's capacity from its first heartbeat.
+    isAwaitingReports: stores.some(
+      (store) => store['state'] === 'up' && store['capacityBytes'] === 0,
+    ),
   };
 }
 
