@@ -113,6 +113,7 @@ async function runAdd(
     `OK, ${name} is added and waits for its node. Start or restart that node with\n` +
       `  ${nodeOptions.join(' ')}\n` +
       'and its own --data-dir, --listen and --http (--roles prophet if it holds no data).\n' +
+      'A node that already runs with that role joins by itself.\n' +
       '`mkv prophet list` shows when it is a voter\n',
   );
 }
