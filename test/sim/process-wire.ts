@@ -8,7 +8,9 @@ import type { SimulatedClock } from './simulated-clock.ts';
 
 export function processWire(wire: Wire, clock: SimulatedClock): Wire {
   return {
-    listen: (address, acceptor) => wire.listen(address, processAcceptor(acceptor, clock)),
+    // The promises of a process that died during its start still settle.
+    listen: async (address, acceptor) =>
+      clock.isDead() ? address : wire.listen(address, processAcceptor(acceptor, clock)),
     openExchange: (target, events) =>
       wire.openExchange(
         target,
