@@ -11,6 +11,7 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'POST /delete': { body: '{"key":"8"}' },
   'POST /v1/batch': { body: '{"writes":[{"type":"put","key":"7","value":"v"}]}' },
   'POST /v1/shards/{id}/leader': { body: '{"storeId":7}' },
+  'POST /v1/prophet/members': { body: '{"name":"node7","address":"127.0.0.1:9087"}' },
 };
 
 /** A cache keeps what does not forbid it, and may guess for how long (RFC 9111, 4.2.2). */
