@@ -44,7 +44,7 @@ async function read(
 export async function findLeftover(disk: Engine): Promise<string | undefined> {
   if ((await readAll(disk, garbageRange())).length > 0) return 'a replica is still being destroyed';
   if ((await readAll(disk, stagingsRange())).length > 0) return 'a part of a snapshot is left';
-  // A damaged member of Prophet is never replaced: what is left of it stays.
+  // What is left of a corrupt member of Prophet stays until somebody replaces it.
   const isMemberOut = disk.get(quarantineKey(PROPHET_SHARD)) !== undefined;
   const damaged = await readAll(disk, quarantinesRange());
   if (damaged.length > (isMemberOut ? 1 : 0)) return 'a damaged replica is left';

@@ -93,3 +93,11 @@ test('a request that is rejected does not raise the version', async () => {
   await assert.rejects(setting.prophet.changeMember(change, LATER), /n2 is up/);
   assert.equal(node.stored, 1);
 });
+
+test('a change waits for a store that has just registered, instead of being rejected', async () => {
+  const { setting } = await clusterOf({ n2: 2, n3: 0, store: 2 });
+  const storeId = await setting.register('s2');
+  await assert.rejects(setting.prophet.changeMember(REPLACE, LATER), { code: 'UNAVAILABLE' });
+  await setting.heartbeat(storeId, { supportedVersion: 2 });
+  await setting.prophet.changeMember(REPLACE, LATER);
+});

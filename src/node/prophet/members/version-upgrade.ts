@@ -68,7 +68,8 @@ export class VersionUpgrade {
     ];
     this.#blockedBy = [...new Set(blockers)].slice(0, NAMED_MAX).join(', ');
     if (blockers.length > 0) {
-      throw rejected(`Cluster version ${version} is not available yet: ${this.#blockedBy}`);
+      const text = `Cluster version ${version} is not available yet: ${this.#blockedBy}`;
+      throw this.#awaitsHeartbeat() ? new MatrixError('UNAVAILABLE', text) : rejected(text);
     }
     await local.storeVersion(version);
     const confirmed = await this.#askMembers(down);
@@ -76,6 +77,16 @@ export class VersionUpgrade {
       throw new MatrixError('UNAVAILABLE', `Prophet's members are storing version ${version}`);
     }
     await propose({ type: 'raise-version', version }, deadline);
+  }
+
+  /** A store has just registered, or the leader is new, so the caller should try again. */
+  #awaitsHeartbeat(): boolean {
+    const { machine, heartbeats, clock } = this.#options;
+    return [...machine.state.stores.keys()].some(
+      (id) =>
+        !this.#supportedByStore.has(id) &&
+        heartbeats.silentMs(id, clock.now()) < LIMITS.safetySilenceMs,
+    );
   }
 
   async #askMembers(
