@@ -31,7 +31,7 @@ const DOWN_MS_MAX = 3_000;
 
 export class MemberAdministrator {
   readonly #options: MemberAdministratorOptions;
-  /** Whether `--initial-prophet` is kept up to date, or lists the founders for ever. */
+  /** Whether `--initial-prophet` is kept up to date, or always lists the founders. */
   readonly #updatesList: boolean;
   #isLeaving = false;
   #isDone = false;

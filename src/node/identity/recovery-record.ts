@@ -33,7 +33,7 @@ export function readRecovery(engine: Pick<Engine, 'get'>): RecoveryRecord | unde
 
 /**
  * Members of Prophet are found by their place in the configured list: after a recovery that founded
- * the group anew, an old list leads to wrong members, until the membership changes. Throws
+ * the group again, an old list leads to wrong members, until the membership changes. Throws
  * INVALID_ARGUMENT.
  */
 export function checkProphetMembers(

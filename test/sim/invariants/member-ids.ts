@@ -1,4 +1,4 @@
-// A replica id of Prophet's group belongs to one data directory for ever, and that directory never
+// A replica id of Prophet's group belongs permanently to one data directory, which never
 // takes it up again after giving it up. A reused id counts twice in a majority, and a second
 // cluster would begin with the ids of the first.
 
