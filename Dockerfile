@@ -30,5 +30,5 @@ WORKDIR /app
 USER 10001:10001
 VOLUME /data
 EXPOSE 8080 9080
-# The flags are those of src/kernel/runtime-flags.ts: Node takes them from the command line only.
+# The flags are those of src/cli/runtime-flags.ts: Node takes them from the command line only.
 ENTRYPOINT ["node", "--max-semi-space-size=8", "--heap-growing-percent=100", "/app/dist/node/main.js"]

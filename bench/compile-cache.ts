@@ -2,7 +2,7 @@
 // does that takes 20 MB more for as long as it runs. So one process does it for all.
 
 import { fileURLToPath } from 'node:url';
-import { RUNTIME_FLAGS } from '../src/kernel/runtime-flags.ts';
+import { RUNTIME_FLAGS } from '../src/cli/runtime-flags.ts';
 import { startProgram } from '../test/process/started-processes.ts';
 
 const DIRECTORY = fileURLToPath(new URL('../node_modules/.cache/compiled', import.meta.url));

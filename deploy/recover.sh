@@ -6,7 +6,7 @@
 # Suspends the cluster, reads every remaining volume, shows the plan, and asks before it changes any data.
 # --lost names pods whose volumes are gone or unreachable. --plan continues a plan that was interrupted.
 # While all majorities are intact you do not need this script: the operator replaces lost pods online.
-# Needs kubectl. docs/recovery.md explains what a recovery can restore; take snapshots of the volumes first.
+# Needs kubectl. docs/operate/recovery.md explains what a recovery can restore; take snapshots of the volumes first.
 set -euo pipefail
 
 usage() { sed -n '2,9s/^# \{0,1\}//p' "$0" >&2; exit 2; }

@@ -1,4 +1,4 @@
-// docs/lessons.md says that tests hold each lesson, and that their names tell which.
+// docs/internals/lessons.md says that tests hold each lesson, and that their names tell which.
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -11,8 +11,8 @@ const ROW = /^\| (?<number>\d+) \|/gm;
 /** Names of tests; the lesson of a golden script is chosen by its name. */
 const NAMED = /['`"{ ]lesson (?<number>\d+): /g;
 
-test('each lesson of docs/lessons.md has tests, and no test has another lesson', () => {
-  const told = numbersIn('docs/lessons.md', ROW);
+test('each lesson of docs/internals/lessons.md has tests, and no test has another lesson', () => {
+  const told = numbersIn('docs/internals/lessons.md', ROW);
   const tested = globSync(TESTS, { cwd: ROOT }).flatMap((path) => numbersIn(path, NAMED));
   assert.ok(tested.length > 100, `Only ${tested.length} tests of lessons were found`);
   const sorted = [...new Set(tested)].sort((a, b) => a - b);

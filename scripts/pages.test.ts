@@ -72,15 +72,15 @@ test('every method that a page names beside its file is there', () => {
   assert.deepEqual(unknown, []);
 });
 
-test('the sizes of rooms in docs/reading.md are true within a tenth', () => {
+test('the sizes of rooms in docs/internals/reading.md are true within a tenth', () => {
   const rows = [
-    ...read('docs/reading.md').matchAll(/`(?<room>src\/[\w/]+)` \| (?<lines>[\d,]+) \|/g),
+    ...read('docs/internals/reading.md').matchAll(/`(?<room>src\/[\w/]+)` \| (?<lines>[\d,]+) \|/g),
   ];
   assert.ok(rows.length > 0);
   for (const { groups } of rows) {
     const { room = '', lines = '' } = groups ?? {};
     const files = SOURCES.filter(
-      (path) => path.startsWith(`${room}/`) && !/\.test\.ts$|-suite\.ts$/.test(path),
+      (path) => path.startsWith(`${room}/`) && !/\.test\.ts$|\/testing\//.test(path),
     );
     const found = files.reduce((sum, path) => sum + read(path).split('\n').length - 1, 0);
     const told = Number(lines.replace(',', ''));

@@ -17,13 +17,16 @@ export interface Room {
 export const ROOMS: Readonly<Record<string, Room>> = {
   'src/kernel': { mayImport: [], builtins: 'none' },
 
+  'src/collections': { mayImport: ['src/kernel'], builtins: 'none' },
+  'src/retry': { mayImport: ['src/kernel'], builtins: 'none' },
+
   'src/node/raft': {
     mayImport: ['src/kernel'],
     builtins: 'none',
     doors: ['raft.ts', 'messages.ts', 'core.ts', 'durable-state.ts', 'describe.ts'],
   },
   'src/node/storage': {
-    mayImport: ['src/kernel'],
+    mayImport: ['src/kernel', 'src/collections'],
     builtins: {
       'blob-engine/blob-files.ts': 'all',
       'files.ts': 'all',
@@ -38,7 +41,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
       'segment-log/log-files.ts': 'all',
       'segment-log/trim-log-files.ts': 'all',
       'segment-log/segment-codec.ts': ['node:zlib'],
-      'tally.ts': 'all',
+      'write-counter.ts': 'all',
       'buffer-garbage.ts': ['node:v8'],
       'checksum.ts': ['node:zlib'],
     },
@@ -46,7 +49,6 @@ export const ROOMS: Readonly<Record<string, Room>> = {
       'engine.ts',
       'level-engine.ts',
       'loss-record.ts',
-      'memory-engine.ts',
       'open-storage.ts',
       'overlay-batch.ts',
       'read-pages.ts',
@@ -56,12 +58,13 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     ],
   },
   'src/node/shard': {
-    mayImport: ['src/kernel', 'src/node/raft', 'src/node/storage'],
+    mayImport: ['src/kernel', 'src/collections', 'src/node/raft', 'src/node/storage'],
     builtins: 'none',
   },
   'src/node/prophet': {
     mayImport: [
       'src/kernel',
+      'src/collections',
       'src/node/shard/model/state-machine.ts',
       'src/node/shard/model/shard-meta.ts',
       'src/node/shard/model/shard-meta-codec.ts',
@@ -72,6 +75,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   'src/node/store': {
     mayImport: [
       'src/kernel',
+      'src/collections',
       'src/node/raft',
       'src/node/storage',
       'src/node/shard',
@@ -83,26 +87,34 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   'src/verify': { mayImport: ['src/kernel'], builtins: 'none' },
 
   'src/wire': {
-    mayImport: ['src/kernel'],
+    mayImport: ['src/kernel', 'src/retry'],
     builtins: {
-      'first-bytes.ts': ['node:net'],
-      'frame-socket.ts': ['node:net'],
-      'grpc-intake.ts': ['node:events', 'node:http2'],
-      'inflation-check.ts': ['node:zlib'],
-      'server-ports.ts': ['node:events', 'node:http2'],
-      'tcp-streams.ts': ['node:net'],
+      'tcp/first-bytes.ts': ['node:net'],
+      'tcp/frame-socket.ts': ['node:net'],
+      'grpc/grpc-intake.ts': ['node:events', 'node:http2'],
+      'grpc/inflation-check.ts': ['node:zlib'],
+      'grpc/server-ports.ts': ['node:events', 'node:http2'],
+      'tcp/tcp-streams.ts': ['node:net'],
     },
   },
 
   'src/telemetry': { mayImport: ['src/kernel'], builtins: 'all' },
 
   'src/node/transport': {
-    mayImport: ['src/kernel', 'src/wire', 'src/node/raft', 'src/node/shard'],
+    mayImport: [
+      'src/kernel',
+      'src/collections',
+      'src/retry',
+      'src/wire',
+      'src/node/raft',
+      'src/node/shard',
+    ],
     builtins: 'all',
   },
   'src/node/cluster': {
     mayImport: [
       'src/kernel',
+      'src/retry',
       'src/wire',
       'src/node/shard',
       'src/node/store/local-store.ts',
@@ -124,7 +136,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     ],
     builtins: 'none',
   },
-  'src/node/upkeep': {
+  'src/node/maintenance': {
     mayImport: [
       'src/kernel',
       'src/wire',
@@ -138,6 +150,8 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   'src/node/routing': {
     mayImport: [
       'src/kernel',
+      'src/collections',
+      'src/retry',
       'src/wire',
       'src/node/raft',
       'src/node/shard',
@@ -158,7 +172,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
       'src/node/transport',
       'src/node/cluster',
       'src/node/routing',
-      'src/node/upkeep',
+      'src/node/maintenance',
     ],
     builtins: 'none',
   },
@@ -181,7 +195,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
       'src/node/transport',
       'src/node/cluster',
       'src/node/identity',
-      'src/node/upkeep',
+      'src/node/maintenance',
       'src/node/routing',
       'src/node/peers',
       'src/node/server',
@@ -192,7 +206,10 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     isShallow: true,
   },
 
-  'src/client': { mayImport: ['src/kernel', 'src/wire'], builtins: 'all' },
+  'src/client': {
+    mayImport: ['src/kernel', 'src/collections', 'src/retry', 'src/wire'],
+    builtins: 'all',
+  },
   'src/cli': {
     mayImport: [
       'src/client',
@@ -207,9 +224,10 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     mayImport: [
       'src/kernel',
       'src/cli/exit-codes.ts',
-      'src/cli/process-output.ts',
-      'src/cli/table.ts',
-      'src/cli/terminal.ts',
+      'src/cli/file-text.ts',
+      'src/cli/output/process-output.ts',
+      'src/cli/output/table.ts',
+      'src/cli/output/terminal.ts',
       'src/node/identity/ident.ts',
       'src/node/identity/recovery-record.ts',
       'src/node/raft',
@@ -221,7 +239,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     ],
     builtins: 'all',
   },
-  'src/operator': { mayImport: ['src/kernel', 'src/telemetry'], builtins: 'all' },
+  'src/operator': { mayImport: ['src/kernel', 'src/retry', 'src/telemetry'], builtins: 'all' },
 };
 
 /**
@@ -229,8 +247,8 @@ export const ROOMS: Readonly<Record<string, Room>> = {
  */
 export const PACKAGE_DOORS: Readonly<Record<string, readonly string[]>> = {
   '@grpc/grpc-js': [
-    'src/wire/grpc.ts',
-    'src/wire/grpc-streams.ts',
+    'src/wire/grpc/grpc.ts',
+    'src/wire/grpc/grpc-streams.ts',
     'src/node/transport/grpc-wire.ts',
     'src/node/server/grpc/grpc-server.ts',
   ],
@@ -315,7 +333,7 @@ export const BANNED_WORDS: readonly BannedWord[] = [
       'src/node/raft/',
 
       'src/node/prophet/policies/',
-      'src/operator/plan.ts',
+      'src/operator/plan/plan.ts',
       'src/operator/policies/',
     ],
   },
@@ -350,5 +368,5 @@ export function isGenerated(path: string): boolean {
 }
 
 export function isTest(path: string): boolean {
-  return path.startsWith('test/') || path.endsWith('.test.ts') || path.endsWith('-suite.ts');
+  return path.startsWith('test/') || path.endsWith('.test.ts') || path.includes('/testing/');
 }

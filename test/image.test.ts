@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { planCluster } from '../src/cli/local/cluster-file.ts';
-import { RUNTIME_FLAGS } from '../src/kernel/runtime-flags.ts';
+import { RUNTIME_FLAGS } from '../src/cli/runtime-flags.ts';
 import { parseConfig } from '../src/node/config/config.ts';
 
 interface Service {

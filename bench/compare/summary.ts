@@ -1,7 +1,7 @@
 // What came out, for people: the medians of the rounds for each cell and system, and how they
 // compare.
 
-import { formatTable } from '../../src/cli/table.ts';
+import { formatTable } from '../../src/cli/output/table.ts';
 import { counted, formatSize } from '../../src/kernel/quantity.ts';
 import type { Measurement } from './comparison.ts';
 import { type Figures, mediansOf, ratiosOf } from './figures.ts';

@@ -1,6 +1,6 @@
 // The findings about growth, for people.
 
-import { formatTable } from '../../src/cli/table.ts';
+import { formatTable } from '../../src/cli/output/table.ts';
 import { formatMemory, formatNumber } from '../compare/summary.ts';
 import { type GrowthStage, HEAP_MEGABYTES } from './growth.ts';
 

@@ -1,7 +1,7 @@
 // How much memory processes take at most, while something else goes on. Files that they have mapped
 // do not count: the system takes their pages back when it needs room.
 
-import { readOwnBytes } from '../../scripts/process-usage.ts';
+import { readOwnBytes } from '../process-usage.ts';
 
 const LOOK_MS = 500;
 

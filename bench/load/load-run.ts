@@ -1,9 +1,9 @@
 // Load generators at work on a running system, and what its members used meanwhile.
 
-import { readProcessorSeconds, readResidentBytes } from '../../scripts/process-usage.ts';
 import { must } from '../../src/kernel/assert.ts';
 import type { Started } from '../../test/process/started-processes.ts';
 import { until } from '../../test/process/until.ts';
+import { readProcessorSeconds, readResidentBytes } from '../process-usage.ts';
 import type { RunningSystem } from '../systems/bench-system.ts';
 import type { KeySpace, LoadPlan, LoadResult } from './load-plan.ts';
 

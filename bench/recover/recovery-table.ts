@@ -1,6 +1,6 @@
 // The findings about recovery, for people.
 
-import { formatTable } from '../../src/cli/table.ts';
+import { formatTable } from '../../src/cli/output/table.ts';
 import { formatSize } from '../../src/kernel/quantity.ts';
 import { median } from '../compare/figures.ts';
 import type { Recovery } from './recovery.ts';

@@ -1,7 +1,7 @@
 // Turns the result of `npm run bench -- --output json` into a page: Markdown on the standard
 // output, charts as SVG files beside the page.
 //
-//   node bench/report/main.ts result.json docs/performance > tables.md
+//   node bench/report/main.ts result.json docs/reference/performance > tables.md
 
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';

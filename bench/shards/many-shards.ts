@@ -2,12 +2,12 @@
 // shards do: the nodes split at so few bytes that each key gets a shard of its own.
 
 import { performance } from 'node:perf_hooks';
-import { type IdleUsage, watchIdle } from '../../scripts/process-usage.ts';
 import { connect } from '../../src/client/connect.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
 import { until } from '../../test/process/until.ts';
 import { keyOf } from '../load/key-choice.ts';
 import { readMetrics } from '../node-figures.ts';
+import { type IdleUsage, watchIdle } from '../process-usage.ts';
 import { Progress } from '../progress.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
 import { startMembers } from '../systems/matrixkv.ts';

@@ -1,6 +1,6 @@
 // The findings about idle shards, for people.
 
-import { formatTable } from '../../src/cli/table.ts';
+import { formatTable } from '../../src/cli/output/table.ts';
 import { formatDuration } from '../../src/kernel/quantity.ts';
 import { formatMemory, formatNumber } from '../compare/summary.ts';
 import type { IdleShards } from './many-shards.ts';

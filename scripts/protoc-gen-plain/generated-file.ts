@@ -21,13 +21,13 @@ export function generateFile(file: DescFile): string {
     generateDescriptor(file, imports),
     ...file.services.map((service) => generateService(service, imports)),
   ].join('\n');
-  if (enums.length > 0) imports.add('../message-codec.ts', 'UnknownEnum', 'type');
-  if (file.services.length > 0) imports.add('../service.ts', 'Service', 'type');
-  imports.add('../message-codec.ts', 'MessageCodec', 'type');
-  imports.add('../message-codec.ts', 'messageCodec', 'value');
-  imports.add('../message-reader.ts', 'MessageReader', 'type');
-  imports.add('../message-writer.ts', 'MessageWriter', 'type');
-  imports.add('../service.ts', 'ProtoFile', 'type');
+  if (enums.length > 0) imports.add('../protobuf/message-codec.ts', 'UnknownEnum', 'type');
+  if (file.services.length > 0) imports.add('../protobuf/service.ts', 'Service', 'type');
+  imports.add('../protobuf/message-codec.ts', 'MessageCodec', 'type');
+  imports.add('../protobuf/message-codec.ts', 'messageCodec', 'value');
+  imports.add('../protobuf/message-reader.ts', 'MessageReader', 'type');
+  imports.add('../protobuf/message-writer.ts', 'MessageWriter', 'type');
+  imports.add('../protobuf/service.ts', 'ProtoFile', 'type');
   const source = `// Generated from proto/${file.proto.name} by \`npm run gen\`: do not edit.\n`;
   return [source, imports, text].join('\n');
 }

@@ -1,6 +1,6 @@
 // Our protoc plugin: makes src/wire/gen from proto/. Run by `npm run gen`; reads a request and
 // writes a response as protoc's plugins do. What it writes is straight-line code on
-// `wire/message-writer.ts` and `wire/message-reader.ts` (ADR 0021).
+// `wire/protobuf/message-writer.ts` and `wire/protobuf/message-reader.ts` (ADR 0021).
 
 import { execFileSync } from 'node:child_process';
 import { buffer } from 'node:stream/consumers';

@@ -3,12 +3,12 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../kernel/quantity.ts';
 import type { Random } from '../kernel/random.ts';
-import { Api } from './api.ts';
-import { DEFAULT_ENDPOINTS, parseEndpoints } from './endpoints.ts';
-import { HttpCaller } from './http-caller.ts';
+import { Api } from './http/api.ts';
+import { DEFAULT_ENDPOINTS, parseEndpoints } from './http/endpoints.ts';
+import { HttpCaller } from './http/http-caller.ts';
 import { DEFAULT_DIRECTORY } from './local/directory.ts';
 import { endpointsIn } from './local/running-cluster.ts';
-import type { Environment, Terminal } from './terminal.ts';
+import type { Environment, Terminal } from './output/terminal.ts';
 
 export interface CommandContext {
   readonly terminal: Terminal;

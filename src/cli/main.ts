@@ -5,10 +5,10 @@ import { styleText } from 'node:util';
 import { parseObject, stringIn } from '../kernel/json-reader.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { CliError } from './exit-codes.ts';
-import { ProcessOutput } from './process-output.ts';
+import { ProcessOutput } from './output/process-output.ts';
+import type { Terminal } from './output/terminal.ts';
 import { runProgram } from './program.ts';
 import { isOlderNode } from './programs.ts';
-import type { Terminal } from './terminal.ts';
 import { areTextAsTyped } from './text-arguments.ts';
 
 /** For streams to end politely. */

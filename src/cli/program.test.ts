@@ -4,8 +4,8 @@
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
-import { type Result, runMkv } from './mkv-suite.ts';
-import { formatTable } from './table.ts';
+import { formatTable } from './output/table.ts';
+import { type Result, runMkv } from './testing/run-mkv.ts';
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 

@@ -2,8 +2,12 @@
 // sentence.
 
 import { Command, CommanderError } from 'commander';
-import { addClusterCommands } from './cluster-commands.ts';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
+import { addClusterCommands } from './commands/cluster-commands.ts';
+import { addKeyCommands } from './commands/key-commands.ts';
+import { addProphetCommands } from './commands/prophet-commands.ts';
+import { addRecoverCommand } from './commands/recover-command.ts';
+import { addScanCommand } from './commands/scan-command.ts';
 import {
   CliError,
   EXIT_CODE_HELP,
@@ -12,11 +16,7 @@ import {
   exitCodeAfterOutput,
   ProgramEnded,
 } from './exit-codes.ts';
-import { addKeyCommands } from './key-commands.ts';
 import { addLocalCommand } from './local/local-command.ts';
-import { addProphetCommands } from './prophet-commands.ts';
-import { addRecoverCommand } from './recover-command.ts';
-import { addScanCommand } from './scan-command.ts';
 import { requireText } from './text-arguments.ts';
 import { addVerifyCommand } from './verify/verify-command.ts';
 

@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { CliError } from './exit-codes.ts';
-import type { Environment } from './terminal.ts';
+import type { Environment } from './output/terminal.ts';
 
 const UNREADABLE = '\ufffd';
 

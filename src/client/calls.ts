@@ -3,15 +3,15 @@
 // itself; what is left to do here is to leave a node that was lost, is cut off or is busy. All
 // attempts of a write carry the same stamp, so that it is applied once (lesson 4).
 
-import type { Attempt } from '../kernel/attempt.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
 import { promised, unlessAborted } from '../kernel/promised.ts';
 import type { Random } from '../kernel/random.ts';
-import { Retry, type RetryPolicy } from '../kernel/retry.ts';
 import { Semaphore } from '../kernel/semaphore.ts';
 import { type SessionStamp, WriteSession } from '../kernel/write-session.ts';
-import { MESSAGE_BYTES_MAX } from '../wire/frame-reader.ts';
+import type { Attempt } from '../retry/attempt.ts';
+import { Retry, type RetryPolicy } from '../retry/retry.ts';
+import { MESSAGE_BYTES_MAX } from '../wire/tcp/frame-reader.ts';
 import { type CallOptions, toNumber } from './item.ts';
 import type { ClientLimits } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';

@@ -12,7 +12,7 @@ import type {
   WriteResult,
 } from '../kernel/kv-types.ts';
 import { promised } from '../kernel/promised.ts';
-import { SharedTimers } from '../kernel/shared-timers.ts';
+import { SharedTimers } from '../retry/shared-timers.ts';
 import { Calls } from './calls.ts';
 import {
   type Bytes,

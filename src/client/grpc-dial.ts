@@ -6,9 +6,9 @@ import {
   type OperateResponse,
   Operations,
 } from '../wire/gen/matrixkv/v1/operations_pb.ts';
-import { toMethodDefinition } from '../wire/grpc.ts';
-import { dialDuplex } from '../wire/grpc-streams.ts';
-import type { Link, LinkEvents } from '../wire/link.ts';
+import { toMethodDefinition } from '../wire/grpc/grpc.ts';
+import { dialDuplex } from '../wire/grpc/grpc-streams.ts';
+import type { Link, LinkEvents } from '../wire/streams/link.ts';
 
 /**
  * On a slow link a keepalive ping waits behind the data. The client finds dead connections with

@@ -3,21 +3,21 @@
 // greeted: nobody should wait for one that may never answer.
 
 import { assert } from '../kernel/assert.ts';
-import type { Attempt } from '../kernel/attempt.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Place } from '../kernel/kv-types.ts';
 import type { SessionStamp } from '../kernel/write-session.ts';
-import { fromErrorMessage } from '../wire/error-codec.ts';
-import { FrameQueue } from '../wire/frame-queue.ts';
+import type { Attempt } from '../retry/attempt.ts';
 import type {
   OperateRequestInit,
   OperateResponse,
   OperationAnswer,
   OperationInit,
 } from '../wire/gen/matrixkv/v1/operations_pb.ts';
-import type { Link, LinkEvents } from '../wire/link.ts';
-import { OpenCalls } from '../wire/open-calls.ts';
+import { fromErrorMessage } from '../wire/protobuf/error-codec.ts';
+import { FrameQueue } from '../wire/streams/frame-queue.ts';
+import type { Link, LinkEvents } from '../wire/streams/link.ts';
+import { OpenCalls } from '../wire/streams/open-calls.ts';
 import type { ClientLimits } from './limits.ts';
 import type { Dial } from './ports.ts';
 

@@ -7,11 +7,11 @@
 // A connection that ignores a ping is replaced, but only after a new one to the same node works:
 // then the fault is in the connection, as when a NAT has dropped it, and not in the node.
 
+import { RangeList } from '../collections/range-list.ts';
 import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Place } from '../kernel/kv-types.ts';
-import { RangeList } from '../kernel/range-list.ts';
 import type { ClientLimits } from './limits.ts';
 import { NodeStream } from './node-stream.ts';
 import type { Dial } from './ports.ts';

@@ -9,9 +9,9 @@ import {
   type OperateResponse,
   Operations,
 } from '../wire/gen/matrixkv/v1/operations_pb.ts';
-import { LateLink } from '../wire/late-link.ts';
-import type { Link, LinkEvents } from '../wire/link.ts';
-import { dialTcp, toStreamMethod } from '../wire/tcp-streams.ts';
+import { LateLink } from '../wire/streams/late-link.ts';
+import type { Link, LinkEvents } from '../wire/streams/link.ts';
+import { dialTcp, toStreamMethod } from '../wire/tcp/tcp-streams.ts';
 
 /** Opens one stream to the node at this address (`host:port`). A failure comes as its close. */
 export type Dial = (

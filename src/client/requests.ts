@@ -19,7 +19,7 @@ import {
   toBatchRequest,
   toDeleteRequest,
   toPutRequest,
-} from '../wire/kv-codec.ts';
+} from '../wire/protobuf/kv-codec.ts';
 import { Item } from './item.ts';
 import type { Request, Result } from './node-stream.ts';
 

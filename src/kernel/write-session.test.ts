@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { Scheduler } from '../../test/sim/scheduler.ts';
-import { SimulatedClock } from '../../test/sim/simulated-clock.ts';
+import { Scheduler } from '../../test/sim/world/scheduler.ts';
+import { SimulatedClock } from '../../test/sim/world/simulated-clock.ts';
 import { compareBytes, equalBytes } from './bytes.ts';
 import { MatrixError } from './errors.ts';
 import { SeededRandom } from './random.ts';

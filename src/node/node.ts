@@ -21,6 +21,9 @@ import { Introductions } from './identity/introductions.ts';
 import { MemberDisks, probeOwnGroup } from './identity/member-disks.ts';
 import { OwnIdentity } from './identity/own-identity.ts';
 import { checkProphetMembers } from './identity/recovery-record.ts';
+import { HashPatrol } from './maintenance/consistency-checker.ts';
+import { createHashCaller } from './maintenance/hash-calls.ts';
+import { StaleReplicas } from './maintenance/stale-replicas.ts';
 import type { NodeConfig } from './node-config.ts';
 import { NodeHealth } from './node-health.ts';
 import { createCallHandler } from './peers/peer-handlers.ts';
@@ -40,9 +43,6 @@ import { metaKey } from './storage/keys.ts';
 import type { LocalStore } from './store/local-store.ts';
 import { Store } from './store/store.ts';
 import type { Envelope, Transport, TransportHandlers } from './transport/transport.ts';
-import { createHashCaller } from './upkeep/hash-calls.ts';
-import { HashPatrol } from './upkeep/hash-patrol.ts';
-import { StaleReplicas } from './upkeep/stale-replicas.ts';
 
 /** Everything outside of the node; all of it can be simulated. */
 export interface NodePorts {

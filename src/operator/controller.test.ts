@@ -5,14 +5,14 @@ import { SystemClock } from '../kernel/clock.ts';
 import { SILENT } from '../kernel/observer.ts';
 import { SeededRandom } from '../kernel/random.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
-import { liveSource, type ObjectSource } from './cluster-objects.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
 import { type ApiServer, connectApiServer } from './kube/api-server.ts';
 import { KINDS, type Kind } from './kube/kube-client.ts';
 import type { KubeObject, Pod } from './kube/objects.ts';
+import { liveSource, type ObjectSource } from './observe/cluster-objects.ts';
 import type { Happening } from './runtime/event-recorder.ts';
-import { asHeld, claimFor, clusterOf, podOf } from './world-suite.ts';
+import { asHeld, claimFor, clusterOf, podOf } from './testing/test-world.ts';
 
 const KEY = { namespace: 'kv', name: 'demo' };
 const PODS = [

@@ -4,25 +4,25 @@
 
 import type { Clock } from '../kernel/clock.ts';
 import { type ClusterStatus, type MatrixKVCluster, readSpec } from './cluster/custom-resource.ts';
+import { Executor, type ExecutorOptions } from './execute/executor.ts';
+import { ObjectWriter } from './execute/object-writer.ts';
+import type { ObjectKey } from './kube/kube-client.ts';
+import { formatKey, keyOf } from './kube/object-key.ts';
+import { clusterIdOf, type World } from './model/world.ts';
+import { objectionToSpec } from './objects/reserved-options.ts';
 import {
   type ClusterObjects,
   liveSource,
   nodeAddresses,
   type ObjectSource,
   readObjects,
-} from './cluster-objects.ts';
-import { invalidSpecStatus } from './conditions.ts';
-import { withConflicts } from './conflicts.ts';
-import { Executor, type ExecutorOptions } from './executor.ts';
-import type { ObjectKey } from './kube/kube-client.ts';
-import { formatKey, keyOf } from './kube/object-key.ts';
-import { ObjectWriter } from './object-writer.ts';
-import { objectionToSpec } from './objects/reserved-options.ts';
-import { readVolumes } from './persistent-volumes.ts';
-import { plan } from './plan.ts';
+} from './observe/cluster-objects.ts';
+import { withConflicts } from './observe/conflicts.ts';
+import { readVolumes } from './observe/persistent-volumes.ts';
+import { plan } from './plan/plan.ts';
 import { retainClaims } from './policies/retain-claims.ts';
-import { writeStatus } from './status-writer.ts';
-import { clusterIdOf, type World } from './world.ts';
+import { invalidSpecStatus } from './status/conditions.ts';
+import { writeStatus } from './status/status-writer.ts';
 
 export interface ControllerOptions extends Omit<ExecutorOptions, 'lookLive' | 'writer'> {
   readonly clock: Clock;

@@ -6,9 +6,9 @@ import { SystemClock } from '../kernel/clock.ts';
 import { isObject, type JsonObject } from '../kernel/json-reader.ts';
 import { parseDuration } from '../kernel/quantity.ts';
 import { USER_PORT } from './cluster/names.ts';
-import { tryCluster } from './cluster-trial.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
+import { tryCluster } from './smoke-test.ts';
 
 const USAGE = `Usage: node operator/install-check.js --namespace NAMESPACE --cluster NAME [--make SPEC] [--timeout 4m]
 --make SPEC makes the cluster from this spec, as JSON, and deletes it afterwards with its volumes.`;

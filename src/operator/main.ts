@@ -6,7 +6,6 @@ import { SystemClock } from '../kernel/clock.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { observeProgram, type ProgramObserver } from '../telemetry/program-observer.ts';
 import { openStandardStreams } from '../telemetry/standard-streams.ts';
-import { ConditionGauges } from './condition-gauges.ts';
 import { type OperatorConfig, operatorHelp, parseOperatorConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
@@ -15,11 +14,12 @@ import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
 import { formatKey, parseKey } from './kube/object-key.ts';
 import { DROPPED_LOG_LINES, LOOP_DELAY, OPERATOR_METRICS } from './metrics.ts';
+import { Watches } from './observe/watches.ts';
 import { EventRecorder } from './runtime/event-recorder.ts';
 import { Health, startHealthServer } from './runtime/health.ts';
 import { LeaderLease } from './runtime/leader-lease.ts';
 import { WorkQueue } from './runtime/work-queue.ts';
-import { Watches } from './watches.ts';
+import { ConditionGauges } from './status/condition-gauges.ts';
 
 /** Of one call to the API server. */
 const CALL_MS = 10_000;

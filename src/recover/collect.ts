@@ -2,7 +2,7 @@
 // every start of the node does first: a snapshot whose installation was interrupted is installed to
 // its end.
 
-import { DamageError } from '../kernel/damage.ts';
+import { DamageError } from '../kernel/corruption.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { readIdent } from '../node/identity/ident.ts';

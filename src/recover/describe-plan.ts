@@ -1,6 +1,6 @@
 // A plan in words and tables: what a person agrees to, and what is kept on every disk.
 
-import { formatTable } from '../cli/table.ts';
+import { formatTable } from '../cli/output/table.ts';
 import { describeStore } from './inventory.ts';
 import type { Plan } from './plan.ts';
 import type { ProphetPlan } from './prophet-plan.ts';

@@ -1,8 +1,8 @@
 // The process behind `mkv recover`: real streams, exit code. The command line starts it
-// (src/cli/recover-command.ts).
+// (src/cli/commands/recover-command.ts).
 
 import { createInterface } from 'node:readline/promises';
-import { ProcessOutput } from '../cli/process-output.ts';
+import { ProcessOutput } from '../cli/output/process-output.ts';
 import { runRecover } from './program.ts';
 
 const terminal = new ProcessOutput();

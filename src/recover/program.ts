@@ -5,11 +5,11 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command, CommanderError } from 'commander';
 import { CliError, EXIT_CODES, type ExitCode, exitCodeAfterOutput } from '../cli/exit-codes.ts';
-import type { Output } from '../cli/terminal.ts';
+import { textOf } from '../cli/file-text.ts';
+import type { Output } from '../cli/output/terminal.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import { textOf } from '../kernel/file-text.ts';
 import { SILENT } from '../kernel/observer.ts';
 import { counted } from '../kernel/quantity.ts';
 import { drawBytes, SystemRandom } from '../kernel/random.ts';
@@ -17,10 +17,10 @@ import { readRecovery } from '../node/identity/recovery-record.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import { openStorage } from '../node/storage/open-storage.ts';
 import { applyPlan } from './apply.ts';
+import { openFile, sealFile } from './checksummed-file.ts';
 import { collectReport } from './collect.ts';
 import { describePlan } from './describe-plan.ts';
 import { makePlan } from './plan.ts';
-import { openFile, sealFile } from './sealed-file.ts';
 
 export interface RecoverContext {
   readonly terminal: Pick<Output, 'out' | 'note' | 'flush'>;
@@ -44,7 +44,7 @@ left, \`mkv prophet replace\` replaces a lost one without stopping the cluster.
   5. Start them with the new --cluster-id, and what else \`apply\` says.
 
 The lost nodes can join again with empty data directories. Their old disks are refused for ever.
-The whole story: docs/recovery.md`;
+The whole story: docs/operate/recovery.md`;
 
 /** `argv` without the names of the program. Never throws and never ends the process. */
 export async function runRecover(

@@ -3,10 +3,10 @@ import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { MatrixError } from '../kernel/errors.ts';
 import { SeededRandom } from '../kernel/random.ts';
-import { generateHistory } from './generated-history-suite.ts';
 import type { Action, Ending, Operation, Precondition } from './history.ts';
 import { HistoryReader, headerLine, operationLine } from './history-file.ts';
 import { checkLinearizable } from './linearizable.ts';
+import { generateHistory } from './testing/generated-history.ts';
 
 const DAY_NS = 86_400_000_000_000;
 

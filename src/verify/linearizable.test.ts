@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { must } from '../kernel/assert.ts';
 import { between, type Random, SeededRandom } from '../kernel/random.ts';
-import { isLinearizableByBruteForce, VERSION_MAX } from './brute-force-suite.ts';
-import { generateHistory } from './generated-history-suite.ts';
 import { type Action, type Ending, History, type Operation, type Result } from './history.ts';
 import { checkLinearizable } from './linearizable.ts';
+import { isLinearizableByBruteForce, VERSION_MAX } from './testing/brute-force.ts';
+import { generateHistory } from './testing/generated-history.ts';
 
 const GET: Action = { type: 'get' };
 const UNKNOWN: Ending = { type: 'unknown' };

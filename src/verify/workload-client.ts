@@ -8,8 +8,8 @@ import { MatrixError } from '../kernel/errors.ts';
 import { between, chance, type Random } from '../kernel/random.ts';
 import type { Fate } from './availability.ts';
 import type { CheckedNode, CheckedPage, NodeSource } from './checked-node.ts';
-import { drawAction } from './drawn-actions.ts';
 import type { Action, Ending, History, Moment, Result } from './history.ts';
+import { drawAction } from './random-actions.ts';
 import { readsOfPage } from './scanned-keys.ts';
 
 export interface ClientOptions {

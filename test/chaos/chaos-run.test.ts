@@ -14,7 +14,7 @@ import { startProgram } from '../process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { until } from '../process/until.ts';
 import { ChaosRun } from './chaos-run.ts';
-import type { FaultKind } from './fault.ts';
+import type { FaultKind } from './faults/fault.ts';
 import { exitCodeOf } from './report.ts';
 import { Surroundings } from './surroundings.ts';
 

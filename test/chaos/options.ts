@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util';
 import { parseDuration } from '../../src/kernel/quantity.ts';
 import { orUsageError, readNumber, UsageError } from '../usage-error.ts';
-import { FAULT_KINDS, type FaultKind } from './fault.ts';
+import { FAULT_KINDS, type FaultKind } from './faults/fault.ts';
 
 export interface ChaosOptions {
   readonly durationMs: number;

@@ -1,9 +1,9 @@
 // A finished run in words and tables.
 
-import { formatTable } from '../../src/cli/table.ts';
+import { formatTable } from '../../src/cli/output/table.ts';
 import type { ChaosReport } from './chaos-run.ts';
-import { lengthOf } from './fault-log.ts';
-import { seconds } from './plan.ts';
+import { lengthOf } from './faults/fault-log.ts';
+import { seconds } from './faults/plan.ts';
 
 export const EXIT = { good: 0, bad: 1, usage: 2, interrupted: 130 } as const;
 

@@ -4,13 +4,13 @@
 import { join } from 'node:path';
 import type { Random } from '../../src/kernel/random.ts';
 import type { NodePlace } from '../process/plain-nodes.ts';
-import { mountSmallDisk, unmountSmallDisk } from './disks.ts';
-import type { FaultKind } from './fault.ts';
-import type { NodeLog } from './log-review.ts';
-import { NamespaceNetwork } from './namespace-network.ts';
-import type { Network } from './network.ts';
-import { Preload } from './preload.ts';
-import { ProxyNetwork } from './proxy-network.ts';
+import type { NodeLog } from './checks/log-review.ts';
+import { mountSmallDisk, unmountSmallDisk } from './faults/disks.ts';
+import type { FaultKind } from './faults/fault.ts';
+import { Preload } from './faults/preload.ts';
+import { NamespaceNetwork } from './network/namespace-network.ts';
+import type { Network } from './network/network.ts';
+import { ProxyNetwork } from './network/proxy-network.ts';
 
 /** The other nodes share the disk of somebody's machine: how full it is says nothing about them. */
 const SHARED_DISK_FLAGS = [

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { startMemoryNode } from '../../src/node/server/memory-node-suite.ts';
+import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { mkv } from '../process/local-cluster.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { Relay, type RelayOptions } from './relay.ts';

@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { connect } from '../../src/client/connect.ts';
-import { startMemoryNode } from '../../src/node/server/memory-node-suite.ts';
+import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { findFreePorts } from '../process/free-ports.ts';
 
 const run = promisify(execFile);

@@ -7,7 +7,7 @@ import { Client } from '../../src/client/client.ts';
 import type { Dial } from '../../src/client/ports.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { NodeCluster } from '../node/node-cluster.ts';
-import { SimulatedClock } from '../sim/simulated-clock.ts';
+import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 
 const CALLERS = 20;
 const CALM_MS = 100;

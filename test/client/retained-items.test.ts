@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, type Item } from '../../src/client/connect.ts';
-import { startMemoryNode } from '../../src/node/server/memory-node-suite.ts';
+import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 
 async function collect(scan: AsyncIterable<Item>): Promise<Item[]> {
   const items: Item[] = [];

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { VolumeClaim } from '../../src/operator/kube/objects.ts';
-import { plan } from '../../src/operator/plan.ts';
-import { claimFor, clusterOf, worldOf } from '../../src/operator/world-suite.ts';
+import { plan } from '../../src/operator/plan/plan.ts';
+import { claimFor, clusterOf, worldOf } from '../../src/operator/testing/test-world.ts';
 import { ApiServer, type Call } from './api-server.ts';
 import { findProgram } from './programs.ts';
 

@@ -15,7 +15,7 @@ import { saveEvidence } from './evidence.ts';
 import { type EndToEndOptions, HELP, readOptions } from './options.ts';
 import { buildPreviousImage } from './previous-release.ts';
 import { say, step } from './progress.ts';
-import { fileOf } from './promises.ts';
+import { fileOf } from './scenarios.ts';
 import { type Session, sessionVariable } from './session.ts';
 import { findPlace, prepare } from './set-up.ts';
 

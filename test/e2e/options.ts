@@ -2,7 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { orUsageError, UsageError } from '../usage-error.ts';
-import { CORE, PROMISE_NAMES, PROMISES, type PromiseName } from './promises.ts';
+import { CORE, PROMISE_NAMES, PROMISES, type PromiseName } from './scenarios.ts';
 
 export interface EndToEndOptions {
   readonly promises: readonly PromiseName[];

@@ -3,7 +3,7 @@
 // where it hurts.
 
 import fc from 'fast-check';
-import type { MessageCodec } from '../../src/wire/message-codec.ts';
+import type { MessageCodec } from '../../src/wire/protobuf/message-codec.ts';
 import { mutatedBytes } from './mutations.ts';
 
 const CHANGES_MAX = 3;

@@ -9,16 +9,16 @@ const IMPORT = /^import (?:\{([^}]*)\}|\* as (\w+)) from '([^']+)';/gm;
 
 /** Parts of others that are there, and two that take or make readers instead of input. */
 const REACHED_THROUGH_OTHERS: readonly string[] = [
-  'src/cli/api.ts decode',
+  'src/cli/http/api.ts decode',
   'src/cli/command-context.ts parseWhole',
   'src/kernel/json-reader.ts parseObject',
   'src/node/server/routes/http-errors.ts parserErrorResponse',
   'src/node/shard/model/shard-meta-codec.ts decodeShardMeta',
-  'src/wire/grpc.ts fromServiceError',
-  'src/wire/kv-codec.ts fromBatchWrite',
-  'src/wire/shard-codec.ts fromEpoch',
-  'src/wire/shard-codec.ts fromReplica',
-  'src/wire/shard-codec.ts fromShard',
+  'src/wire/grpc/grpc.ts fromServiceError',
+  'src/wire/protobuf/kv-codec.ts fromBatchWrite',
+  'src/wire/protobuf/shard-codec.ts fromEpoch',
+  'src/wire/protobuf/shard-codec.ts fromReplica',
+  'src/wire/protobuf/shard-codec.ts fromShard',
 ];
 
 test('every function that decodes is fuzzed', async () => {

@@ -5,7 +5,7 @@ import type {
   ExchangeRequestInit,
   ExchangeResponseInit,
 } from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link } from '../../src/wire/link.ts';
+import type { Link } from '../../src/wire/streams/link.ts';
 
 /** What is sent in the place of each frame. */
 export interface Taps {

@@ -6,8 +6,8 @@ import { SeededRandom } from '../../src/kernel/random.ts';
 import { AddressBook } from '../../src/node/cluster/address-book.ts';
 import { Introductions } from '../../src/node/identity/introductions.ts';
 import { OwnIdentity } from '../../src/node/identity/own-identity.ts';
-import { Scheduler } from '../sim/scheduler.ts';
-import { SimulatedClock } from '../sim/simulated-clock.ts';
+import { Scheduler } from '../sim/world/scheduler.ts';
+import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 
 type Member = 'remembers' | 'knows better' | 'refuses' | 'silent';
 

@@ -14,12 +14,12 @@ import { build, type Node } from '../../src/node/node.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
 import type { ClusterView, StoreView } from '../../src/node/routing/services.ts';
 import { lossRecord } from '../../src/node/storage/loss-record.ts';
-import { MemoryEngine, MemoryState } from '../../src/node/storage/memory-engine.ts';
-import { MemoryNetwork } from '../../src/node/transport/memory/memory-wire.ts';
+import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
 import { NodeTransport } from '../../src/node/transport/node-transport.ts';
+import { MemoryNetwork } from '../../src/node/transport/testing/memory-wire.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
-import { Scheduler } from '../sim/scheduler.ts';
-import { SimulatedClock } from '../sim/simulated-clock.ts';
+import { Scheduler } from '../sim/world/scheduler.ts';
+import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { FaultyDisk, type WriteFate } from '../store/faulty-disk.ts';
 
 const CAPACITY_BYTES = 400 * 2 ** 20;

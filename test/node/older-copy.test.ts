@@ -4,8 +4,8 @@ import { NO_FACTS } from '../../src/kernel/membership.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { decodeIdent } from '../../src/node/identity/ident.ts';
 import { OwnIdentity } from '../../src/node/identity/own-identity.ts';
-import { Scheduler } from '../sim/scheduler.ts';
-import { SimulatedClock } from '../sim/simulated-clock.ts';
+import { Scheduler } from '../sim/world/scheduler.ts';
+import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 const STARTS = 25;

@@ -10,8 +10,8 @@ import {
   waitUntilMayVote,
 } from '../../src/node/identity/prophet-start.ts';
 import type { PeerRequestInit, PeerResponse } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
-import { Scheduler } from '../sim/scheduler.ts';
-import { SimulatedClock } from '../sim/simulated-clock.ts';
+import { Scheduler } from '../sim/world/scheduler.ts';
+import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 
 type History = 'none' | 'some' | 'away';
 

@@ -1,9 +1,9 @@
-// The examples of docs/client.md as one program, with what it must print: that is what its comments
-// say.
+// The examples of docs/develop/client.md as one program, with what it must print: that is what its
+// comments say.
 
 import { readFile } from 'node:fs/promises';
 
-const GUIDE = new URL('../../docs/client.md', import.meta.url);
+const GUIDE = new URL('../../docs/develop/client.md', import.meta.url);
 
 export interface Guide {
   readonly program: string;

@@ -111,7 +111,7 @@ describe('The packed package', () => {
     const wanted = /^(?:bin|dist)\/.*\.js$|^dist\/(?:commonjs\/)?(?:client|kernel)\/[^/]*\.d\.ts$/;
     assert.ok(code.length > 0);
     assert.deepEqual(
-      code.filter((path) => !wanted.test(path) || /\.test\.|-suite\./.test(path)),
+      code.filter((path) => !wanted.test(path) || /\.test\.|\/testing\//.test(path)),
       [],
     );
   });

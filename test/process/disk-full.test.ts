@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, describe, test } from 'node:test';
 import { diskSpaceOf } from '../../src/node/disk/disk-space.ts';
 import { listNumbered } from '../../src/node/storage/files.ts';
-import { fill, free, mountSmallDisk, unmountSmallDisk } from '../chaos/disks.ts';
+import { fill, free, mountSmallDisk, unmountSmallDisk } from '../chaos/faults/disks.ts';
 import { call, type Reply } from './http-calls.ts';
 import { mkv } from './local-cluster.ts';
 import { PlainNodes } from './plain-nodes.ts';

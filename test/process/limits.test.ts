@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, type TestContext, test } from 'node:test';
-import { readPeakBytes, resetPeakBytes } from '../../scripts/process-usage.ts';
+import { readPeakBytes, resetPeakBytes } from '../../bench/process-usage.ts';
 import { connect } from '../../src/client/connect.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';

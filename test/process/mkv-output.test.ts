@@ -9,7 +9,7 @@ import { connect } from '../../src/client/connect.ts';
 import {
   type MemoryNodeOptions,
   startMemoryNode,
-} from '../../src/node/server/memory-node-suite.ts';
+} from '../../src/node/server/testing/memory-node.ts';
 import { headerLine } from '../../src/verify/history-file.ts';
 import { FaultyKv } from '../verify/faulty-kv.ts';
 import { closedPipe, LINUX_ONLY } from './broken-outputs.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { enableCompileCache } from 'node:module';
-import type { ListedMember } from '../../src/cli/listed-members.ts';
-import { type Result, runMkv } from '../../src/cli/mkv-suite.ts';
+import type { ListedMember } from '../../src/cli/http/listed-members.ts';
+import { type Result, runMkv } from '../../src/cli/testing/run-mkv.ts';
 import type { StartOptions } from './started-processes.ts';
 import { until } from './until.ts';
 

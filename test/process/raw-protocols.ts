@@ -7,13 +7,13 @@ import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { view } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { decodeError } from '../../src/wire/error-codec.ts';
 import { type OperateResponse, Operations } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
-import { toMethodDefinition } from '../../src/wire/grpc.ts';
-import { dialDuplex } from '../../src/wire/grpc-streams.ts';
-import { DEAF, type Link, type LinkEvents } from '../../src/wire/link.ts';
-import { ERROR_TRAILER } from '../../src/wire/status.ts';
-import { dialTcp, toStreamMethod } from '../../src/wire/tcp-streams.ts';
+import { toMethodDefinition } from '../../src/wire/grpc/grpc.ts';
+import { dialDuplex } from '../../src/wire/grpc/grpc-streams.ts';
+import { decodeError } from '../../src/wire/protobuf/error-codec.ts';
+import { ERROR_TRAILER } from '../../src/wire/protobuf/status.ts';
+import { DEAF, type Link, type LinkEvents } from '../../src/wire/streams/link.ts';
+import { dialTcp, toStreamMethod } from '../../src/wire/tcp/tcp-streams.ts';
 
 /** A length-delimited protobuf field with a number below 16. */
 export function field(number: number, ...parts: readonly Uint8Array[]): Buffer {

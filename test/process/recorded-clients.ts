@@ -4,8 +4,8 @@
 import { performance } from 'node:perf_hooks';
 import { must } from '../../src/kernel/assert.ts';
 import { between, fork, type Random } from '../../src/kernel/random.ts';
-import { drawAction } from '../../src/verify/drawn-actions.ts';
 import { History, type Result } from '../../src/verify/history.ts';
+import { drawAction } from '../../src/verify/random-actions.ts';
 import { performCall } from './recorded-call.ts';
 import { pause } from './until.ts';
 

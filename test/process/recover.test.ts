@@ -1,5 +1,5 @@
 // Two of four disks are lost for good, and with them the majority of Prophet and of most shards.
-// What is left is recovered as docs/recovery.md says; then the old disks come back.
+// What is left is recovered as docs/operate/recovery.md says; then the old disks come back.
 
 import assert from 'node:assert/strict';
 import { rename, rm } from 'node:fs/promises';

@@ -15,7 +15,7 @@ import { GrpcKv } from '../../src/node/server/grpc/grpc-kv.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { SharedPort } from '../../src/node/server/shared-port.ts';
 import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
-import { DEAF } from '../../src/wire/link.ts';
+import { DEAF } from '../../src/wire/streams/link.ts';
 
 export interface StaleProxy {
   readonly url: string;

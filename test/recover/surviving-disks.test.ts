@@ -14,10 +14,10 @@ import { collectReport } from '../../src/recover/collect.ts';
 import type { NodeReport } from '../../src/recover/node-report.ts';
 import { makePlan, type Plan } from '../../src/recover/plan.ts';
 import { EVERY_RUN } from '../sim/cluster-run.ts';
-import { drawSettings, makeRealNode } from '../sim/real-node.ts';
-import { SimulatedClock } from '../sim/simulated-clock.ts';
 import { simulate } from '../sim/simulation.ts';
-import { FIVE } from '../sim/topologies.ts';
+import { drawSettings, makeRealNode } from '../sim/world/real-node.ts';
+import { SimulatedClock } from '../sim/world/simulated-clock.ts';
+import { FIVE } from '../sim/world/topologies.ts';
 import { AppliedKeys } from './applied-keys.ts';
 import { restart } from './restarted-cluster.ts';
 

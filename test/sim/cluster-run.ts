@@ -2,13 +2,15 @@
 // so that a seed means the same run everywhere.
 
 import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import type { Deployment } from './deployment.ts';
-import { inspectDisks } from './disk-inspection.ts';
-import { maySpareDisk, maySpareRecords } from './disk-losses.ts';
-import type { MayLose } from './fault-injector.ts';
-import type { FaultKind, PlannedFault } from './faults.ts';
-import { drawBatchPercent, drawLoad, drawRestMs } from './load.ts';
-import { maySpareMember, maySpareProphetRecords } from './member-losses.ts';
+import { drawBatchPercent, drawLoad, drawRestMs } from './clients/load.ts';
+import { maySpareDisk, maySpareRecords } from './faults/disk-losses.ts';
+import type { MayLose } from './faults/fault-injector.ts';
+import type { FaultKind, PlannedFault } from './faults/faults.ts';
+import { maySpareMember, maySpareProphetRecords } from './faults/member-losses.ts';
+import { type DrawnRun, type Reduction, reducePlan, reduceRun } from './faults/reduction.ts';
+import { inspectDisks } from './invariants/disk-inspection.ts';
+import { type SimulationReport, simulate } from './simulation.ts';
+import type { Deployment } from './world/deployment.ts';
 import {
   drawQuietTicks,
   drawSettings,
@@ -16,10 +18,8 @@ import {
   MAX_REPLICAS,
   makeRealNode,
   USUAL_SETTINGS,
-} from './real-node.ts';
-import { type DrawnRun, type Reduction, reducePlan, reduceRun } from './reduction.ts';
-import { type SimulationReport, simulate } from './simulation.ts';
-import { FIVE, FOUR, PROPHETS, SIX, THREE } from './topologies.ts';
+} from './world/real-node.ts';
+import { FIVE, FOUR, PROPHETS, SIX, THREE } from './world/topologies.ts';
 
 const FAULTS_MS = 20_000;
 /** Long enough for replicas to be made anew among faults, and for another loss after that. */

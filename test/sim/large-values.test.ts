@@ -7,10 +7,10 @@ import { must } from '../../src/kernel/assert.ts';
 import type { WriteResult } from '../../src/kernel/kv-types.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
-import { CALM_NETWORK, NOTHING_LOST } from './fault-plan.ts';
-import { makeRealNode, USUAL_SETTINGS } from './real-node.ts';
-import { Scheduler } from './scheduler.ts';
-import { World } from './world.ts';
+import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';
+import { makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
+import { Scheduler } from './world/scheduler.ts';
+import { World } from './world/world.ts';
 
 const NAMES = ['one', 'two', 'three'];
 const VALUE_BYTES = 3 * 2 ** 20;

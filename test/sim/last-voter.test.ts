@@ -6,10 +6,10 @@ import { test } from 'node:test';
 import { sleep } from '../../src/kernel/clock.ts';
 import { PROPHET_SHARD } from '../../src/kernel/ids.ts';
 import { readMeta } from '../../src/node/shard/shard-records.ts';
-import { once, runScene } from './scene.ts';
-import { SimulatedClock } from './simulated-clock.ts';
+import { once, runScene } from './scenario.ts';
 import type { RunSeen } from './simulation.ts';
-import { PROPHETS } from './topologies.ts';
+import { SimulatedClock } from './world/simulated-clock.ts';
+import { PROPHETS } from './world/topologies.ts';
 
 const SLOW_FROM_MS = 6_000;
 

@@ -8,10 +8,10 @@ import { search } from './command-line/search.ts';
 import { runSeed, type SeedFailure } from './command-line/seed-outcome.ts';
 import { type ShrinkOptions, shrink } from './command-line/shrink.ts';
 import { Totals } from './command-line/totals.ts';
+import type { Reduction } from './faults/reduction.ts';
 import { describeCatches } from './mutants/catches.ts';
 import { huntAll } from './mutants/hunt.ts';
 import type { Mutant } from './mutants/mutant.ts';
-import type { Reduction } from './reduction.ts';
 
 const WRONG_OPTION = 2;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SimulationFailure, type SimulationOptions, simulate } from './simulation.ts';
-import { type ToyFault, toyNode } from './toy-node.ts';
+import { type ToyFault, toyNode } from './world/toy-node.ts';
 
 const SEEDS = 10;
 

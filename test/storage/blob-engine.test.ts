@@ -8,11 +8,11 @@ import { chance, drawBytes, type Random, SeededRandom } from '../../src/kernel/r
 import { BlobEngine } from '../../src/node/storage/blob-engine/blob-engine.ts';
 import { CorruptRecordError, openRecord, sealRecord } from '../../src/node/storage/checksum.ts';
 import type { Engine, ScanOptions, WriteOperation } from '../../src/node/storage/engine.ts';
-import { engineSuite } from '../../src/node/storage/engine-suite.ts';
 import { blobListKey, blobUsageKey, dataKey, identKey } from '../../src/node/storage/keys.ts';
-import { MemoryEngine, MemoryState } from '../../src/node/storage/memory-engine.ts';
-import { bytesIn, SimulatedBlobFiles } from '../sim/simulated-blob-files.ts';
-import type { FileContents, LateWrite } from '../sim/simulated-files.ts';
+import { engineSuite } from '../../src/node/storage/testing/engine-suite.ts';
+import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
+import { bytesIn, SimulatedBlobFiles } from '../sim/world/simulated-blob-files.ts';
+import type { FileContents, LateWrite } from '../sim/world/simulated-files.ts';
 
 const LIMITS = { valueBytesMin: 50, fileBytes: 2_000, garbageBytes: 1_000_000 };
 const ALL = { start: EMPTY, end: EMPTY, limit: 10_000, bytesMax: 1e9 };

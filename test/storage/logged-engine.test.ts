@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { letOthersGoOn, SystemClock } from '../../src/kernel/clock.ts';
 import { type Random, SeededRandom } from '../../src/kernel/random.ts';
 import type { Survives, WriteOperation } from '../../src/node/storage/engine.ts';
-import { engineSuite } from '../../src/node/storage/engine-suite.ts';
 import { dataKey, logKey, probeKey } from '../../src/node/storage/keys.ts';
 import { LoggedEngine } from '../../src/node/storage/logged-engine/logged-engine.ts';
-import { MemoryEngine, MemoryState } from '../../src/node/storage/memory-engine.ts';
+import { engineSuite } from '../../src/node/storage/testing/engine-suite.ts';
+import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
 import { HandClock } from '../operator/hand-clock.ts';
 import { PowerlessFiles } from './powerless-files.ts';
 

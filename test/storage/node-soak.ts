@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { SeededRandom } from '../../src/kernel/random.ts';
-import { BulkKeys } from '../chaos/bulk-keys.ts';
-import { readBorders } from '../chaos/table-borders.ts';
+import { BulkKeys } from '../chaos/load/bulk-keys.ts';
+import { readBorders } from '../chaos/load/table-borders.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { pause } from '../process/until.ts';
 

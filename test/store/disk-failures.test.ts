@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { AddressBook } from '../../src/node/cluster/address-book.ts';
 import { MemberDisks, probeOwnGroup } from '../../src/node/identity/member-disks.ts';
-import { MemoryEngine } from '../../src/node/storage/memory-engine.ts';
+import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { envelope, shardMeta } from './hand-made.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 

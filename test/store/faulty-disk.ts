@@ -3,8 +3,8 @@
 
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { readFailure } from '../../src/node/storage/engine-errors.ts';
-import { MemoryEngine, type MemoryState } from '../../src/node/storage/memory-engine.ts';
-import type { SimulatedClock } from '../sim/simulated-clock.ts';
+import { MemoryEngine, type MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
+import type { SimulatedClock } from '../sim/world/simulated-clock.ts';
 
 /**
  * `hang` ends with `release`. The two crashes end the process: without the write, or right behind

@@ -15,12 +15,12 @@ import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../src/node/shard/model/state-ranges.ts';
 import { logRange, stagingsRange } from '../../src/node/storage/keys.ts';
 import { lossRecord } from '../../src/node/storage/loss-record.ts';
-import { MemoryEngine, MemoryState } from '../../src/node/storage/memory-engine.ts';
+import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
 import type { LocalShard } from '../../src/node/store/local-store.ts';
 import { Store } from '../../src/node/store/store.ts';
 import type { Envelope } from '../../src/node/transport/transport.ts';
-import { Scheduler } from '../sim/scheduler.ts';
-import { SimulatedClock } from '../sim/simulated-clock.ts';
+import { Scheduler } from '../sim/world/scheduler.ts';
+import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { FaultyDisk, type WriteFate } from './faulty-disk.ts';
 import { SnapshotLines } from './snapshot-lines.ts';
 

@@ -18,7 +18,7 @@ import type {
   KvService,
   PutRequest,
 } from '../../src/node/routing/services.ts';
-import type { MemoryKv } from '../../src/node/server/memory-services-suite.ts';
+import type { MemoryKv } from '../../src/node/server/testing/memory-services.ts';
 
 export const BUGS = [
   'a stale read',

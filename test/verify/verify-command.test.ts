@@ -12,8 +12,8 @@ import { SeededRandom } from '../../src/kernel/random.ts';
 import {
   type MemoryNodeOptions,
   startMemoryNode,
-} from '../../src/node/server/memory-node-suite.ts';
-import { MemoryAdmin, type MemoryKv } from '../../src/node/server/memory-services-suite.ts';
+} from '../../src/node/server/testing/memory-node.ts';
+import { MemoryAdmin, type MemoryKv } from '../../src/node/server/testing/memory-services.ts';
 import { BUGS, FaultyKv } from './faulty-kv.ts';
 
 let directory = '';

@@ -7,7 +7,6 @@ import { open, readFile, rename } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { must } from '../../kernel/assert.ts';
-import { textOf } from '../../kernel/file-text.ts';
 import {
   booleanIn,
   type JsonObject,
@@ -17,6 +16,7 @@ import {
   stringIn,
 } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
+import { textOf } from '../file-text.ts';
 
 const FORMAT = 1;
 const PEER_PORT_OFFSET = 1_000;

@@ -11,8 +11,8 @@ import {
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { listenForInterrupts } from '../interrupts.ts';
+import { formatTable } from '../output/table.ts';
 import { NODE_PROGRAM } from '../programs.ts';
-import { formatTable } from '../table.ts';
 import { NODES_MAX, readCluster } from './cluster-file.ts';
 import { askControl } from './control-channel.ts';
 import { type ControlCommand, describeNode } from './control-requests.ts';

@@ -15,7 +15,7 @@ import {
   logFileOf,
   resetDirectory,
 } from './directory.ts';
-import { lastWords, logSize } from './last-words.ts';
+import { lastWords, logSize } from './exit-message.ts';
 import { checkPorts } from './ports.ts';
 
 let directory = '';

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { isObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../output/terminal.ts';
 import { planCluster, readCluster, writeCluster } from './cluster-file.ts';
 import { askControl } from './control-channel.ts';
 import { runLocal } from './local-run.ts';
@@ -390,7 +390,7 @@ test('a node that a recovery left behind is not taken for a drained one, and kee
   const { notes, ready, ended, interrupt } = await run();
   const start = (fresh: boolean): Promise<unknown> =>
     askControl(path, { command: 'start', nodes: ['node1'], fresh });
-  const why = /node1 was left behind.*is kept.*docs\/recovery\.md/;
+  const why = /node1 was left behind.*is kept.*docs\/operate\/recovery\.md/;
   try {
     assert.match(await ready, /node1 .* data +left behind\n/);
     assert.ok(notes.some((note) => why.test(note)));

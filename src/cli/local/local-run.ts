@@ -4,7 +4,7 @@
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../output/terminal.ts';
 import {
   type ClusterWish,
   clusterFileOf,

@@ -2,7 +2,7 @@
 // ends.
 
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
-import { formatTable } from '../table.ts';
+import { formatTable } from '../output/table.ts';
 import { CLUSTER_DEFAULTS, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
 import { DEFAULT_DIRECTORY, dataDirectoryOf } from './directory.ts';
 import {
@@ -109,7 +109,7 @@ export function leftBehindText(directory: string, name: string): string {
   const data = dataDirectoryOf(directory, name);
   return (
     `${name} was left behind: the cluster, or its store, has gone on without its data, as after a recovery or on a copy. ` +
-    `What is in ${data} is kept, as it may be the last copy: see docs/recovery.md, or move it away`
+    `What is in ${data} is kept, as it may be the last copy: see docs/operate/recovery.md, or move it away`
   );
 }
 

@@ -5,12 +5,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import module from 'node:module';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
-import { RUNTIME_FLAGS } from '../../kernel/runtime-flags.ts';
 import { CliError } from '../exit-codes.ts';
 import { PROGRAM_FLAGS } from '../programs.ts';
+import { RUNTIME_FLAGS } from '../runtime-flags.ts';
 import { isFounder, type LocalCluster, type LocalNode, reasonOf, rolesOf } from './cluster-file.ts';
 import { dataDirectoryOf, logFileOf } from './directory.ts';
-import { lastWords, logSize } from './last-words.ts';
+import { lastWords, logSize } from './exit-message.ts';
 import { LOCAL_HOST } from './ports.ts';
 
 const MAX_REPLICAS = 3;

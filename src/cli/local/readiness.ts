@@ -3,7 +3,7 @@
 
 import { isObject } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
-import { exchange } from '../http-exchange.ts';
+import { exchange } from '../http/http-exchange.ts';
 import type { LocalNode } from './cluster-file.ts';
 import { LOCAL_HOST } from './ports.ts';
 

@@ -8,9 +8,9 @@ import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import { stringIn } from '../../kernel/json-reader.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { CheckedNode, NodeSource } from '../../verify/checked-node.ts';
-import { Api, decode } from '../api.ts';
 import { CliError } from '../exit-codes.ts';
-import { HttpCaller } from '../http-caller.ts';
+import { Api, decode } from '../http/api.ts';
+import { HttpCaller } from '../http/http-caller.ts';
 import { ClientNode, nameOf } from './client-node.ts';
 
 const NODES_MAX = 64;

@@ -9,7 +9,7 @@ import { Availability } from '../../verify/availability.ts';
 import { type CheckRunResult, checkRun } from '../../verify/check-run.ts';
 import { Counters } from '../../verify/workload-client.ts';
 import type { Interrupts } from '../interrupts.ts';
-import type { Terminal } from '../terminal.ts';
+import type { Terminal } from '../output/terminal.ts';
 import { HistoryOutput } from './history-output.ts';
 import { KeyRemoval } from './key-removal.ts';
 import { LiveNodes, type NodeCounts } from './live-nodes.ts';

@@ -3,12 +3,12 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { FileText } from '../../kernel/file-text.ts';
 import { Availability, type AvailabilitySummary, type Fate } from '../../verify/availability.ts';
 import type { Operation } from '../../verify/history.ts';
 import { HistoryReader } from '../../verify/history-file.ts';
 import { checkLinearizable } from '../../verify/linearizable.ts';
 import { CliError } from '../exit-codes.ts';
+import { FileText } from '../file-text.ts';
 import { reasonOf } from '../local/cluster-file.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 

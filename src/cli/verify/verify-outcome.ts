@@ -6,7 +6,7 @@ import type { Operation } from '../../verify/history.ts';
 import type { Verdict } from '../../verify/linearizable.ts';
 import { reportPage } from '../../verify/report/report-page.ts';
 import { CliError } from '../exit-codes.ts';
-import { formatTable } from '../table.ts';
+import { formatTable } from '../output/table.ts';
 
 export interface VerifyOutcome {
   readonly verdict: Verdict;

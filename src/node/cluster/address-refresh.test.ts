@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import type { StoreStatus } from '../prophet/protocol.ts';
-import { descriptorOf, TestCluster } from '../routing/cluster-suite.ts';
+import { descriptorOf, TestCluster } from '../routing/testing/test-cluster.ts';
 import { AddressBook } from './address-book.ts';
 import { AddressRefresh } from './address-refresh.ts';
 

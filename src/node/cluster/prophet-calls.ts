@@ -4,8 +4,8 @@
 
 import { MatrixError } from '../../kernel/errors.ts';
 import type { PeerRequest, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import type { PeerAnswer, PeerQuestion } from '../../wire/peer-messages.ts';
-import { checkedId } from '../../wire/shard-codec.ts';
+import type { PeerAnswer, PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
+import { checkedId } from '../../wire/protobuf/shard-codec.ts';
 import type * as protocol from '../prophet/protocol.ts';
 import * as codec from './prophet-codec.ts';
 

@@ -4,13 +4,13 @@
 // Invariant: the terms of the answers handed out never fall. What an older leader says, who does
 // not know yet that it was replaced, is dropped.
 
-import type { Attempt } from '../../kernel/attempt.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ReplicaId } from '../../kernel/ids.ts';
 import type { Random } from '../../kernel/random.ts';
-import { Retry, type RetryLimits } from '../../kernel/retry.ts';
-import { fromErrorMessage } from '../../wire/error-codec.ts';
+import type { Attempt } from '../../retry/attempt.ts';
+import { Retry, type RetryLimits } from '../../retry/retry.ts';
+import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import type { Transport } from '../transport/transport.ts';
 import type { AddressBook } from './address-book.ts';
 import { type ProphetCall, type ProphetService, serviceThrough } from './prophet-calls.ts';

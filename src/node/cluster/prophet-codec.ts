@@ -31,8 +31,8 @@ import type {
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { DiskLevel as WireLevel } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { Shard } from '../../wire/gen/matrixkv/v1/shard_pb.ts';
-import { fromMembership } from '../../wire/membership-codec.ts';
-import { checkedId, fromEpoch, fromShard, toShard } from '../../wire/shard-codec.ts';
+import { fromMembership } from '../../wire/protobuf/membership-codec.ts';
+import { checkedId, fromEpoch, fromShard, toShard } from '../../wire/protobuf/shard-codec.ts';
 import type {
   ChangeMemberRequest,
   ClusterResponse,

@@ -5,7 +5,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { Start } from '../../kernel/incarnation.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import type * as protocol from '../prophet/protocol.ts';
-import { descriptorOf, TestCluster } from '../routing/cluster-suite.ts';
+import { descriptorOf, TestCluster } from '../routing/testing/test-cluster.ts';
 import { AddressBook } from './address-book.ts';
 import type { ProphetService } from './prophet-calls.ts';
 import { type LinkIdentity, ProphetLink, type StoreNews } from './prophet-link.ts';

@@ -7,7 +7,6 @@
 // believes to be ends the process (ADR 0008).
 
 import { AssertionError } from '../../kernel/assert.ts';
-import { nextBackoffMs } from '../../kernel/backoff.ts';
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
 import type { DiskLevel } from '../../kernel/disk-level.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
@@ -15,6 +14,7 @@ import type { ShardId, StoreId } from '../../kernel/ids.ts';
 import type { Start } from '../../kernel/incarnation.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
+import { nextBackoffMs } from '../../retry/backoff.ts';
 import type {
   DamagedReplica,
   RegisterStoreResponse,

@@ -136,7 +136,7 @@ const EXITS: Readonly<Record<ExitCode, string>> = {
   [NODE_EXIT_CODES.storeRemoved]:
     'its store was drained and removed for good: only an empty data directory helps',
   [NODE_EXIT_CODES.leftBehind]:
-    'the cluster, or its store, has gone on without this data directory (docs/recovery.md)',
+    'the cluster, or its store, has gone on without this data directory (docs/operate/recovery.md)',
   [NODE_EXIT_CODES.foreign]: 'the data directory belongs to another cluster or node',
   [NODE_EXIT_CODES.forgottenMember]:
     'a member of Prophet that took part before has lost its data directory',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Scheduler } from '../../../test/sim/scheduler.ts';
-import { SimulatedClock } from '../../../test/sim/simulated-clock.ts';
+import { Scheduler } from '../../../test/sim/world/scheduler.ts';
+import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { DEFAULT_DISK_THRESHOLDS as thresholds } from '../../kernel/disk-level.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import { type Ballast, DiskWatch, makeRoomToOpen } from './disk-watch.ts';

@@ -6,7 +6,7 @@ import { SeededRandom } from '../../kernel/random.ts';
 import { CorruptRecordError, openRecord, sealRecord } from '../storage/checksum.ts';
 import { identKey } from '../storage/keys.ts';
 import { lossRecord } from '../storage/loss-record.ts';
-import { MemoryEngine, MemoryState } from '../storage/memory-engine.ts';
+import { MemoryEngine, MemoryState } from '../storage/testing/memory-engine.ts';
 import { decodeIdent, encodeIdent, openIdent } from './ident.ts';
 
 function owner(seed = 1, names: { clusterId?: string; name?: string } = {}) {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../kernel/bytes.ts';
 import type { Start } from '../../kernel/incarnation.ts';
 import { memberDiskKey } from '../storage/keys.ts';
-import { MemoryEngine } from '../storage/memory-engine.ts';
+import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { MemberDisks } from './member-disks.ts';
 import type { MemberIdentity } from './member-history.ts';
 

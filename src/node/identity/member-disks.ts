@@ -15,7 +15,7 @@ import type {
   PeerResponseInit,
   ProbeReplicaRequest,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import { toShard } from '../../wire/shard-codec.ts';
+import { toShard } from '../../wire/protobuf/shard-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { VersionReport } from '../prophet/members/local-member.ts';
 import { FIRST_ENTRY } from '../shard/split.ts';

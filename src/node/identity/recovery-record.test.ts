@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryEngine } from '../storage/memory-engine.ts';
+import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { checkProphetMembers, putRecovery, readRecovery } from './recovery-record.ts';
 
 test('the record of a recovery is read as it was written, and tells who is Prophet', async () => {

@@ -3,12 +3,12 @@ import { describe, test } from 'node:test';
 import { AssertionError } from '../../kernel/assert.ts';
 import { utf8 } from '../../kernel/bytes.ts';
 import type { Precondition } from '../../kernel/kv-types.ts';
-import { fromErrorMessage } from '../../wire/error-codec.ts';
 import { PeerRequest, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import type { PeerQuestion } from '../../wire/peer-messages.ts';
+import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
+import type { PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
 import { AddressBook } from '../cluster/address-book.ts';
-import { TestCluster } from '../routing/cluster-suite.ts';
 import { writeCall } from '../routing/shard-call.ts';
+import { TestCluster } from '../routing/testing/test-cluster.ts';
 import { createCallHandler } from './peer-handlers.ts';
 
 const SESSION = { clientId: new Uint8Array(16).fill(1), sequence: 2, acknowledgedBelow: 1 };

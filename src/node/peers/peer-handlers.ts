@@ -5,7 +5,6 @@
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { toErrorMessage } from '../../wire/error-codec.ts';
 import type {
   PeerRequest,
   PeerResponseInit,
@@ -14,22 +13,23 @@ import type {
   ShardResponseInit,
   TransferLeaderRequest,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
+import { toErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import {
   checkedScan,
   fromBatchRequest,
   fromPutRequest,
   fromSession,
   fromWriteRequest,
-} from '../../wire/kv-codec.ts';
-import type { PeerAnswer } from '../../wire/peer-messages.ts';
-import { KEY_BYTES_CEILING, toShard } from '../../wire/shard-codec.ts';
+} from '../../wire/protobuf/kv-codec.ts';
+import type { PeerAnswer } from '../../wire/protobuf/peer-messages.ts';
+import { KEY_BYTES_CEILING, toShard } from '../../wire/protobuf/shard-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import { answerProphetCall, type ProphetService } from '../cluster/prophet-calls.ts';
+import { answerReplicaHash } from '../maintenance/hash-calls.ts';
 import { transferLocally } from '../routing/leader-transfer.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { LocalStore } from '../store/local-store.ts';
 import type { IncomingCall, TransportHandlers } from '../transport/transport.ts';
-import { answerReplicaHash } from '../upkeep/hash-calls.ts';
 
 export interface PeerHandlersOptions {
   readonly localStore: () => LocalStore | undefined;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { reportOf, Setting } from './prophet-world-suite.ts';
+import { reportOf, Setting } from './testing/prophet-world.ts';
 
 /** Only what is not 0, without the prefix that all have. */
 function shown({ gauges }: Setting): Readonly<Record<string, number>> {

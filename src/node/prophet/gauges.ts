@@ -2,7 +2,7 @@
 // before shows zeros again, so that sums over all members are right.
 
 import type { Metrics } from '../../kernel/observer.ts';
-import { damagedOn } from './damage.ts';
+import { damagedOn } from './corrupt-replicas.ts';
 import type { ClusterInfo } from './view/cluster-view.ts';
 import { isWhole } from './view/quorum.ts';
 

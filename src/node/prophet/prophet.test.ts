@@ -8,8 +8,8 @@ import { SILENT } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { Prophet } from './prophet.ts';
 import { DEFAULT_PROPHET_CONFIG } from './prophet-config.ts';
-import { LATER, LOCAL, refusedWith, reportOf, Setting, settled } from './prophet-world-suite.ts';
 import type { StoreHeartbeatResponse } from './protocol.ts';
+import { LATER, LOCAL, refusedWith, reportOf, Setting, settled } from './testing/prophet-world.ts';
 
 /**
  * The only shard cut in two, and the routes as Prophet tells them: old or new, and the generation.

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SeededRandom } from '../../kernel/random.ts';
-import { World, worldOf } from './policies/scheduler-world-suite.ts';
-import { LATER, refusedWith, reportOf, Setting } from './prophet-world-suite.ts';
 import { judgeSafety, type SafetyQuestion } from './safety.ts';
+import { LATER, refusedWith, reportOf, Setting } from './testing/prophet-world.ts';
+import { World, worldOf } from './testing/scheduler-world.ts';
 
 const GIVEN_UP = { liveness: 'down', isReachable: false, isReplaced: true } as const;
 

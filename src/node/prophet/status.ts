@@ -1,9 +1,9 @@
 // Prophet's knowledge for people and tools: one line for each store, and the cluster in numbers.
 
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
-import { damagedOn, describeDamage } from './damage.ts';
+import { damagedOn, describeDamage } from './corrupt-replicas.ts';
 import type { Leadership } from './leadership.ts';
-import { describeBlockedDrain } from './policies/vacate.ts';
+import { describeBlockedDrain } from './policies/evict.ts';
 import type { ClusterResponse, MemberHealth, StoreDescriptor, StoreStatus } from './protocol.ts';
 import type { ProphetState } from './state/command-checks.ts';
 import type { StoreRecord } from './state/records.ts';

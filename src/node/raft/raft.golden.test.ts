@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { GoldenGroup } from './golden-suite.ts';
+import { GoldenGroup } from './testing/golden-runner.ts';
 
 const FOLDER = join(import.meta.dirname, 'testdata');
 const isRewriting = process.env['RAFT_REWRITE'] === '1';

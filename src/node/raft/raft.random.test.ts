@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RandomWorld } from './random-world-suite.ts';
+import { RandomWorld } from './testing/random-world.ts';
 
 const SEEDS = 200;
 const STEPS = 3000;

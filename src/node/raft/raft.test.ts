@@ -11,7 +11,7 @@ import type { RaftState } from './durable-state.ts';
 import { RaftStateError } from './durable-state.ts';
 import type { Entry, Message, Ready } from './messages.ts';
 import { Raft } from './raft.ts';
-import { DiskReplica, freshGroup, LIMITS, NOTHING } from './replica-suite.ts';
+import { DiskReplica, freshGroup, LIMITS, NOTHING } from './testing/test-replica.ts';
 
 function optionsOf(id: number): RaftOptions {
   return { id, random: new SeededRandom(id), electionTicks: 10, heartbeatTicks: 2, limits: LIMITS };

@@ -4,8 +4,8 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
 import { Admin } from './admin.ts';
-import { descriptorOf, TestCluster } from './cluster-suite.ts';
 import type { Health } from './services.ts';
+import { descriptorOf, TestCluster } from './testing/test-cluster.ts';
 
 class TestAdmin {
   readonly cluster = new TestCluster([1, 2, 3]);

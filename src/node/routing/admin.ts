@@ -6,7 +6,7 @@ import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
 import { isClaimed, type Member, resolveMembers } from '../../kernel/membership.ts';
-import { fromErrorMessage } from '../../wire/error-codec.ts';
+import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
 import type { MemberHealth, Route } from '../prophet/protocol.ts';

@@ -2,15 +2,15 @@
 // it leads, else with one call to another store. Any refusal either teaches something (a newer
 // route, a newer leader), or sends the operation to another replica, or makes it wait (lesson 10).
 
-import type { Attempt } from '../../kernel/attempt.ts';
+import { forgetOldest } from '../../collections/forget-oldest.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../../kernel/errors.ts';
-import { forgetOldest } from '../../kernel/forget-oldest.ts';
 import { NO_ID, type StoreId } from '../../kernel/ids.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
-import type { Retry, RetryPolicy } from '../../kernel/retry.ts';
-import { fromErrorMessage } from '../../wire/error-codec.ts';
+import type { Attempt } from '../../retry/attempt.ts';
+import type { Retry, RetryPolicy } from '../../retry/retry.ts';
+import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import { replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { LocalStore } from '../store/local-store.ts';

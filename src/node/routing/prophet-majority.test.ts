@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Scheduler } from '../../../test/sim/scheduler.ts';
-import { SimulatedClock } from '../../../test/sim/simulated-clock.ts';
+import { Scheduler } from '../../../test/sim/world/scheduler.ts';
+import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { sleep } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { AddressBook } from '../cluster/address-book.ts';

@@ -65,7 +65,7 @@ function noMajority({
     'UNAVAILABLE',
     `Prophet has no majority: of its ${total} members ${answering}, not ${missing.join(', ')}. ` +
       'Start the missing nodes (in a local cluster: `npx mkv local start`); ' +
-      'if their disks are gone, see docs/recovery.md',
+      'if their disks are gone, see docs/operate/recovery.md',
     { retry: 'elsewhere' },
   );
 }

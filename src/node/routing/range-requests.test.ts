@@ -3,8 +3,8 @@ import { describe, test } from 'node:test';
 import { EMPTY, type KeyRange, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { CountResult, ScanRequest, ScanResult } from '../../kernel/kv-types.ts';
-import { TestCluster } from './cluster-suite.ts';
 import type { Router } from './router.ts';
+import { TestCluster } from './testing/test-cluster.ts';
 
 const KEYS = Array.from({ length: 26 }, (_, index) => String.fromCharCode(97 + index));
 

@@ -10,10 +10,10 @@
 // does the generation fall while it stays covered, unless it is corrected; the term of a remembered
 // leader never falls.
 
+import { forgetOldest } from '../../collections/forget-oldest.ts';
+import { RangeList } from '../../collections/range-list.ts';
 import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
-import { forgetOldest } from '../../kernel/forget-oldest.ts';
 import { NO_ID, type ReplicaId, type ShardId, type StoreId, type Term } from '../../kernel/ids.ts';
-import { RangeList } from '../../kernel/range-list.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** The part of a shard's range for which nothing newer is known. */

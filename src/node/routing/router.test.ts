@@ -6,7 +6,7 @@ import type { KeyWrite, Place } from '../../kernel/kv-types.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import { AddressBook } from '../cluster/address-book.ts';
 import { Admission } from '../server/admission.ts';
-import { descriptorOf, TestCluster } from './cluster-suite.ts';
+import { descriptorOf, TestCluster } from './testing/test-cluster.ts';
 
 const KEY = utf8('key');
 const VALUE = utf8('value');

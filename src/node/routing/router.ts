@@ -19,9 +19,9 @@ import type {
 import type { Observer } from '../../kernel/observer.ts';
 import { promised } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
-import { Retry } from '../../kernel/retry.ts';
-import { SharedTimers } from '../../kernel/shared-timers.ts';
 import { type Attempts, type SessionStamp, WriteSession } from '../../kernel/write-session.ts';
+import { Retry } from '../../retry/retry.ts';
+import { SharedTimers } from '../../retry/shared-timers.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
 import type { LocalStore } from '../store/local-store.ts';

@@ -21,8 +21,8 @@ import {
   toBatchRequest,
   toDeleteRequest,
   toPutRequest,
-} from '../../wire/kv-codec.ts';
-import type { PeerQuestion } from '../../wire/peer-messages.ts';
+} from '../../wire/protobuf/kv-codec.ts';
+import type { PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
 import type { LocalStore } from '../store/local-store.ts';
 

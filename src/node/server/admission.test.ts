@@ -6,7 +6,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import { type Account, Admission } from './admission.ts';
 import { assertLimits, serverLimits } from './limits.ts';
-import { ManualClock } from './memory-services-suite.ts';
+import { ManualClock } from './testing/memory-services.ts';
 
 const isOverloaded = (error: unknown): boolean =>
   error instanceof MatrixError &&

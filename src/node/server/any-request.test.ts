@@ -3,7 +3,7 @@ import { Agent, METHODS, request } from 'node:http';
 import { after, test } from 'node:test';
 import fc from 'fast-check';
 import { ERROR_CODES } from '../../kernel/errors.ts';
-import { startTestServer } from './memory-services-suite.ts';
+import { startTestServer } from './testing/memory-services.ts';
 
 interface Sent {
   readonly method: string;

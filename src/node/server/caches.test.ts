@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
-import { routesOfServer, startTestServer } from './memory-services-suite.ts';
 import type { Route } from './routes/route.ts';
+import { routesOfServer, startTestServer } from './testing/memory-services.ts';
 
 /** What makes a route succeed, where it wants more than an id. */
 const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?: string }>> = {

@@ -5,8 +5,8 @@ import type { ValidateFunction } from 'ajv/dist/2020.js';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { parse } from 'yaml';
 import { ERROR_CODES, MatrixError } from '../../kernel/errors.ts';
-import type { TestServer } from './memory-services-suite.ts';
-import { routesOfServer, startTestServer } from './memory-services-suite.ts';
+import type { TestServer } from './testing/memory-services.ts';
+import { routesOfServer, startTestServer } from './testing/memory-services.ts';
 
 const METHODS = ['get', 'put', 'post', 'delete'];
 const DOCUMENT_ID = 'openapi.yaml';

@@ -7,11 +7,11 @@ import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';
 import { connect as connectClient } from '../../client/connect.ts';
-import { FRAMES_PREFACE } from '../../wire/first-bytes.ts';
 import { KV } from '../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toMethodDefinition } from '../../wire/grpc.ts';
-import { type MemoryNode, startMemoryNode } from './memory-node-suite.ts';
-import { ManualClock } from './memory-services-suite.ts';
+import { toMethodDefinition } from '../../wire/grpc/grpc.ts';
+import { FRAMES_PREFACE } from '../../wire/tcp/first-bytes.ts';
+import { type MemoryNode, startMemoryNode } from './testing/memory-node.ts';
+import { ManualClock } from './testing/memory-services.ts';
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 /** An empty SETTINGS frame: with it the greeting of an HTTP/2 client is whole. */

@@ -4,7 +4,7 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../../kernel/clock.ts';
-import { detectProtocol, type Protocol } from '../../wire/first-bytes.ts';
+import { detectProtocol, type Protocol } from '../../wire/tcp/first-bytes.ts';
 
 export interface SharedPortOptions {
   readonly server: Server;

@@ -4,13 +4,12 @@ import { utf8 } from '../../kernel/bytes.ts';
 import type { EntryId } from '../../kernel/ids.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaKey, sessionKey } from '../storage/keys.ts';
-import { MemoryEngine } from '../storage/memory-engine.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
+import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { Applier } from './applier.ts';
 import { encodeConfChange } from './conf-change.ts';
 import { encodeCommand, type SplitCommand, type WriteCommand } from './kv/commands.ts';
 import { KvMachine } from './kv/kv-machine.ts';
-import { clientId, putOf, stampOf, WHOLE_SHARD } from './kv/machine-suite.ts';
 import { decodeResult } from './kv/results.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import {
@@ -20,6 +19,7 @@ import {
   putHardState,
   putMeta,
 } from './shard-records.ts';
+import { clientId, putOf, stampOf, WHOLE_SHARD } from './testing/machine-harness.ts';
 import type { Effect } from './turn.ts';
 
 /** An applier of replica 10 on store 1; every call of `apply` is one turn. */

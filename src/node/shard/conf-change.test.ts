@@ -11,8 +11,8 @@ import {
   decodeConfChange,
   encodeConfChange,
 } from './conf-change.ts';
-import { WHOLE_SHARD } from './kv/machine-suite.ts';
 import { confStateOf, type ReplicaDescriptor, type ShardMeta } from './model/shard-meta.ts';
+import { WHOLE_SHARD } from './testing/machine-harness.ts';
 
 const EPOCH = WHOLE_SHARD.epoch;
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import type { Entry, EntryKind } from '../raft/messages.ts';
 import { applyStateKey, hardStateKey, logKey, logRange } from '../storage/keys.ts';
-import { MemoryEngine } from '../storage/memory-engine.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
+import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { forgetEntries, putEntries, readLog } from './log-store.ts';
 import { putApplyState, putHardState } from './shard-records.ts';
 

@@ -2,7 +2,7 @@
 // of guessing: every entry is sealed; the log has no gap; commit and applied lie inside it.
 
 import { ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import { type EntryId, type LogIndex, NO_ID, type ShardId } from '../../kernel/ids.ts';
 import { checkDurableState } from '../raft/durable-state.ts';
 import type { Entry, EntryKind, HardState } from '../raft/messages.ts';

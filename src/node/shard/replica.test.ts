@@ -6,12 +6,12 @@ import type { Entry } from '../raft/messages.ts';
 import { dataKey, hardStateKey, logRange } from '../storage/keys.ts';
 import { encodeConfChange } from './conf-change.ts';
 import { encodeCommand } from './kv/commands.ts';
-import { putOf, stampOf } from './kv/machine-suite.ts';
 import { decodeResult } from './kv/results.ts';
 import { readLog } from './log-store.ts';
 import { confStateOf } from './model/shard-meta.ts';
-import { LONE_SHARD, ReplicaRig, TRIO_SHARD, wordOf } from './replica-rig-suite.ts';
 import { decodeHardState } from './shard-records.ts';
+import { putOf, stampOf } from './testing/machine-harness.ts';
+import { LONE_SHARD, ReplicaRig, TRIO_SHARD, wordOf } from './testing/replica-harness.ts';
 
 let sequence = 0;
 

@@ -5,9 +5,8 @@ import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
 import { utf8 } from '../../kernel/bytes.ts';
 import { CorruptRecordError, sealRecord } from '../storage/checksum.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaKey } from '../storage/keys.ts';
-import { MemoryEngine } from '../storage/memory-engine.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
-import { WHOLE_SHARD } from './kv/machine-suite.ts';
+import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from './model/shard-meta-codec.ts';
 import {
@@ -21,6 +20,7 @@ import {
   putMeta,
   putTombstone,
 } from './shard-records.ts';
+import { WHOLE_SHARD } from './testing/machine-harness.ts';
 
 const META: ShardMeta = { ...WHOLE_SHARD, id: 9, start: utf8('b'), end: utf8('x') };
 

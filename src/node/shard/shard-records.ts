@@ -2,7 +2,7 @@
 // in what state, and how far it has applied. All sealed, all versioned.
 
 import { type ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import { type EntryId, NO_ID, type ReplicaId, type ShardId } from '../../kernel/ids.ts';
 import type { HardState } from '../raft/messages.ts';
 import { CorruptRecordError, readRecord, sealRecord } from '../storage/checksum.ts';

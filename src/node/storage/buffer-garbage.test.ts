@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
-import { RUNTIME_FLAGS } from '../../kernel/runtime-flags.ts';
+import { RUNTIME_FLAGS } from '../../cli/runtime-flags.ts';
 import { collectBuffersEarly } from './buffer-garbage.ts';
 
 const MIB = 1024 * 1024;

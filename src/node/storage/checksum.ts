@@ -7,7 +7,7 @@
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { toHex, view } from '../../kernel/bytes.ts';
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 
 const VERSION_AT = 4;
 const PAYLOAD_AT = 5;

@@ -3,7 +3,7 @@
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 

@@ -8,8 +8,8 @@ import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { type Logger, SILENT } from '../../kernel/observer.ts';
 import { drawBytes, SeededRandom } from '../../kernel/random.ts';
 import { CorruptRecordError, openRecord, sealRecord } from './checksum.ts';
-import { engineSuite } from './engine-suite.ts';
 import { LevelEngine, tuningFor } from './level-engine.ts';
+import { engineSuite } from './testing/engine-suite.ts';
 
 const ALL: KeyRange = { start: EMPTY, end: EMPTY };
 

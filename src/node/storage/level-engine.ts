@@ -3,6 +3,7 @@
 
 import { assert } from '../../kernel/assert.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
+import { EngineGate } from './close-guard.ts';
 import type {
   Engine,
   EngineSnapshot,
@@ -12,7 +13,6 @@ import type {
   WriteOperation,
 } from './engine.ts';
 import { openFailure, readFailure } from './engine-errors.ts';
-import { EngineGate } from './engine-gate.ts';
 import {
   type DatabaseTuning,
   FILE_BYTES,
@@ -22,7 +22,7 @@ import {
 import { LevelSnapshots } from './level-db/level-snapshots.ts';
 import { type OpenOptions, openDatabase } from './level-db/open-database.ts';
 import { scanAt } from './scan-at.ts';
-import { SnapshotGate } from './snapshot-gate.ts';
+import { SnapshotGate } from './snapshot-guard.ts';
 
 export interface LevelEngineOptions extends OpenOptions {
   readonly tuning?: LevelTuning;

@@ -4,7 +4,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../kernel/clock.ts';
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { SystemRandom } from '../../kernel/random.ts';
@@ -22,7 +22,7 @@ import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
 import { openLogFiles } from './segment-log/log-files.ts';
 import { trimLogFiles } from './segment-log/trim-log-files.ts';
-import { TallyFile } from './tally.ts';
+import { TallyFile } from './write-counter.ts';
 
 /**
  * A text beside the database that says which synced writes are missing, from the moment when that

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { chance, SeededRandom } from '../../kernel/random.ts';
-import { MemoryEngine } from './memory-engine.ts';
 import { OverlayBatch } from './overlay-batch.ts';
+import { MemoryEngine } from './testing/memory-engine.ts';
 
 const A = utf8('a');
 const B = utf8('b');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
-import { MemoryEngine } from './memory-engine.ts';
 import { readPages } from './read-pages.ts';
+import { MemoryEngine } from './testing/memory-engine.ts';
 
 async function filled(): Promise<MemoryEngine> {
   const engine = new MemoryEngine();

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../kernel/bytes.ts';
 import type { Engine } from './engine.ts';
-import { engineSuite } from './engine-suite.ts';
 import { dataKey, identKey } from './keys.ts';
-import { MemoryEngine, MemoryState } from './memory-engine.ts';
 import { cachedEngine } from './record-cache.ts';
+import { engineSuite } from './testing/engine-suite.ts';
+import { MemoryEngine, MemoryState } from './testing/memory-engine.ts';
 
 engineSuite('A cached engine', async () => {
   const state = new MemoryState();

@@ -1,7 +1,7 @@
 // Records of user keys that were read lately: a visit to LevelDB takes ten times as long as a look
 // here. What is written is followed only where somebody reads it, as most replicas answer no reads.
 
-import { RecentMap } from '../../kernel/recent-map.ts';
+import { RecentMap } from '../../collections/two-generation-lru.ts';
 import type { Engine, WriteOperation } from './engine.ts';
 import { isDataKey } from './keys.ts';
 

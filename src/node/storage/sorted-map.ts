@@ -2,9 +2,9 @@
 // by binary search. A copy costs one pointer for each chunk and shares the chunks; whoever changes
 // a chunk afterwards copies that chunk first. So snapshots of 100 000 keys cost microseconds.
 
+import { entryAt, lowerBound } from '../../collections/sorted-entries.ts';
 import { must } from '../../kernel/assert.ts';
 import { compareBytes, equalBytes } from '../../kernel/bytes.ts';
-import { entryAt, lowerBound } from '../../kernel/sorted-entries.ts';
 import type { EngineEntry } from './engine.ts';
 
 const CHUNK_KEYS_MAX = 128;

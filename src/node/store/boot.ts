@@ -2,7 +2,7 @@
 // themselves is quarantined (lesson 23). A disk that cannot be read is another matter: it says
 // nothing about any replica, and ends the start.
 
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import { PROPHET_SHARD, type ShardId } from '../../kernel/ids.ts';
 import { readLog } from '../shard/log-store.ts';
 import { type MetaRecord, metaDamage, putMeta, readMeta } from '../shard/shard-records.ts';

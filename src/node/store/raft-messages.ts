@@ -3,9 +3,9 @@
 // nowhere, with a reason. One that goes out says from which replica to which, and what the sender
 // knows of the shard, so that a receiver that does not know it can judge.
 
-import { DamageError } from '../../kernel/damage.ts';
+import { forgetOldest } from '../../collections/forget-oldest.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { forgetOldest } from '../../kernel/forget-oldest.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../../kernel/ids.ts';
 import type { SentMessage } from '../raft/messages.ts';
 import { type ReplicaDescriptor, replicaById } from '../shard/model/shard-meta.ts';

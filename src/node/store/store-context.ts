@@ -3,7 +3,7 @@
 
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import type { DamageError } from '../../kernel/damage.ts';
+import type { DamageError } from '../../kernel/corruption.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { SentMessage } from '../raft/messages.ts';

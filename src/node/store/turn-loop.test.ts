@@ -4,10 +4,10 @@ import { rangeContains } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import { encodeCommand } from '../shard/kv/commands.ts';
-import { putOf, stampOf } from '../shard/kv/machine-suite.ts';
-import { LONE_SHARD, ReplicaRig } from '../shard/replica-rig-suite.ts';
+import { putOf, stampOf } from '../shard/testing/machine-harness.ts';
+import { LONE_SHARD, ReplicaRig } from '../shard/testing/replica-harness.ts';
 import { logRange } from '../storage/keys.ts';
-import { MemoryEngine } from '../storage/memory-engine.ts';
+import { MemoryEngine } from '../storage/testing/memory-engine.ts';
 import { STORE_LIMITS, storeLimitsFor } from './space/limits.ts';
 import { TurnLoop } from './turn-loop.ts';
 

@@ -7,7 +7,7 @@
 // While a batch is on its way to the disk, work gathers for the next turn: batching and
 // back-pressure are one.
 
-import { DamageError } from '../../kernel/damage.ts';
+import { DamageError } from '../../kernel/corruption.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { Effect, Turn } from '../shard/turn.ts';

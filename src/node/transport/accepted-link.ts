@@ -6,8 +6,6 @@ import { AssertionError } from '../../kernel/assert.ts';
 import type { Admitted, ConnectionBudget } from '../../kernel/budget.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../kernel/ids.ts';
-import { toErrorMessage } from '../../wire/error-codec.ts';
-import { messageBytes } from '../../wire/frame-queue.ts';
 import type { PeerRequest, PeerResponseInit } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type {
   AnswerInit,
@@ -15,8 +13,10 @@ import type {
   ExchangeRequest,
   ExchangeResponseInit,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
-import { ResponseQueue } from '../../wire/response-queue.ts';
+import { toErrorMessage } from '../../wire/protobuf/error-codec.ts';
+import { messageBytes } from '../../wire/streams/frame-queue.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
+import { ResponseQueue } from '../../wire/streams/response-queue.ts';
 import { fromWireEnvelope } from './envelope-codec.ts';
 import { type Peer, strangerAt } from './handshake.ts';
 import { readHeartbeats } from './heartbeat-columns.ts';

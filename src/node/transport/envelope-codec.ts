@@ -16,7 +16,12 @@ import {
   type Envelope as WireEnvelope,
   EntryKind as WireKind,
 } from '../../wire/gen/matrixkv/v1/raft_pb.ts';
-import { checkedBound, fromEpoch, fromReplica, toReplica } from '../../wire/shard-codec.ts';
+import {
+  checkedBound,
+  fromEpoch,
+  fromReplica,
+  toReplica,
+} from '../../wire/protobuf/shard-codec.ts';
 import type { Entry, EntryKind, SentMessage } from '../raft/messages.ts';
 import type { Envelope } from './transport.ts';
 

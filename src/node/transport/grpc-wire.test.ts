@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
-import { DEAF } from '../../wire/link.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
+import { DEAF } from '../../wire/streams/link.ts';
 import { GrpcWire } from './grpc-wire.ts';
-import { findFreeAddress } from './suite/free-address-suite.ts';
-import { transportSuite } from './suite/transport-suite.ts';
+import { findFreeAddress } from './testing/free-address.ts';
+import { transportSuite } from './testing/transport-suite.ts';
 import type { Acceptor } from './wire-port.ts';
 
 transportSuite('gRPC', () => ({

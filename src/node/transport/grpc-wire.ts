@@ -24,18 +24,18 @@ import {
   type InstallSnapshotResponseInit,
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import { toMethodDefinition, toServiceDefinition, toServiceOfBytes } from '../../wire/grpc.ts';
-import { limitMessages, resetStream } from '../../wire/grpc-intake.ts';
+import { toMethodDefinition, toServiceDefinition, toServiceOfBytes } from '../../wire/grpc/grpc.ts';
+import { limitMessages, resetStream } from '../../wire/grpc/grpc-intake.ts';
 import {
   acceptDuplex,
   acceptUpload,
   dialDuplex,
   dialUpload,
   STREAM_OPTIONS,
-} from '../../wire/grpc-streams.ts';
-import type { Intake, Link, LinkEvents } from '../../wire/link.ts';
-import { interceptCalls, type NewCall } from '../../wire/server-ports.ts';
-import { widenWindows } from '../../wire/server-windows.ts';
+} from '../../wire/grpc/grpc-streams.ts';
+import { interceptCalls, type NewCall } from '../../wire/grpc/server-ports.ts';
+import { widenWindows } from '../../wire/grpc/server-windows.ts';
+import type { Intake, Link, LinkEvents } from '../../wire/streams/link.ts';
 import { closeServer, listenOn } from './listen.ts';
 import { OpenLinks } from './open-links.ts';
 import type { Acceptor, Wire } from './wire-port.ts';

@@ -10,11 +10,11 @@
 //
 // Hellos also spread the cluster version and Prophet's membership from node to node (ADR 0041).
 
+import { forgetOldest } from '../../collections/forget-oldest.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
 import { isRecoveryOf } from '../../kernel/cluster-lineage.ts';
 import { reportedVersion, SUPPORTED_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { forgetOldest } from '../../kernel/forget-oldest.ts';
 import type { StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { copiedStore, goesOnFrom, NEVER_STARTED, type Start } from '../../kernel/incarnation.ts';
@@ -25,7 +25,7 @@ import {
   NO_FACTS,
 } from '../../kernel/membership.ts';
 import type { Hello, HelloInit } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import { fromMembership } from '../../wire/membership-codec.ts';
+import { fromMembership } from '../../wire/protobuf/membership-codec.ts';
 import { formatMembers, isSameCluster } from './same-cluster.ts';
 
 /** Peers with a lower version are refused; a higher one adds only what can be skipped. */

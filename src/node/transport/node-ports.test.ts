@@ -12,13 +12,13 @@ import { SystemClock } from '../../kernel/clock.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import { KV } from '../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toMethodDefinition } from '../../wire/grpc.ts';
-import { DEAF, type Link, type LinkEvents } from '../../wire/link.ts';
-import type { Method } from '../../wire/service.ts';
+import { toMethodDefinition } from '../../wire/grpc/grpc.ts';
+import type { Method } from '../../wire/protobuf/service.ts';
+import { DEAF, type Link, type LinkEvents } from '../../wire/streams/link.ts';
 import { addKvService } from '../server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../server/limits.ts';
-import { MemoryAdmin, MemoryKv } from '../server/memory-services-suite.ts';
 import { SharedPort } from '../server/shared-port.ts';
+import { MemoryAdmin, MemoryKv } from '../server/testing/memory-services.ts';
 import { GrpcWire } from './grpc-wire.ts';
 import { TcpWire } from './tcp-wire.ts';
 

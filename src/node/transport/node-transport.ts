@@ -17,7 +17,6 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
-import { messageBytes } from '../../wire/frame-queue.ts';
 import type { PeerRequestInit, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type {
   ExchangeRequest,
@@ -25,7 +24,8 @@ import type {
   InstallSnapshotRequest,
   InstallSnapshotResponseInit,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
+import { messageBytes } from '../../wire/streams/frame-queue.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 import { AcceptedLink } from './accepted-link.ts';
 import { envelopeBytes } from './envelope-codec.ts';
 import { Handshake, type HandshakeOptions, type Identity, type Registered } from './handshake.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Scheduler } from '../../../test/sim/scheduler.ts';
-import { SimulatedClock } from '../../../test/sim/simulated-clock.ts';
+import { Scheduler } from '../../../test/sim/world/scheduler.ts';
+import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { NEVER_STARTED } from '../../kernel/incarnation.ts';
 import { SILENT } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
-import { MemoryNetwork } from './memory/memory-wire.ts';
 import { NodeTransport } from './node-transport.ts';
-import { append } from './suite/transport-rig-suite.ts';
+import { MemoryNetwork } from './testing/memory-wire.ts';
+import { append } from './testing/transport-harness.ts';
 
 test('a release without cluster versions receives nothing after the version is raised', async () => {
   const scheduler = new Scheduler();

@@ -1,7 +1,7 @@
 // The streams that a wire has dialled and that are still open, so that it can break them all.
 
 import type { MatrixError } from '../../kernel/errors.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 
 export class OpenLinks {
   readonly #links = new Set<Pick<Link<never>, 'destroy'>>();

@@ -7,11 +7,9 @@
 //   once.
 // - A connection is made only because something wants to be sent; after a loss that is asked anew.
 
-import { nextBackoffMs } from '../../kernel/backoff.ts';
 import type { Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { fromErrorMessage } from '../../wire/error-codec.ts';
-import { FrameQueue } from '../../wire/frame-queue.ts';
+import { nextBackoffMs } from '../../retry/backoff.ts';
 import type { PeerRequestInit, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { EnvelopeInit } from '../../wire/gen/matrixkv/v1/raft_pb.ts';
 import type {
@@ -20,8 +18,10 @@ import type {
   ExchangeRequestInit,
   ExchangeResponse,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
-import { OpenCalls } from '../../wire/open-calls.ts';
+import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
+import { FrameQueue } from '../../wire/streams/frame-queue.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
+import { OpenCalls } from '../../wire/streams/open-calls.ts';
 import { toWireEnvelope } from './envelope-codec.ts';
 import type { Peer } from './handshake.ts';
 import { HeartbeatColumns } from './heartbeat-columns.ts';

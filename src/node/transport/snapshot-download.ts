@@ -9,7 +9,7 @@ import type {
   InstallSnapshotRequest,
   InstallSnapshotResponseInit,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 import { type Peer, strangerAt } from './handshake.ts';
 import type { SnapshotHandler } from './transport.ts';

@@ -8,7 +8,7 @@ import type {
   InstallSnapshotRequestInit,
   InstallSnapshotResponse,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 import type { TransportContext } from './transport-context.ts';
 
 export interface OutgoingSnapshot {

@@ -1,8 +1,8 @@
 import { SystemClock } from '../../kernel/clock.ts';
 import { GrpcWire } from './grpc-wire.ts';
-import { findFreeAddress } from './suite/free-address-suite.ts';
-import { transportSuite } from './suite/transport-suite.ts';
 import { TcpWire } from './tcp-wire.ts';
+import { findFreeAddress } from './testing/free-address.ts';
+import { transportSuite } from './testing/transport-suite.ts';
 
 const clock = new SystemClock();
 

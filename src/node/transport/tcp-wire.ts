@@ -6,7 +6,6 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { detectProtocol, type Protocol } from '../../wire/first-bytes.ts';
 import { Operations } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import {
   type ExchangeRequest,
@@ -17,8 +16,9 @@ import {
   type InstallSnapshotResponse,
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
-import { ENCODED_OPERATE_REQUEST } from '../../wire/operation-slices.ts';
+import { ENCODED_OPERATE_REQUEST } from '../../wire/protobuf/operation-slices.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
+import { detectProtocol, type Protocol } from '../../wire/tcp/first-bytes.ts';
 import {
   acceptTcp,
   dialTcp,
@@ -26,7 +26,7 @@ import {
   served,
   type TcpTarget,
   toStreamMethod,
-} from '../../wire/tcp-streams.ts';
+} from '../../wire/tcp/tcp-streams.ts';
 import { GrpcWire, type GrpcWireOptions } from './grpc-wire.ts';
 import { closeServer, listenOn } from './listen.ts';
 import { OpenLinks } from './open-links.ts';

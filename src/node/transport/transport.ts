@@ -5,10 +5,10 @@
 // for which store it is meant, and the handshake carries cluster, store and incarnation (lesson
 // 12).
 
-import type { Attempt } from '../../kernel/attempt.ts';
 import type { ConnectionBudget, ReadBudget } from '../../kernel/budget.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { ClusterFacts } from '../../kernel/membership.ts';
+import type { Attempt } from '../../retry/attempt.ts';
 import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
   PeerRequest,
@@ -16,7 +16,7 @@ import type {
   PeerResponse,
   PeerResponseInit,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 import type { SentMessage } from '../raft/messages.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Identity, Registered } from './handshake.ts';

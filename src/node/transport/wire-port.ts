@@ -4,8 +4,8 @@
 //
 // A wire encodes frames, keeps them whole and in order, lets a slow reader slow the sender down,
 // and reports the end of each stream once: `Link` and `LinkEvents` say what they may rely on
-// (`wire/link.ts`). It neither reconnects nor repeats, checks nobody's identity and knows no
-// deadlines: all that is done above it. Every wire passes `suite/transport-suite.ts`.
+// (`wire/streams/link.ts`). It neither reconnects nor repeats, checks nobody's identity and knows
+// no deadlines: all that is done above it. Every wire passes `testing/transport-suite.ts`.
 
 import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
@@ -18,7 +18,7 @@ import type {
   InstallSnapshotResponse,
   InstallSnapshotResponseInit,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/link.ts';
+import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 
 /** Votes, heartbeats and small calls travel on one, what is large on the other. */
 export type Lane = 'control' | 'bulk';

@@ -6,7 +6,6 @@
 import type { IncomingMessage } from 'node:http';
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
-import { parseAnswer, readObject, refusalInStream, refusalOf, silenceOf } from './answers.ts';
 import type { Credentials } from './credentials.ts';
 import { Connections, type Exchange, readLines, readText } from './http-exchange.ts';
 import {
@@ -21,6 +20,7 @@ import {
 import { keyOf } from './object-key.ts';
 import type { KubeObject } from './objects.ts';
 import { folderOf, kindOf, pathOf, queryOf } from './resource-paths.ts';
+import { parseAnswer, readObject, refusalInStream, refusalOf, silenceOf } from './responses.ts';
 
 export interface ApiServer extends KubeClient {
   /** Fails with 409 when the object has changed since its `resourceVersion`. */

@@ -9,11 +9,11 @@
 //   told as gone first, then as set.
 // - Listeners are told after the cache has changed, and what they throw is logged and harms nobody.
 
-import { nextBackoffMs } from '../../kernel/backoff.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { unlessAborted } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
+import { nextBackoffMs } from '../../retry/backoff.ts';
 import { type ApiServer, WATCH_SECONDS, type WatchEvent } from './api-server.ts';
 import {
   type Kind,

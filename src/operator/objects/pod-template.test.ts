@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Component } from '../cluster/custom-resource.ts';
 import { readSpec } from '../cluster/custom-resource.ts';
-import { clusterOf } from '../world-suite.ts';
+import { clusterOf } from '../testing/test-world.ts';
 import { overlay, podTemplate } from './pod-template.ts';
 
 function templateOf(

@@ -2,9 +2,9 @@
 // objects, and a resource that is recreated over them must neither found a second cluster nor start
 // with the wrong members.
 
-import type { RetentionAction } from '../actions.ts';
-import { memberCountOf, membersOf, recordedCountOf } from '../membership.ts';
-import type { World } from '../world.ts';
+import type { RetentionAction } from '../model/actions.ts';
+import { memberCountOf, membersOf, recordedCountOf } from '../model/membership.ts';
+import type { World } from '../model/world.ts';
 
 export function annotateClaims(world: World): readonly RetentionAction[] {
   if (membersOf(world) === undefined) return [];

@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import { formatTime } from '../../kernel/clock.ts';
 import type { DatabaseView, StoreView } from '../database/database-view.ts';
 import type { ObjectMeta } from '../kube/objects.ts';
-import { plan } from '../plan.ts';
-import type { World } from '../world.ts';
-import { applied, databaseWith, MINUTE, NOW, storeFacts, worldOf } from '../world-suite.ts';
+import type { World } from '../model/world.ts';
+import { plan } from '../plan/plan.ts';
+import { applied, databaseWith, MINUTE, NOW, storeFacts, worldOf } from '../testing/test-world.ts';
 
 const POD = 'demo-data-3';
 const CLAIM = 'data-demo-data-3';

@@ -3,13 +3,13 @@
 // state, so it survives an operator restart. In any doubt the PVC stays.
 
 import { parseTime } from '../../kernel/clock.ts';
-import type { Action } from '../actions.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { parseClaimName, podName } from '../cluster/names.ts';
 import { controllerOf } from '../cluster/ownership.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
-import { membersOf } from '../membership.ts';
-import { setOf, storeOn, trustedDatabaseOf, type World } from '../world.ts';
+import type { Action } from '../model/actions.ts';
+import { membersOf } from '../model/membership.ts';
+import { setOf, storeOn, trustedDatabaseOf, type World } from '../model/world.ts';
 
 /** Says why Prophet no longer needs the volume of a pod. Undefined keeps the volume. */
 type Consent = (world: World, pod: string, claim: VolumeClaim) => string | undefined;

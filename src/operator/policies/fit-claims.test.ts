@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { VolumeClaim } from '../kube/objects.ts';
-import { plan } from '../plan.ts';
-import type { World } from '../world.ts';
-import { applied, conditionIn, worldOf } from '../world-suite.ts';
+import type { World } from '../model/world.ts';
+import { plan } from '../plan/plan.ts';
+import { applied, conditionIn, worldOf } from '../testing/test-world.ts';
 
 type Sizes = readonly [wanted: string, requested: string, capacity: string];
 

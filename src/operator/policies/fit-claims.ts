@@ -1,12 +1,12 @@
 // Keeps the size and the cluster ID label of each PVC in line with the resource, and reports how
 // resizing goes. This runs in every state of the cluster, because a full disk may be what broke it.
 
-import type { Action } from '../actions.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { isSameQuantity, quantityOf } from '../cluster/quantity.ts';
 import type { VolumeClaim } from '../kube/objects.ts';
-import { conditionOf, type World } from '../world.ts';
+import type { Action } from '../model/actions.ts';
+import { conditionOf, type World } from '../model/world.ts';
 
 const MIB = 2 ** 20;
 

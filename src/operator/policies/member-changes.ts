@@ -3,8 +3,8 @@
 
 import { COMPONENTS } from '../cluster/names.ts';
 import type { MemberView } from '../database/database-view.ts';
-import { canChangeMembers } from '../membership.ts';
-import { databaseOf, isOutdated, podsOf, setOf, type World } from '../world.ts';
+import { canChangeMembers } from '../model/membership.ts';
+import { databaseOf, isOutdated, podsOf, setOf, type World } from '../model/world.ts';
 
 /** Prophet raises the cluster version with the first change, without asking the named member. */
 export function describeVersionBlocker(world: World, name: string): string {

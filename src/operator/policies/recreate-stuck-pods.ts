@@ -4,14 +4,14 @@
 // This skips Prophet's safety check and may delete many pods at once, so it applies only to pods
 // whose node is not serving. All other outdated pods are left to `rollout.ts`.
 
-import type { Action } from '../actions.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, claimName } from '../cluster/names.ts';
-import { hasServed } from '../history.ts';
 import type { Pod } from '../kube/objects.ts';
-import { failureOf, type PodFailure } from '../pod-failure.ts';
-import { isOverdue, isUpForProphet, nodeContainerOf } from '../pod-state.ts';
-import { claimOf, conditionOf, isOutdated, podsOf, setOf, type World } from '../world.ts';
+import type { Action } from '../model/actions.ts';
+import { hasServed } from '../model/history.ts';
+import { failureOf, type PodFailure } from '../model/pod-failure.ts';
+import { isOverdue, isUpForProphet, nodeContainerOf } from '../model/pod-state.ts';
+import { claimOf, conditionOf, isOutdated, podsOf, setOf, type World } from '../model/world.ts';
 
 /** No template can fix these. */
 const UNFIXABLE: ReadonlySet<PodFailure['kind']> = new Set(['NodeLost', 'VolumeUnreachable']);

@@ -6,10 +6,16 @@ import { formatTime, parseTime } from '../../kernel/clock.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { MemberView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
-import { dueTimeOf, isTransient, lossOf, type MemberLoss, stateSince } from '../member-loss.ts';
-import { membersOf } from '../membership.ts';
-import { nodeContainerOf } from '../pod-state.ts';
-import { claimOf, podsOf, type World } from '../world.ts';
+import {
+  dueTimeOf,
+  isTransient,
+  lossOf,
+  type MemberLoss,
+  stateSince,
+} from '../model/member-loss.ts';
+import { membersOf } from '../model/membership.ts';
+import { nodeContainerOf } from '../model/pod-state.ts';
+import { claimOf, podsOf, type World } from '../model/world.ts';
 import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
 import type { Move } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { formatTime } from '../../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import type { NodeSelectorRequirement, NodeSelectorTerm } from '../kube/objects.ts';
-import type { World } from '../world.ts';
+import type { World } from '../model/world.ts';
 import {
   actionsIn,
   conditionIn,
@@ -19,7 +19,7 @@ import {
   volumeOf,
   withMachines,
   worldOf,
-} from '../world-suite.ts';
+} from '../testing/test-world.ts';
 
 const ZONE = 'topology.kubernetes.io/zone';
 const VOLUME = 'pv-demo-data-3';

@@ -3,17 +3,17 @@
 // they are made up now.
 //
 // Nothing here is urgent, and a volume cannot be had back. So a store has to be down for
-// `replaceAfter`, unless its data are provably gone or moved, and `act.ts` asks Prophet once more
-// at the last moment.
+// `replaceAfter`, unless its data are provably gone or moved, and `run-action.ts` asks Prophet once
+// more at the last moment.
 
 import { formatTime, parseTime } from '../../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import { ordinalOf } from '../cluster/names.ts';
 import type { StoreView } from '../database/database-view.ts';
 import type { Pod, VolumeClaim } from '../kube/objects.ts';
-import { failureOf, type PodFailure } from '../pod-failure.ts';
-import { isNodeReady } from '../pod-state.ts';
-import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../world.ts';
+import { failureOf, type PodFailure } from '../model/pod-failure.ts';
+import { isNodeReady } from '../model/pod-state.ts';
+import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../model/world.ts';
 import type { Move } from './policy.ts';
 
 export function replaceStores(world: World): Move | undefined {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { referenceTo } from '../cluster/ownership.ts';
 import type { OwnerReference } from '../kube/objects.ts';
-import { claimFor, clusterOf } from '../world-suite.ts';
+import { claimFor, clusterOf } from '../testing/test-world.ts';
 import { retainClaims } from './retain-claims.ts';
 
 const CLUSTER = referenceTo(clusterOf());

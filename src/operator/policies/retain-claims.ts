@@ -5,12 +5,12 @@
 // it added under an earlier policy are therefore removed here.
 
 import { isObject } from '../../kernel/json-reader.ts';
-import type { RetentionAction } from '../actions.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { COMPONENTS, claimName, setName } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
 import type { OwnerReference, StatefulSet, VolumeClaim } from '../kube/objects.ts';
-import { setOf, type World } from '../world.ts';
+import type { RetentionAction } from '../model/actions.ts';
+import { setOf, type World } from '../model/world.ts';
 
 export interface Retention {
   readonly actions: readonly RetentionAction[];

@@ -6,7 +6,7 @@ import { formatTime } from '../../kernel/clock.ts';
 import type { StoreState } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { ContainerStatus } from '../kube/objects.ts';
-import type { World } from '../world.ts';
+import type { World } from '../model/world.ts';
 import {
   actionsIn,
   conditionIn,
@@ -16,7 +16,7 @@ import {
   type PodFacts,
   storeFacts,
   worldOf,
-} from '../world-suite.ts';
+} from '../testing/test-world.ts';
 
 const DATA = [0, 1, 2, 3].map((n) => `demo-data-${n}`);
 const PROPHET = [0, 1, 2].map((n) => `demo-prophet-${n}`);

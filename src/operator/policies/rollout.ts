@@ -14,11 +14,10 @@ import { parseTime } from '../../kernel/clock.ts';
 import { counted } from '../../kernel/quantity.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
-import { hasServed } from '../history.ts';
 import type { Pod } from '../kube/objects.ts';
-import { isLostUntilUpgrade } from '../member-loss.ts';
-import { CONTAINER } from '../objects/pod-template.ts';
-import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../pod-state.ts';
+import { hasServed } from '../model/history.ts';
+import { isLostUntilUpgrade } from '../model/member-loss.ts';
+import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../model/pod-state.ts';
 import {
   claimOf,
   conditionOf,
@@ -31,7 +30,8 @@ import {
   setOf,
   storeOn,
   type World,
-} from '../world.ts';
+} from '../model/world.ts';
+import { CONTAINER } from '../objects/pod-template.ts';
 import { votersOf } from './member-changes.ts';
 import type { Move } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';

@@ -2,7 +2,7 @@
 // store is removed. Whoever raises the number again before that gets the store back.
 
 import { LABELS, ordinalOf, podName, setName } from '../cluster/names.ts';
-import { databaseOf, isReady, setOf, storeOn, type World } from '../world.ts';
+import { databaseOf, isReady, setOf, storeOn, type World } from '../model/world.ts';
 import type { Move } from './policy.ts';
 
 /** How many data pods there are to be now, on the way to what the resource says. */

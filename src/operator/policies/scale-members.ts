@@ -3,18 +3,18 @@
 // stops after it was removed. Each step depends only on the current state, so the direction may
 // change at any time.
 
-import type { Action } from '../actions.ts';
 import type { OperationType } from '../cluster/custom-resource.ts';
 import { claimName, ordinalOf, peerAddress } from '../cluster/names.ts';
 import type { MemberView } from '../database/database-view.ts';
+import type { Action } from '../model/actions.ts';
 import {
   isFounded,
   isJoinConfigured,
   memberCountOf,
   memberName,
   membersOf,
-} from '../membership.ts';
-import { podNamed, podsOf, type World } from '../world.ts';
+} from '../model/membership.ts';
+import { podNamed, podsOf, type World } from '../model/world.ts';
 import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
 import type { Move } from './policy.ts';
 

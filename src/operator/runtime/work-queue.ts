@@ -10,10 +10,10 @@
 // There are never more keys than objects, so the queue has no bound of its own.
 
 import { AssertionError } from '../../kernel/assert.ts';
-import { nextBackoffMs } from '../../kernel/backoff.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
+import { nextBackoffMs } from '../../retry/backoff.ts';
 import { KubeError } from '../kube/kube-client.ts';
 
 export interface WorkQueueOptions {

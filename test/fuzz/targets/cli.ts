@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { runProgram } from '../../../src/cli/program.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
-import { startMemoryNode } from '../../../src/node/server/memory-node-suite.ts';
+import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
 import { mutatedText } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
 

@@ -10,7 +10,7 @@ import { SILENT } from '../../../src/kernel/observer.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
 import { addKvService } from '../../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
-import { MemoryAdmin, MemoryKv } from '../../../src/node/server/memory-services-suite.ts';
+import { MemoryAdmin, MemoryKv } from '../../../src/node/server/testing/memory-services.ts';
 import { GrpcWire } from '../../../src/node/transport/grpc-wire.ts';
 import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
 import { KV } from '../../../src/wire/gen/matrixkv/v1/kv_pb.ts';
@@ -18,9 +18,9 @@ import {
   ExchangeRequest,
   InstallSnapshotRequest,
 } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import { fromServiceError } from '../../../src/wire/grpc.ts';
-import { DEAF } from '../../../src/wire/link.ts';
-import type { MessageCodec } from '../../../src/wire/message-codec.ts';
+import { fromServiceError } from '../../../src/wire/grpc/grpc.ts';
+import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
+import { DEAF } from '../../../src/wire/streams/link.ts';
 import { findFreePorts } from '../../process/free-ports.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';

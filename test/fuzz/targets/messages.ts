@@ -6,12 +6,6 @@ import { MatrixError } from '../../../src/kernel/errors.ts';
 import * as prophet from '../../../src/node/cluster/prophet-codec.ts';
 import { fromWireEnvelope, toWireEnvelope } from '../../../src/node/transport/envelope-codec.ts';
 import { HeartbeatColumns, readHeartbeats } from '../../../src/node/transport/heartbeat-columns.ts';
-import {
-  decodeError,
-  encodeError,
-  fromErrorMessage,
-  toErrorMessage,
-} from '../../../src/wire/error-codec.ts';
 import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';
 import {
   ChangeMemberRequest,
@@ -27,12 +21,18 @@ import {
   ExchangeRequest,
   ExchangeResponse,
 } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import * as kv from '../../../src/wire/kv-codec.ts';
-import { fromMembership } from '../../../src/wire/membership-codec.ts';
-import type { MessageCodec } from '../../../src/wire/message-codec.ts';
-import { decodeOperationSlice } from '../../../src/wire/operation-slices.ts';
-import type { PeerAnswer, PeerQuestion } from '../../../src/wire/peer-messages.ts';
-import * as grpcStatus from '../../../src/wire/status.ts';
+import {
+  decodeError,
+  encodeError,
+  fromErrorMessage,
+  toErrorMessage,
+} from '../../../src/wire/protobuf/error-codec.ts';
+import * as kv from '../../../src/wire/protobuf/kv-codec.ts';
+import { fromMembership } from '../../../src/wire/protobuf/membership-codec.ts';
+import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
+import { decodeOperationSlice } from '../../../src/wire/protobuf/operation-slices.ts';
+import type { PeerAnswer, PeerQuestion } from '../../../src/wire/protobuf/peer-messages.ts';
+import * as grpcStatus from '../../../src/wire/protobuf/status.ts';
 import { bytesDecoder, refusesWith } from '../decoder.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';

@@ -9,7 +9,7 @@ import {
   ExchangeResponse,
   type ExchangeResponseInit,
 } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { MessageCodec } from '../../../src/wire/message-codec.ts';
+import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
 import { NodeCluster } from '../../node/node-cluster.ts';
 import { expectService, NODES } from '../expected-service.ts';
 import { spoil } from '../hostile-fields.ts';

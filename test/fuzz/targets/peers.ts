@@ -9,7 +9,7 @@ import { encodeValue } from '../../../src/node/shard/kv/record.ts';
 import { decodeHeader, encodeHeader, encodePart } from '../../../src/node/shard/snapshot-codec.ts';
 import { dataKey } from '../../../src/node/storage/keys.ts';
 import { ExchangeRequest } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
-import type { LinkEvents } from '../../../src/wire/link.ts';
+import type { LinkEvents } from '../../../src/wire/streams/link.ts';
 import { NodeCluster } from '../../node/node-cluster.ts';
 import { expectService, isOfLaterProcess, NODES } from '../expected-service.ts';
 import { mutatedFrames, spoil } from '../hostile-fields.ts';

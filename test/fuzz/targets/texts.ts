@@ -1,7 +1,7 @@
 // Texts that people, clients and files give: options, addresses, bodies, queries, histories.
 
-import { parseEndpoints } from '../../../src/cli/endpoints.ts';
 import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
+import { parseEndpoints } from '../../../src/cli/http/endpoints.ts';
 import { AssertionError } from '../../../src/kernel/assert.ts';
 import { utf8, view } from '../../../src/kernel/bytes.ts';
 import { formatTime, parseTime } from '../../../src/kernel/clock.ts';
@@ -23,10 +23,10 @@ import { decodePercent, parseInteger, Query } from '../../../src/node/server/rou
 import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
 import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
-import { parseAnswer } from '../../../src/operator/kube/answers.ts';
 import { KubeError } from '../../../src/operator/kube/kube-client.ts';
 import { formatKey, parseKey } from '../../../src/operator/kube/object-key.ts';
-import { clusterOf } from '../../../src/operator/world-suite.ts';
+import { parseAnswer } from '../../../src/operator/kube/responses.ts';
+import { clusterOf } from '../../../src/operator/testing/test-world.ts';
 import { HistoryReader, headerLine, operationLine } from '../../../src/verify/history-file.ts';
 import { refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';

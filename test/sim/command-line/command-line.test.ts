@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { CommanderError } from 'commander';
+import type { Reduction } from '../faults/reduction.ts';
 import { MUTANTS } from '../mutants/mutants.ts';
-import type { Reduction } from '../reduction.ts';
 import { commandOf, readOptions } from './options.ts';
 import { Progress } from './progress.ts';
 import { search } from './search.ts';

@@ -1,9 +1,9 @@
 // The words of `npm run sim`, and how a run that was cut down is written as a command.
 
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { PARTS, type Part, type Reduction } from '../faults/reduction.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 import { MUTANTS, mutantNamed } from '../mutants/mutants.ts';
-import { PARTS, type Part, type Reduction } from '../reduction.ts';
 
 export interface SimulatorOptions {
   readonly seed?: number;

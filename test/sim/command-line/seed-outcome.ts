@@ -1,7 +1,7 @@
 // One seed, run to its end, as plain data that can travel between processes.
 
 import { runCluster } from '../cluster-run.ts';
-import type { Reduction } from '../reduction.ts';
+import type { Reduction } from '../faults/reduction.ts';
 import { type RunFigures, SimulationFailure, type SimulationReport } from '../simulation.ts';
 
 export interface SeedFailure {

@@ -1,7 +1,7 @@
 // Cuts a failing run down: fewer faults (delta debugging), then whatever else can go, as long as a
 // failure of the same kind remains.
 
-import { PARTS, type Reduction } from '../reduction.ts';
+import { PARTS, type Reduction } from '../faults/reduction.ts';
 
 export interface ShrinkOptions {
   /** What was left out to begin with. */

@@ -1,6 +1,6 @@
 // What many runs came to together, and the table that tells it.
 
-import { formatTable } from '../../../src/cli/table.ts';
+import { formatTable } from '../../../src/cli/output/table.ts';
 import type { SeedOutcome } from './seed-outcome.ts';
 
 /** Failed seeds that the table names; the others are counted. */

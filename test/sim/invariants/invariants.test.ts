@@ -16,8 +16,8 @@ import {
 } from '../../../src/node/shard/shard-records.ts';
 import { writeFirstState } from '../../../src/node/shard/split-apply.ts';
 import { dataKey, metaKey } from '../../../src/node/storage/keys.ts';
-import { MemoryEngine } from '../../../src/node/storage/memory-engine.ts';
 import { OverlayBatch } from '../../../src/node/storage/overlay-batch.ts';
+import { MemoryEngine } from '../../../src/node/storage/testing/memory-engine.ts';
 import { envelope, shardMeta } from '../../store/hand-made.ts';
 import { Invariants } from './invariants.ts';
 import { InvariantViolation } from './violation.ts';

@@ -1,6 +1,6 @@
 // What came of the hunt, as the table that `npm run sim -- --mutants` prints.
 
-import { formatTable } from '../../../src/cli/table.ts';
+import { formatTable } from '../../../src/cli/output/table.ts';
 import type { SeedFailure } from '../command-line/seed-outcome.ts';
 import type { Catch } from './hunt.ts';
 

@@ -8,7 +8,7 @@ const mutant = mutantNamed(process.argv[2]);
 if (mutant === undefined) throw new Error('A hunter is told which mutant it is after');
 const { requirePlanted } = plant(mutant.edits);
 const { outcomeOf } = await import('../command-line/seed-outcome.ts');
-const { runAmbush } = await import('./ambushes.ts');
+const { runAmbush } = await import('./targeted-scenarios.ts');
 requirePlanted();
 answerSeeds((seed) => outcomeOf(seed, () => runAmbush(mutant.ambush, seed)));
 process.send?.('planted');

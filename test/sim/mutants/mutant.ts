@@ -2,7 +2,7 @@
 // switch for it: a mutant is a piece of source and what takes its place while a process loads the
 // module.
 
-import type { AmbushName } from './ambushes.ts';
+import type { AmbushName } from './targeted-scenarios.ts';
 
 export interface Edit {
   /** Below `src`. */

@@ -6,10 +6,10 @@ import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { AMBUSH_NAMES, runAmbush } from './ambushes.ts';
 import { hunt } from './hunt.ts';
 import { MUTANTS } from './mutants.ts';
 import { edited, SOURCE } from './planting.ts';
+import { AMBUSH_NAMES, runAmbush } from './targeted-scenarios.ts';
 
 /** Runs of each ambush without a bug. */
 const HEALTHY_RUNS = 3;
@@ -32,8 +32,8 @@ describe('a planted bug', () => {
   });
 });
 
-test('docs/simulation.md has the table of all planted bugs', () => {
-  const page = readFileSync(join(SOURCE, '../docs/simulation.md'), 'utf8');
+test('docs/internals/simulation.md has the table of all planted bugs', () => {
+  const page = readFileSync(join(SOURCE, '../docs/internals/simulation.md'), 'utf8');
   const [, table = ''] = page.split('|---|---|\n').slice(-2);
   const wanted = MUTANTS.map(({ name, text }) => `| \`${name}\` | ${text} |\n`);
   assert.equal(table, wanted.join(''));

@@ -2,8 +2,8 @@
 // majority: when it is given, every shard has enough voters on other machines that run.
 
 import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
-import { findAllDamage } from '../disk-damage.ts';
-import { readProphet } from '../disk-inspection.ts';
+import { findAllDamage } from '../faults/disk-corruption.ts';
+import { readProphet } from '../invariants/disk-inspection.ts';
 import { violated } from '../invariants/violation.ts';
 import type { RunSeen } from '../simulation.ts';
 

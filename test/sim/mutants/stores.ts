@@ -43,16 +43,20 @@ export const STORES: readonly Mutant[] = [
     text: "A live replica is removed because Prophet's list does not name it",
     edits: [
       {
-        file: 'node/upkeep/stale-replicas.ts',
+        file: 'node/maintenance/stale-replicas.ts',
         replace: 'if (shard.id !== meta.id) continue;',
         by: 'if (shard.id !== meta.id) continue;\nthis.#options.localStore()?.acceptProof(shard);',
       },
       {
-        file: 'node/upkeep/stale-replicas.ts',
+        file: 'node/maintenance/stale-replicas.ts',
         replace: 'LEADERLESS_MS = 5000',
         by: 'LEADERLESS_MS = -1',
       },
-      { file: 'node/upkeep/stale-replicas.ts', replace: 'PATROL_MS = 5000', by: 'PATROL_MS = 50' },
+      {
+        file: 'node/maintenance/stale-replicas.ts',
+        replace: 'PATROL_MS = 5000',
+        by: 'PATROL_MS = 50',
+      },
       {
         file: 'node/store/replicas/lifecycle.ts',
         replace: 'if (proof.epoch.confVersion <= known.meta.epoch.confVersion) return;',

@@ -6,11 +6,11 @@ import { SILENT } from '../../../kernel/observer.ts';
 import type { Random } from '../../../kernel/random.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import { Operators } from '../operators/operators.ts';
+import { BRAKE_MS, planned, World, worldOf } from '../testing/scheduler-world.ts';
 import type { StoreInfo } from '../view/cluster-view.ts';
-import { RELEASED, watchForMassFailure } from './brake.ts';
+import { RELEASED, watchForMassFailure } from './circuit-breaker.ts';
+import { describeBlockedDrain } from './evict.ts';
 import { schedule } from './scheduler.ts';
-import { BRAKE_MS, planned, World, worldOf } from './scheduler-world-suite.ts';
-import { describeBlockedDrain } from './vacate.ts';
 
 describe('repair', () => {
   test('one of four stores is down: the spare gets the replica, the dead one leaves first', () => {

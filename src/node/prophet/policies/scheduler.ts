@@ -9,12 +9,12 @@ import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
 import { balanceLeaders, balanceReplicas } from './balance.ts';
+import { DRAIN_CHAIN, RELIEF_CHAIN } from './evict.ts';
 import type { Surroundings } from './policy.ts';
 import { firstPlan } from './policy.ts';
 import { REPAIR_CHAIN } from './repair.ts';
 import { unsoundShards } from './soundness.ts';
 import { spreadReplicas } from './spread.ts';
-import { DRAIN_CHAIN, RELIEF_CHAIN } from './vacate.ts';
 
 /** They have nothing to say of a sound shard. */
 const SHARD_CHAINS = [REPAIR_CHAIN, DRAIN_CHAIN, RELIEF_CHAIN];

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { between, chance, type Random, SeededRandom } from '../../../kernel/random.ts';
 import { Ledger } from '../operators/ledger.ts';
+import { World } from '../testing/scheduler-world.ts';
 import type { StoreInfo } from '../view/cluster-view.ts';
+import { DRAIN_CHAIN, RELIEF_CHAIN } from './evict.ts';
 import { firstPlan } from './policy.ts';
 import { REPAIR_CHAIN } from './repair.ts';
-import { World } from './scheduler-world-suite.ts';
 import { unsoundShards } from './soundness.ts';
-import { DRAIN_CHAIN, RELIEF_CHAIN } from './vacate.ts';
 
 const STORES = 6;
 const SHARDS = 12;

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SeededRandom } from '../../../kernel/random.ts';
-import { planned, World } from './scheduler-world-suite.ts';
+import { planned, World } from '../testing/scheduler-world.ts';
 import { farApart } from './siblings.ts';
 
 /** Places as `zone/host`, each of which may be empty, of the stores 1, 2 and so on. */

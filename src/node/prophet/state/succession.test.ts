@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import { utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { replicaOn } from '../../shard/model/shard-meta.ts';
-import { LATER, refusedWith, reportOf, Setting, settled } from '../prophet-world-suite.ts';
+import { LATER, refusedWith, reportOf, Setting, settled } from '../testing/prophet-world.ts';
 import { Registrations } from './succession.ts';
 
 const REFUSED = refusedWith('LEFT_BEHIND');

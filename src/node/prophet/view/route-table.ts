@@ -6,9 +6,9 @@
 //
 // Invariant: pieces are in key order and never overlap.
 
+import { RangeList } from '../../../collections/range-list.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { compareBytes, isBehind, isEmptyRange } from '../../../kernel/bytes.ts';
-import { RangeList } from '../../../kernel/range-list.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { isNewerEpoch } from '../../shard/model/shard-meta.ts';
 

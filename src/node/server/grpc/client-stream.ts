@@ -6,16 +6,16 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Place } from '../../../kernel/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import { toErrorMessage } from '../../../wire/error-codec.ts';
 import type {
   OperateResponseInit,
   Operation,
   OperationAnswerInit,
 } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
-import { fromSession } from '../../../wire/kv-codec.ts';
-import type { Link, LinkEvents } from '../../../wire/link.ts';
-import type { OperationSlice, ReadOperation } from '../../../wire/operation-slices.ts';
-import { ResponseQueue } from '../../../wire/response-queue.ts';
+import { toErrorMessage } from '../../../wire/protobuf/error-codec.ts';
+import { fromSession } from '../../../wire/protobuf/kv-codec.ts';
+import type { OperationSlice, ReadOperation } from '../../../wire/protobuf/operation-slices.ts';
+import type { Link, LinkEvents } from '../../../wire/streams/link.ts';
+import { ResponseQueue } from '../../../wire/streams/response-queue.ts';
 import type { CallContext, PlaceService } from '../../routing/services.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
 import { toFailure } from '../failure.ts';

@@ -17,7 +17,11 @@ import type {
   PutRequest,
   ScanRequest,
 } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { fromBatchWrite, fromPutRequest, fromWriteRequest } from '../../../wire/kv-codec.ts';
+import {
+  fromBatchWrite,
+  fromPutRequest,
+  fromWriteRequest,
+} from '../../../wire/protobuf/kv-codec.ts';
 import type { CallContext, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OperateRequest } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
-import { ManualClock } from '../memory-services-suite.ts';
+import { ManualClock } from '../testing/memory-services.ts';
 import { OperationFeed } from './operation-feed.ts';
 
 const COUNT = 5000;

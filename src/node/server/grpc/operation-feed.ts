@@ -4,12 +4,12 @@
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { Link } from '../../../wire/link.ts';
 import {
   decodeOperationSlice,
   type OperationSlice,
   SLICE_COST,
-} from '../../../wire/operation-slices.ts';
+} from '../../../wire/protobuf/operation-slices.ts';
+import type { Link } from '../../../wire/streams/link.ts';
 
 export interface OperationFeedOptions {
   readonly clock: Clock;

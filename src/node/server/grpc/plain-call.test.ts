@@ -11,11 +11,11 @@ import { type Clock, SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { SILENT } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { STREAM_OPTIONS } from '../../../wire/grpc-streams.ts';
-import { interceptCalls } from '../../../wire/server-ports.ts';
+import { STREAM_OPTIONS } from '../../../wire/grpc/grpc-streams.ts';
+import { interceptCalls } from '../../../wire/grpc/server-ports.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
-import { startMemoryNode } from '../memory-node-suite.ts';
-import { ManualClock, MemoryAdmin, MemoryKv } from '../memory-services-suite.ts';
+import { startMemoryNode } from '../testing/memory-node.ts';
+import { ManualClock, MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
 import { addKvService } from './grpc-server.ts';
 
 interface Served {

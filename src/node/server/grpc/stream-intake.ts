@@ -2,7 +2,7 @@
 // discarded without being buffered.
 
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { DiscardedField, Intake } from '../../../wire/link.ts';
+import type { DiscardedField, Intake } from '../../../wire/streams/link.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 

@@ -7,8 +7,12 @@ import { createServer } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { after, test } from 'node:test';
 import { SystemClock } from '../../../kernel/clock.ts';
-import { type MemoryNode, type MemoryNodeOptions, startMemoryNode } from '../memory-node-suite.ts';
-import { ManualClock } from '../memory-services-suite.ts';
+import {
+  type MemoryNode,
+  type MemoryNodeOptions,
+  startMemoryNode,
+} from '../testing/memory-node.ts';
+import { ManualClock } from '../testing/memory-services.ts';
 import { keepConnections } from './http-connection.ts';
 
 async function start(changes: MemoryNodeOptions = {}): Promise<MemoryNode> {

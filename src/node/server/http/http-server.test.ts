@@ -7,7 +7,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { SILENT } from '../../../kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
-import { ManualClock, startTestServer } from '../memory-services-suite.ts';
+import { ManualClock, startTestServer } from '../testing/memory-services.ts';
 import { startHttpServer } from './http-server.ts';
 
 /** Sends bytes as they are and answers everything that comes back until the connection closes. */

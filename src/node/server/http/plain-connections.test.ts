@@ -7,8 +7,12 @@ import type { IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { after, test } from 'node:test';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
-import { type MemoryNode, type MemoryNodeOptions, startMemoryNode } from '../memory-node-suite.ts';
-import { ManualClock } from '../memory-services-suite.ts';
+import {
+  type MemoryNode,
+  type MemoryNodeOptions,
+  startMemoryNode,
+} from '../testing/memory-node.ts';
+import { ManualClock } from '../testing/memory-services.ts';
 
 /** The addresses of all requests that were left to Node's HTTP server. */
 const leftToNode: (string | undefined)[] = [];

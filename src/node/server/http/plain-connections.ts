@@ -1,6 +1,7 @@
 // All connections of HTTP/1 begin here, and most stay: their requests are plain, and are served
 // without Node's HTTP server. That makes two streams, a timer and some thirty events for each
-// request, and takes twice the time of all that a read does besides (docs/performance.md).
+// request, and takes twice the time of all that a read does besides
+// (docs/reference/performance.md).
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';

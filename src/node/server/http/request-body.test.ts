@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { startTestServer } from '../memory-services-suite.ts';
+import { startTestServer } from '../testing/memory-services.ts';
 
 /** Each piece becomes a chunk of its own. */
 function putInChunks(url: string, pieces: readonly Buffer[]): Promise<number | undefined> {

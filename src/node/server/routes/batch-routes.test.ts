@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startTestServer, type TestServer } from '../memory-services-suite.ts';
+import { startTestServer, type TestServer } from '../testing/memory-services.ts';
 
 async function send(
   { fetch }: TestServer,

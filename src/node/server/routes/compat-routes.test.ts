@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { queryObjects } from 'node:v8';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { startTestServer } from '../memory-services-suite.ts';
+import { startTestServer } from '../testing/memory-services.ts';
 
 const post = (body: BodyInit): RequestInit => ({ method: 'POST', body });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startTestServer } from '../memory-services-suite.ts';
+import { startTestServer } from '../testing/memory-services.ts';
 
 test('livez and readyz say why not, and with verbose also what is well', async () => {
   const { fetch, admin } = await startTestServer();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startTestServer } from '../memory-services-suite.ts';
+import { startTestServer } from '../testing/memory-services.ts';
 
 const put = (body: BodyInit, headers: Record<string, string> = {}): RequestInit => ({
   method: 'PUT',

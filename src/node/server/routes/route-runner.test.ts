@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { startTestServer } from '../memory-services-suite.ts';
+import { startTestServer } from '../testing/memory-services.ts';
 
 test('a part of a value does not become the whole value', async () => {
   const { fetch, kv } = await startTestServer();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { TestServer } from '../memory-services-suite.ts';
-import { startTestServer } from '../memory-services-suite.ts';
+import type { TestServer } from '../testing/memory-services.ts';
+import { startTestServer } from '../testing/memory-services.ts';
 
 interface Page {
   readonly items: readonly {

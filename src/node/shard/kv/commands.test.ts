@@ -3,9 +3,9 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { toMapKey, utf8 } from '../../../kernel/bytes.ts';
+import { deleteOf, putOf, stampOf } from '../testing/machine-harness.ts';
 import { type Command, decodeCommand, encodeCommand, isSplit } from './commands.ts';
-import { deleteOf, putOf, stampOf } from './machine-suite.ts';
-import { readPlainPut } from './plain-put.ts';
+import { readPlainPut } from './fast-put.ts';
 
 const number = fc.maxSafeNat();
 const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Uint8Array.from(array));

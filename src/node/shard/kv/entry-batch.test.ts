@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { utf8 } from '../../../kernel/bytes.ts';
+import { putOf, stampOf } from '../testing/machine-harness.ts';
 import { encodeCommand } from './commands.ts';
 import {
   decodeEntryBatch,
@@ -10,7 +11,6 @@ import {
   splitIntoEntries,
 } from './entry-batch.ts';
 import { encodeHashCommand } from './hash-commands.ts';
-import { putOf, stampOf } from './machine-suite.ts';
 
 const KIB = 1024;
 const SPLIT = encodeCommand({

@@ -4,10 +4,10 @@ import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
 import { utf8 } from '../../../kernel/bytes.ts';
 import type { BatchedResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
 import { dataKey } from '../../storage/keys.ts';
-import { batchOf, MachineRig, putOf, stampOf, WHOLE_SHARD } from './machine-suite.ts';
+import { batchOf, MachineRig, putOf, stampOf, WHOLE_SHARD } from '../testing/machine-harness.ts';
 import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
-import { SESSION_BYTES_MAX } from './session-answers.ts';
+import { SESSION_BYTES_MAX } from './session-results.ts';
 
 function put(key: string, value: string, precondition?: Precondition): KeyWrite {
   const condition = precondition === undefined ? {} : { precondition };

@@ -5,8 +5,15 @@ import { must } from '../../../kernel/assert.ts';
 import { rangeContains, toMapKey } from '../../../kernel/bytes.ts';
 import type { Precondition } from '../../../kernel/kv-types.ts';
 import { dataRange, userKeyOf } from '../../storage/keys.ts';
+import {
+  contentOf,
+  deleteOf,
+  MachineRig,
+  putOf,
+  stampOf,
+  WHOLE_SHARD,
+} from '../testing/machine-harness.ts';
 import { type BatchCommand, encodeCommand, type WriteCommand } from './commands.ts';
-import { contentOf, deleteOf, MachineRig, putOf, stampOf, WHOLE_SHARD } from './machine-suite.ts';
 import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
 

@@ -2,11 +2,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import { dataKey, machineStateKey, sessionKey } from '../../storage/keys.ts';
+import {
+  clientId,
+  deleteOf,
+  MachineRig,
+  putOf,
+  stampOf,
+  WHOLE_SHARD,
+} from '../testing/machine-harness.ts';
 import type { SplitCommand } from './commands.ts';
-import { clientId, deleteOf, MachineRig, putOf, stampOf, WHOLE_SHARD } from './machine-suite.ts';
 import { decodeValue } from './record.ts';
 import type { CommandResult } from './results.ts';
-import { SESSION_WINDOW_MAX } from './session-answers.ts';
+import { SESSION_WINDOW_MAX } from './session-results.ts';
 import { SESSIONS_MAX } from './sessions.ts';
 
 let sequence = 0;

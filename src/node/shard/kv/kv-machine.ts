@@ -25,12 +25,12 @@ import {
   type WriteCommand,
   writesOf,
 } from './commands.ts';
-import { type FreshValue, FreshValues } from './fresh-values.ts';
-import { type PlainPut, readPlainPut } from './plain-put.ts';
+import { type PlainPut, readPlainPut } from './fast-put.ts';
 import { decodeValue } from './record.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions.ts';
-import { type ValueHead, ValueHeads } from './value-heads.ts';
+import { type FreshValue, FreshValues } from './unflushed-values.ts';
+import { type ValueHead, ValueHeads } from './value-metadata-cache.ts';
 
 /** Replicated counters of a shard. A split gives both halves the version counter. */
 export interface KvCounters {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { AssertionError } from '../../../kernel/assert.ts';
-import { clientId } from './machine-suite.ts';
+import { clientId } from '../testing/machine-harness.ts';
 import { type CommandResult, decodeResult, encodeResult } from './results.ts';
 
 test('decodeResult() gives back every result that was encoded', () => {

@@ -4,10 +4,10 @@ import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import { CorruptRecordError, sealRecord } from '../../storage/checksum.ts';
 import { sessionKey, sessionRange } from '../../storage/keys.ts';
-import { MemoryEngine } from '../../storage/memory-engine.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
-import { clientId, contentOf, engineReader, stampOf } from './machine-suite.ts';
-import { SESSION_WINDOW_MAX } from './session-answers.ts';
+import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
+import { clientId, contentOf, engineReader, stampOf } from '../testing/machine-harness.ts';
+import { SESSION_WINDOW_MAX } from './session-results.ts';
 import { SESSIONS_MAX, SessionTable } from './sessions.ts';
 
 const NO_FLOOR = clientId(0);

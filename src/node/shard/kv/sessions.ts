@@ -22,7 +22,7 @@ import {
 } from '../../storage/checksum.ts';
 import { sessionKey } from '../../storage/keys.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
-import { SessionAnswers } from './session-answers.ts';
+import { SessionAnswers } from './session-results.ts';
 
 /** Sessions that a shard remembers; the one that was created first is forgotten first. */
 export const SESSIONS_MAX = 256;

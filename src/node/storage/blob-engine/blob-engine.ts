@@ -12,6 +12,7 @@ import { EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
+import { EngineGate } from '../close-guard.ts';
 import type {
   Compaction,
   Engine,
@@ -22,10 +23,9 @@ import type {
   WriteOperation,
 } from '../engine.ts';
 import { readFailure, writeFailure } from '../engine-errors.ts';
-import { EngineGate } from '../engine-gate.ts';
 import { dataRange, isDataKey } from '../keys.ts';
 import { scanAt } from '../scan-at.ts';
-import { SnapshotGate } from '../snapshot-gate.ts';
+import { SnapshotGate } from '../snapshot-guard.ts';
 import { BlobBatch } from './blob-batch.ts';
 import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
 import { decodePointer } from './blob-records.ts';

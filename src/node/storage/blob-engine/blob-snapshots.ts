@@ -2,7 +2,7 @@
 // until every snapshot that is older than their collection is closed.
 
 import type { EngineSnapshot } from '../engine.ts';
-import { SnapshotGate } from '../snapshot-gate.ts';
+import { SnapshotGate } from '../snapshot-guard.ts';
 import type { BlobFiles } from './blob-files.ts';
 
 export class BlobSnapshots {

@@ -1,13 +1,13 @@
 // The snapshots that were opened between the same two writes. They see the same state, so they
 // share one set of before-images, however many they are.
 
+import { RangeList } from '../../../collections/range-list.ts';
 import { compareBytes, earlierEnd, isEmptyRange, type KeyRange } from '../../../kernel/bytes.ts';
-import { RangeList } from '../../../kernel/range-list.ts';
 import type { EngineSnapshot, ScanOptions, ScanPage } from '../engine.ts';
 import { beforeImagesRange } from '../keys.ts';
 import { scanMerged } from '../merged-scan.ts';
 import { SnapshotExpiredError } from '../scan-at.ts';
-import { assertCovered } from '../snapshot-gate.ts';
+import { assertCovered } from '../snapshot-guard.ts';
 import { BeforeImages } from './before-images.ts';
 import type { LevelDatabase } from './level-database.ts';
 

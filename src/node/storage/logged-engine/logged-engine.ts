@@ -15,6 +15,7 @@ import { assert } from '../../../kernel/assert.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
+import { EngineGate } from '../close-guard.ts';
 import type {
   Compaction,
   Engine,
@@ -26,7 +27,6 @@ import type {
   WriteOperation,
 } from '../engine.ts';
 import { writeFailure } from '../engine-errors.ts';
-import { EngineGate } from '../engine-gate.ts';
 import { isRaftKey, mayHoldRaft, tallyKey } from '../keys.ts';
 import { DELETED, scanMerged } from '../merged-scan.ts';
 import { scanAt } from '../scan-at.ts';

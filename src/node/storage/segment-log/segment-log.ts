@@ -11,7 +11,7 @@
 
 import { assert } from '../../../kernel/assert.ts';
 import type { Random } from '../../../kernel/random.ts';
-import { EngineGate } from '../engine-gate.ts';
+import { EngineGate } from '../close-guard.ts';
 import type { LogFile, LogFiles } from './log-files.ts';
 import {
   decodeHeader,

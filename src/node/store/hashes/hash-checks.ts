@@ -2,7 +2,7 @@
 // what the replica here came to, and ends a replica that a majority contradicts.
 
 import { equalBytes } from '../../../kernel/bytes.ts';
-import { DamageError } from '../../../kernel/damage.ts';
+import { DamageError } from '../../../kernel/corruption.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { LogIndex, ReplicaId, ShardId } from '../../../kernel/ids.ts';
 import {

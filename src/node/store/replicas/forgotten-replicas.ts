@@ -4,7 +4,7 @@
 // everything is as if nothing had been.
 
 import { every, type Timer } from '../../../kernel/clock.ts';
-import { DamageError } from '../../../kernel/damage.ts';
+import { DamageError } from '../../../kernel/corruption.ts';
 import { NO_ID, type ReplicaId } from '../../../kernel/ids.ts';
 import type { Engine } from '../../storage/engine.ts';
 import { lossRecord, readLoss } from '../../storage/loss-record.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SILENT } from '../../../kernel/observer.ts';
 import { emptyMeta } from '../../shard/model/shard-meta.ts';
-import { MemoryEngine } from '../../storage/memory-engine.ts';
+import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { ReplicaHost } from './replica-host.ts';
 

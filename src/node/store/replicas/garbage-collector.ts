@@ -1,7 +1,7 @@
 // Deletes what is left of removed replicas, one after the other, in the background. The marker that
 // says so lies on disk since the removal, so a crash in between only makes it start again.
 
-import { DamageError } from '../../../kernel/damage.ts';
+import { DamageError } from '../../../kernel/corruption.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../shard/model/state-ranges.ts';

@@ -4,7 +4,7 @@
 // the first await.
 
 import { assert } from '../../../kernel/assert.ts';
-import { DamageError } from '../../../kernel/damage.ts';
+import { DamageError } from '../../../kernel/corruption.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import {
   NO_ID,

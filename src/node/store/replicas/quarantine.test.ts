@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isEmptyRange, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
 import { SILENT } from '../../../kernel/observer.ts';
-import { WHOLE_SHARD } from '../../shard/kv/machine-suite.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { putMeta } from '../../shard/shard-records.ts';
+import { WHOLE_SHARD } from '../../shard/testing/machine-harness.ts';
 import type { WriteOperation } from '../../storage/engine.ts';
 import { metaCopyKey, metaKey, quarantineKey } from '../../storage/keys.ts';
-import { MemoryEngine } from '../../storage/memory-engine.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
+import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { NOWHERE, Quarantine, storedReplica } from './quarantine.ts';
 import { ReplicaHost } from './replica-host.ts';
 

@@ -6,7 +6,7 @@
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
-import { DamageError } from '../../../kernel/damage.ts';
+import { DamageError } from '../../../kernel/corruption.ts';
 import { NO_ID, type ReplicaId, type ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import type { WriteOperation } from '../../storage/engine.ts';
-import { MemoryEngine } from '../../storage/memory-engine.ts';
+import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { sweepRanges } from './range-sweep.ts';
 
 const RANGE = { start: utf8('b'), end: utf8('c') };

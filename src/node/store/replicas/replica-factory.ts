@@ -7,7 +7,7 @@ import { fork, type Random } from '../../../kernel/random.ts';
 import type { HardState } from '../../raft/messages.ts';
 import type { ReplicaMachine } from '../../shard/applier.ts';
 import { KvMachine } from '../../shard/kv/kv-machine.ts';
-import { ValueHeads } from '../../shard/kv/value-heads.ts';
+import { ValueHeads } from '../../shard/kv/value-metadata-cache.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { StoredLog } from '../../shard/log-store.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';

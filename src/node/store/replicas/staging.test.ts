@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../kernel/bytes.ts';
 import { stagingHeaderKey } from '../../storage/keys.ts';
-import { MemoryEngine } from '../../storage/memory-engine.ts';
+import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { putStaging, readStaging, type Staging } from './staging.ts';
 
 const STAGING: Staging = {

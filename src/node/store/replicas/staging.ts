@@ -3,7 +3,7 @@
 // new, in the place where they will be served (ADR 0007).
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
-import { DamageError } from '../../../kernel/damage.ts';
+import { DamageError } from '../../../kernel/corruption.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';

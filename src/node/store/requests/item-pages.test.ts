@@ -6,7 +6,7 @@ import { between, type Random, SeededRandom } from '../../../kernel/random.ts';
 import { decodeValue, encodeValue } from '../../shard/kv/record.ts';
 import type { Engine, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataKey } from '../../storage/keys.ts';
-import { MemoryEngine } from '../../storage/memory-engine.ts';
+import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { ItemPages, type WantedPage } from './item-pages.ts';
 
 const ALL: KeyRange = { start: EMPTY, end: EMPTY };

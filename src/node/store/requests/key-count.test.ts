@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EMPTY, keyAfter, utf8 } from '../../../kernel/bytes.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { dataKey } from '../../storage/keys.ts';
-import { MemoryEngine } from '../../storage/memory-engine.ts';
+import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { countKeys, type KeyCount } from './key-count.ts';
 
 const KEYS = 1000;

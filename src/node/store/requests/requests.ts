@@ -34,9 +34,9 @@ import {
   type WriteCommand,
   writesOf,
 } from '../../shard/kv/commands.ts';
-import type { FreshValue } from '../../shard/kv/fresh-values.ts';
 import { decodeValue, type StoredValue } from '../../shard/kv/record.ts';
 import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
+import type { FreshValue } from '../../shard/kv/unflushed-values.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { Waiter } from '../../shard/proposals.ts';

@@ -5,6 +5,8 @@
 // What is here is what is on disk: each write is told as soon as it is durable, before anybody
 // reads it.
 
+import { RangeList } from '../../../collections/range-list.ts';
+import { entryAt, lowerBound } from '../../../collections/sorted-entries.ts';
 import {
   compareBytes,
   earlierEnd,
@@ -14,8 +16,6 @@ import {
   rangeContains,
 } from '../../../kernel/bytes.ts';
 import type { ScanItem } from '../../../kernel/kv-types.ts';
-import { RangeList } from '../../../kernel/range-list.ts';
-import { entryAt, lowerBound } from '../../../kernel/sorted-entries.ts';
 import { decodeValue } from '../../shard/kv/record.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';

@@ -2,10 +2,10 @@
 
 import { BATCH_WRITES_MAX } from '../../../../kernel/batches.ts';
 import { EMPTY } from '../../../../kernel/bytes.ts';
-import { type MessageCodec, messageCodec } from '../../../message-codec.ts';
-import type { MessageReader } from '../../../message-reader.ts';
-import type { MessageWriter } from '../../../message-writer.ts';
-import type { ProtoFile, Service } from '../../../service.ts';
+import { type MessageCodec, messageCodec } from '../../../protobuf/message-codec.ts';
+import type { MessageReader } from '../../../protobuf/message-reader.ts';
+import type { MessageWriter } from '../../../protobuf/message-writer.ts';
+import type { ProtoFile, Service } from '../../../protobuf/service.ts';
 
 export interface GetRequest {
   key: Uint8Array;

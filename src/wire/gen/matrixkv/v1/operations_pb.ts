@@ -1,10 +1,10 @@
 // Generated from proto/matrixkv/v1/operations.proto by `npm run gen`: do not edit.
 
 import { EMPTY } from '../../../../kernel/bytes.ts';
-import { type MessageCodec, messageCodec } from '../../../message-codec.ts';
-import type { MessageReader } from '../../../message-reader.ts';
-import type { MessageWriter } from '../../../message-writer.ts';
-import type { ProtoFile, Service } from '../../../service.ts';
+import { type MessageCodec, messageCodec } from '../../../protobuf/message-codec.ts';
+import type { MessageReader } from '../../../protobuf/message-reader.ts';
+import type { MessageWriter } from '../../../protobuf/message-writer.ts';
+import type { ProtoFile, Service } from '../../../protobuf/service.ts';
 import {
   type BatchRequest,
   type BatchRequestInit,

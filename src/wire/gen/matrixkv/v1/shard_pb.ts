@@ -1,10 +1,14 @@
 // Generated from proto/matrixkv/v1/shard.proto by `npm run gen`: do not edit.
 
 import { EMPTY } from '../../../../kernel/bytes.ts';
-import { type MessageCodec, type UnknownEnum, messageCodec } from '../../../message-codec.ts';
-import type { MessageReader } from '../../../message-reader.ts';
-import type { MessageWriter } from '../../../message-writer.ts';
-import type { ProtoFile } from '../../../service.ts';
+import {
+  type MessageCodec,
+  type UnknownEnum,
+  messageCodec,
+} from '../../../protobuf/message-codec.ts';
+import type { MessageReader } from '../../../protobuf/message-reader.ts';
+import type { MessageWriter } from '../../../protobuf/message-writer.ts';
+import type { ProtoFile } from '../../../protobuf/service.ts';
 
 export const ReplicaRole = {
   UNSPECIFIED: 0,

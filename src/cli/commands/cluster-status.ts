@@ -1,0 +1,158 @@
+// The cluster in a few lines, and the verdict: healthy, or every reason why not.
+
+import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
+import { describeUsed } from '../../kernel/disk-level.ts';
+import {
+  booleanIn,
+  type JsonObject,
+  numberIn,
+  objectIn,
+  objectsIn,
+  stringIn,
+} from '../../kernel/json-reader.ts';
+import { counted } from '../../kernel/quantity.ts';
+import { membersOf } from '../http/listed-members.ts';
+import { formatTable } from '../output/table.ts';
+
+/** More are only counted: a disk that went bad may have damaged hundreds. */
+const DAMAGE_TOLD_MAX = 10;
+const SILENT_TOLD_MAX = 4;
+/**
+ * Stores speak once a second. Prophet counts one as up for ten seconds more, in case that it comes
+ * back.
+ */
+const SILENT_MS = 3_000;
+/** Enough where its member of Prophet is silent, too. */
+const SILENT_NODE_MS = 1_500;
+
+/** In the order in which to look at them; empty when all is well. */
+export function findProblems(
+  cluster: JsonObject,
+  stores: readonly JsonObject[],
+): readonly string[] {
+  const problems: string[] = [];
+  const prophet = objectIn(cluster, 'prophet');
+  if (stringIn(prophet, 'leader') === '') problems.push('Prophet has no leader');
+  for (const { name, state, isUp } of membersOf(cluster)) {
+    if (isUp === false) problems.push(`member ${name} of Prophet is silent`);
+    else if (state === 'pending') problems.push(`member ${name} of Prophet waits for its node`);
+  }
+  if (!booleanIn(cluster, 'bootstrapped')) {
+    const needed = counted(numberIn(cluster, 'maxReplicas'), 'store');
+    problems.push(`it waits for ${needed} to begin with, ${numberIn(cluster, 'stores')} there`);
+  }
+  const leaderless = numberIn(cluster, 'shardsWithoutLeader');
+  if (leaderless > 0) problems.push(`${counted(leaderless, 'shard')} without a leader`);
+  const thin = numberIn(cluster, 'shardsUnderReplicated');
+  if (thin > 0) problems.push(`${counted(thin, 'shard')} with too few replicas${which(cluster)}`);
+  for (const store of stores) {
+    const state = stringIn(store, 'state');
+    const name = `store ${numberIn(store, 'id')} (${stringIn(store, 'name')})`;
+    if (state === 'down' || state === 'disconnected') problems.push(`${name} is ${state}`);
+    const disk = state === 'removed' ? '' : describeFullDisk(store);
+    if (disk !== '') problems.push(`the disk of ${name} is ${disk}`);
+  }
+  return [...problems, ...describeDamage(cluster, stores)];
+}
+
+/** ` (5, 7, ...)`; nodes of older releases only count. */
+function which(cluster: JsonObject): string {
+  const ids = cluster['underReplicatedShardIds'];
+  if (!Array.isArray(ids) || ids.length === 0) return '';
+  const isAll = ids.length >= numberIn(cluster, 'shardsUnderReplicated');
+  return ` (${ids.map(String).join(', ')}${isAll ? '' : ', ...'})`;
+}
+
+/** Out of service, as a record is damaged; nodes of older releases say nothing about it. */
+export function damagedOn(store: JsonObject): number {
+  return store['damagedReplicas'] === undefined ? 0 : numberIn(store, 'damagedReplicas');
+}
+
+function describeDamage(cluster: JsonObject, stores: readonly JsonObject[]): readonly string[] {
+  if (cluster['damagedReplicas'] === undefined) return [];
+  const told = objectsIn(cluster, 'damagedReplicas').slice(0, DAMAGE_TOLD_MAX);
+  const texts = told.map((damage) => {
+    const storeId = numberIn(damage, 'storeId');
+    const store = stores.find(({ id }) => id === storeId) ?? { name: '' };
+    const where = `on store ${storeId} (${stringIn(store, 'name')})`;
+    const shardId = numberIn(damage, 'shardId');
+    const who =
+      shardId === 0 ? `the member of Prophet ${where}` : `shard ${shardId}: replica ${where}`;
+    const blockedBy = stringIn(damage, 'blockedBy');
+    const fate = blockedBy === '' ? 'being replaced' : `cannot be replaced: ${blockedBy}`;
+    return `${who} is damaged and ${fate}`;
+  });
+  const more = stores.reduce((sum, store) => sum + damagedOn(store), 0) - told.length;
+  return more > 0 ? [...texts, `${counted(more, 'more damaged replica')}`] : texts;
+}
+
+/** `91 % full`; nodes of older releases say nothing about their disks. */
+export function describeDisk(store: JsonObject): string {
+  if (store['diskLevel'] === undefined || numberIn(store, 'capacityBytes') === 0) return '';
+  const capacityBytes = numberIn(store, 'capacityBytes');
+  const used = describeUsed({ capacityBytes, freeBytes: numberIn(store, 'freeBytes') });
+  const level = stringIn(store, 'diskLevel');
+  return level === 'roomy' ? used : `${used} ${level}`;
+}
+
+function describeFullDisk(store: JsonObject): string {
+  switch (store['diskLevel']) {
+    case 'full':
+    case 'exhausted':
+      return `${describeDisk(store)}: it takes no new data, only deletes`;
+    default:
+      return '';
+  }
+}
+
+/** `3 of 4 up; node3 is silent`: a node that was killed a moment ago is not told as up. */
+function describeStores(cluster: JsonObject, stores: readonly JsonObject[]): string {
+  const members = objectsIn(objectIn(cluster, 'prophet'), 'members');
+  const lost = members.filter(({ isUp }) => isUp === false).map(({ name }) => name);
+  const silent = stores.filter((store) => {
+    const limitMs = lost.includes(store['name']) ? SILENT_NODE_MS : SILENT_MS;
+    return store['state'] === 'up' && numberIn(store, 'lastHeartbeatMs') >= limitMs;
+  });
+  const count = Math.max(0, numberIn(cluster, 'storesUp') - silent.length);
+  const text = `${count} of ${numberIn(cluster, 'stores')} up`;
+  if (silent.length === 0) return text;
+  const names = silent.slice(0, SILENT_TOLD_MAX).map((store) => stringIn(store, 'name'));
+  const more = silent.length > names.length ? ', ...' : '';
+  return `${text}; ${names.join(', ')}${more} ${silent.length === 1 ? 'is' : 'are'} silent`;
+}
+
+/** Nodes of older releases report none, and run only in clusters of the first version. */
+function describeClusterVersion(cluster: JsonObject): string {
+  if (cluster['clusterVersion'] === undefined) return `cluster version ${FIRST_CLUSTER_VERSION}`;
+  const text = `cluster version ${numberIn(cluster, 'clusterVersion')}`;
+  const blockedBy = stringIn(cluster, 'clusterVersionBlockedBy');
+  return blockedBy === '' ? text : `${text}; not raised yet: ${blockedBy}`;
+}
+
+export interface ClusterStatus {
+  readonly cluster: JsonObject;
+  readonly stores: readonly JsonObject[];
+  readonly problems: readonly string[];
+}
+
+export function formatStatus({ cluster, stores, problems }: ClusterStatus): string {
+  const prophet = objectIn(cluster, 'prophet');
+  const members = membersOf(cluster).map(({ name, state }) =>
+    state === 'voter' ? name : `${name} (${state})`,
+  );
+  const leader = stringIn(prophet, 'leader');
+  const replicas = counted(numberIn(cluster, 'maxReplicas'), 'replica');
+  const rows: [string, string][] = [
+    ['Cluster', `${stringIn(cluster, 'clusterId')}, version ${stringIn(cluster, 'version')}`],
+    ['Health', problems.length === 0 ? 'healthy' : 'not healthy'],
+    ...problems.map((problem): [string, string] => ['', `- ${problem}`]),
+    ['Stores', describeStores(cluster, stores)],
+    ['Shards', `${numberIn(cluster, 'shards')}, ${replicas} each`],
+    ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],
+    ['Version', describeClusterVersion(cluster)],
+  ];
+  return formatTable(
+    [],
+    rows.map(([name, text]) => [name === '' ? ' ' : `${name}:`, text]),
+  );
+}

@@ -1,0 +1,230 @@
+// The commands about keys against a node that speaks what a real one does, over keys in memory.
+
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, test } from 'node:test';
+import { type ErrorCode, MatrixError, type Outcome } from '../../kernel/errors.ts';
+import { type MemoryNode, startMemoryNode } from '../../node/server/testing/memory-node.ts';
+import { writeCluster } from '../local/cluster-file.ts';
+import { openControl } from '../local/control-channel.ts';
+import { DEFAULT_DIRECTORY } from '../local/directory.ts';
+import { endpointsIn } from '../local/running-cluster.ts';
+import type { Environment } from '../output/terminal.ts';
+import { type Result, runMkv } from '../testing/run-mkv.ts';
+
+let node: MemoryNode;
+let endpoint = '';
+
+beforeEach(async () => {
+  node = await startMemoryNode();
+  endpoint = `http://127.0.0.1:${node.port}`;
+});
+afterEach(() => node.close());
+
+function mkv(args: readonly string[], input = '', more: Environment = {}): Promise<Result> {
+  return runMkv(args, { input, environment: { MKV_ENDPOINT: endpoint, ...more } });
+}
+
+async function put(key: string, value: string): Promise<void> {
+  const write = { key: Buffer.from(key, 'latin1'), value: Buffer.from(value, 'latin1') };
+  await node.kv.put(write, { deadline: Number.POSITIVE_INFINITY });
+}
+
+/** A port where nobody listens. */
+async function gonePort(): Promise<number> {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen({ host: '127.0.0.1', port: 0 }, resolve));
+  const address = server.address();
+  assert.ok(typeof address === 'object' && address !== null);
+  await new Promise((resolve) => server.close(resolve));
+  return address.port;
+}
+
+test('get prints the bytes of the value and nothing else', async () => {
+  for (const key of ['a/b ?ü', '.', '..']) {
+    const name = Buffer.from(key).toString('latin1');
+    await put(name, '\u0000\u00ff\nA');
+    assert.deepEqual(await mkv(['get', key]), { code: 0, out: '\u0000\u00ff\nA', notes: '' });
+  }
+});
+
+test('get -o json has key, value and version, in base64 where the value is no text', async () => {
+  await put('k', 'hello');
+  const text = await mkv(['get', 'k', '-o', 'json']);
+  assert.deepEqual(JSON.parse(text.out), { key: 'k', value: 'hello', version: 1 });
+  await put('k', '\u00ff');
+  const bytes = await mkv(['-o', 'json', 'get', 'k']);
+  const inBase64 = { key: 'aw==', value: '/w==', encoding: 'base64', version: 2 };
+  assert.deepEqual(JSON.parse(bytes.out), inBase64);
+});
+
+test('set sends the value, from the argument or from standard input, with its condition', async () => {
+  assert.equal(
+    (await mkv(['set', 'k', '-', '--if-absent'], 'input')).out,
+    'OK, version 1 (new key)\n',
+  );
+  assert.equal((await mkv(['get', 'k'])).out, 'input');
+  assert.equal((await mkv(['set', '--if-present', '--', 'k', '-5'])).out, 'OK, version 2\n');
+  assert.equal((await mkv(['set', 'k', 'v', '--if-version', '2'])).out, 'OK, version 3\n');
+  const json = await mkv(['set', 'k', 'v', '-o', 'json']);
+  assert.deepEqual(JSON.parse(json.out), { key: 'k', version: 4, existed: true });
+  for (const [args, reason] of [
+    [['set', 'k', 'w', '--if-version', '2'], 'the version is 4'],
+    [['delete', 'k', '--if-version', '3'], 'the version is 4'],
+    [['set', 'k', 'w', '--if-absent'], 'the version is 4'],
+    [['set', 'new', 'w', '--if-present'], 'the key is absent'],
+  ] as const) {
+    const notes = `mkv: Nothing was written as ${reason}.`;
+    assert.deepEqual(await mkv(args), { code: 1, out: '', notes });
+  }
+  assert.equal((await mkv(['get', 'k'])).out, 'v');
+});
+
+test('delete says whether the key was there', async () => {
+  await put('k', 'v');
+  assert.equal((await mkv(['delete', 'k'])).out, 'OK, deleted\n');
+  assert.equal((await mkv(['delete', 'k'])).out, 'OK, it was not there\n');
+  const json = await mkv(['delete', 'k', '-o', 'json']);
+  assert.deepEqual(JSON.parse(json.out), { key: 'k', version: 4, existed: false });
+});
+
+test('scan prints one table, in either direction, of what prefix and bounds have in common', async () => {
+  await put('user:0', 'Eve');
+  await put('user:1', 'Ada');
+  await put('user:2', '\u00ff');
+  await put('z', '');
+  const { out } = await mkv(['scan', 'user:', '--start', 'user:1']);
+  assert.equal(out, 'KEY     VERSION  VALUE\nuser:1  2        Ada\nuser:2  3        0xff\n');
+  const back = await mkv(['scan', 'user:', '--end', 'user:2', '--reverse', '--keys-only']);
+  assert.equal(back.out, 'KEY     VERSION\nuser:1  2\nuser:0  1\n');
+  assert.equal((await mkv(['scan', 'a', '--start', 'b'])).notes, 'No keys');
+});
+
+test('scan stops at the limit and says if there is more; its JSON is one list', async () => {
+  assert.deepEqual(JSON.parse((await mkv(['scan', '-o', 'json'])).out), []);
+  await put('user:1', 'Ada');
+  await put('user:2', '\u00ff');
+  const limited = await mkv(['scan', '--limit', '1']);
+  assert.equal(limited.notes, 'The first key; there are more: --limit 0 lists all');
+  assert.equal((await mkv(['scan', '--limit', '2'])).notes, '');
+  const all = await mkv(['scan', '--limit', '0', '-o', 'json']);
+  assert.deepEqual(JSON.parse(all.out), [
+    { key: 'user:1', value: 'Ada', version: 1 },
+    { key: 'dXNlcjoy', value: '/w==', encoding: 'base64', version: 2 },
+  ]);
+});
+
+/**
+ * The time may also end in the middle of an attempt, and then nobody knows: such a run is made
+ * again.
+ */
+async function lastWordOn(args: string[]): ReturnType<typeof mkv> {
+  const result = await mkv(args);
+  return result.notes.includes('No answer from') ? await lastWordOn(args) : result;
+}
+
+test('errors become one sentence and an exit code, or JSON', async () => {
+  const fail = (code: ErrorCode, outcome?: Outcome): void => {
+    node.kv.failure = new MatrixError(code, `It is ${code}`, outcome && { outcome });
+  };
+  for (const [code, exitCode] of [
+    ['TOO_LARGE', 2],
+    ['INTERNAL', 5],
+    ['DISK_FULL', 5],
+  ] as const) {
+    fail(code);
+    assert.deepEqual(await mkv(['set', 'k', 'v']), {
+      code: exitCode,
+      out: '',
+      notes: `mkv: It is ${code}.`,
+    });
+  }
+  // What may pass is tried again until the time is over.
+  for (const [code, outcome, exitCode] of [
+    ['UNAVAILABLE', 'not-applied', 3],
+    ['TIMEOUT', 'unknown', 4],
+  ] as const) {
+    fail(code, outcome);
+    const result = await lastWordOn(['set', 'k', 'v', '--timeout', '300ms']);
+    assert.equal(result.code, exitCode);
+    assert.match(result.notes, new RegExp(`^mkv: .* in time: It is ${code}\\.$`));
+    // What only reads never says that a write may have happened.
+    for (const read of [['get', 'k'], ['scan']]) {
+      assert.equal((await mkv([...read, '--timeout', '300ms'])).code, 3);
+    }
+  }
+  node.kv.failure = undefined;
+  const result = await mkv(['get', 'k', '-o', 'json']);
+  assert.equal(result.code, 1);
+  assert.deepEqual(JSON.parse(result.notes), { error: 'Key is not there', code: 'NOT_FOUND' });
+});
+
+test('the next node is tried when one is away, and when all are that is said at once', async () => {
+  const gone = `127.0.0.1:${await gonePort()}`;
+  const result = await mkv(['-e', `${gone},${endpoint}`, 'set', 'k', 'v']);
+  assert.equal(result.out, 'OK, version 1 (new key)\n');
+  for (const args of [['get', 'k'], ['set', 'k', 'v'], ['scan']]) {
+    const nobody = await mkv(['-e', gone, ...args, '--timeout', '10m']);
+    assert.equal(nobody.code, 3);
+    assert.equal(
+      nobody.notes,
+      `mkv: No node answers at ${gone} (connection refused): ` +
+        'start a local cluster with `npm start`, or name a node with --endpoint.',
+    );
+  }
+});
+
+test('a write whose node is lost has an unknown outcome', async () => {
+  node.kv.hold();
+  const arrived = node.kv.nextCall();
+  const late = mkv(['set', 'k', 'v']);
+  await arrived;
+  await node.close();
+  const { code, notes } = await late;
+  assert.equal(code, 4);
+  assert.match(notes, /^mkv: /);
+});
+
+test('addresses that speak HTTP/1 alone, or ask for TLS, are refused in words', async () => {
+  const server = createServer();
+  await new Promise<void>((resolve) => server.listen({ host: '127.0.0.1', port: 0 }, resolve));
+  const address = server.address();
+  assert.ok(typeof address === 'object' && address !== null);
+  const { code, notes } = await mkv(['-e', `127.0.0.1:${address.port}`, 'get', 'k']);
+  await new Promise((resolve) => server.close(resolve));
+  assert.equal(code, 3);
+  assert.match(notes, /Protocol error, as of a port for HTTP\/1 alone/);
+  const secure = await mkv(['-e', 'https://127.0.0.1:1', 'get', 'k']);
+  assert.equal(secure.code, 2);
+  assert.match(secure.notes, /https:\/\/127.0.0.1:1 asks for TLS, .* use HOST:PORT/);
+});
+
+test('without an endpoint the local cluster that runs here is asked, whatever its ports', async () => {
+  await put('greeting', 'hello');
+  const home = process.cwd();
+  const place = await mkdtemp(join(tmpdir(), 'matrixkv-test-'));
+  const none = { MKV_ENDPOINT: undefined };
+  try {
+    process.chdir(place);
+    await mkdir(DEFAULT_DIRECTORY);
+    const member = { name: 'node0', httpPort: node.port, peerPort: 1, isProphet: true };
+    await writeCluster(DEFAULT_DIRECTORY, {
+      clusterId: 'local-1',
+      shardCapacityBytes: 1024,
+      nodes: [member],
+    });
+    const control = await openControl(DEFAULT_DIRECTORY, async () => ({}));
+    const found = await mkv(['get', 'greeting'], '', none);
+    const named = await mkv(['get', 'greeting', '-e', '127.0.0.1:1'], '', none);
+    await control.close();
+    assert.deepEqual(found, { code: 0, out: 'hello', notes: '' });
+    assert.match(named.notes, /No node answers at 127\.0\.0\.1:1 /);
+    assert.equal(await endpointsIn(DEFAULT_DIRECTORY), undefined);
+  } finally {
+    process.chdir(home);
+    await rm(place, { recursive: true, force: true });
+  }
+});

@@ -1,0 +1,191 @@
+// `mkv prophet`: lists, adds, removes and replaces Prophet's members (ADR 0041).
+
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Command } from 'commander';
+import { MatrixError } from '../../kernel/errors.ts';
+import { stringIn } from '../../kernel/json-reader.ts';
+import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { type Api, decode } from '../http/api.ts';
+import { type ListedMember, membersOf } from '../http/listed-members.ts';
+import { formatTable } from '../output/table.ts';
+
+const POLL_MS = 100;
+
+const HELP = `
+The cluster keeps serving, but a majority of the members must be up. Use 1, 3 or 5 members.
+Before the first add or remove, give --join to the founders: the nodes in the first --initial-prophet.
+add and replace print how to start the node; the member votes once \`mkv prophet list\` shows it as
+voter. remove and replace wait until the old member is gone, and exit with 4 if that exceeds --timeout.
+
+Examples:
+  mkv prophet list
+  mkv prophet add node3 10.0.0.4:9080    then start node3 with the role prophet and --join
+  mkv prophet remove node3               its node keeps running, and so does a store on it
+  mkv prophet replace node1              node1 lost its disk and exits with code 6`;
+
+const FORCE = 'confirm that all founders have --join in their configuration, without a restart';
+
+interface ChangeOptions extends GlobalOptions {
+  readonly force?: boolean;
+}
+
+export function addProphetCommands(program: Command, context: CommandContext): void {
+  const prophet = program
+    .command('prophet')
+    .description("list Prophet's members; add, remove or replace one")
+    .addHelpText('afterAll', HELP)
+    .action((_options: unknown, command: Command) => runList(command.optsWithGlobals(), context));
+  prophet
+    .command('list')
+    .description('list the members and their states')
+    .action((_options: unknown, command: Command) => runList(command.optsWithGlobals(), context));
+  prophet
+    .command('add')
+    .description('add a member; its node is started afterwards')
+    .argument('<name>', 'the --name of its node')
+    .argument('<host:port>', 'where other nodes reach it (its --advertise)')
+    .option('--force', FORCE)
+    .action((name: string, address: string, _options: unknown, command: Command) =>
+      runAdd({ name, address }, command.optsWithGlobals(), context),
+    );
+  prophet
+    .command('remove')
+    .description('remove a member, whether it is up or down')
+    .argument('<name>', 'as `mkv prophet list` shows it')
+    .option('--force', FORCE)
+    .action((name: string, _options: unknown, command: Command) =>
+      runRetire({ action: 'remove', name }, command.optsWithGlobals(), context),
+    );
+  prophet
+    .command('replace')
+    .description('let a member that lost its disk, or is damaged, join again')
+    .argument('<name>', 'as `mkv prophet list` shows it')
+    .action((name: string, _options: unknown, command: Command) =>
+      runRetire({ action: 'replace', name }, command.optsWithGlobals(), context),
+    );
+}
+
+async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
+  const api = await apiOf(options, context);
+  const members = await readMembers(api);
+  if (options.output === 'json') return printJson(context.terminal, members);
+  const rows = members.map((member) => [
+    member.id ?? '',
+    member.name,
+    member.address,
+    member.isLeader ? `${member.state} (leader)` : member.state,
+    describeHealth(member),
+  ]);
+  context.terminal.out(formatTable(['ID', 'NAME', 'ADDRESS', 'STATE', 'HEALTH'], rows));
+}
+
+function describeHealth({ isUp, isCaughtUp }: ListedMember): string {
+  if (isUp === undefined) return '';
+  if (!isUp) return 'silent';
+  return isCaughtUp === false ? 'catching up' : 'up';
+}
+
+async function runAdd(
+  { name, address: given }: { readonly name: string; readonly address: string },
+  options: ChangeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const api = await apiOf(options, context);
+  const cluster = await api.cluster();
+  const members = decode(() => membersOf(cluster));
+  if (members.some(({ id }) => id === undefined)) throw olderRelease();
+  const address = await api.addMember({ name, address: given, force: options.force === true });
+  const staying = members.filter(({ state }) => state !== 'leaving');
+  const state = staying.find((member) => member.name === name)?.state ?? 'pending';
+  const listed = [...staying.filter((member) => member.name !== name), { name, address }];
+  const nodeOptions = [
+    ...['--name', name, '--cluster-id', decode(() => stringIn(cluster, 'clusterId'))],
+    ...['--roles', 'prophet,data', '--join', '--advertise', address],
+    ...['--initial-prophet', listed.map((member) => `${member.name}=${member.address}`).join(',')],
+  ];
+  if (options.output === 'json') {
+    return printJson(terminal, { action: 'add', name, address, state, nodeOptions });
+  }
+  if (state !== 'pending') return terminal.out(`OK, ${name} is already a ${state}\n`);
+  terminal.out(
+    `OK, ${name} is added and waits for its node. Start or restart that node with\n` +
+      `  ${nodeOptions.join(' ')}\n` +
+      'and its own --data-dir, --listen and --http (--roles prophet if it holds no data).\n' +
+      'A node that already runs with that role joins by itself.\n' +
+      '`mkv prophet list` shows when it is a voter\n',
+  );
+}
+
+async function runRetire(
+  { action, name }: { readonly action: 'remove' | 'replace'; readonly name: string },
+  options: ChangeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const api = await apiOf(options, context);
+  const { id, state } = findMember(await readMembers(api), name);
+  if (id === undefined) throw olderRelease();
+  if (action === 'replace' && state === 'leaving') {
+    throw new CliError('notFound', `${name} is being removed: add it again afterwards`);
+  }
+  // A pending member already waits for an empty disk, as after an earlier `replace`.
+  if (action === 'remove' || state !== 'pending') {
+    await api.retireMember({ action, name, id, force: options.force === true });
+  }
+  const members = await waitUntilLeft(api, { name, timeoutMs: options.timeout });
+  const isListed = members.some((member) => member.name === name);
+  if (isListed !== (action === 'replace')) {
+    const text = `Another request changed ${name} at the same time: see \`mkv prophet list\``;
+    throw new CliError('notFound', text, 'PRECONDITION_FAILED');
+  }
+  if (options.output === 'json') return printJson(terminal, { action, name });
+  terminal.out(
+    action === 'remove'
+      ? `OK, ${name} is no longer a member of Prophet. Stop its node, unless it holds a store\n`
+      : `OK, ${name} can join again. Start its node with its usual options and --join (local ` +
+          `cluster: mkv local start ${name}).\nA node that is running joins by itself. ` +
+          '`mkv prophet list` shows when it is a voter\n',
+  );
+}
+
+/** During a replacement the name is listed twice, and the successor is meant. */
+function findMember(members: readonly ListedMember[], name: string): ListedMember {
+  const named = members.filter((member) => member.name === name);
+  const member = named.find(({ state }) => state !== 'leaving') ?? named[0];
+  if (member !== undefined) return member;
+  throw new CliError('notFound', `Prophet has no member ${name}: \`mkv prophet list\` lists them`);
+}
+
+/** Resolves with the members once none of this name is leaving. */
+async function waitUntilLeft(
+  api: Api,
+  { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
+): Promise<readonly ListedMember[]> {
+  const deadline = performance.now() + timeoutMs;
+  const isLeaving = (member: ListedMember): boolean =>
+    member.name === name && member.state === 'leaving';
+  do {
+    // A leader that is removed hands over first, so a read may fail in between.
+    const members = await readMembers(api).catch((error: unknown) => {
+      if (!(error instanceof MatrixError)) throw error;
+    });
+    if (members !== undefined && !members.some(isLeaving)) return members;
+    await pause(POLL_MS);
+  } while (performance.now() < deadline);
+  throw new CliError(
+    'outcomeUnknown',
+    `Prophet accepted the request, but ${name} has not left yet: \`mkv prophet list\` shows the progress`,
+  );
+}
+
+async function readMembers(api: Api): Promise<readonly ListedMember[]> {
+  const cluster = await api.cluster();
+  return decode(() => membersOf(cluster));
+}
+
+function olderRelease(): CliError {
+  const text = "The node runs a release that cannot change Prophet's members: upgrade all nodes";
+  return new CliError('failed', text, 'UNSUPPORTED');
+}

@@ -1,0 +1,27 @@
+// `mkv recover` opens databases, which the command line knows nothing of: it starts the program
+// that does, hands on everything behind `recover`, and ends as it ends.
+
+import { spawn } from 'node:child_process';
+import type { Command } from 'commander';
+import { ProgramEnded } from '../exit-codes.ts';
+import { PROGRAM_FLAGS, RECOVER_PROGRAM } from '../programs.ts';
+
+export function addRecoverCommand(program: Command): void {
+  program
+    .command('recover')
+    .description('bring a cluster back whose majority is lost, from the disks that are left')
+    .argument('[arguments...]')
+    // It prints its own help.
+    .helpOption(false)
+    .allowUnknownOption()
+    .action((_arguments: unknown, _options: unknown, command: Command) => run(command.args));
+}
+
+function run(args: readonly string[]): Promise<never> {
+  const program = [...PROGRAM_FLAGS, RECOVER_PROGRAM];
+  const child = spawn(process.execPath, [...program, ...args], { stdio: 'inherit' });
+  return new Promise((_resolve, reject) => {
+    child.once('error', reject);
+    child.once('exit', (code) => reject(new ProgramEnded(code)));
+  });
+}

@@ -1,0 +1,155 @@
+// `mkv scan`: keys in order, page after page. Printed piece by piece, so that a scan of
+// everything never holds more than two pages in memory.
+
+import { type Command, Option } from 'commander';
+import type { CallOptions, Client, Item } from '../../client/connect.ts';
+import { describeBytes, intersectRanges, prefixEnd, utf8 } from '../../kernel/bytes.ts';
+import { formatSize } from '../../kernel/quantity.ts';
+import { type CommandContext, type GlobalOptions, parseWhole } from '../command-context.ts';
+import { withClient } from '../key-client.ts';
+import { bytesToJson } from '../output/byte-json.ts';
+import { formatTable } from '../output/table.ts';
+import type { Terminal } from '../output/terminal.ts';
+
+/** Of one table: columns are as wide as its rows need. */
+const TABLE_ROWS_MAX = 1_000;
+const SHOWN_LENGTH_MAX = 60;
+
+interface ScanOptions extends GlobalOptions {
+  readonly start: string;
+  readonly end: string;
+  readonly limit: number;
+  readonly reverse?: boolean;
+  readonly keysOnly?: boolean;
+}
+
+export function addScanCommand(program: Command, context: CommandContext): void {
+  program
+    .command('scan')
+    .description('list keys in order, of all shards')
+    .argument('[prefix]', 'only keys that begin with this', '')
+    .addOption(new Option('--start <key>', 'the first key, inclusive').default('', 'none'))
+    .addOption(new Option('--end <key>', 'the end, exclusive').default('', 'none'))
+    .addOption(
+      new Option('--limit <n>', 'at most so many keys; 0: all')
+        .argParser(parseWhole({ min: 0, max: Number.MAX_SAFE_INTEGER }))
+        .default(100),
+    )
+    .option('--reverse', 'from the last key to the first')
+    .option('--keys-only', 'leave the values out')
+    .addHelpText('after', EXAMPLES)
+    .action((prefix: string, _options: unknown, command: Command) =>
+      runScan(prefix, command.optsWithGlobals<ScanOptions>(), context),
+    );
+}
+
+const EXAMPLES = `
+Keys are ordered as bytes. Values and keys that are no text are shown as 0x...; -o json has them in
+full. Each page of 1000 keys is consistent in itself, a longer scan is not one snapshot.
+
+Examples:
+  mkv scan user:                          all keys that begin with user:
+  mkv scan --start a --end b --keys-only
+  mkv scan --limit 0 -o json > all.json`;
+
+async function runScan(
+  prefix: string,
+  options: ScanOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const keysOnly = options.keysOnly === true;
+  const printer =
+    options.output === 'json' ? jsonPrinter(terminal, keysOnly) : tablePrinter(terminal, keysOnly);
+  const hasMore = await withClient(options, context, (kv, call) =>
+    eachItem({ kv, call, prefix, options }, async (item) => {
+      printer.item(item);
+      return (await terminal.flush()) === undefined;
+    }),
+  );
+  printer.finish();
+  if (hasMore) {
+    const shown = options.limit === 1 ? 'The first key' : `The first ${options.limit} keys`;
+    terminal.note(`${shown}; there are more: --limit 0 lists all`);
+  }
+}
+
+interface ItemScan {
+  readonly kv: Client;
+  readonly call: CallOptions;
+  readonly prefix: string;
+  readonly options: ScanOptions;
+}
+
+/** Whether there are more than were wanted. Ends early when `print` returns false. */
+async function eachItem(
+  { kv, call, prefix, options }: ItemScan,
+  print: (item: Item) => Promise<boolean>,
+): Promise<boolean> {
+  const { limit, reverse = false, keysOnly = false } = options;
+  const start = utf8(prefix);
+  const range = intersectRanges(
+    { start, end: prefixEnd(start) },
+    { start: utf8(options.start), end: utf8(options.end) },
+  );
+  const itemsMax = limit === 0 ? Number.POSITIVE_INFINITY : limit;
+  let count = 0;
+  // One more than wanted is asked for: only so it is known whether it is there.
+  for await (const item of kv.scan({ ...range, ...call, reverse, keysOnly, limit: itemsMax + 1 })) {
+    if (count === itemsMax) return true;
+    count += 1;
+    if (!(await print(item))) break;
+  }
+  return false;
+}
+
+interface Printer {
+  item(item: Item): void;
+  finish(): void;
+}
+
+/** One JSON list, an element to a line. */
+function jsonPrinter(terminal: Terminal, keysOnly: boolean): Printer {
+  let before = '[\n';
+  return {
+    item: ({ key, value, version }) => {
+      const bytes = bytesToJson(keysOnly ? { key } : { key, value });
+      terminal.out(`${before}  ${JSON.stringify({ ...bytes, version })}`);
+      before = ',\n';
+    },
+    finish: () => terminal.out(before === '[\n' ? '[]\n' : '\n]\n'),
+  };
+}
+
+/** Rows are gathered: columns that jump every few lines cannot be read. */
+function tablePrinter(terminal: Terminal, keysOnly: boolean): Printer {
+  let heads = keysOnly ? ['KEY', 'VERSION'] : ['KEY', 'VERSION', 'VALUE'];
+  let rows: string[][] = [];
+  const flush = (): void => {
+    if (rows.length === 0) return;
+    terminal.out(formatTable(heads, rows));
+    heads = [];
+    rows = [];
+  };
+  return {
+    item: ({ key, value, version }) => {
+      const row = [shown(key), String(version)];
+      rows.push(keysOnly ? row : [...row, shown(value)]);
+      if (rows.length >= TABLE_ROWS_MAX) flush();
+    },
+    finish: () => {
+      flush();
+      if (heads.length > 0) terminal.note('No keys');
+    },
+  };
+}
+
+/** Bytes in a column: text as it is, cut where it is long. */
+function shown(bytes: Uint8Array): string {
+  if (bytes.length === 0) return '""';
+  const head = bytes.subarray(0, SHOWN_LENGTH_MAX * 4);
+  const text = describeBytes(head);
+  const plain = text.startsWith('"') ? text.slice(1, -1) : text;
+  const isWhole = head.length === bytes.length && plain.length <= SHOWN_LENGTH_MAX;
+  return isWhole ? plain : `${plain.slice(0, SHOWN_LENGTH_MAX)}… (${formatSize(bytes.length)})`;
+}

@@ -1,0 +1,77 @@
+import { type JsonObject, objectsIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
+import { CliError } from '../exit-codes.ts';
+import type { ApiRequest } from './http-attempt.ts';
+import type { HttpCaller } from './http-caller.ts';
+import type { HttpAnswer } from './http-exchange.ts';
+
+const MEMBERS = '/v1/prophet/members';
+
+export class Api {
+  readonly #caller: Pick<HttpCaller, 'call'>;
+
+  constructor(caller: Pick<HttpCaller, 'call'>) {
+    this.#caller = caller;
+  }
+
+  async cluster(): Promise<JsonObject> {
+    return await this.#json({ method: 'GET', path: '/v1/cluster' });
+  }
+
+  async stores(): Promise<readonly JsonObject[]> {
+    const json = await this.#json({ method: 'GET', path: '/v1/stores' });
+    return decode(() => objectsIn(json, 'stores'));
+  }
+
+  async shards({ isLocal }: { readonly isLocal: boolean }): Promise<readonly JsonObject[]> {
+    const path = isLocal ? '/v1/shards?local=true' : '/v1/shards';
+    const json = await this.#json({ method: 'GET', path });
+    return decode(() => objectsIn(json, 'shards'));
+  }
+
+  async setDraining(storeId: number, isDraining: boolean): Promise<void> {
+    const method = isDraining ? 'POST' : 'DELETE';
+    await this.#caller.call({ method, path: `/v1/stores/${storeId}/drain` });
+  }
+
+  /** Resolves with the address as Prophet stores it. */
+  async addMember(member: {
+    readonly name: string;
+    readonly address: string;
+    readonly force: boolean;
+  }): Promise<string> {
+    const body = JSON.stringify(member);
+    const json = await this.#json({ method: 'POST', path: MEMBERS, body, isIdempotent: true });
+    return decode(() => stringIn(json, 'address'));
+  }
+
+  /** The id keeps a repeated request from affecting the member's successor. */
+  async retireMember(request: {
+    readonly action: 'remove' | 'replace';
+    readonly name: string;
+    readonly id: number;
+    readonly force: boolean;
+  }): Promise<void> {
+    const member = `${MEMBERS}/${encodeURIComponent(request.name)}`;
+    const [method, path] =
+      request.action === 'remove'
+        ? (['DELETE', member] as const)
+        : (['POST', `${member}/replace`] as const);
+    const query = `id=${request.id}${request.force ? '&force=true' : ''}`;
+    await this.#caller.call({ method, path: `${path}?${query}`, isIdempotent: true });
+  }
+
+  async #json(request: ApiRequest): Promise<JsonObject> {
+    const answer: HttpAnswer = await this.#caller.call(request);
+    return decode(() => parseObject(Buffer.from(answer.body).toString('utf8')));
+  }
+}
+
+/** An answer of another shape comes from something that is no MatrixKV node of this time. */
+export function decode<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new CliError('failed', `The answer is not what a MatrixKV node says: ${reason}`);
+  }
+}

@@ -1,0 +1,152 @@
+// One request to one node, made once: its answer, or what is known about a request that failed.
+
+import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
+import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import { exchange, type HttpAnswer } from './http-exchange.ts';
+
+/** The node answers its own time-out a little late; that answer knows more than ours. */
+const GRACE_MS = 1_000;
+const SERVER_TIMEOUT_MS_MAX = 60_000;
+
+/** System calls that come before the first byte is sent. The same codes may end a later one. */
+const CONNECTING: readonly string[] = ['connect', 'getaddrinfo'];
+/** Failures to connect that come from fetch itself. */
+const NOT_CONNECTED_CODES: readonly string[] = ['UND_ERR_CONNECT_TIMEOUT'];
+
+export interface ApiRequest {
+  readonly method: 'GET' | 'POST' | 'DELETE';
+  /** Path and query, encoded. */
+  readonly path: string;
+  readonly body?: string;
+  /** It may be sent again although an earlier attempt may have taken effect. */
+  readonly isIdempotent?: boolean;
+}
+
+export interface Attempt {
+  readonly endpoint: string;
+  /** Counts from the last part of the response that has arrived. */
+  readonly timeoutMs: number;
+  /** For the whole attempt, however the response progresses. */
+  readonly totalMs: number;
+}
+
+/** A failure, and whether another node may be asked the same. */
+export interface Failure {
+  readonly error: MatrixError;
+  readonly isSent: boolean;
+  readonly mayRepeat: boolean;
+}
+
+export async function attempt(
+  request: ApiRequest,
+  { endpoint, timeoutMs, totalMs }: Attempt,
+): Promise<HttpAnswer | Failure> {
+  const isRead = request.method === 'GET';
+  const endsAt = performance.now() + Math.max(timeoutMs, totalMs);
+  const controller = new AbortController();
+  const timeOut = (): void => controller.abort(new DOMException('Timed out', 'TimeoutError'));
+  let timer = setTimeout(timeOut, timeoutMs + GRACE_MS);
+  let answer: HttpAnswer;
+  try {
+    answer = await exchange(`${endpoint}${request.path}`, {
+      method: request.method,
+      headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
+      ...(request.body !== undefined && { body: request.body }),
+      signal: controller.signal,
+      onProgress: () => {
+        clearTimeout(timer);
+        timer = setTimeout(
+          timeOut,
+          Math.max(0, Math.min(timeoutMs, endsAt - performance.now()) + GRACE_MS),
+        );
+      },
+    });
+  } catch (error) {
+    return translateFailure(error, { endpoint, isRead, timeoutMs });
+  } finally {
+    clearTimeout(timer);
+  }
+  if (answer.status < 300) return answer;
+  const error = errorOf(answer, { endpoint, isRead });
+  const isHarmless = error.outcome === 'not-applied';
+  return { error, isSent: true, mayRepeat: error.retry !== 'no' && isHarmless };
+}
+
+function translateFailure(
+  error: unknown,
+  { endpoint, isRead, timeoutMs }: Omit<Attempt, 'totalMs'> & { readonly isRead: boolean },
+): Failure {
+  const isTimeout = error instanceof DOMException && error.name === 'TimeoutError';
+  const code = isTimeout ? 'TIMEOUT' : causeCode(error);
+  if (!isTimeout && wasNeverSent(error)) {
+    const text = code === 'ECONNREFUSED' ? 'connection refused' : code;
+    const refused = new MatrixError('UNAVAILABLE', text, { cause: error });
+    return { error: refused, isSent: false, mayRepeat: true };
+  }
+  const what = isTimeout
+    ? `${endpoint} gave no answer within ${timeoutMs} ms`
+    : `The connection to ${endpoint} broke (${code})`;
+  if (isRead) {
+    const options = { cause: error, outcome: 'not-applied' } as const;
+    const lost = new MatrixError(isTimeout ? 'TIMEOUT' : 'UNAVAILABLE', what, options);
+    return { error: lost, isSent: true, mayRepeat: true };
+  }
+  const text = `${what}: what was asked for may have happened, or may yet`;
+  const unknown = new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
+  return { error: unknown, isSent: true, mayRepeat: false };
+}
+
+/** True when no byte of the request can have left: only then nothing can have happened. */
+export function wasNeverSent(error: unknown): boolean {
+  const inner = innermost(error);
+  const syscall = inner instanceof Error && 'syscall' in inner ? String(inner.syscall) : '';
+  return CONNECTING.includes(syscall) || NOT_CONNECTED_CODES.includes(causeCode(inner));
+}
+
+/** The code of the innermost error, else its text. */
+function causeCode(error: unknown): string {
+  const inner = innermost(error);
+  if (!(inner instanceof Error)) return String(inner);
+  return 'code' in inner && typeof inner.code === 'string' ? inner.code : inner.message;
+}
+
+function innermost(error: unknown): unknown {
+  if (!(error instanceof Error)) return error;
+  // Several addresses of one name were tried: they fail alike.
+  const inner: unknown = error instanceof AggregateError ? error.errors[0] : error.cause;
+  return inner instanceof Error ? innermost(inner) : error;
+}
+
+/**
+ * What the node said, or what its status says when something between answers in other words. A read
+ * changes nothing, also where the node only knows that something took too long.
+ */
+function errorOf(
+  answer: HttpAnswer,
+  { endpoint, isRead }: { readonly endpoint: string; readonly isRead: boolean },
+): MatrixError {
+  const body = parseBody(answer.body);
+  const details = isRead ? { ...body, outcome: 'not-applied' } : body;
+  const { code } = details;
+  if (typeof code === 'string' && isErrorCode(code)) return refusalOf(code, details);
+  const text = `${endpoint} answered with HTTP status ${answer.status}, not as a MatrixKV node does`;
+  const outcome = isRead ? 'not-applied' : 'unknown';
+  return new MatrixError('UNAVAILABLE', text, { outcome, retry: 'later' });
+}
+
+/** In the words of the node. */
+function refusalOf(code: ErrorCode, { error, retry, outcome }: JsonObject): MatrixError {
+  return new MatrixError(code, typeof error === 'string' ? error : code, {
+    ...(retry === 'no' || retry === 'later' || retry === 'elsewhere' ? { retry } : {}),
+    ...(outcome === 'not-applied' || outcome === 'unknown' ? { outcome } : {}),
+  });
+}
+
+function parseBody(body: Uint8Array): JsonObject {
+  try {
+    const json: unknown = JSON.parse(Buffer.from(body).toString('utf8'));
+    return isObject(json) ? json : {};
+  } catch {
+    return {}; // A proxy's page: the status has to do.
+  }
+}

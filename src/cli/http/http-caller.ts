@@ -1,0 +1,71 @@
+// One request to whichever node answers, within one deadline. What changes something is repeated
+// only when it is idempotent, or when it is certain that it did not happen: the node said so, or
+// the connection was never made.
+
+import { MatrixError } from '../../kernel/errors.ts';
+import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
+import type { HttpAnswer } from './http-exchange.ts';
+
+const ROUND_PAUSE_MS = 200;
+const ATTEMPT_MS_MIN = 500;
+
+export class HttpCaller {
+  readonly #endpoints: readonly string[];
+  readonly #timeoutMs: number;
+
+  constructor(options: { readonly endpoints: readonly string[]; readonly timeoutMs: number }) {
+    this.#endpoints = options.endpoints;
+    this.#timeoutMs = options.timeoutMs;
+  }
+
+  /** Throws MatrixError: the node's own, UNAVAILABLE, TIMEOUT or OUTCOME_UNKNOWN. */
+  async call(request: ApiRequest): Promise<HttpAnswer> {
+    const deadline = performance.now() + this.#timeoutMs;
+    // Once an attempt may have taken effect, no later failure may claim that nothing was changed.
+    let uncertain: MatrixError | undefined;
+    for (;;) {
+      const failures: Failure[] = [];
+      for (const endpoint of this.#endpoints) {
+        const isLast = endpoint === this.#endpoints.at(-1);
+        const totalMs = deadline - performance.now();
+        const timeoutMs = attemptTime(totalMs, request, isLast);
+        const result = await attempt(request, { endpoint, timeoutMs, totalMs });
+        if ('status' in result) return result;
+        if (request.isIdempotent === true && result.error.outcome === 'unknown') {
+          uncertain = result.error;
+        } else if (!result.mayRepeat) {
+          throw uncertain ?? result.error;
+        }
+        failures.push(result);
+        if (performance.now() >= deadline) break;
+      }
+      const last = failures.findLast(({ isSent }) => isSent);
+      if (last === undefined) throw uncertain ?? this.#nobodyThere(failures);
+      if (isLastWord(failures) || performance.now() + ROUND_PAUSE_MS >= deadline) {
+        throw uncertain ?? last.error;
+      }
+      await new Promise((resolve) => setTimeout(resolve, ROUND_PAUSE_MS));
+    }
+  }
+
+  #nobodyThere(failures: readonly Failure[]): MatrixError {
+    const reasons = [...new Set(failures.map(({ error }) => error.text))];
+    const tried = this.#endpoints.slice(0, 4).join(', ');
+    return new MatrixError(
+      'UNAVAILABLE',
+      `No node answers at ${tried} (${reasons.join(', ')}): start a local cluster with \`npm start\`, ` +
+        'or name a node with --endpoint',
+    );
+  }
+}
+
+/** Every node that is there has sent us to the others: another round would hear the same. */
+function isLastWord(failures: readonly Failure[]): boolean {
+  return failures.every(({ isSent, error }) => !isSent || error.retry === 'elsewhere');
+}
+
+/** What may be repeated leaves time for the next node; any other write must be waited for. */
+function attemptTime(remainingMs: number, request: ApiRequest, isLast: boolean): number {
+  const mayMoveOn = (request.method === 'GET' || request.isIdempotent === true) && !isLast;
+  return Math.max(ATTEMPT_MS_MIN, Math.ceil(mayMoveOn ? remainingMs / 2 : remainingMs));
+}

@@ -1,0 +1,35 @@
+// `mkv` without a process: what a command prints, and how it ends.
+
+import { SeededRandom } from '../../kernel/random.ts';
+import type { Environment } from '../output/terminal.ts';
+import { runProgram } from '../program.ts';
+
+export interface Result {
+  readonly code: number;
+  /** One character for each byte. */
+  readonly out: string;
+  readonly notes: string;
+}
+
+export async function runMkv(
+  args: readonly string[],
+  { input = '', environment }: { readonly input?: string; readonly environment: Environment },
+): Promise<Result> {
+  const out: Buffer[] = [];
+  const notes: string[] = [];
+  const code = await runProgram(args, {
+    version: '1.2.3',
+    environment,
+    random: new SeededRandom(1),
+    terminal: {
+      out: (data) => out.push(Buffer.from(data)),
+      note: (line) => notes.push(line),
+      flush: async () => undefined,
+      neverBlock: () => {},
+      readInput: async () => Buffer.from(input),
+      isInteractive: false,
+      strong: (text) => text,
+    },
+  });
+  return { code, out: Buffer.concat(out).toString('latin1'), notes: notes.join('\n') };
+}

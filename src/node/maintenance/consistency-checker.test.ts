@@ -1,0 +1,153 @@
+import assert from 'node:assert/strict';
+import { beforeEach, describe, test } from 'node:test';
+import { Scheduler } from '../../../test/sim/world/scheduler.ts';
+import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { SILENT } from '../../kernel/observer.ts';
+import { SeededRandom } from '../../kernel/random.ts';
+import { TestCluster } from '../routing/testing/test-cluster.ts';
+import type { HashClaim, ReplicaHashes } from '../store/hashes/hash-checks.ts';
+import type { HashAnswer } from '../store/hashes/state-hashes.ts';
+import { HashPatrol } from './consistency-checker.ts';
+
+const INTERVAL_MS = 10_000;
+const INDEX = 77;
+const GOOD = Buffer.from('good');
+const BAD = Buffer.from('bad');
+
+let scheduler: Scheduler;
+let cluster: TestCluster;
+let computed: number[];
+let verified: HashClaim[];
+let asked: number;
+/** What each store says of its replica; a store that is not here cannot be reached. */
+let answers: Map<number, () => HashAnswer>;
+
+beforeEach(() => {
+  scheduler = new Scheduler();
+  cluster = new TestCluster([1, 2, 3]);
+  computed = [];
+  verified = [];
+  asked = 0;
+  answers = new Map([1, 2, 3].map((id) => [id, () => done(GOOD)]));
+});
+
+function done(hash: Uint8Array): HashAnswer {
+  return { type: 'done', hash };
+}
+
+function patrol(intervalMs = INTERVAL_MS, isUrgent = false): HashPatrol {
+  const hashes: ReplicaHashes = {
+    compute: async (shardId) => {
+      computed.push(shardId);
+      return INDEX;
+    },
+    at: () => answers.get(1)?.() ?? { type: 'unknown' },
+    verify: async (claim) => {
+      verified.push(claim);
+    },
+  };
+  const built = new HashPatrol({
+    clock: new SimulatedClock({ scheduler }),
+    random: new SeededRandom(1),
+    observer: SILENT,
+    localStore: () => cluster.store(1),
+    hashes,
+    caller: async (storeId, { index }) => {
+      asked += 1;
+      assert.equal(index, INDEX);
+      const answer = answers.get(storeId);
+      if (answer === undefined) throw new MatrixError('UNAVAILABLE', 'The store is away');
+      return answer();
+    },
+    intervalMs,
+    isUrgent,
+  });
+  built.start();
+  return built;
+}
+
+function run(untilMs: number): Promise<boolean> {
+  return scheduler.run({ untilMs });
+}
+
+describe('the patrol that compares replicas', () => {
+  test('compares each shard that its store leads once in an interval', async () => {
+    cluster.addShard({ id: 4, end: Buffer.from('m') });
+    cluster.addShard({ id: 5, start: Buffer.from('m') });
+    const built = patrol();
+    await run(INTERVAL_MS * 5);
+    for (const id of [4, 5]) {
+      const times = computed.filter((shardId) => shardId === id).length;
+      assert.ok(times >= 4 && times <= 5, `shard ${id} was compared ${times} times`);
+    }
+    assert.deepEqual(verified, []);
+    built.close();
+  });
+
+  test('after an upgrade compares a shard within minutes, until it is found equal', async () => {
+    const minute = 60_000;
+    cluster.addShard({ id: 4 });
+    answers.delete(3);
+    const built = patrol(24 * 60 * minute, true);
+    await run(21 * minute);
+    const incomplete = computed.length;
+    assert.ok(incomplete >= 2, `compared ${incomplete} times`);
+    answers.set(3, () => done(GOOD));
+    await run(120 * minute);
+    assert.equal(computed.length, incomplete + 1);
+    built.close();
+  });
+
+  test('leaves shards alone that another store leads, and all of them when it is off', async () => {
+    cluster.addShard({ id: 4 }, 2);
+    const built = patrol();
+    await run(INTERVAL_MS * 3);
+    built.close();
+    cluster.addShard({ id: 5 });
+    patrol(0).close();
+    await run(INTERVAL_MS * 6);
+    assert.deepEqual(computed, []);
+  });
+
+  test('convicts the replica that differs from a majority, also its own', async () => {
+    for (const wrong of [1, 3]) {
+      cluster = new TestCluster([1, 2, 3]);
+      cluster.addShard({ id: 4 });
+      answers.set(wrong, () => done(BAD));
+      const built = patrol();
+      const claims = verified.length;
+      await run(scheduler.now() + INTERVAL_MS * 1.5);
+      assert.ok(verified.length > claims);
+      assert.deepEqual(verified.at(-1), { shardId: 4, index: INDEX, hash: GOOD });
+      answers.set(wrong, () => done(GOOD));
+      built.close();
+    }
+  });
+
+  test('convicts nobody without a majority, and looks again soon', async () => {
+    cluster.addShard({ id: 4 });
+    answers.set(2, () => done(BAD));
+    answers.delete(3);
+    const built = patrol(600_000);
+    await run(1_200_000);
+    assert.deepEqual(verified, []);
+    assert.ok(computed.length > 8, `compared ${computed.length} times`);
+    built.close();
+  });
+
+  test('waits for those that still compute, and not for ever for those that are away', async () => {
+    cluster.addShard({ id: 4 });
+    const readyAt = 60_000;
+    answers.set(2, () => (scheduler.now() < readyAt ? { type: 'pending' } : done(BAD)));
+    answers.delete(3);
+    const built = patrol(INTERVAL_MS);
+    await run(readyAt - 1);
+    assert.equal(computed.length, 1);
+    const before = asked;
+    await run(readyAt + 30_000);
+    assert.ok(computed.length > 1);
+    assert.ok(before < 100, `asked ${before} times`);
+    built.close();
+  });
+});

@@ -1,0 +1,172 @@
+// What Prophet does about replicas that their stores have put out of service, and what it says of
+// them.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SILENT } from '../../kernel/observer.ts';
+import { describeDamage } from './corrupt-replicas.ts';
+import { Operators } from './operators/operators.ts';
+import { LIMITS } from './prophet-config.ts';
+import { planned, type World, worldOf } from './testing/scheduler-world.ts';
+
+function reasons(world: World, isBraked = false): readonly string[] {
+  return describeDamage(world.view(), isBraked).map(({ blockedBy }) => blockedBy);
+}
+
+test('lesson 23: a damaged replica is replaced at once, on another store that has room', () => {
+  for (const storeId of [1, 3]) {
+    const world = worldOf(4, [[1, 2, 3]]);
+    world.damage(storeId, 1);
+    assert.deepEqual(reasons(world), ['']);
+    world.settle();
+    const left = [1, 2, 3].filter((id) => id !== storeId);
+    assert.deepEqual(world.storesOf(1), [...left, 4]);
+    assert.deepEqual(world.log.slice(0, 4), ['replace', 'add-learner', 'remove', 'promote']);
+    assert.deepEqual(reasons(world), []);
+  }
+});
+
+test('lesson 23: where no other store has room, it makes way for a sound one on its own', () => {
+  for (const spare of [undefined, { diskLevel: 'full' }, { liveness: 'disconnected' }] as const) {
+    const world = worldOf(spare === undefined ? 3 : 4, [[1, 2, 3]]);
+    if (spare !== undefined) world.setStore(4, spare);
+    const old = world.metas.get(1)?.replicas[1]?.replicaId;
+    world.damage(2, 1);
+    assert.deepEqual(reasons(world), ['']);
+    world.settle();
+    assert.deepEqual(world.storesOf(1), [1, 2, 3]);
+    assert.deepEqual(world.log, ['remove', 'remove', 'add', 'add-learner', 'promote']);
+    assert.ok(world.metas.get(1)?.replicas.every(({ replicaId }) => replicaId !== old));
+  }
+});
+
+test('nothing is added on a store while anything is left there of the damaged replica', () => {
+  const world = worldOf(3, [[1, 2, 3]]);
+  world.damage(2, 1);
+  world.round();
+  world.operators.advance(world.view());
+  assert.deepEqual(world.storesOf(1), [1, 3]);
+  assert.deepEqual(planned(world), []);
+  world.setStore(2, { damaged: new Map() });
+  assert.deepEqual(planned(world), ['add to 2']);
+});
+
+test('remains without a name are named by a learner, and go with it', () => {
+  for (const stores of [3, 4]) {
+    // Of three stores the last one is a member no more, of four it never was.
+    const world = worldOf(stores, [stores === 3 ? [1, 2] : [1, 2, 3]]);
+    world.setStore(stores, { damaged: new Map([[1, 0]]) });
+    world.round();
+    assert.ok(world.storesOf(1).includes(stores));
+    world.damage(stores, 1);
+    world.settle();
+    assert.deepEqual(world.storesOf(1), [1, 2, 3]);
+    assert.deepEqual(world.log.slice(0, 4), ['add', 'add-learner', 'remove', 'remove']);
+    assert.deepEqual(reasons(world), []);
+  }
+});
+
+test('a store that is only busy is waited for', () => {
+  const world = worldOf(4, [[1, 2, 3]]);
+  world.setStore(4, { snapshotsReceiving: 2 });
+  world.damage(2, 1);
+  assert.deepEqual(planned(world), []);
+  assert.deepEqual(reasons(world), ['']);
+});
+
+test('an old word on a replica that was replaced says nothing about its successor', () => {
+  const world = worldOf(4, [[1, 2, 3]]);
+  world.setStore(2, { damaged: new Map([[1, 77]]) });
+  assert.deepEqual(planned(world), []);
+});
+
+test('a damaged learner goes, and what it was added for begins anew', () => {
+  const world = worldOf(5, [[1, 2, 3]]);
+  world.damage(3, 1);
+  world.pending.add(100_001);
+  world.round();
+  assert.deepEqual(world.storesOf(1), [1, 2, 3, 4]);
+  world.damage(4, 1);
+  world.settle();
+  assert.equal(world.metas.get(1)?.replicas.length, 3);
+  assert.ok(!world.storesOf(1).includes(3));
+});
+
+test('a replica that is damaged while it takes the place of another goes too', () => {
+  const world = worldOf(5, [[1, 2, 3]]);
+  world.setStore(3, { state: 'draining' });
+  world.round();
+  world.round();
+  assert.deepEqual(world.storesOf(1), [1, 2, 3, 4]);
+  world.damage(4, 1);
+  world.settle();
+  assert.equal(world.storesOf(1).length, 3);
+  assert.ok(!world.storesOf(1).includes(3));
+  assert.deepEqual(reasons(world), []);
+});
+
+test('a shard without another majority is left as it is, and it is said why', () => {
+  const world = worldOf(5, [[1, 2, 3]]);
+  world.damage(2, 1);
+  world.damage(3, 1);
+  assert.deepEqual(planned(world), []);
+  assert.deepEqual(new Set(reasons(world)), new Set(['no majority of its shard is left']));
+});
+
+test('damage on many stores is no mass failure: waiting heals no disk', () => {
+  const shards = Array.from({ length: 6 }, (_, at) => [(at % 3) + 1, ((at + 1) % 3) + 1, 4]);
+  const world = worldOf(5, shards);
+  for (const [at, voters] of shards.entries()) world.damage(voters[1] ?? 0, at + 1);
+  world.settle();
+  for (const id of world.metas.keys()) assert.equal(world.storesOf(id).length, 3);
+  assert.deepEqual(reasons(world), []);
+});
+
+test('while many stores are down, damaged replicas wait too, and it is said why', () => {
+  const world = worldOf(7, [[1, 2, 3]]);
+  world.damage(3, 1);
+  for (const id of [5, 6, 7]) world.setStore(id, { liveness: 'down' });
+  world.addShard(2, [5, 6, 7]);
+  assert.deepEqual(planned(world), []);
+  assert.deepEqual(reasons(world, true), ['many stores are down']);
+});
+
+test('what a store said before it was gone counts until the replica is replaced', () => {
+  for (const fate of [{ liveness: 'down' }, { isReplaced: true, liveness: 'down' }] as const) {
+    const world = worldOf(4, [[1, 2, 3]]);
+    world.damage(3, 1);
+    world.setStore(3, fate);
+    assert.deepEqual(reasons(world), ['']);
+    world.settle();
+    assert.deepEqual(world.storesOf(1), [1, 2, 4]);
+    assert.equal(world.stores.get(3)?.damaged.size, 1);
+    assert.deepEqual(reasons(world), []);
+  }
+});
+
+test('a member of Prophet waits for a request to replace it', () => {
+  const world = worldOf(3, [[1, 2, 3]]);
+  world.setStore(2, { damaged: new Map([[0, 2]]) });
+  assert.deepEqual(planned(world), []);
+  assert.deepEqual(reasons(world), ['it is a member of Prophet: see `mkv prophet replace`']);
+});
+
+test('lesson 23: a store that lost all its replicas gets them back, a few at a time', () => {
+  const count = 300;
+  const world = worldOf(
+    3,
+    Array.from({ length: count }, () => [1, 2, 3]),
+  );
+  for (let id = 1; id <= count; id += 1) world.damage(2, id);
+  const addedBefore = (): number => world.log.filter((entry) => entry === 'add').length;
+  for (let round = 0; addedBefore() < count; round += 1) {
+    const before = addedBefore();
+    world.round();
+    assert.ok(addedBefore() - before <= LIMITS.copyBytesPerStore / world.sizeBytes);
+    // Half of the way another leader of Prophet takes over.
+    if (round === 600) world.operators = new Operators(SILENT.log);
+    assert.ok(round < 2_500, `Only ${addedBefore()} of ${count} after ${round} rounds`);
+  }
+  world.settle();
+  for (const id of world.metas.keys()) assert.deepEqual(world.storesOf(id), [1, 2, 3]);
+});

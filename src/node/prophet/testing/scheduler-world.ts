@@ -1,0 +1,240 @@
+// A small world for tests of the scheduler: the leaders of shards do at once what they are asked
+// to, and after every step somebody checks that nobody lost a quorum.
+
+import assert from 'node:assert/strict';
+import { EMPTY } from '../../../kernel/bytes.ts';
+import { NO_ID } from '../../../kernel/ids.ts';
+import { SILENT } from '../../../kernel/observer.ts';
+import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
+import { Operators } from '../operators/operators.ts';
+import type { Plan } from '../operators/plan.ts';
+import { addedTo } from '../operators/plan.ts';
+import { isBraked, RELEASED, watchForMassFailure } from '../policies/circuit-breaker.ts';
+import { schedule } from '../policies/scheduler.ts';
+import type { ShardStep } from '../protocol.ts';
+import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
+import { NO_NUMBERS } from '../view/heartbeats.ts';
+
+export const BRAKE_MS = 1_800_000;
+/** Fifteen shards of 64 MiB. */
+const ADD_BYTES_MAX = 15 * 64 * 2 ** 20;
+
+export class World {
+  now = 0;
+  maxReplicas = 3;
+  /** Of every shard. */
+  sizeBytes = 64 * 2 ** 20;
+  readonly stores = new Map<number, StoreInfo>();
+  readonly metas = new Map<number, ShardMeta>();
+  readonly leaders = new Map<number, number>();
+  /** Replicas that are still receiving a snapshot. */
+  readonly pending = new Set<number>();
+  readonly log: string[] = [];
+  readonly #usedIds = new Set<number>();
+  operators = new Operators(SILENT.log);
+  #brake = RELEASED;
+  #nextId = 100_000;
+
+  addStore(id: number, changes: Partial<StoreInfo> = {}): void {
+    this.stores.set(id, {
+      id,
+      state: 'serving',
+      liveness: 'up',
+      isReachable: true,
+      isReplaced: false,
+      zone: '',
+      host: '',
+      ...NO_NUMBERS,
+      ...changes,
+    });
+  }
+
+  setStore(id: number, changes: Partial<StoreInfo>): void {
+    const store = this.stores.get(id);
+    assert.ok(store);
+    this.stores.set(id, { ...store, ...changes });
+    for (const [shardId, meta] of this.metas) this.#elect(shardId, meta);
+  }
+
+  /** A shard with voters on these stores, led by the first; replica ids are shard * 100 + store. */
+  addShard(id: number, voters: readonly number[], learners: readonly number[] = []): void {
+    const replica = (role: 'voter' | 'learner') => (storeId: number) => ({
+      replicaId: id * 100 + storeId,
+      storeId,
+      role,
+    });
+    const replicas = [...voters.map(replica('voter')), ...learners.map(replica('learner'))];
+    for (const { replicaId } of replicas) this.#usedIds.add(replicaId);
+    const epoch = { generation: 1, confVersion: 1 };
+    this.metas.set(id, { id, start: EMPTY, end: EMPTY, epoch, replicas });
+    this.leaders.set(id, replicas[0]?.replicaId ?? 0);
+  }
+
+  /** The store finds the shard's replica damaged and puts it out of service. */
+  damage(storeId: number, shardId: number): void {
+    const meta = this.metas.get(shardId);
+    const replica = meta?.replicas.find((one) => one.storeId === storeId);
+    const damaged = new Map(this.stores.get(storeId)?.damaged);
+    this.setStore(storeId, { damaged: damaged.set(shardId, replica?.replicaId ?? 0) });
+  }
+
+  storesOf(id: number): readonly number[] {
+    return (this.metas.get(id)?.replicas ?? []).map((replica) => replica.storeId).sort();
+  }
+
+  leaderStore(id: number): number {
+    const leader = this.leaders.get(id);
+    return this.metas.get(id)?.replicas.find((one) => one.replicaId === leader)?.storeId ?? 0;
+  }
+
+  view(): ClusterInfo {
+    const shards = new Map<number, ShardInfo>();
+    for (const [id, meta] of this.metas) {
+      const leader = meta.replicas.find((replica) => replica.replicaId === this.leaders.get(id));
+      const isLed = leader !== undefined && this.#isUp(leader);
+      const health = meta.replicas.map(
+        (replica) =>
+          [
+            replica.replicaId,
+            {
+              replicaId: replica.replicaId,
+              downSeconds: this.#isUp(replica) ? 0 : 60,
+              isPending: this.pending.has(replica.replicaId),
+            },
+          ] as const,
+      );
+      const { sizeBytes } = this;
+      const healthById = new Map(health);
+      shards.set(id, { meta, leader: isLed ? leader : undefined, health: healthById, sizeBytes });
+    }
+    return { now: this.now, maxReplicas: this.maxReplicas, stores: this.stores, shards };
+  }
+
+  plans(): readonly Plan[] {
+    const cluster = this.view();
+    this.#brake = watchForMassFailure(cluster, this.#brake);
+    const running = {
+      operators: this.operators.all(),
+      addBytesPerStore: this.operators.addBytesPerStore(this.now),
+      addBytesMax: ADD_BYTES_MAX,
+    };
+    const braked = isBraked(this.#brake, { now: this.now, brakeMs: BRAKE_MS });
+    return schedule(cluster, { running, isBraked: braked });
+  }
+
+  /** One patrol, and then every leader does its step. Returns how much was begun or done. */
+  round(): number {
+    this.now += 1_000;
+    this.#destroyRemoved();
+    this.operators.advance(this.view());
+    const plans = this.plans();
+    for (const plan of plans) {
+      const shard = this.view().shards.get(plan.shardId);
+      assert.ok(shard);
+      this.#nextId += 1;
+      this.operators.start(plan, { freshId: this.#nextId, shard, now: this.now });
+      this.log.push(plan.type);
+    }
+    this.operators.advance(this.view());
+    const steps = [...this.stores.keys()].flatMap((id) => this.operators.stepsFor(id));
+    for (const step of steps) this.apply(step);
+    return plans.length + steps.length;
+  }
+
+  /** Plays until nothing happens any more. */
+  settle(roundsMax = 400): void {
+    for (let round = 0; round < roundsMax; round += 1) {
+      if (this.round() === 0 && this.operators.size === 0 && !this.#isRateLimited()) return;
+    }
+    assert.fail(`Not settled after ${roundsMax} rounds: ${this.log.slice(-20).join(' ')}`);
+  }
+
+  /** What the leader of a shard does with a step, and what it must never be asked to do. */
+  apply({ shardId, epoch, step }: ShardStep): void {
+    const meta = this.metas.get(shardId);
+    assert.ok(meta && step.type !== 'split');
+    assert.deepEqual(epoch, meta.epoch);
+    this.#assertQuorum(meta, 'before');
+    const replica = meta.replicas.find((one) => one.replicaId === step.replicaId);
+    this.log.push(step.type);
+    if (step.type === 'transfer-leader') {
+      assert.ok(replica?.role === 'voter' && this.#isUp(replica));
+      this.leaders.set(shardId, step.replicaId);
+      return;
+    }
+    let replicas = meta.replicas;
+    if (step.type === 'add-learner') {
+      assert.ok(!this.#usedIds.has(step.replicaId), 'A replica id was used twice');
+      assert.ok(!replicas.some((one) => one.storeId === step.storeId));
+      this.#usedIds.add(step.replicaId);
+      replicas = [
+        ...replicas,
+        { replicaId: step.replicaId, storeId: step.storeId, role: 'learner' },
+      ];
+    } else if (step.type === 'promote') {
+      assert.equal(replica?.role, 'learner');
+      assert.ok(!this.pending.has(step.replicaId));
+      replicas = replicas.map((one) => (one === replica ? { ...one, role: 'voter' } : one));
+    } else {
+      assert.ok(replica, 'A replica was removed twice');
+      assert.notEqual(this.leaders.get(shardId), step.replicaId, 'A leader was removed');
+      replicas = replicas.filter((one) => one !== replica);
+    }
+    const next = { ...meta, replicas, epoch: { ...epoch, confVersion: epoch.confVersion + 1 } };
+    this.#assertQuorum(next, 'after');
+    this.metas.set(shardId, next);
+  }
+
+  /** Limits per minute may be all that keeps the next move back. */
+  #isRateLimited(): boolean {
+    const sums = this.operators.addBytesPerStore(this.now);
+    return [...sums.values()].some((bytes) => bytes >= ADD_BYTES_MAX);
+  }
+
+  /** What is left of a damaged replica goes once a member proves that the group has removed it. */
+  #destroyRemoved(): void {
+    for (const [id, store] of this.stores) {
+      const isKept = ([shardId, replicaId]: [number, number]): boolean => {
+        const replicas = this.metas.get(shardId)?.replicas ?? [];
+        return replicaId === NO_ID || replicas.some((one) => one.replicaId === replicaId);
+      };
+      const damaged = new Map([...store.damaged].filter(isKept));
+      if (store.liveness === 'up') this.stores.set(id, { ...store, damaged });
+    }
+  }
+
+  #isUp({ storeId, replicaId }: ReplicaDescriptor): boolean {
+    const store = this.stores.get(storeId);
+    return store?.liveness === 'up' && ![...store.damaged.values()].includes(replicaId);
+  }
+
+  #assertQuorum(meta: ShardMeta, when: string): void {
+    const voters = meta.replicas.filter((replica) => replica.role === 'voter');
+    const live = voters.filter((voter) => this.#isUp(voter)).length;
+    assert.ok(live > voters.length / 2, `Shard ${meta.id} has no quorum ${when} a step`);
+  }
+
+  #elect(shardId: number, meta: ShardMeta): void {
+    const voters = meta.replicas.filter((replica) => replica.role === 'voter');
+    const live = voters.filter((voter) => this.#isUp(voter));
+    if (live.length <= voters.length / 2) return;
+    if (live.some((voter) => voter.replicaId === this.leaders.get(shardId))) return;
+    this.leaders.set(shardId, live[0]?.replicaId ?? 0);
+  }
+}
+
+export function worldOf(stores: number, shards: readonly (readonly number[])[]): World {
+  const world = new World();
+  for (let id = 1; id <= stores; id += 1) world.addStore(id);
+  shards.forEach((voters, index) => {
+    world.addShard(index + 1, voters);
+  });
+  return world;
+}
+
+export function planned(world: World): readonly string[] {
+  return world.plans().map((plan) => {
+    const target = addedTo(plan);
+    return target === undefined ? plan.type : `${plan.type} to ${target}`;
+  });
+}

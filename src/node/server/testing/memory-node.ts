@@ -1,0 +1,74 @@
+// A node as its users see it, HTTP/1 and gRPC on one port, over keys in memory: real sockets, and
+// no cluster behind them.
+
+import { EMPTY } from '../../../kernel/bytes.ts';
+import type { Clock } from '../../../kernel/clock.ts';
+import { SystemClock } from '../../../kernel/clock.ts';
+import { SILENT } from '../../../kernel/observer.ts';
+import { DEAF } from '../../../wire/streams/link.ts';
+import type { KvService } from '../../routing/services.ts';
+import { TcpWire } from '../../transport/tcp-wire.ts';
+import { Admission } from '../admission.ts';
+import { ClientStream } from '../grpc/client-stream.ts';
+import { GrpcKv } from '../grpc/grpc-kv.ts';
+import { addKvService } from '../grpc/grpc-server.ts';
+import { type HttpServer, startHttpServer } from '../http/http-server.ts';
+import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
+import { MemoryAdmin, MemoryKv } from './memory-services.ts';
+
+export interface MemoryNode {
+  readonly port: number;
+  readonly kv: MemoryKv;
+  readonly admin: MemoryAdmin;
+  readonly admission: Admission;
+  readonly http: HttpServer;
+  close(): Promise<void>;
+}
+
+export interface MemoryNodeOptions {
+  readonly httpClock?: Clock;
+  readonly limits?: Partial<ServerLimits>;
+  readonly admin?: MemoryAdmin;
+  /** Stands between the APIs of the node and its keys. */
+  readonly before?: (kv: MemoryKv) => KvService;
+}
+
+export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<MemoryNode> {
+  const clock = new SystemClock();
+  const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
+  const { admin = new MemoryAdmin(), before = (kv) => kv } = changes;
+  const kv = new MemoryKv(clock);
+  const admission = new Admission(limits, { clock: changes.httpClock ?? clock, observer: SILENT });
+  const services = { kv: before(kv), admin, admission, clock, observer: SILENT, limits };
+  const closers: (() => Promise<void>)[] = [];
+  const wire = new TcpWire({
+    clock,
+    addServices: (server) => {
+      const handle = addKvService(server, services);
+      closers.push(() => handle.close());
+    },
+  });
+  const streams = {
+    ...{ clusterId: 'c-1', clock, observer: SILENT, limits, admission },
+    kv: new GrpcKv(services),
+    // One shard, whose leader nobody knows.
+    places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
+  };
+  await wire.listen('127.0.0.1:0', {
+    onExchange: () => DEAF,
+    onSnapshot: () => DEAF,
+    onOperations: (link) => new ClientStream(link, streams),
+  });
+  const http = await startHttpServer({
+    ...{ ...services, host: '127.0.0.1', port: 0, clock: changes.httpClock ?? clock },
+    metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
+    acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
+  });
+  return {
+    ...{ port: http.port, kv, admin, admission, http },
+    close: async () => {
+      await Promise.all([http.close(), ...closers.map((close) => close())]);
+      await wire.close();
+    },
+  };
+}

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import { utf8 } from '../../../kernel/bytes.ts';
+import { chance, SeededRandom } from '../../../kernel/random.ts';
+import { SESSION_BYTES_MAX, SESSION_WINDOW_MAX, SessionAnswers } from './session-results.ts';
+
+function recordOf(answers: SessionAnswers): Uint8Array {
+  const writer = new ByteWriter(answers.recordBytes);
+  answers.write(writer);
+  return writer.finish();
+}
+
+function readFrom(record: Uint8Array): SessionAnswers {
+  const reader = new ByteReader(record);
+  return SessionAnswers.read(reader, reader.u64());
+}
+
+test('SessionAnswers knows what is not acknowledged, and its record does not tell when it was read', () => {
+  for (let seed = 1; seed <= 50; seed += 1) {
+    const random = new SeededRandom(seed);
+    const answers = new SessionAnswers();
+    let restarted = new SessionAnswers();
+    const expected = new Map<number, string>();
+    let below = 0;
+    for (let step = 0; step < 500; step += 1) {
+      // Calls of a busy client arrive in any order, each once.
+      const sequence = below + random.below(60);
+      if (!expected.has(sequence)) {
+        const text = 'x'.repeat(random.below(30));
+        expected.set(sequence, text);
+        for (const one of [answers, restarted]) one.add(sequence, utf8(text));
+      }
+      if (chance(random, 1, 4)) {
+        below += random.below(20);
+        for (const one of [answers, restarted]) one.acknowledge(below);
+      }
+      if (chance(random, 1, 10)) restarted = readFrom(recordOf(restarted));
+      assert.deepEqual(recordOf(restarted), recordOf(answers));
+      assert.equal(answers.acknowledgedBelow, below);
+      for (const [known, text] of expected) {
+        if (known >= below) assert.deepEqual(answers.get(known), utf8(text));
+      }
+    }
+  }
+});
+
+test('SessionAnswers forgets what is acknowledged: a record does not grow with the calls of a client', () => {
+  const answers = new SessionAnswers();
+  for (let sequence = 0; sequence < 10 * SESSION_WINDOW_MAX; sequence += 1) {
+    assert.ok(!answers.isFull(sequence));
+    answers.add(sequence, utf8('answer'));
+    answers.acknowledge(sequence - 100);
+  }
+  assert.ok(answers.recordBytes < 3_000, `${answers.recordBytes} bytes`);
+});
+
+test('SessionAnswers refuses a record with two answers to one call', () => {
+  const twice = new ByteWriter().u64(0).u32(2);
+  for (const text of ['one', 'two']) twice.u64(7).bytes(utf8(text));
+  assert.throws(() => readFrom(twice.finish()), DecodeError);
+});
+
+test('a call with a high number that is never acknowledged does not keep all later answers', () => {
+  const answers = new SessionAnswers();
+  answers.add(1e12, utf8('answer'));
+  let taken = 0;
+  for (let sequence = 1; sequence < 3 * SESSION_WINDOW_MAX; sequence += 1) {
+    if (answers.isFull(sequence)) break;
+    answers.add(sequence, utf8('answer'));
+    answers.acknowledge(sequence);
+    taken += 1;
+  }
+  assert.ok(
+    answers.recordBytes < 2 * SESSION_BYTES_MAX,
+    `${taken} taken, ${answers.recordBytes} bytes`,
+  );
+});
+
+test('what was acknowledged by later calls does not fill a session for an earlier one', () => {
+  const answers = new SessionAnswers();
+  answers.add(69, utf8('answer'));
+  for (let sequence = 1; sequence < 60; sequence += 1) {
+    assert.ok(!answers.isFull(sequence));
+    answers.add(sequence, new Uint8Array(10_000));
+    answers.acknowledge(sequence);
+  }
+  assert.ok(!answers.isFull(1), 'only calls 59 and 69 are unacknowledged');
+});

@@ -1,0 +1,61 @@
+// What a shard has written since its state went to the engine last, newest first in every question:
+// the engine, and what is known by heart of it, are older. Keys and values are views on entries of
+// the log, which stay there for as long.
+
+import { BytesMap } from '../../../kernel/bytes-map.ts';
+import { dataKey } from '../../storage/keys.ts';
+import type { ApplyBatch } from '../model/state-machine.ts';
+import { encodeValue } from './record.ts';
+import type { ValueHeads } from './value-metadata-cache.ts';
+
+/** `value` is undefined once the key was deleted. */
+export interface FreshValue {
+  readonly version: number;
+  readonly value: Uint8Array | undefined;
+}
+
+interface Entry extends FreshValue {
+  readonly key: Uint8Array;
+}
+
+/** What an entry takes beside its bytes, roughly. */
+const ENTRY_BYTES = 150;
+
+export class FreshValues {
+  readonly #entries = new BytesMap<Entry>();
+  #bytes = 0;
+
+  /** What was written, with all that was written over since. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get(key: Uint8Array): FreshValue | undefined {
+    return this.#entries.get(key);
+  }
+
+  set(key: Uint8Array, { version, value }: FreshValue): void {
+    this.#bytes += ENTRY_BYTES + key.length + (value?.length ?? 0);
+    this.#entries.set(key, { key, version, value });
+  }
+
+  clear(): void {
+    this.#entries.clear();
+    this.#bytes = 0;
+  }
+
+  /** A key that was written many times goes to the batch once. */
+  flush(batch: ApplyBatch, heads: ValueHeads): void {
+    for (const { key, version, value } of this.#entries.values()) {
+      const place = dataKey(key);
+      if (value === undefined) {
+        batch.delete(place);
+        heads.delete(key);
+      } else {
+        batch.put(place, encodeValue(place, { version, value }));
+        heads.put(key, { version, valueBytes: value.length });
+      }
+    }
+    this.clear();
+  }
+}

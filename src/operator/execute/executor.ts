@@ -1,0 +1,219 @@
+// Does what a plan says, one thing after the other. What is refused or does not answer is told to
+// people and tried again later, less and less often, and holds up nothing else.
+
+import { AssertionError, unreachable } from '../../kernel/assert.ts';
+import type { Clock } from '../../kernel/clock.ts';
+import type { Observer } from '../../kernel/observer.ts';
+import type { Random } from '../../kernel/random.ts';
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import type { DatabaseClient } from '../database/database-client.ts';
+import type { KubeClient } from '../kube/kube-client.ts';
+import { formatKey, keyOf } from '../kube/object-key.ts';
+import { type Action, needsLiveCheck, type RetentionAction } from '../model/actions.ts';
+import type { World } from '../model/world.ts';
+import { type Plan, plan } from '../plan/plan.ts';
+import type { EventRecorder } from '../runtime/event-recorder.ts';
+import { Attempts } from './attempts.ts';
+import { changeRetention } from './claim-retention.ts';
+import type { ObjectWriter } from './object-writer.ts';
+import { carryOut, objectionTo } from './run-action.ts';
+
+/** What is not allowed now may be so in a moment: each try reads everything anew, though. */
+const OBJECTION_MS_MAX = 20_000;
+
+/** Pods refer to these by name, and would use a foreign object that has the name. */
+const POD_DEPENDENCIES: ReadonlySet<string> = new Set(['ConfigMap', 'ServiceAccount']);
+
+export interface ExecutorOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly observer: Observer;
+  readonly kube: KubeClient;
+  readonly writer: ObjectWriter;
+  readonly database: DatabaseClient;
+  readonly events: Pick<EventRecorder, 'record'>;
+  /** The cluster as it is at this moment, past every cache. Undefined when it is being deleted. */
+  readonly lookLive: (cluster: MatrixKVCluster) => Promise<World | undefined>;
+}
+
+export class Executor {
+  readonly #options: ExecutorOptions;
+  readonly #attempts: Attempts;
+
+  constructor(options: ExecutorOptions) {
+    this.#options = options;
+    this.#attempts = new Attempts(options);
+  }
+
+  /** Answers what stands in the way, in sentences. */
+  async execute({ retention, apply, actions }: Plan, world: World): Promise<readonly string[]> {
+    const { cluster } = world;
+    const obstacles = [...(await this.retain(retention, cluster))];
+    let lacksDependency = false;
+    for (const object of apply) {
+      if (lacksDependency && object.kind === 'StatefulSet') continue;
+      const what = `apply ${object.kind} ${object.metadata.name}`;
+      const obstacle = await this.#attempt(cluster, what, async () => {
+        await this.#options.writer.write(object, cluster);
+        return '';
+      });
+      lacksDependency ||= obstacle !== '' && POD_DEPENDENCIES.has(object.kind);
+      obstacles.push(obstacle);
+    }
+    for (const action of actions) {
+      const what = describeAction(action);
+      obstacles.push(await this.#attempt(cluster, what, () => this.#act(action, world)));
+    }
+    return obstacles.filter((text) => text !== '');
+  }
+
+  /** Returns the obstacles, like `execute`. */
+  async retain(
+    actions: readonly RetentionAction[],
+    cluster: MatrixKVCluster,
+  ): Promise<readonly string[]> {
+    const obstacles: string[] = [];
+    for (const action of actions) {
+      const obstacle = await this.#attempt(cluster, describeAction(action), async () => {
+        if (await changeRetention(action, cluster, this.#options.kube))
+          this.#report(action, cluster);
+        return '';
+      });
+      if (obstacle !== '') obstacles.push(obstacle);
+    }
+    return obstacles;
+  }
+
+  forget(clusterKey: string): void {
+    this.#attempts.forget(`${clusterKey}: `);
+  }
+
+  /**
+   * Before something is taken away that may be in use, the caches are left aside: everything is
+   * read anew, the plan made again, and Prophet asked. Answers why the act is not done after all;
+   * empty when it is.
+   */
+  async #act(action: Action, world: World): Promise<string> {
+    const { kube, database, lookLive } = this.#options;
+    let now = world;
+    if (needsLiveCheck(action)) {
+      const live = await lookLive(world.cluster);
+      if (live === undefined) return 'the cluster is being deleted';
+      const isWanted = plan(live).actions.some((wanted) => isSameAct(wanted, action));
+      if (!isWanted) return 'the cluster has changed since it was looked at';
+      const objection = await objectionTo(action, live, database);
+      if (objection !== '') return objection;
+      now = live;
+    }
+    await carryOut(action, now, { kube, database });
+    this.#report(action, world.cluster);
+    return '';
+  }
+
+  #report(action: Action | RetentionAction, cluster: MatrixKVCluster): void {
+    const { observer, events } = this.#options;
+    const message = describeAction(action);
+    observer.metrics.count('matrixkv_operator_actions_total', 1, { action: action.type });
+    observer.log.info({ cluster: formatKey(keyOf(cluster)), what: message }, 'Acted');
+    // It happens to every PVC with each change of members, which has its own event.
+    if (action.type === 'annotate-claim') return;
+    const reason = EVENT_REASONS[action.type];
+    events.record({ about: cluster, type: 'Normal', reason, message, action: reason });
+  }
+
+  async #attempt(
+    cluster: MatrixKVCluster,
+    what: string,
+    act: () => Promise<string>,
+  ): Promise<string> {
+    const id = `${formatKey(keyOf(cluster))}: ${what}`;
+    const before = this.#attempts.tooEarly(id);
+    if (before !== undefined) return before;
+    try {
+      const objection = await act();
+      if (objection === '') this.#attempts.succeeded(id);
+      else this.#attempts.failed(id, objection, OBJECTION_MS_MAX);
+      return objection;
+    } catch (error) {
+      // A broken invariant is a mistake of the operator's own, and goes up.
+      if (error instanceof AssertionError) throw error;
+      const text = `Cannot ${what}: ${error instanceof Error ? error.message : String(error)}`;
+      this.#attempts.failed(id, text);
+      this.#options.observer.log.warn({ cluster: formatKey(keyOf(cluster)), error }, text);
+      this.#options.events.record({
+        about: cluster,
+        type: 'Warning',
+        reason: 'Failed',
+        message: text,
+      });
+      return text;
+    }
+  }
+}
+
+const EVENT_REASONS: Readonly<
+  Record<Exclude<(Action | RetentionAction)['type'], 'annotate-claim'>, string>
+> = {
+  'remake-pod': 'PodRemade',
+  'restart-pod': 'PodRestarted',
+  'replace-volume': 'VolumeReplaced',
+  'fit-claim': 'VolumeClaimChanged',
+  'delete-claim': 'VolumeClaimDeleted',
+  'retain-claims': 'VolumeRetentionChanged',
+  'own-claim': 'VolumeRetentionChanged',
+  'disown-claim': 'VolumeRetentionChanged',
+  'add-member': 'MemberAdded',
+  'remove-member': 'MemberRemoved',
+  'replace-member': 'MemberReplaced',
+  'replace-member-volume': 'VolumeReplaced',
+  drain: 'StoreDraining',
+  'cancel-drain': 'StoreTakenBack',
+};
+
+function describeAction(action: Action | RetentionAction): string {
+  switch (action.type) {
+    case 'remake-pod':
+      return `remake pod ${action.pod.metadata.name}: ${action.reason}`;
+    case 'restart-pod':
+      return `restart pod ${action.pod.metadata.name}: ${action.reason}`;
+    case 'replace-volume':
+    case 'replace-member-volume':
+      return `replace volume and pod ${action.pod.metadata.name}: ${action.reason}`;
+    case 'fit-claim':
+      return `set claim ${action.claim.metadata.name} to ${action.size} of ${action.clusterId}`;
+    case 'delete-claim':
+      return `delete PVC ${action.claim.metadata.name}: ${action.reason}`;
+    case 'retain-claims':
+      return `make StatefulSet ${action.set.metadata.name} retain its PVCs`;
+    case 'own-claim':
+      return `mark PVC ${action.claim.metadata.name} for deletion with the cluster`;
+    case 'disown-claim':
+      return `remove owner references from PVC ${action.claim.metadata.name}`;
+    case 'annotate-claim':
+      return `record Prophet's member count ${action.members} on PVC ${action.claim.metadata.name}`;
+    case 'add-member':
+      return `add Prophet member ${action.pod}`;
+    case 'remove-member':
+      return `remove Prophet member ${action.memberId} (${action.pod})`;
+    case 'replace-member':
+      return `replace Prophet member ${action.memberId} (${action.pod}): ${action.reason}`;
+    case 'drain':
+      return `empty store ${action.storeId} (${action.pod})`;
+    case 'cancel-drain':
+      return `take store ${action.storeId} (${action.pod}) back`;
+    default:
+      return unreachable(action);
+  }
+}
+
+function isSameAct(a: Action, b: Action): boolean {
+  return a.type === b.type && targetsOf(a) === targetsOf(b);
+}
+
+/** The uids of the objects that an action deletes, and the member that it changes. */
+function targetsOf(action: Action): string {
+  const pod = 'pod' in action ? action.pod : '';
+  const memberId = 'memberId' in action ? action.memberId : undefined;
+  const claim = 'claim' in action ? action.claim : undefined;
+  return `${typeof pod === 'string' ? pod : pod.metadata.uid}/${claim?.metadata.uid}/${memberId}`;
+}

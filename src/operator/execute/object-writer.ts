@@ -1,0 +1,64 @@
+// Writes the objects of clusters without ever overwriting a foreign object: a new object is created
+// with POST, and an existing one is applied with its uid as a precondition.
+
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { MANAGER } from '../cluster/names.ts';
+import { isOwnObject } from '../cluster/ownership.ts';
+import type { KubeClient } from '../kube/kube-client.ts';
+import { formatKey, keyOf } from '../kube/object-key.ts';
+import type { KubeObject, ManagedFieldsEntry } from '../kube/objects.ts';
+import { kindOf } from '../kube/resource-paths.ts';
+import { describeConflict } from '../observe/conflicts.ts';
+import { admissionOf } from '../plan/object-changes.ts';
+
+export class ObjectWriter {
+  readonly #kube: KubeClient;
+  /** The result of the last apply, by cluster key and then by kind and name. */
+  readonly #admissions = new Map<string, Map<string, string>>();
+
+  constructor(kube: KubeClient) {
+    this.#kube = kube;
+  }
+
+  async write(desired: KubeObject, cluster: MatrixKVCluster): Promise<void> {
+    const live = await this.#kube.get(kindOf(desired), keyOf(desired), { withManagedFields: true });
+    if (live === undefined) {
+      await this.#kube.create(desired);
+      return;
+    }
+    if (!isOwnObject(live, cluster)) throw new Error(describeConflict(live, cluster));
+    await this.#takeOverCreatedFields(live);
+    const { uid = '' } = live.metadata;
+    const response = await this.#kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
+    const clusterKey = formatKey(keyOf(cluster));
+    const admissions = this.#admissions.get(clusterKey) ?? new Map<string, string>();
+    admissions.set(
+      `${desired.kind}/${desired.metadata.name}`,
+      admissionOf({ desired, live: response }),
+    );
+    this.#admissions.set(clusterKey, admissions);
+  }
+
+  admissionsOf(clusterKey: string): ReadonlySet<string> {
+    return new Set(this.#admissions.get(clusterKey)?.values());
+  }
+
+  forget(clusterKey: string): void {
+    this.#admissions.delete(clusterKey);
+  }
+
+  /**
+   * The API server treats our POST and our applies as two field managers, and an apply never
+   * removes a field that another manager owns. So the POST is relabelled before the first apply.
+   */
+  async #takeOverCreatedFields(live: KubeObject): Promise<void> {
+    const { uid, managedFields: entries = [] } = live.metadata;
+    const isOurs = ({ manager }: ManagedFieldsEntry): boolean => manager === MANAGER;
+    const ours = entries.filter(isOurs);
+    if (ours.length === 0 || ours.some(({ operation }) => operation === 'Apply')) return;
+    const managedFields = entries.map((entry) =>
+      isOurs(entry) ? { ...entry, operation: 'Apply' } : entry,
+    );
+    await this.#kube.patch(kindOf(live), keyOf(live), { metadata: { uid, managedFields } });
+  }
+}

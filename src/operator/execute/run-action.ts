@@ -1,0 +1,145 @@
+// Carries out one act, and asks Prophet before an act that takes something away.
+
+import { unreachable } from '../../kernel/assert.ts';
+import { LABELS } from '../cluster/names.ts';
+import type { DatabaseClient } from '../database/database-client.ts';
+import { KINDS, type KubeClient } from '../kube/kube-client.ts';
+import type { KubeObject, Pod } from '../kube/objects.ts';
+import type { Action } from '../model/actions.ts';
+import { isLostUntilUpgrade } from '../model/member-loss.ts';
+import { isJoinConfigured } from '../model/membership.ts';
+import { databaseOf, podNamed, storeOn, type World } from '../model/world.ts';
+import { votersOf } from '../policies/member-changes.ts';
+
+export interface Hands {
+  readonly kube: KubeClient;
+  readonly database: DatabaseClient;
+}
+
+/** Every act may be repeated: what is gone or done already is left as it is. */
+export async function carryOut(
+  action: Action,
+  world: World,
+  { kube, database }: Hands,
+): Promise<void> {
+  switch (action.type) {
+    case 'remake-pod':
+    case 'restart-pod':
+      await remove(kube, action.pod);
+      return;
+    case 'replace-volume':
+    case 'replace-member-volume':
+      // The claim waits for its pod. The other way round, a new pod could still get the old volume.
+      await remove(kube, action.claim);
+      await remove(kube, action.pod);
+      return;
+    case 'delete-claim':
+      await remove(kube, action.claim);
+      return;
+    case 'fit-claim':
+      await kube.apply(claimAsWanted(action));
+      return;
+    case 'add-member':
+      await database.addMember(sourceOf(world), {
+        name: action.pod,
+        address: action.address,
+        force: isJoinConfigured(world),
+      });
+      return;
+    case 'remove-member':
+      await database.removeMember(sourceOf(world), {
+        name: action.pod,
+        id: action.memberId,
+        force: isJoinConfigured(world),
+      });
+      return;
+    case 'replace-member':
+      await database.replaceMember(sourceOf(world), { name: action.pod, id: action.memberId });
+      return;
+    case 'drain':
+      await database.drain(sourceOf(world), action.storeId);
+      return;
+    case 'cancel-drain':
+      await database.cancelDrain(sourceOf(world), action.storeId);
+      return;
+    default:
+      unreachable(action);
+  }
+}
+
+/**
+ * All that the operator ever says of a claim: a field that it left out the next time would be
+ * dropped.
+ */
+function claimAsWanted({
+  claim: { apiVersion, kind, metadata },
+  size,
+  clusterId,
+}: Extract<Action, { type: 'fit-claim' }>): KubeObject {
+  const { name, namespace = 'default', uid = '' } = metadata;
+  const wanted = {
+    apiVersion,
+    kind,
+    metadata: { name, namespace, uid, labels: { [LABELS.clusterId]: clusterId } },
+    spec: { resources: { requests: { storage: size } } },
+  };
+  return wanted;
+}
+
+async function remove(kube: KubeClient, object: KubeObject): Promise<void> {
+  const { name, namespace, uid = '' } = object.metadata;
+  const kind = object.kind === 'Pod' ? KINDS.pod : KINDS.volumeClaim;
+  await kube.delete(kind, { namespace, name }, { uid });
+}
+
+/** Why Prophet does not allow this act now; empty when it does. */
+export async function objectionTo(
+  action: Action,
+  world: World,
+  database: DatabaseClient,
+): Promise<string> {
+  switch (action.type) {
+    case 'restart-pod':
+      return isOfProphet(action.pod)
+        ? objectionToMember(world, action.pod)
+        : objectionToStore(world, { pod: action.pod, may: 'canRestart' }, database);
+    case 'replace-volume':
+      return objectionToStore(world, { pod: action.pod, may: 'canForget' }, database);
+    default:
+      return '';
+  }
+}
+
+async function objectionToStore(
+  world: World,
+  { pod, may }: { readonly pod: Pod; readonly may: 'canRestart' | 'canForget' },
+  database: DatabaseClient,
+): Promise<string> {
+  const store = storeOn(world, pod.metadata.name);
+  // Nobody relies on what was removed, or never joined.
+  if (store === undefined || store.state === 'Removed') return '';
+  const safety = await database.safety(sourceOf(world), store.id);
+  return safety[may] ? '' : safety.blockers.join(', ') || `store ${store.id} is still needed`;
+}
+
+/** The other voters must be up and caught up, except one that only an upgrade can bring back. */
+function objectionToMember(world: World, pod: Pod): string {
+  if (databaseOf(world) === undefined) return 'Prophet does not answer';
+  const others = votersOf(world).filter(({ name }) => {
+    const other = podNamed(world, name);
+    return name !== pod.metadata.name && !(other && isLostUntilUpgrade(world, other));
+  });
+  const behind = others.find(({ isUp, isCaughtUp }) => isUp === false || isCaughtUp === false);
+  return behind === undefined ? '' : `member ${behind.name} of Prophet is behind`;
+}
+
+/** Only the node that supplied the view is known to belong to this cluster. */
+function sourceOf(world: World): string {
+  const source = databaseOf(world)?.source;
+  if (source === undefined) throw new Error('No node of the cluster can be reached');
+  return source;
+}
+
+function isOfProphet({ metadata }: Pod): boolean {
+  return metadata.labels?.[LABELS.component] === 'prophet';
+}

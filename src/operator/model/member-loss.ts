@@ -1,0 +1,95 @@
+// Recognizes a member of Prophet that will not come back by itself. The status supplies the times,
+// because Prophet's own observations start over with each leader.
+
+import { parseTime } from '../../kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
+import type { MemberLine } from '../cluster/custom-resource.ts';
+import type { MemberView } from '../database/database-view.ts';
+import type { Pod } from '../kube/objects.ts';
+import { canChangeMembers, membersOf } from './membership.ts';
+import { failureOf } from './pod-failure.ts';
+import { nodeContainerOf } from './pod-state.ts';
+import {
+  claimOf,
+  databaseOf,
+  isOutdated,
+  podNamed,
+  setOf,
+  unschedulableSince,
+  type World,
+} from './world.ts';
+
+export interface MemberLoss {
+  readonly kind: 'EmptyVolume' | 'VolumeLost' | 'VolumeUnreachable' | 'Corrupt' | 'NotVoting';
+  readonly text: string;
+}
+
+/** A node that has run this long has had time to reach Prophet's leader. */
+const JOIN_MS = 60_000;
+
+/** What the pod shows, whichever member it runs. Undefined when its volume may well be fine. */
+export function lossOf(world: World, pod: Pod): MemberLoss | undefined {
+  if (pod.metadata.deletionTimestamp !== undefined) return undefined;
+  const failure = failureOf(world, pod);
+  if (failure?.kind === 'NodeLost') return undefined;
+  if (claimOf(world, pod)?.status?.phase === 'Lost') {
+    return { kind: 'VolumeLost', text: 'its volume is lost' };
+  }
+  if (failure?.kind === 'VolumeUnreachable') return { kind: failure.kind, text: failure.text };
+  if (failure?.exitCode === NODE_EXIT_CODES.forgottenMember) {
+    return { kind: 'EmptyVolume', text: 'its volume no longer holds its data' };
+  }
+  if (failure?.exitCode === NODE_EXIT_CODES.damaged) {
+    return { kind: 'Corrupt', text: 'its database is corrupt' };
+  }
+  // A node whose replica is corrupt keeps running, and stays out of the Raft group.
+  const node = nodeContainerOf(pod);
+  const startedAt = parseTime(node?.state?.running?.startedAt ?? '') ?? world.now;
+  if (node?.started !== true || world.now - startedAt < JOIN_MS) return undefined;
+  return { kind: 'NotVoting', text: 'its node runs without a responding replica' };
+}
+
+/** When the member may be replaced. Waiting is pointless if its data is provably gone. */
+export function dueTimeOf(world: World, member: MemberView, { kind }: MemberLoss): number {
+  if (kind === 'EmptyVolume' || kind === 'VolumeLost') return world.now;
+  const pod = podNamed(world, member.name);
+  const since = Math.max(downSince(world, member), pod === undefined ? 0 : unschedulableSince(pod));
+  return since + world.spec.failover.replaceAfterMs;
+}
+
+/** A running member is briefly reported as down after each election or network hiccup. */
+export function isTransient(world: World, member: MemberView, { kind }: MemberLoss): boolean {
+  return kind === 'NotVoting' && world.now - downSince(world, member) < JOIN_MS;
+}
+
+/** Since when the member has had its current state. */
+export function stateSince(world: World, member: MemberView): number {
+  const line = lineOf(world, member);
+  return (line?.state === member.state ? parseTime(line.since) : undefined) ?? world.now;
+}
+
+export function lineOf({ cluster }: World, { id, name }: MemberView): MemberLine | undefined {
+  const lines = cluster.status?.prophet?.members ?? [];
+  return lines.find((line) => line.id === String(id) && line.pod === name);
+}
+
+/**
+ * The pod's member is lost, and the cluster version is too low to replace it. An upgrade must not
+ * wait for such a pod. A failure that the upgrade itself may have caused does not count.
+ */
+export function isLostUntilUpgrade(world: World, pod: Pod): boolean {
+  const database = databaseOf(world);
+  const member = membersOf(world)?.find(({ name }) => name === pod.metadata.name);
+  if (database === undefined || canChangeMembers(database) || member?.isUp !== false) return false;
+  const loss = lossOf(world, pod);
+  if (loss === undefined || isTransient(world, member, loss)) return false;
+  if (world.now < dueTimeOf(world, member, loss)) return false;
+  if (loss.kind !== 'Corrupt' && loss.kind !== 'NotVoting') return true;
+  const createdAt = parseTime(pod.metadata.creationTimestamp ?? '') ?? 0;
+  const wasDownBefore = downSince(world, member) + JOIN_MS <= createdAt;
+  return wasDownBefore || isOutdated(pod, setOf(world, 'prophet'));
+}
+
+function downSince(world: World, member: MemberView): number {
+  return parseTime(lineOf(world, member)?.downSince ?? '') ?? world.now;
+}

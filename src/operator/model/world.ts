@@ -1,0 +1,158 @@
+// Everything that one decision about a cluster looks at, gathered before it is made. Immutable, and
+// the only input of `plan.ts`: so every decision can be written down as a table.
+
+import { parseTime } from '../../kernel/clock.ts';
+import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { claimName, LABELS, ordinalOf, setName } from '../cluster/names.ts';
+import type { Silence } from '../database/database-client.ts';
+import { type DatabaseView, type StoreView, storeOf } from '../database/database-view.ts';
+import type {
+  ClusterNode,
+  Condition,
+  KubeObject,
+  PersistentVolume,
+  Pod,
+  StatefulSet,
+  VolumeClaim,
+} from '../kube/objects.ts';
+
+export interface World {
+  readonly cluster: MatrixKVCluster;
+  readonly spec: ClusterSpec;
+  /** Objects that the operator made for this cluster. */
+  readonly owned: readonly KubeObject[];
+  readonly pods: readonly Pod[];
+  readonly claims: readonly VolumeClaim[];
+  /** Undefined when the operator may not look at machines. */
+  readonly nodes: ReadonlyMap<string, ClusterNode> | undefined;
+  /**
+   * PersistentVolumes by name, for the PVCs of unschedulable pods only. Undefined when the operator
+   * cannot read them.
+   */
+  readonly volumes: ReadonlyMap<string, PersistentVolume> | undefined;
+  /** One sentence for each object that has a name this cluster needs and belongs to another. */
+  readonly conflicts: readonly string[];
+  /** The results of recent applies, as `admissionOf` identifies them. */
+  readonly admissions: ReadonlySet<string>;
+  readonly database: DatabaseView | Silence;
+  /** Of the operator's own image. */
+  readonly imageRepository: string;
+  /** Pod templates omit user and group IDs, as OpenShift requires. */
+  readonly platformAssignsUserIds: boolean;
+  /** Why the last act failed, in words; empty when it did not. */
+  readonly obstacle: string;
+  /** Wall clock. */
+  readonly now: number;
+}
+
+/** Chosen once. A resource that is recreated over retained PVCs takes the id from their labels. */
+export function clusterIdOf({
+  cluster,
+  spec,
+  claims,
+}: Pick<World, 'cluster' | 'spec' | 'claims'>): string {
+  const { name, uid = '' } = cluster.metadata;
+  const kept = claims
+    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .map(({ metadata }) => metadata.labels?.[LABELS.clusterId])
+    .find(Boolean);
+  return spec.clusterId ?? cluster.status?.clusterID ?? kept ?? `${name}-${uid.slice(0, 8)}`;
+}
+
+export function hasConflicts({ conflicts }: World): boolean {
+  return conflicts.length > 0;
+}
+
+export function setOf(
+  world: Pick<World, 'cluster' | 'owned'>,
+  component: Component,
+): StatefulSet | undefined {
+  const name = setName(world.cluster, component);
+  return world.owned.find(
+    (object): object is StatefulSet =>
+      object.kind === 'StatefulSet' && object.metadata.name === name,
+  );
+}
+
+/** Ascending by ordinal. */
+export function podsOf(world: World, component: Component): readonly Pod[] {
+  return world.pods
+    .filter((pod) => pod.metadata.labels?.[LABELS.component] === component)
+    .sort((a, b) => ordinalOf(a.metadata.name) - ordinalOf(b.metadata.name));
+}
+
+export function podNamed({ pods }: World, name: string): Pod | undefined {
+  return pods.find(({ metadata }) => metadata.name === name);
+}
+
+export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | undefined {
+  const name = claimName(pod.metadata.name);
+  return world.claims.find((claim) => claim.metadata.name === name);
+}
+
+export function databaseOf(world: World): DatabaseView | undefined {
+  return typeof world.database === 'string' ? undefined : world.database;
+}
+
+/** Another cluster may respond at a reused pod IP, and its nodes may have the same names. */
+export function trustedDatabaseOf(world: World): DatabaseView | undefined {
+  const database = databaseOf(world);
+  const isTrusted = database?.isBootstrapped === true && database.clusterId === clusterIdOf(world);
+  return isTrusted ? database : undefined;
+}
+
+/** When the pod became unschedulable, which is at the earliest when its Node disappeared. */
+export function unschedulableSince(pod: Pod): number {
+  const condition = conditionOf(pod, 'PodScheduled');
+  return (condition?.status === 'False' && parseTime(condition.lastTransitionTime ?? '')) || 0;
+}
+
+export function storeOn(world: World, pod: string): StoreView | undefined {
+  const database = databaseOf(world);
+  return database && storeOf(database, pod);
+}
+
+export function conditionOf(
+  { status }: { readonly status?: { readonly conditions?: readonly Condition[] } },
+  type: string,
+): Condition | undefined {
+  return status?.conditions?.find((condition) => condition.type === type);
+}
+
+/** Being deleted counts as not ready, whatever its probe says. */
+export function isReady(pod: Pod): boolean {
+  return (
+    pod.metadata.deletionTimestamp === undefined && conditionOf(pod, 'Ready')?.status === 'True'
+  );
+}
+
+/** Since when a condition is as it is, as a span of time; 0 when it is not known. */
+export function heldMs(condition: Condition | undefined, now: number): number {
+  const since = parseTime(condition?.lastTransitionTime ?? '');
+  return since === undefined ? 0 : Math.max(0, now - since);
+}
+
+function revisionOf(pod: Pod): string {
+  return pod.metadata.labels?.['controller-revision-hash'] ?? '';
+}
+
+/**
+ * Made from an older template. Unknown, and so false, until the StatefulSet has taken note of the
+ * newest one.
+ */
+export function isOutdated(pod: Pod, set: StatefulSet | undefined): boolean {
+  const revision = newestRevision(set);
+  return revision !== undefined && revisionOf(pod) !== revision;
+}
+
+export function newestRevision(set: StatefulSet | undefined): string | undefined {
+  const isSeen = set?.status?.observedGeneration === set?.metadata.generation;
+  return isSeen ? set?.status?.updateRevision : undefined;
+}
+
+/** Silent, or gone although a pod still names it. False where machines may not be looked at. */
+export function isNodeLost({ nodes }: World, name: string): boolean {
+  if (nodes === undefined) return false;
+  const node = nodes.get(name);
+  return node === undefined || conditionOf(node, 'Ready')?.status !== 'True';
+}

@@ -1,0 +1,99 @@
+// Where the objects of a cluster are read from: the caches for every look, the API server itself
+// for the second look before something is taken away. Both answer the same questions.
+
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { LABELS, selectorOf } from '../cluster/names.ts';
+import { controllerOf, hasLabels, isOwnClaim, isOwnObject } from '../cluster/ownership.ts';
+import { KINDS, type Kind, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
+import type { ClusterNode, KubeObject, Pod, VolumeClaim } from '../kube/objects.ts';
+import { isReady } from '../model/world.ts';
+
+export interface ClusterObjects {
+  readonly cluster: MatrixKVCluster;
+  readonly owned: readonly KubeObject[];
+  readonly pods: readonly Pod[];
+  readonly claims: readonly VolumeClaim[];
+  readonly nodes: ReadonlyMap<string, ClusterNode> | undefined;
+}
+
+/** Lists a kind: all of a namespace, or everything where the kind has none. */
+export interface ObjectSource {
+  get(kind: Kind, key: ObjectKey): Promise<KubeObject | undefined>;
+  list(kind: Kind, namespace: string | undefined): Promise<readonly KubeObject[]>;
+}
+
+/** Kinds that the operator makes. */
+export const OWNED_KINDS: readonly Kind[] = [
+  KINDS.serviceAccount,
+  KINDS.service,
+  KINDS.disruptionBudget,
+  KINDS.configMap,
+  KINDS.statefulSet,
+];
+
+/** On everything that belongs to any cluster. */
+export const ALL_CLUSTERS = `${LABELS.name}=matrixkv`;
+
+export function liveSource(kube: KubeClient): ObjectSource {
+  return {
+    get: (kind, key) => kube.get(kind, key),
+    list: async (kind, namespace) => {
+      const options =
+        kind === KINDS.node ? { prune: pruneNode } : { namespace, labelSelector: ALL_CLUSTERS };
+      return (await kube.list(kind, options)).items;
+    },
+  };
+}
+
+/** Keeps what the operator reads. Most of a Node is its image list, and there may be thousands. */
+export function pruneNode({ apiVersion, kind, metadata, status }: ClusterNode): ClusterNode {
+  const { name, uid = '', resourceVersion = '', labels = {} } = metadata;
+  const conditions = status?.conditions?.filter(({ type }) => type === 'Ready') ?? [];
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, uid, resourceVersion, labels },
+    status: { conditions },
+  };
+}
+
+/** Undefined when there is no such cluster, or when it is being deleted: its objects go with it. */
+export async function readObjects(
+  source: ObjectSource,
+  key: ObjectKey,
+  { mayReadNodes }: { readonly mayReadNodes: boolean },
+): Promise<ClusterObjects | undefined> {
+  const cluster: MatrixKVCluster | undefined = await source.get(KINDS.cluster, key);
+  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined) return undefined;
+  const { namespace } = key;
+  const list = async <T extends KubeObject>(kind: Kind): Promise<readonly T[]> => {
+    const objects = await source.list(kind, namespace);
+    // The kind decides the type, of which every field that may be missing is marked so.
+    return objects.filter((object): object is T => hasLabels(object, selectorOf(cluster)));
+  };
+  const [pods, claims, nodes, ...owned] = await Promise.all([
+    list<Pod>(KINDS.pod),
+    list<VolumeClaim>(KINDS.volumeClaim),
+    mayReadNodes ? source.list(KINDS.node, undefined) : undefined,
+    ...OWNED_KINDS.map((kind) => list(kind)),
+  ]);
+  return {
+    cluster,
+    pods,
+    claims: claims.filter((claim) => isOwnClaim(claim, cluster)),
+    nodes: nodes && new Map(nodes.map((node): [string, ClusterNode] => [node.metadata.name, node])),
+    owned: owned.flat().filter((object) => isOwnObject(object, cluster)),
+  };
+}
+
+/** The IPs of the cluster's pods, ready ones first. A deleted cluster's pods may still run. */
+export function nodeAddresses({ pods, owned }: ClusterObjects): readonly string[] {
+  const isOwn = (pod: Pod): boolean => {
+    const owner = controllerOf(pod);
+    return owner === undefined || owned.some(({ metadata }) => metadata.uid === owner.uid);
+  };
+  return pods
+    .filter(isOwn)
+    .sort((a, b) => Number(isReady(b)) - Number(isReady(a)))
+    .flatMap(({ status }) => status?.podIP ?? []);
+}

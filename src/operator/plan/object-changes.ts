@@ -1,0 +1,97 @@
+// Decides which of a cluster's objects have to be written. Pure.
+//
+// A mutating webhook may store something other than what the operator applied. Such an object is
+// up to date while it equals the API server's response to the last apply. A restarted operator has
+// no responses, so it applies the object once more, which changes nothing.
+
+import type { Component } from '../cluster/custom-resource.ts';
+import type { KubeObject, StatefulSet } from '../kube/objects.ts';
+import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
+import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
+import {
+  claimTemplatesOf,
+  type DesiredObjects,
+  desiredObjects,
+  specHashOf,
+} from '../objects/desired.ts';
+import { hashOf } from '../objects/hash.ts';
+import { isCovered } from '../objects/is-covered.ts';
+import { CONFIG_HASH_ANNOTATION } from '../objects/pod-template.ts';
+import { isProphetRolledOut } from '../policies/rollout.ts';
+import { dataReplicasNow } from '../policies/scale-in.ts';
+
+export interface ObjectChanges {
+  /** What can be written now, in this order. */
+  readonly apply: readonly KubeObject[];
+  /** Every object was written for the current spec. */
+  readonly isApplied: boolean;
+}
+
+export function objectChanges(world: World): ObjectChanges {
+  const { shared, prophet, data } = desiredOf(world);
+  const outdated = [...shared, ...prophet, ...data].filter((object) => !isUpToDate(world, object));
+  if (hasConflicts(world)) {
+    // Suspending starts no pod, so it is the only change that a conflict does not block.
+    const stops = (object: KubeObject): boolean =>
+      world.spec.isSuspended && object.kind === 'StatefulSet' && !!liveOf(world, object);
+    return { apply: outdated.filter(stops), isApplied: false };
+  }
+  const isProphetReady =
+    !prophet.some((object) => outdated.includes(object)) && isProphetRolledOut(world);
+  const isDataFree = setOf(world, 'data') === undefined || world.spec.isSuspended || isProphetReady;
+  // Repeating an earlier apply is not progress: Ready would flap with every operator restart.
+  const isRepeat = (object: KubeObject): boolean =>
+    world.obstacle === '' && specHashOf(liveOf(world, object)) === specHashOf(object);
+  return {
+    apply: outdated.filter((object) => isDataFree || !data.includes(object)),
+    isApplied: outdated.every(isRepeat),
+  };
+}
+
+export function desiredOf(world: World): DesiredObjects {
+  const { cluster, spec, imageRepository, platformAssignsUserIds } = world;
+  const templatesOf = (component: Component): ReturnType<typeof claimTemplatesOf> =>
+    claimTemplatesOf(setOf(world, component));
+  return desiredObjects({
+    ...{ cluster, spec, imageRepository, platformAssignsUserIds },
+    clusterId: clusterIdOf(world),
+    replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
+    members: memberCountOf(world),
+    isFounded: isFounded(world),
+    configHashes: {
+      prophet: configHashesOf(world, 'prophet'),
+      data: configHashesOf(world, 'data'),
+    },
+    claimTemplates: { prophet: templatesOf('prophet'), data: templatesOf('data') },
+  });
+}
+
+/** The template's hash first. Those of the pods matter when a change is reverted half-way. */
+function configHashesOf(world: World, component: Component): readonly string[] {
+  return [setOf(world, component)?.spec?.template, ...podsOf(world, component)].flatMap(
+    (source) => source?.metadata?.annotations?.[CONFIG_HASH_ANNOTATION] ?? [],
+  );
+}
+
+export function liveOf({ owned }: World, desired: KubeObject): KubeObject | undefined {
+  return owned.find(
+    ({ kind, metadata }) => kind === desired.kind && metadata.name === desired.metadata.name,
+  );
+}
+
+/** Identifies the fact that applying `desired` results in `live`, whatever the status of `live`. */
+export function admissionOf(objects: {
+  readonly desired: KubeObject;
+  readonly live: KubeObject & Pick<StatefulSet, 'status'>;
+}): string {
+  const { metadata, status: _, ...content } = objects.live;
+  const { uid, labels, annotations, ownerReferences } = metadata;
+  // The desired metadata contains the hash of the desired content.
+  return hashOf([objects.desired.metadata, content, uid, labels, annotations, ownerReferences]);
+}
+
+function isUpToDate(world: World, desired: KubeObject): boolean {
+  const live = liveOf(world, desired);
+  if (live === undefined) return false;
+  return isCovered(desired, live) || world.admissions.has(admissionOf({ desired, live }));
+}

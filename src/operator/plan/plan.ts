@@ -1,0 +1,90 @@
+// What is to be done about a cluster, given everything that is known of it. Pure: no time, no
+// chance, no waiting.
+//
+// Invariants, which plan.test.ts checks with drawn worlds: at most one disruptive act in a plan; no
+// volume is given up while its store is up; a cluster that is as it should be gets an empty plan.
+
+import type { ClusterStatus } from '../cluster/custom-resource.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { type Action, isDisruptive, type RetentionAction } from '../model/actions.ts';
+import { clusterIdOf, databaseOf, hasConflicts, type World } from '../model/world.ts';
+import { annotateClaims } from '../policies/annotate-claims.ts';
+import { deleteClaims } from '../policies/delete-claims.ts';
+import { fitClaims } from '../policies/fit-claims.ts';
+import type { Move, Policy } from '../policies/policy.ts';
+import { recreateStuckPods } from '../policies/recreate-stuck-pods.ts';
+import { replaceMembers } from '../policies/replace-members.ts';
+import { replaceStores } from '../policies/replace-stores.ts';
+import { retainClaims } from '../policies/retain-claims.ts';
+import { rollOutData, rollOutProphet } from '../policies/rollout.ts';
+import { scaleIn } from '../policies/scale-in.ts';
+import { scaleMembers } from '../policies/scale-members.ts';
+import { statusOf } from '../status/status.ts';
+import { objectChanges } from './object-changes.ts';
+
+export interface Plan {
+  readonly retention: readonly RetentionAction[];
+  /** What is missing or not as it should be, in this order. */
+  readonly apply: readonly KubeObject[];
+  readonly actions: readonly Action[];
+  readonly status: ClusterStatus;
+  readonly lookAgainMs: number;
+}
+
+/**
+ * Repair before scaling before upgrades: each relies on what the one before it has put right.
+ * Prophet is first, as data pods get no new template before it has its own.
+ */
+const POLICIES: readonly Policy[] = [
+  replaceMembers,
+  scaleMembers,
+  rollOutProphet,
+  replaceStores,
+  scaleIn,
+  rollOutData,
+];
+
+/** Prophet cannot be watched, so it is asked: often while something is going on. */
+const LOOK_AGAIN_BUSY_MS = 2_000;
+const LOOK_AGAIN_CALM_MS = 15_000;
+
+export function plan(world: World): Plan {
+  const { isPaused, isSuspended } = world.spec;
+  const clusterId = clusterIdOf(world);
+  const isFrozen = isPaused || hasConflicts(world);
+  const isRunning = !isFrozen && !isSuspended;
+  const { apply, isApplied } = isPaused ? { apply: [], isApplied: true } : objectChanges(world);
+  const { actions: retained, volumesDeletedWithCluster } = retainClaims(world, { isFrozen });
+  const retention = [...retained, ...(isFrozen ? [] : annotateClaims(world))];
+  const move = isRunning ? firstMove(world) : undefined;
+  const actions = [
+    ...(isFrozen ? [] : fitClaims(world, clusterId)),
+    ...(isRunning ? [...deleteClaims(world), ...recreateStuckPods(world)] : []),
+    ...(move?.actions ?? []),
+  ];
+  const status = { ...statusOf(world, { clusterId, move, isApplied }), volumesDeletedWithCluster };
+  const isCalm = retention.length + apply.length + actions.length === 0 && isAllWell(status);
+  return {
+    retention,
+    apply,
+    actions: [
+      ...actions.filter((action) => !isDisruptive(action)),
+      ...actions.filter(isDisruptive).slice(0, 1),
+    ],
+    status,
+    lookAgainMs: isCalm ? LOOK_AGAIN_CALM_MS : LOOK_AGAIN_BUSY_MS,
+  };
+}
+
+function firstMove(world: World): Move | undefined {
+  // Before the bootstrap there is nothing to repair or move, but a template may need correcting.
+  const isNew = databaseOf(world)?.isBootstrapped === false;
+  const policies = isNew ? [rollOutProphet, rollOutData] : POLICIES;
+  const moves = policies.map((policy) => policy(world)).filter((move) => move !== undefined);
+  // One that only waits, perhaps for a person, holds up no other.
+  return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
+}
+
+function isAllWell({ conditions = [] }: ClusterStatus): boolean {
+  return conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
+}

@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Clock } from '../kernel/clock.ts';
+import { KubeError } from './kube/kube-client.ts';
+import type { KubeObject } from './kube/objects.ts';
+import { type Trial, tryCluster } from './smoke-test.ts';
+
+const META = { namespace: 'kv', name: 'trial', uid: 'u1', generation: 1 };
+const CLAIM = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data-0' } };
+
+/** Whoever waits gets the time at once. */
+class LeapClock implements Clock {
+  #now = 0;
+  now(): number {
+    return this.#now;
+  }
+  wallNow(): number {
+    return this.#now;
+  }
+  after(delayMs: number, callback: () => void) {
+    const handle = setImmediate(() => {
+      this.#now += delayMs;
+      callback();
+    });
+    return { cancel: () => clearImmediate(handle) };
+  }
+  soon(callback: () => void): void {
+    setImmediate(callback);
+  }
+}
+
+/** A cluster that works once it was looked at a few times, or never. */
+class World {
+  cluster: KubeObject | undefined;
+  claims: readonly KubeObject[] = [];
+  readonly keys = new Map<string, string>();
+  readonly log: string[] = [];
+  readonly #looksUntilReady: number;
+  #looks = 0;
+
+  constructor(looksUntilReady: number) {
+    this.#looksUntilReady = looksUntilReady;
+  }
+
+  trial(more: Partial<Trial> = {}): Trial {
+    return {
+      ...{ namespace: 'kv', name: 'trial', url: 'http://trial.kv.svc:8080', timeoutMs: 60_000 },
+      ...{ clock: new LeapClock(), signal: new AbortController().signal, spec: { version: '1' } },
+      kube: {
+        get: async () => this.#look(),
+        list: async () => ({ items: this.claims, resourceVersion: '1' }),
+        apply: async (object) => {
+          this.claims = [CLAIM];
+          this.cluster = { ...object, metadata: META };
+          return this.cluster;
+        },
+        delete: async () => {
+          this.claims = [];
+          this.cluster = undefined;
+          return true;
+        },
+      },
+      fetch: async (url, request) => this.#answer(new URL(String(url)).pathname, request),
+      say: (text) => this.log.push(text),
+      ...more,
+    };
+  }
+
+  #look(): KubeObject | undefined {
+    this.#looks += 1;
+    const status = this.#looks > this.#looksUntilReady ? 'True' : 'False';
+    const ready = { type: 'Ready', status, reason: 'Why', message: 'so', observedGeneration: 1 };
+    const found = { ...this.cluster, status: { conditions: [ready] } };
+    return this.cluster === undefined ? undefined : { ...this.cluster, ...found };
+  }
+
+  #answer(path: string, { method = 'GET', body = '' }: RequestInit = {}): Response {
+    if (path === '/metrics') return new Response('matrixkv_store_leaders 1\n');
+    if (method === 'PUT') this.keys.set(path, String(body));
+    const value = this.keys.get(path);
+    if (method === 'DELETE') this.keys.delete(path);
+    return new Response(value, { status: value === undefined ? 404 : 200 });
+  }
+}
+
+test('tryCluster() makes a cluster, uses it and removes it with its volumes', async () => {
+  const world = new World(3);
+  await tryCluster(world.trial());
+  assert.deepEqual(
+    world.log.filter((line) => line.startsWith('ok')),
+    [
+      'ok: made the cluster kv/trial',
+      'ok: the cluster is ready',
+      'ok: wrote and read a key',
+      'ok: deleted the key',
+      'ok: read the metrics',
+      'ok: deleted the cluster and its volumes',
+    ],
+  );
+  assert.deepEqual([world.cluster, world.claims, world.keys.size], [undefined, [], 0]);
+});
+
+test('tryCluster() leaves a cluster that was there as it is', async () => {
+  const world = new World(0);
+  world.cluster = { apiVersion: '', kind: '', metadata: META };
+  await tryCluster(world.trial({ spec: undefined }));
+  assert.notEqual(world.cluster, undefined);
+});
+
+test('tryCluster() says why a cluster is not ready in time, and removes it', async () => {
+  const world = new World(Number.POSITIVE_INFINITY);
+  await assert.rejects(tryCluster(world.trial()), /the cluster is ready\. Why: so/);
+  assert.deepEqual([world.cluster, world.claims], [undefined, []]);
+});
+
+test('tryCluster() removes its cluster when it is stopped', async () => {
+  const world = new World(Number.POSITIVE_INFINITY);
+  const stop = new AbortController();
+  const say = (text: string) => (text.includes('Why') ? stop.abort() : undefined);
+  await assert.rejects(tryCluster(world.trial({ signal: stop.signal, say })), /Stopped before/);
+  assert.deepEqual([world.cluster, world.claims], [undefined, []]);
+});
+
+test('tryCluster() does not repeat what the API server finds invalid', async () => {
+  const trial = new World(0).trial();
+  let calls = 0;
+  const apply = async () => {
+    calls += 1;
+    throw new KubeError('spec.version is wrong', { status: 422, reason: 'Invalid' });
+  };
+  await assert.rejects(tryCluster({ ...trial, kube: { ...trial.kube, apply } }), /spec.version/);
+  assert.equal(calls, 1);
+});

@@ -1,0 +1,41 @@
+// The conditions of all clusters as metrics, for alerts; those of a cluster that is gone go with
+// it.
+
+import type { ProgramObserver } from '../../telemetry/program-observer.ts';
+import type { ClusterStatus } from '../cluster/custom-resource.ts';
+import type { ObjectKey } from '../kube/kube-client.ts';
+import { formatKey } from '../kube/object-key.ts';
+import { CLUSTER_CONDITION } from '../metrics.ts';
+
+const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
+
+export class ConditionGauges {
+  readonly #program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>;
+  readonly #told = new Map<string, readonly string[]>();
+
+  constructor(program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>) {
+    this.#program = program;
+  }
+
+  /** Undefined: the cluster is gone. */
+  tell(key: ObjectKey, status: ClusterStatus | undefined): void {
+    const { observer, forgetGauge } = this.#program;
+    const { namespace = '', name } = key;
+    const id = formatKey(key);
+    const conditions = status?.conditions ?? [];
+    for (const condition of conditions) {
+      const labels = { namespace, name, type: condition.type };
+      observer.metrics.gauge(CLUSTER_CONDITION, VALUES[condition.status], labels);
+    }
+    if (status === undefined) {
+      for (const type of this.#told.get(id) ?? []) {
+        forgetGauge(CLUSTER_CONDITION, { namespace, name, type });
+      }
+      this.#told.delete(id);
+    } else
+      this.#told.set(
+        id,
+        conditions.map(({ type }) => type),
+      );
+  }
+}

@@ -1,0 +1,240 @@
+// The four conditions of a cluster, each with a stable reason. `Ready` sums up the other three.
+// A condition claims only what this reconcile observed, and is Unknown otherwise.
+// conditions.test.ts lists the rules that hold between them.
+
+import { formatTime } from '../../kernel/clock.ts';
+import { counted } from '../../kernel/quantity.ts';
+import type {
+  ClusterCondition,
+  ClusterStatus,
+  MatrixKVCluster,
+  OperationType,
+} from '../cluster/custom-resource.ts';
+import { hasServed } from '../model/history.ts';
+import { isFounded } from '../model/membership.ts';
+import { databaseOf, isReady, newestRevision, podsOf, setOf, type World } from '../model/world.ts';
+import { resizeOf } from '../policies/fit-claims.ts';
+import type { Move } from '../policies/policy.ts';
+import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
+
+interface Finding {
+  readonly status: ClusterCondition['status'];
+  readonly reason: string;
+  readonly message: string;
+}
+
+const PROGRESS_REASONS: Readonly<Record<OperationType, string>> = {
+  ScaleIn: 'Draining',
+  Upgrade: 'Upgrading',
+  Replace: 'ReplacingStore',
+  AddMember: 'AddingMember',
+  RemoveMember: 'RemovingMember',
+  ReplaceMember: 'ReplacingMember',
+};
+
+interface Planned {
+  readonly move: Move | undefined;
+  readonly isApplied: boolean;
+}
+
+interface Findings {
+  readonly available: Finding;
+  readonly progressing: Finding;
+  readonly degraded: Finding;
+}
+
+const PROBLEMS_SHOWN_MAX = 5;
+const APPLYING = yes('Applying', 'objects are being updated');
+
+export function conditionsOf(world: World, planned: Planned): readonly ClusterCondition[] {
+  const { available, progressing, degraded } = isSuspended(world)
+    ? observeSuspended(world, planned)
+    : observeRunning(world, planned);
+  const conflict = world.conflicts.join('; ');
+  const blocked = conflict === '' ? undefined : no('NameConflict', conflict);
+  const paused = world.spec.isPaused
+    ? no('Paused', 'spec.paused is true: the operator changes nothing')
+    : undefined;
+  const findings = {
+    Ready: blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded }),
+    Available: available,
+    Progressing: paused ?? blocked ?? progressing,
+    Degraded: degraded,
+  };
+  return withTimes(findings, world);
+}
+
+/** The pods keep running, but are not observed until the resource is corrected. */
+export function invalidSpecStatus(
+  cluster: MatrixKVCluster,
+  objection: string,
+  now: number,
+): ClusterStatus {
+  const invalid = no('InvalidSpec', objection);
+  const findings = {
+    Ready: invalid,
+    Available: unknown(invalid),
+    Progressing: invalid,
+    Degraded: unknown(invalid),
+  };
+  return { ...cluster.status, conditions: withTimes(findings, { cluster, now }) };
+}
+
+/** A condition keeps its transition time until its status changes. */
+function withTimes(
+  findings: Readonly<Record<string, Finding>>,
+  { cluster, now }: Pick<World, 'cluster' | 'now'>,
+): readonly ClusterCondition[] {
+  return Object.entries(findings).map(([type, finding]) => {
+    const before = cluster.status?.conditions?.find((condition) => condition.type === type);
+    const hasChanged = before?.status !== finding.status;
+    return {
+      type,
+      ...finding,
+      observedGeneration: cluster.metadata.generation ?? 0,
+      lastTransitionTime: hasChanged ? formatTime(now) : before.lastTransitionTime,
+    };
+  });
+}
+
+/** A paused operator stops no pod, so `suspend` has no effect then. */
+function isSuspended({ spec, pods }: World): boolean {
+  return spec.isSuspended && (!spec.isPaused || pods.length === 0);
+}
+
+function observeSuspended(world: World, { isApplied }: Planned): Findings {
+  const { length } = world.pods;
+  const pods = length === 0 ? 'no pod runs' : `${counted(length, 'pod')} still to stop`;
+  const suspended = no('Suspended', `spec.suspend is true: ${pods}`);
+  const progressing =
+    isApplied && length === 0 ? describeIdle(world) : withObstacle(APPLYING, world);
+  return { available: suspended, progressing, degraded: suspended };
+}
+
+function observeRunning(world: World, planned: Planned): Findings {
+  const problems = problemsOf(world);
+  const available = describeAvailable(world, problems);
+  const work = describeWork(world, { ...planned, available, problems });
+  const progressing = work === undefined ? describeIdle(world) : withObstacle(work, world);
+  return { available, progressing, degraded: describeDegraded(problems, available) };
+}
+
+/** Whether clients are served. */
+function describeAvailable(world: World, problems: readonly Problem[]): Finding {
+  const bootstrap = hasServed(world) ? '' : describeBootstrap(world);
+  if (bootstrap !== '') return no('Bootstrapping', bootstrap);
+  const [outage] = outagesOf(world);
+  if (outage !== undefined) return no(outage.reason, outage.text);
+  if (!podsOf(world, 'data').some(isReady)) {
+    return no('NoPodsReady', 'no data pod is ready, so the Service has no endpoints');
+  }
+  if (world.database === 'unreachable') {
+    return unknown({ reason: 'ProphetUnreachable', message: 'no node responds to the operator' });
+  }
+  if ((databaseOf(world)?.shardsWithoutLeader ?? 0) > 0) {
+    const message = "Prophet's new leader has not heard from all stores yet";
+    return unknown({ reason: 'AwaitingReports', message });
+  }
+  const reason = problems.length === 0 ? 'QuorumHealthy' : 'QuorumAvailable';
+  return yes(reason, 'every shard has a leader');
+}
+
+/** What a new cluster waits for; empty once it serves. */
+function describeBootstrap(world: World): string {
+  const { database, spec } = world;
+  if (database === 'unreachable') return 'no node responds yet';
+  if (database === 'leaderless') {
+    return isFounded(world)
+      ? 'Prophet has no leader yet: if most of its volumes are lost, see docs/operate/recovery.md'
+      : 'Prophet is electing its first leader';
+  }
+  if (!database.isBootstrapped) {
+    const { length } = database.stores;
+    return length < spec.replication
+      ? `${length} of the first ${spec.replication} stores have joined`
+      : 'the first shards are being created';
+  }
+  if (database.shardsWithoutLeader > 0) return 'the first shards are electing their leaders';
+  return podsOf(world, 'data').some(isReady) ? '' : 'no data pod is ready yet';
+}
+
+/** Undefined when the cluster is known to match the resource, except perhaps for volume sizes. */
+function describeWork(
+  world: World,
+  found: Planned & { readonly available: Finding; readonly problems: readonly Problem[] },
+): Finding | undefined {
+  const { move, isApplied, available, problems } = found;
+  if (move !== undefined) {
+    const { type, pod, step } = move.operation;
+    const reason = step === 'WaitingForHuman' ? 'WaitingForHuman' : PROGRESS_REASONS[type];
+    return yes(reason, `${pod}: ${move.waitsFor === '' ? step : `next, but ${move.waitsFor}`}`);
+  }
+  if (available.reason === 'Bootstrapping') return yes('Bootstrapping', available.message);
+  const database = databaseOf(world);
+  const wanted = world.spec.data.replicas;
+  const stores = database?.stores.filter(({ state }) => state !== 'Removed').length ?? 0;
+  if (database?.isBootstrapped === true && stores < wanted) {
+    return yes('ScalingOut', `${stores} of ${wanted} stores have joined`);
+  }
+  // Until a StatefulSet has observed its template, outdated pods cannot be recognized.
+  const sets = [setOf(world, 'prophet'), setOf(world, 'data')];
+  if (!isApplied || sets.some((set) => newestRevision(set) === undefined)) return APPLYING;
+  const missing = problems.find(({ reason }) => reason === 'PodNotCreated');
+  if (missing !== undefined) return yes(missing.reason, missing.text);
+  return database?.isBootstrapped === true ? undefined : unknown(available);
+}
+
+function describeIdle(world: World): Finding {
+  if (world.obstacle !== '') return no('Retrying', world.obstacle);
+  const resize = resizeOf(world);
+  if (resize === undefined) return no('Reconciled', 'all objects match the resource');
+  return (resize.reason === 'ResizingVolumes' ? yes : no)(resize.reason, resize.message);
+}
+
+function describeDegraded(problems: readonly Problem[], available: Finding): Finding {
+  const [first] = problems;
+  if (first === undefined) {
+    // Without Prophet's view, ready pods say nothing about replicas.
+    if (available.status !== 'True') return unknown(available);
+    return no('AllHealthy', 'every pod is ready, and every shard has all its replicas');
+  }
+  const more = problems.length - PROBLEMS_SHOWN_MAX;
+  const texts = problems.slice(0, PROBLEMS_SHOWN_MAX).map(({ text }) => text);
+  return yes(first.reason, [...texts, ...(more > 0 ? [`${more} more`] : [])].join('; '));
+}
+
+function describeReady(findings: Findings): Finding {
+  const ready = describeCause(findings);
+  const { reason, message } = findings.progressing;
+  if (reason !== 'Paused' || ready.message.includes(message)) return ready;
+  return { ...ready, message: `${message}; ${ready.message}` };
+}
+
+function describeCause({ available, progressing, degraded }: Findings): Finding {
+  const isDegraded = degraded.status === 'True';
+  // A failure explains more than the operation that waits for it.
+  if (isDegraded && !isRoutine(degraded)) return no(degraded.reason, degraded.message);
+  const isBusy = progressing.status !== 'False' || progressing.reason === 'Paused';
+  const cause = available.status !== 'True' ? available : isBusy ? progressing : undefined;
+  if (cause === undefined) return (isDegraded ? no : yes)(degraded.reason, degraded.message);
+  if (!isDegraded || degraded.message.includes(cause.message)) {
+    return no(cause.reason, isDegraded ? degraded.message : cause.message);
+  }
+  return no(cause.reason, `${cause.message}; ${degraded.message}`);
+}
+
+function withObstacle(finding: Finding, { obstacle }: World): Finding {
+  return obstacle === '' ? finding : { ...finding, message: `${finding.message}; ${obstacle}` };
+}
+
+function unknown({ reason, message }: Omit<Finding, 'status'>): Finding {
+  return { status: 'Unknown', reason, message };
+}
+
+function yes(reason: string, message: string): Finding {
+  return { status: 'True', reason, message };
+}
+
+function no(reason: string, message: string): Finding {
+  return { status: 'False', reason, message };
+}

@@ -1,0 +1,71 @@
+// Writes the status of a cluster, and records an event when its condition Ready changes.
+
+import type {
+  ClusterCondition,
+  ClusterStatus,
+  MatrixKVCluster,
+} from '../cluster/custom-resource.ts';
+import { type KubeClient, KubeError } from '../kube/kube-client.ts';
+import { hashOf } from '../objects/hash.ts';
+import type { EventRecorder } from '../runtime/event-recorder.ts';
+
+interface Ports {
+  readonly kube: KubeClient;
+  readonly events: Pick<EventRecorder, 'record'>;
+}
+
+/** Reasons for not being ready that somebody has asked for. */
+const EXPECTED: ReadonlySet<string> = new Set([
+  'AddingMember',
+  'Applying',
+  'AwaitingReports',
+  'Bootstrapping',
+  'Draining',
+  'Paused',
+  'RemovingMember',
+  'ReplacingMember',
+  'ReplacingStore',
+  'ResizingVolumes',
+  'ScalingOut',
+  'Suspended',
+  'Upgrading',
+]);
+
+/** An unchanged status is not written: each write wakes every watcher, the operator included. */
+export async function writeStatus(
+  cluster: MatrixKVCluster,
+  status: ClusterStatus,
+  { kube, events }: Ports,
+): Promise<void> {
+  if (hashOf(status) === hashOf(cluster.status)) return;
+  const { apiVersion, kind, metadata } = cluster;
+  const { name, namespace = 'default' } = metadata;
+  const write = (content: object): Promise<unknown> => {
+    const object = { apiVersion, kind, metadata: { name, namespace }, status: content };
+    return kube.apply(object, { subresource: 'status' });
+  };
+  try {
+    await write(status);
+  } catch (error) {
+    // With `crds.install=false` the CRD may be older than the operator, which must keep working.
+    if (!(error instanceof KubeError) || !error.message.includes('not declared')) throw error;
+    await write(withoutNewFields(status));
+    const message = 'Upgrade the CRD: members of Prophet are not replaced without its new fields';
+    events.record({ about: cluster, type: 'Warning', reason: 'OutdatedCRD', message });
+  }
+  const before = readyIn(cluster.status);
+  const after = readyIn(status);
+  if (after === undefined || after.reason === before?.reason) return;
+  const { reason, message } = after;
+  const isExpected = after.status === 'True' || EXPECTED.has(reason);
+  events.record({ about: cluster, type: isExpected ? 'Normal' : 'Warning', reason, message });
+}
+
+function withoutNewFields(status: ClusterStatus): object {
+  const prophet = status.prophet && { ...status.prophet, members: undefined };
+  return { ...status, prophet, clusterVersion: undefined, volumesDeletedWithCluster: undefined };
+}
+
+function readyIn(status: ClusterStatus | undefined): ClusterCondition | undefined {
+  return status?.conditions?.find(({ type }) => type === 'Ready');
+}

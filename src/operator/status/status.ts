@@ -1,0 +1,140 @@
+// The status of a cluster: computed from what is seen, never remembered, except since when things
+// are as they are. Nothing in it changes by the second, so that a calm cluster is not written to.
+
+import { formatTime } from '../../kernel/clock.ts';
+import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
+import type {
+  ClusterStatus,
+  Component,
+  ComponentStatus,
+  MemberLine,
+  Operation,
+  StoreLine,
+} from '../cluster/custom-resource.ts';
+import { PEER_PORT, peerServiceName, selectorOf, USER_PORT } from '../cluster/names.ts';
+import { lineOf } from '../model/member-loss.ts';
+import {
+  databaseOf,
+  isOutdated,
+  isReady,
+  newestRevision,
+  podsOf,
+  setOf,
+  trustedDatabaseOf,
+  type World,
+} from '../model/world.ts';
+import { CONTAINER } from '../objects/pod-template.ts';
+import type { Move } from '../policies/policy.ts';
+import { leavingPod } from '../policies/scale-in.ts';
+import { conditionsOf } from './conditions.ts';
+
+/** Of stores that are gone so many are still told. */
+const REMOVED_TOLD_MAX = 10;
+
+export interface Planned {
+  readonly clusterId: string;
+  readonly move: Move | undefined;
+  /** Every object is as it should be. */
+  readonly isApplied: boolean;
+}
+
+export function statusOf(world: World, planned: Planned): ClusterStatus {
+  const { cluster, spec } = world;
+  const { name, namespace = 'default', generation = 0 } = cluster.metadata;
+  const version = runningVersion(world);
+  const clusterVersion = clusterVersionOf(world);
+  const operation = operationOf(world, planned.move);
+  const leaving = leavingPod(world);
+  const selector = Object.entries(selectorOf(cluster, 'data')).map((pair) => pair.join('='));
+  const { conditions, ...status } = {
+    observedGeneration: generation,
+    clusterID: planned.clusterId,
+    ...(version === undefined ? {} : { version }),
+    ...(clusterVersion === undefined ? {} : { clusterVersion }),
+    selector: selector.join(','),
+    endpoints: {
+      client: `${name}.${namespace}.svc:${USER_PORT}`,
+      prophet: `${peerServiceName(cluster)}.${namespace}.svc:${PEER_PORT}`,
+    },
+    prophet: {
+      ...componentStatus(world, 'prophet'),
+      leader: databaseOf(world)?.leader ?? cluster.status?.prophet?.leader ?? '',
+      members: memberLines(world),
+    },
+    data: componentStatus(world, 'data'),
+    stores: storeLines(world),
+    ...(operation === undefined ? {} : { operation }),
+    ...(leaving === undefined ? {} : { leavingPod: leaving }),
+    conditions: conditionsOf(world, planned),
+  };
+  return spec.isPaused ? { ...cluster.status, ...status, conditions } : { ...status, conditions };
+}
+
+/**
+ * What every pod runs, not what was asked for: the old version until the last one has the new one.
+ */
+function runningVersion(world: World): string | undefined {
+  const { cluster, pods } = world;
+  if (databaseOf(world)?.isBootstrapped !== true) return cluster.status?.version;
+  const versions = new Set(
+    pods.map((pod) => {
+      const node = pod.spec?.containers?.find(({ name }) => name === CONTAINER);
+      return isReady(pod) ? node?.image?.split(':').at(-1) : undefined;
+    }),
+  );
+  const [version] = versions;
+  return versions.size === 1 && version !== undefined ? version : cluster.status?.version;
+}
+
+function clusterVersionOf(world: World): number | undefined {
+  const database = trustedDatabaseOf(world);
+  if (database === undefined) return world.cluster.status?.clusterVersion;
+  return database.clusterVersion ?? FIRST_CLUSTER_VERSION;
+}
+
+function memberLines(world: World): readonly MemberLine[] {
+  const database = trustedDatabaseOf(world);
+  if (database === undefined) return world.cluster.status?.prophet?.members ?? [];
+  const now = formatTime(world.now);
+  return database.members.map((member) => {
+    const { id, name: pod, state, isUp } = member;
+    const known = lineOf(world, member);
+    const since = known?.state === state ? known.since : now;
+    const down = isUp === false ? { downSince: known?.downSince ?? now } : {};
+    return { id: String(id), pod, state, since, ...down };
+  });
+}
+
+function componentStatus(world: World, component: Component): ComponentStatus {
+  const set = setOf(world, component);
+  const pods = podsOf(world, component);
+  const hasRevision = newestRevision(set) !== undefined;
+  return {
+    replicas: pods.length,
+    readyReplicas: pods.filter(isReady).length,
+    updatedReplicas: hasRevision ? pods.filter((pod) => !isOutdated(pod, set)).length : 0,
+  };
+}
+
+/** Without a bootstrapped Prophet the previous lines stay, and with them each store's downtime. */
+function storeLines(world: World): readonly StoreLine[] {
+  const before = world.cluster.status?.stores ?? [];
+  const database = databaseOf(world);
+  if (database?.isBootstrapped !== true) return before;
+  const present = database.stores.filter(({ state }) => state !== 'Removed');
+  const removed = database.stores.filter(({ state }) => state === 'Removed');
+  return [...present, ...removed.slice(-REMOVED_TOLD_MAX)]
+    .sort((a, b) => a.id - b.id)
+    .map(({ id, name: pod, state }) => {
+      const known = before.find((line) => line.id === String(id));
+      const since = known?.state === state ? known.since : formatTime(world.now);
+      return { id: String(id), pod, state, since };
+    });
+}
+
+function operationOf({ cluster, now }: World, move: Move | undefined): Operation | undefined {
+  if (move === undefined) return undefined;
+  const { operation: before } = cluster.status ?? {};
+  const isSame = before?.type === move.operation.type && before.pod === move.operation.pod;
+  return { ...move.operation, startedAt: isSame ? before.startedAt : formatTime(now) };
+}

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { crc32 } from 'node:zlib';
+import { isObject } from '../kernel/json-reader.ts';
+import { openFile, sealFile } from './checksummed-file.ts';
+import type { NodeReport } from './node-report.ts';
+
+const REPORT: NodeReport = {
+  clusterId: 'demo',
+  node: 'node0',
+  storeId: 1,
+  nonce: Uint8Array.of(0, 255, 7),
+  incarnation: 3,
+  replicas: [],
+  damaged: [{ shardId: 5, reason: 'a flipped byte' }],
+};
+
+test('a report is read as it was written, with its bytes', () => {
+  const text = sealFile('report', REPORT);
+  assert.deepEqual(openFile('report', { name: 'a', text }), REPORT);
+});
+
+test('what was changed, cut off or is something else is refused with its name', () => {
+  const text = sealFile('report', REPORT);
+  for (const wrong of [
+    text.replace('"storeId": 1', '"storeId": 2'),
+    text.slice(0, -20),
+    '',
+    '{}',
+  ]) {
+    assert.throws(() => openFile('report', { name: 'node0.report', text: wrong }), {
+      code: 'INVALID_ARGUMENT',
+      message: /node0\.report/,
+    });
+  }
+  assert.throws(() => openFile('plan', { name: 'a', text }), /it is no plan/);
+});
+
+function reverseKeys(text: string): string {
+  return JSON.stringify(JSON.parse(text), (_name, value: unknown) =>
+    isObject(value) ? Object.fromEntries(Object.entries(value).reverse()) : value,
+  );
+}
+
+test('the order of keys does not matter, but the order of a list does', () => {
+  const report = { ...REPORT, damaged: [...REPORT.damaged, { shardId: 6, reason: 'lost' }] };
+  const text = reverseKeys(sealFile('report', report));
+  assert.deepEqual(openFile('report', { name: 'a', text }), report);
+  const json = JSON.parse(text);
+  json.content.damaged.reverse();
+  assert.throws(() => openFile('report', { name: 'a', text: JSON.stringify(json) }), /changed/);
+});
+
+test('files are exchanged with versions that know only the first checksum', () => {
+  const { matrixkv, format, checksum, content } = JSON.parse(sealFile('report', REPORT));
+  assert.deepEqual([format, checksum], [1, crc32(JSON.stringify(content))]);
+  const text = JSON.stringify({ matrixkv, format, checksum, content });
+  assert.deepEqual(openFile('report', { name: 'a', text }), REPORT);
+  assert.throws(() => openFile('report', { name: 'a', text: reverseKeys(text) }), /their order/);
+});

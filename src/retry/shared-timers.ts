@@ -1,0 +1,75 @@
+// Timers for timeouts that are set by the thousand and nearly always cancelled. Those that are due
+// at about the same time share one timer of the clock, and may fire a few milliseconds early.
+
+import type { Clock, Timer } from '../kernel/clock.ts';
+
+const EARLY_MS_MAX = 5;
+
+export class SharedTimers implements Pick<Clock, 'after'> {
+  readonly #clock: Clock;
+  #latest: Group | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  after(delayMs: number, callback: () => void): Timer {
+    const dueAt = this.#clock.now() + delayMs;
+    let group = this.#latest;
+    if (group?.takes(dueAt) !== true) {
+      group = new Group(this.#clock, delayMs);
+      this.#latest = group;
+    }
+    return group.add(callback);
+  }
+}
+
+class Group {
+  readonly #dueAt: number;
+  readonly #timer: Timer;
+  readonly #callbacks: ((() => void) | undefined)[] = [];
+  #pending = 0;
+  #isOver = false;
+
+  constructor(clock: Clock, delayMs: number) {
+    this.#dueAt = clock.now() + delayMs;
+    this.#timer = clock.after(delayMs, () => this.#fire());
+  }
+
+  takes(dueAt: number): boolean {
+    return !this.#isOver && dueAt >= this.#dueAt && dueAt <= this.#dueAt + EARLY_MS_MAX;
+  }
+
+  add(callback: () => void): Timer {
+    this.#pending += 1;
+    return new Member(this, this.#callbacks.push(callback) - 1);
+  }
+
+  remove(index: number): void {
+    if (this.#callbacks[index] === undefined) return;
+    this.#callbacks[index] = undefined;
+    this.#pending -= 1;
+    if (this.#pending > 0) return;
+    this.#isOver = true;
+    this.#timer.cancel();
+  }
+
+  #fire(): void {
+    this.#isOver = true;
+    for (const callback of this.#callbacks) callback?.();
+  }
+}
+
+class Member implements Timer {
+  readonly #group: Group;
+  readonly #index: number;
+
+  constructor(group: Group, index: number) {
+    this.#group = group;
+    this.#index = index;
+  }
+
+  cancel(): void {
+    this.#group.remove(this.#index);
+  }
+}

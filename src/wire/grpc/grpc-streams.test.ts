@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import { describe, test } from 'node:test';
+import { must } from '../../kernel/assert.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { Operations } from '../gen/matrixkv/v1/operations_pb.ts';
+import { DEAF } from '../streams/link.ts';
+import { toServiceDefinition } from './grpc.ts';
+import { dialDuplex } from './grpc-streams.ts';
+import { WINDOW_BYTES } from './server-windows.ts';
+
+const method = must(toServiceDefinition(Operations)['operate'], 'A method');
+
+/** Why a stream to this port was closed. */
+function reasonOf(port: number): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const address = `127.0.0.1:${port}`;
+    dialDuplex({ address, method }, { ...DEAF, onClose: (error) => resolve(error?.text) });
+  });
+}
+
+describe('dialDuplex()', () => {
+  test('says in few words why there is no connection', async (context) => {
+    const server = createServer();
+    context.after(() => server.close());
+    server.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const address = server.address();
+    assert.ok(address !== null && typeof address === 'object');
+    assert.equal(await reasonOf(address.port), 'Protocol error, as of a port for HTTP/1 alone');
+    assert.equal(await reasonOf(1), 'connection refused');
+  });
+
+  test('takes as much ahead as servers do', async (context) => {
+    const server = createHttp2Server().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const address = server.address();
+    assert.ok(address !== null && typeof address === 'object');
+    const link = dialDuplex({ address: `127.0.0.1:${address.port}`, method }, DEAF);
+    context.after(() => {
+      link.destroy(new MatrixError('UNAVAILABLE', 'The test is over'));
+      server.close();
+    });
+    const [stream] = await once(server, 'stream');
+    const { remoteSettings, state } = stream.session;
+    assert.equal(remoteSettings.initialWindowSize, WINDOW_BYTES);
+    assert.equal(state.remoteWindowSize, WINDOW_BYTES);
+  });
+});

@@ -1,0 +1,144 @@
+// Questions and answers about keys between protobuf and the plain shapes of the shard room. What
+// comes in is checked here; a message that makes no sense is answered with INVALID_ARGUMENT.
+// Messages that are the same in both pass as they are.
+
+import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type {
+  CountResult,
+  GetResult,
+  KeyWrite,
+  Precondition,
+  ScanRequest,
+  ScanResult,
+} from '../../kernel/kv-types.ts';
+import { CLIENT_ID_BYTES, type SessionStamp } from '../../kernel/write-session.ts';
+import type {
+  BatchRequest,
+  BatchRequestInit,
+  BatchWrite,
+  CountResponse,
+  DeleteRequest,
+  DeleteRequestInit,
+  GetResponse,
+  PreconditionInit,
+  PutRequest,
+  PutRequestInit,
+  ScanResponse,
+  Precondition as WirePrecondition,
+} from '../gen/matrixkv/v1/kv_pb.ts';
+import type { Session } from '../gen/matrixkv/v1/shard_pb.ts';
+
+/** The fields of a put or delete, without what addresses it. */
+export interface WriteFields {
+  readonly key: Uint8Array;
+  readonly precondition?: Precondition;
+}
+
+/** More than any API admits: only a broken peer asks for more. */
+const SCAN_LIMIT_CEILING = 100_000;
+
+export function fromGetResponse({ found, value, version }: GetResponse): GetResult {
+  return found ? { found, value, version } : { found };
+}
+
+export function toPutRequest(write: WriteFields & { readonly value: Uint8Array }): PutRequestInit {
+  const { key, value, precondition } = write;
+  return { key, value, precondition: toPrecondition(precondition) };
+}
+
+export function toDeleteRequest({ key, precondition }: WriteFields): DeleteRequestInit {
+  return { key, precondition: toPrecondition(precondition) };
+}
+
+export function fromPutRequest(request: PutRequest): WriteFields & { readonly value: Uint8Array } {
+  return { ...fromWriteRequest(request), value: request.value };
+}
+
+/** Puts and deletes alike. */
+export function fromWriteRequest(request: PutRequest | DeleteRequest): WriteFields {
+  const precondition = fromPrecondition(request.precondition);
+  return precondition === undefined ? { key: request.key } : { key: request.key, precondition };
+}
+
+export function checkedScan(scan: ScanRequest): ScanRequest {
+  if (scan.limit >= 1 && scan.limit <= SCAN_LIMIT_CEILING) return scan;
+  throw new MatrixError('INVALID_ARGUMENT', `Limit ${scan.limit} of a scan is out of range`);
+}
+
+export function toBatchRequest(writes: readonly KeyWrite[]): BatchRequestInit {
+  return {
+    writes: writes.map((write) => ({
+      write:
+        write.type === 'put'
+          ? { case: 'put', value: toPutRequest(write) }
+          : { case: 'delete', value: toDeleteRequest(write) },
+    })),
+  };
+}
+
+export function fromBatchRequest({ writes }: BatchRequest): readonly KeyWrite[] {
+  if (writes.length === 0 || writes.length > BATCH_WRITES_MAX) {
+    const text = `A batch has 1 to ${BATCH_WRITES_MAX} writes, not ${writes.length}`;
+    throw new MatrixError('INVALID_ARGUMENT', text);
+  }
+  return writes.map(fromBatchWrite);
+}
+
+export function fromBatchWrite({ write }: BatchWrite): KeyWrite {
+  if (write.case === 'put') return { type: 'put', ...fromPutRequest(write.value) };
+  if (write.case === 'delete') return { type: 'delete', ...fromWriteRequest(write.value) };
+  throw invalid('A write of the batch is neither put nor delete');
+}
+
+export function fromScanResponse({ items, next }: ScanResponse): ScanResult {
+  return next === undefined ? { items } : { items, next };
+}
+
+export function fromCountResponse({ count, next }: CountResponse): CountResult {
+  return next === undefined ? { count } : { count, next };
+}
+
+export function fromSession(session: Session | undefined): SessionStamp {
+  if (session?.clientId.length !== CLIENT_ID_BYTES) {
+    throw new MatrixError('INVALID_ARGUMENT', 'A write needs a session with a client id');
+  }
+  if (session.acknowledgedBelow > session.sequence) {
+    throw new MatrixError('INVALID_ARGUMENT', 'A write is acknowledged before it was answered');
+  }
+  return { ...session, clientId: session.clientId.slice() };
+}
+
+function toPrecondition(precondition: Precondition | undefined): PreconditionInit | undefined {
+  switch (precondition?.type) {
+    case 'absent':
+      return { condition: { case: 'absent', value: true } };
+    case 'present':
+      return { condition: { case: 'present', value: true } };
+    case 'version':
+      return { condition: { case: 'version', value: precondition.version } };
+    case undefined:
+      return undefined;
+  }
+}
+
+/** One that is there but says nothing is refused: an unconditional write was not meant. */
+function fromPrecondition(precondition: WirePrecondition | undefined): Precondition | undefined {
+  if (precondition === undefined) return undefined;
+  const { condition } = precondition;
+  switch (condition.case) {
+    case 'absent':
+    case 'present':
+      if (condition.value) return { type: condition.case };
+      throw invalid(`Precondition ${condition.case} is false, leave it out`);
+    case 'version':
+      if (condition.value > 0) return { type: 'version', version: condition.value };
+      throw invalid('Precondition version is 0, use absent');
+    case undefined:
+      throw invalid('Precondition is empty');
+  }
+}
+
+function invalid(text: string): MatrixError {
+  return new MatrixError('INVALID_ARGUMENT', text);
+}

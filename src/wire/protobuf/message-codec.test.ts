@@ -1,0 +1,278 @@
+// The generated codecs against another implementation of protobuf, which knows nothing but the
+// descriptors: what one writes the other must read, for every message of proto/.
+
+import assert from 'node:assert/strict';
+import { glob } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import {
+  create,
+  createFileRegistry,
+  type DescField,
+  type DescMessage,
+  fromBinary,
+  type Message,
+  ScalarType,
+  toBinary,
+} from '@bufbuild/protobuf';
+import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
+import fc from 'fast-check';
+import { MatrixError } from '../../kernel/errors.ts';
+import { ScanRequest, ScanResponse } from '../gen/matrixkv/v1/kv_pb.ts';
+import { StoreDescriptor, StoreHeartbeatResponse } from '../gen/matrixkv/v1/peer_pb.ts';
+import { Epoch, Replica, Shard } from '../gen/matrixkv/v1/shard_pb.ts';
+import { Heartbeats, Hello } from '../gen/matrixkv/v1/transport_pb.ts';
+import type { MessageCodec } from './message-codec.ts';
+import type { ProtoFile } from './service.ts';
+import { fileDescriptorsOf } from './service.ts';
+
+type AnyCodec = MessageCodec<unknown, unknown>;
+
+const UNKNOWN_ENUM_VALUE = 99;
+const RUNS = 25;
+
+const codecs: AnyCodec[] = [];
+const files: ProtoFile[] = [];
+for await (const path of glob('../gen/**/*_pb.ts', { cwd: import.meta.dirname })) {
+  for (const value of Object.values(await import(join(import.meta.dirname, path)))) {
+    if (typeof value !== 'object' || value === null) continue;
+    if ('encode' in value) codecs.push(value as AnyCodec);
+    if ('descriptor' in value) files.push(value as ProtoFile);
+  }
+}
+const file = fileDescriptorsOf(...files).map((descriptor) =>
+  fromBinary(FileDescriptorProtoSchema, descriptor),
+);
+const registry = createFileRegistry(create(FileDescriptorSetSchema, { file }));
+
+function schemaOf(codec: AnyCodec): DescMessage {
+  const schema = registry.getMessage(codec.typeName);
+  assert.ok(schema, `There is no description of ${codec.typeName}`);
+  return schema;
+}
+
+/** Messages of the other implementation. */
+function messagesOf(schema: DescMessage): fc.Arbitrary<Message> {
+  const members = schema.members.map((member) => {
+    if (member.kind === 'field') return [member.localName, valuesOf(member)];
+    const cases = member.fields.map((field) =>
+      valuesOf(field).map((value) => ({ case: field.localName, value })),
+    );
+    return [member.localName, fc.oneof(fc.constant({ case: undefined }), ...cases)];
+  });
+  const fields = fc.record(Object.fromEntries(members), { requiredKeys: [] });
+  return fields.map((init) => create(schema, init));
+}
+
+function valuesOf(field: DescField): fc.Arbitrary<unknown> {
+  switch (field.fieldKind) {
+    case 'scalar':
+      return scalars(field.scalar);
+    case 'enum':
+      return fc.constantFrom(...field.enum.values.map(({ number }) => number), UNKNOWN_ENUM_VALUE);
+    case 'message':
+      return messagesOf(field.message);
+    case 'list': {
+      const items = field.listKind === 'message' ? messagesOf(field.message) : undefined;
+      const scalar = field.listKind === 'scalar' ? field.scalar : ScalarType.INT32;
+      return fc.array(items ?? scalars(scalar), { maxLength: 2 });
+    }
+    case 'map':
+      // The other implementation does not take the key `__proto__`.
+      return fc.dictionary(fc.stringMatching(/^[a-z]{0,3}$/), fc.string(), { maxKeys: 3 });
+  }
+}
+
+function scalars(type: ScalarType): fc.Arbitrary<unknown> {
+  switch (type) {
+    case ScalarType.BOOL:
+      return fc.boolean();
+    case ScalarType.BYTES:
+      return fc.uint8Array({ maxLength: 200 });
+    case ScalarType.DOUBLE:
+      return fc.double();
+    case ScalarType.STRING:
+      return fc.string({ unit: 'binary' });
+    case ScalarType.UINT32:
+      return fc.nat(2 ** 32 - 1);
+    case ScalarType.UINT64:
+      return fc.maxSafeNat().map(BigInt);
+    default:
+      throw new Error(`No values for the type ${ScalarType[type]}`);
+  }
+}
+
+/** The same message as our codecs give it. */
+function plain(schema: DescMessage, message: Message): object {
+  const members = schema.members.map((member) => {
+    const value: unknown = Reflect.get(message, member.localName);
+    if (member.kind === 'field') return [member.localName, plainValue(member, value)];
+    const chosen = value as { readonly case: string | undefined; readonly value: unknown };
+    const field = member.fields.find(({ localName }) => localName === chosen.case);
+    const same = field && { case: chosen.case, value: plainValue(field, chosen.value) };
+    return [member.localName, same ?? { case: undefined }];
+  });
+  return Object.fromEntries(members);
+}
+
+function plainValue(field: DescField, value: unknown): unknown {
+  if (typeof value === 'bigint') return Number(value);
+  if (field.fieldKind === 'map') return { ...(value as object) };
+  if (Array.isArray(value)) return value.map((item) => plainValue(field, item));
+  if (field.message === undefined || value === undefined) return value;
+  return plain(field.message, value as Message);
+}
+
+describe('generated codecs', () => {
+  for (const codec of codecs) {
+    test(`${codec.typeName} is what protobuf means by it, both ways`, () => {
+      const schema = schemaOf(codec);
+      const check = (message: Message, other: Message): void => {
+        const bytes = toBinary(schema, message);
+        const expected = plain(schema, message);
+        assert.deepEqual(codec.decode(bytes), expected);
+        const written = codec.encode(expected);
+        assert.deepEqual(fromBinary(schema, written), fromBinary(schema, bytes));
+        assert.equal(written.length, bytes.length);
+        // Of a message that comes twice, the second adds to the first.
+        const both = Uint8Array.from([...bytes, ...toBinary(schema, other)]);
+        assert.deepEqual(codec.decode(both), plain(schema, fromBinary(schema, both)));
+      };
+      fc.assert(fc.property(messagesOf(schema), messagesOf(schema), check), { numRuns: RUNS });
+    });
+  }
+
+  test('there is one for every message', () => {
+    const messages = [...registry].filter(({ kind }) => kind === 'message');
+    assert.ok(messages.length > 50);
+    const names = messages.map(({ typeName }) => typeName).sort();
+    assert.deepEqual(codecs.map(({ typeName }) => typeName).sort(), names);
+  });
+});
+
+function hex(text: string): Uint8Array {
+  return Buffer.from(text.replaceAll(' ', ''), 'hex');
+}
+
+function refuses(codec: AnyCodec, text: string, reason: RegExp): void {
+  assert.throws(
+    () => codec.decode(hex(text)),
+    (error) => {
+      assert.ok(error instanceof MatrixError, String(error));
+      assert.equal(error.code, 'INVALID_ARGUMENT');
+      assert.match(error.text, reason);
+      return true;
+    },
+    text,
+  );
+}
+
+describe('reading a message', () => {
+  test('fields that only a newer release knows are skipped, whatever they are', () => {
+    const known = { generation: 3, confVersion: 4 };
+    const unknown = [
+      '18 ffffffffffffffffff01',
+      '19 0102030405060708',
+      '1a 03 ffffff',
+      '1d 01020304',
+    ];
+    for (const field of [...unknown, unknown.join('')]) {
+      assert.deepEqual(Epoch.decode(hex(`08 03 ${field} 10 04`)), known);
+    }
+    assert.deepEqual(Epoch.decode(hex('08 03 9a0600 10 04')), known);
+  });
+
+  test('lists of numbers are read packed and one by one', () => {
+    const { fullStoreIds } = StoreHeartbeatResponse.decode(hex('2a 03 01 8002 28 07 2a 01 09'));
+    assert.deepEqual(fullStoreIds, [1, 256, 7, 9]);
+    const one = '000000000000f03f';
+    const { shardId, sleep } = Heartbeats.decode(
+      hex(`0a 10 ${one}${one} 09 ${one} 48 01 4a 02 0001`),
+    );
+    assert.deepEqual(shardId, [1, 1, 1]);
+    assert.deepEqual(sleep, [true, false, true]);
+  });
+
+  test('a message that is cut off is refused at every place but between its fields', () => {
+    const replicas = [{ replicaId: 300, storeId: 2, role: 1 }] as const;
+    const bytes = Shard.encode({ id: 300, start: hex('01'), epoch: { generation: 9 }, replicas });
+    const whole: number[] = [];
+    for (let length = 0; length <= bytes.length; length += 1) {
+      try {
+        Shard.decode(bytes.subarray(0, length));
+        whole.push(length);
+      } catch (error) {
+        assert.ok(error instanceof MatrixError && error.code === 'INVALID_ARGUMENT');
+      }
+    }
+    assert.deepEqual(whole, [0, 3, 6, 10, bytes.length]);
+  });
+
+  test('numbers pass up to 2^53-1 and not beyond', () => {
+    const largest = { generation: Number.MAX_SAFE_INTEGER, confVersion: 2 ** 52 };
+    assert.deepEqual(Epoch.decode(Epoch.encode(largest)), largest);
+    refuses(Epoch, '08 8080808080808010', /Field 1 is beyond 2\^53-1/);
+    refuses(Epoch, '08 ffffffffffffffffff01', /beyond/);
+    refuses(Epoch, '08 8080808080808080808000', /more than ten bytes/);
+    refuses(ScanRequest, '18 8080808010', /beyond 32 bits/);
+  });
+
+  test('what protobuf does not allow is refused', () => {
+    refuses(Epoch, '0a 01 00', /wire type 2, expected 0/);
+    refuses(Shard, '10 01', /wire type 0, expected 2/);
+    refuses(Epoch, '1b 1c', /unknown wire type 3/);
+    refuses(Epoch, '00 01', /names no field/);
+    refuses(Hello, '0a 01 ff', /no text in UTF-8/);
+    // The epoch ends before its field does, though the shard goes on.
+    refuses(Shard, '22 01 08 05', /longer than the message/);
+    refuses(Shard, '22 ffffffff07 08', /ends early/);
+  });
+
+  test('byte strings are plain arrays, and views of what was received', () => {
+    const bytes = Buffer.from(Shard.encode({ start: hex('0102') }));
+    const { start } = Shard.decode(bytes);
+    assert.deepEqual(start, Uint8Array.of(1, 2));
+    assert.equal(start.buffer, bytes.buffer);
+  });
+
+  test('a label that is called like the prototype of all objects is only a label', () => {
+    const labels = JSON.parse('{"__proto__":"a","zone":"b"}');
+    const store = StoreDescriptor.decode(StoreDescriptor.encode({ labels }));
+    assert.deepEqual(Object.entries(store.labels), Object.entries(labels));
+    assert.equal(Object.getPrototypeOf(store.labels), Object.prototype);
+  });
+});
+
+describe('writing a message', () => {
+  test('what is left out has its default, and costs nothing', () => {
+    assert.equal(Shard.encode({}).length, 0);
+    assert.equal(Shard.encode({ id: 0, start: hex(''), replicas: [], epoch: undefined }).length, 0);
+    assert.equal(ScanResponse.decode(ScanResponse.encode({})).next, undefined);
+    assert.equal(ScanResponse.decode(ScanResponse.encode({ next: hex('') })).next?.length, 0);
+  });
+
+  test('a number that is no safe integer is a bug, and spoils no other message', () => {
+    for (const generation of [-1, 0.5, 2 ** 53, Number.NaN]) {
+      assert.throws(() => Epoch.encode({ generation, confVersion: 1 }), { name: 'AssertionError' });
+    }
+    assert.throws(() => ScanRequest.encode({ limit: 2 ** 32 }), { name: 'AssertionError' });
+    assert.deepEqual(Epoch.encode({ generation: 1 }), Uint8Array.of(8, 1));
+  });
+
+  test('messages of any size keep their bytes when others are written', () => {
+    const sizes = [10, 100_000, 0, 16_384, 3, 2 ** 21, 70];
+    const written = sizes.map((size) =>
+      Shard.encode({ id: size, start: new Uint8Array(size).fill(7) }),
+    );
+    for (const [at, bytes] of written.entries()) {
+      const { id, start } = Shard.decode(bytes);
+      assert.deepEqual([id, start.length], [sizes[at], sizes[at]]);
+      assert.ok(start.every((byte) => byte === 7));
+    }
+  });
+
+  test('a value that only a newer release knows passes through', () => {
+    const role = Replica.decode(hex(`18 ${UNKNOWN_ENUM_VALUE.toString(16)}`)).role;
+    assert.equal(Replica.decode(Replica.encode({ role })).role, UNKNOWN_ENUM_VALUE);
+  });
+});

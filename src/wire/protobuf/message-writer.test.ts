@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { between, SeededRandom } from '../../kernel/random.ts';
+import { ScanResponse, type ScanResponseInit } from '../gen/matrixkv/v1/kv_pb.ts';
+
+const random = new SeededRandom(1);
+
+/** Of a few bytes or of many, in small pieces or in large ones. */
+function drawMessage(seal: number): ScanResponseInit {
+  const valueBytesMax = [10, 300, 5_000, 40_000][random.below(4)] ?? 0;
+  const items = Array.from({ length: between(random, 0, 60) }, (_, version) => {
+    const value = new Uint8Array(between(random, 0, valueBytesMax)).fill(seal);
+    return { key: Uint8Array.of(version, seal), value, version };
+  });
+  return { items, next: Uint8Array.of(seal) };
+}
+
+test('messages of all sizes stay what they are while others are written', () => {
+  const messages = Array.from({ length: 400 }, (_, number) => drawMessage(number % 256));
+  const written = messages.map((message) => ScanResponse.encode(message));
+  written.forEach((bytes, at) => {
+    assert.deepEqual(ScanResponse.decode(bytes), messages[at]);
+  });
+});
+
+test('messages in parts have room for a head, and large values are not copied', () => {
+  const messages = Array.from({ length: 400 }, (_, number) => drawMessage(number % 256));
+  const written = messages.map((message) => ScanResponse.encodeBehind(5, message));
+  for (const [first] of written) first?.fill(0xff, 0, 5);
+  written.forEach((parts, at) => {
+    const body = Buffer.concat(parts).subarray(5);
+    assert.deepEqual(ScanResponse.decode(body), messages[at]);
+  });
+  const value = new Uint8Array(50_000);
+  assert.ok(ScanResponse.encodeBehind(5, { items: [{ value, version: 1 }] }).includes(value));
+});
+
+test('nothing is left of a message that could not be written', () => {
+  const large = { value: new Uint8Array(50_000), version: 1 };
+  const small = { key: Uint8Array.of(1), value: Uint8Array.of(2), version: 3 };
+  const kept = ScanResponse.encode({ items: [small] });
+  for (const last of [large, { value: new Uint8Array(3_000), version: 1 }]) {
+    // Written backwards, the first item is the one that fails.
+    const items = [{ version: -1 }, ...Array.from({ length: 20 }, () => last)];
+    assert.throws(() => ScanResponse.encode({ items }), /no safe integer/);
+    assert.deepEqual(ScanResponse.encode({ items: [small] }), kept);
+  }
+  assert.deepEqual(ScanResponse.decode(kept), { items: [small], next: undefined });
+});

@@ -1,0 +1,67 @@
+// Shards, replicas and epochs between protobuf and the plain shapes of the program. What comes in
+// is checked here once: a field that is missing or out of range is answered with INVALID_ARGUMENT.
+
+import type { HintedShard } from '../../kernel/errors.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Epoch, Replica, ReplicaInit, Shard, ShardInit } from '../gen/matrixkv/v1/shard_pb.ts';
+import { ReplicaRole } from '../gen/matrixkv/v1/shard_pb.ts';
+
+/** No key that is admitted comes near it: a longer one is of a broken peer. */
+export const KEY_BYTES_CEILING = 8192;
+
+type PlainReplica = HintedShard['replicas'][number];
+
+export function toShard({ id, start, end, epoch, replicas }: HintedShard): ShardInit {
+  return { id, start, end, epoch, replicas: replicas.map(toReplica) };
+}
+
+/** The keys stay views of the received frame: copy them to keep them for long. */
+export function fromShard(shard: Shard): HintedShard {
+  return {
+    id: shard.id,
+    start: checkedBound(shard.start),
+    end: checkedBound(shard.end),
+    epoch: fromEpoch(shard.epoch),
+    replicas: shard.replicas.map(fromReplica),
+  };
+}
+
+/** One end of a range. Ranges are kept for long and by the thousand, so that none may be large. */
+export function checkedBound(bound: Uint8Array): Uint8Array {
+  if (bound.length <= KEY_BYTES_CEILING) return bound;
+  throw new MatrixError(
+    'INVALID_ARGUMENT',
+    `A range that ends after ${bound.length} bytes is none`,
+  );
+}
+
+export function fromEpoch(epoch: Epoch | undefined): HintedShard['epoch'] {
+  if (epoch === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field epoch is missing');
+  return epoch;
+}
+
+export function toReplica({ replicaId, storeId, role }: PlainReplica): ReplicaInit {
+  const wireRole = role === 'voter' ? ReplicaRole.VOTER : ReplicaRole.LEARNER;
+  return { replicaId, storeId, role: wireRole };
+}
+
+export function fromReplica(replica: Replica | undefined): PlainReplica {
+  if (replica === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field replica is missing');
+  return {
+    replicaId: checkedId(replica.replicaId, 'replica.replica_id'),
+    storeId: replica.storeId,
+    role: fromRole(replica.role),
+  };
+}
+
+/** The name of something: 0 names nothing. */
+export function checkedId(value: number, field: string): number {
+  if (value !== 0) return value;
+  throw new MatrixError('INVALID_ARGUMENT', `Field ${field} names nothing`);
+}
+
+function fromRole(role: ReplicaRole): PlainReplica['role'] {
+  if (role === ReplicaRole.VOTER) return 'voter';
+  if (role === ReplicaRole.LEARNER) return 'learner';
+  throw new MatrixError('INVALID_ARGUMENT', `Field replica.role has the unknown value ${role}`);
+}

@@ -1,0 +1,203 @@
+// Calls that wait for an answer, by id. Each is settled exactly once: by its answer in whatever
+// order answers come, by its deadline, or by the loss of the connection. Only a call whose frame
+// was never handed to the stream can say that nothing happened.
+
+import type { Clock, Timer } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Attempt, RemoteCall } from '../../retry/attempt.ts';
+
+interface OpenCall<Answer> {
+  readonly deadline: number;
+  readonly resolve: (answer: Answer) => void;
+  readonly reject: (error: MatrixError) => void;
+  attempt: Attempt | undefined;
+  isSent: boolean;
+}
+
+/** The connection moved data that calls with higher ids are queued behind. */
+interface Progress {
+  readonly at: number;
+  afterId: number;
+}
+
+/** Deadlines are looked at no more often than this: one timer serves thousands of calls. */
+const EXPIRY_INTERVAL_MS = 5;
+/** Progress is recorded in steps of this length, for longer than any attempt timeout. */
+const PROGRESS_STEP_MS = 100;
+const PROGRESS_STEPS_MAX = 100;
+
+export class OpenCalls<Answer> {
+  readonly #clock: Clock;
+  readonly #address: string;
+  readonly #calls = new Map<number, OpenCall<Answer>>();
+  readonly #progress: Progress[] = [];
+  #onIdle: (() => void) | undefined;
+  #nextId = 1;
+  #expiry: { readonly timer: Timer; readonly at: number } | undefined;
+
+  constructor(options: { readonly clock: Clock; readonly address: string }) {
+    this.#clock = options.clock;
+    this.#address = options.address;
+  }
+
+  get address(): string {
+    return this.#address;
+  }
+
+  get size(): number {
+    return this.#calls.size;
+  }
+
+  open(
+    deadline: number,
+    attempt?: Attempt,
+  ): { readonly id: number; readonly answer: Promise<Answer> } {
+    const id = this.#nextId;
+    this.#nextId += 1;
+    const answer = new Promise<Answer>((resolve, reject) => {
+      this.#calls.set(id, { deadline, resolve, reject, attempt, isSent: false });
+    });
+    if (attempt !== undefined) attempt.call = new CallHandle(this, id);
+    this.#expectExpiry(deadline);
+    return { id, answer };
+  }
+
+  /**
+   * The time left for a call that is about to leave; undefined when nobody waits for it any more.
+   */
+  markSent(id: number): number | undefined {
+    const call = this.#calls.get(id);
+    if (call === undefined) return undefined;
+    call.isSent = true;
+    return Math.max(1, Math.ceil(call.deadline - this.#clock.now()));
+  }
+
+  /**
+   * The connection is moving data ahead of the calls after this id; 0 stands for all calls. Earlier
+   * calls gain nothing from it, so a busy node cannot hide that one of them is stuck.
+   */
+  noteProgress(afterId: number): void {
+    const at = this.#clock.now();
+    const last = this.#progress.at(-1);
+    if (last !== undefined && at - last.at < PROGRESS_STEP_MS) {
+      last.afterId = Math.min(last.afterId, afterId);
+    } else if (this.#progress.push({ at, afterId }) > PROGRESS_STEPS_MAX) {
+      this.#progress.shift();
+    }
+  }
+
+  /** Takes note of the progress that a response frame shows. */
+  noteResponse(frame: {
+    readonly answers: readonly { readonly id: number }[];
+    readonly receivingAfter?: number | undefined;
+  }): void {
+    let afterId = frame.receivingAfter ?? Number.POSITIVE_INFINITY;
+    for (const { id } of frame.answers) {
+      if (id < afterId && this.#calls.has(id)) afterId = id;
+    }
+    if (afterId !== Number.POSITIVE_INFINITY) this.noteProgress(afterId);
+  }
+
+  /** Tells all callers to try elsewhere too. `onIdle` runs when no call is open any more. */
+  drain(onIdle: () => void): void {
+    this.#onIdle = onIdle;
+    if (this.#calls.size === 0) onIdle();
+    for (const { attempt } of [...this.#calls.values()]) attempt?.interrupt();
+  }
+
+  /** Answers to calls that are settled already are of no use to anyone. */
+  resolve(id: number, answer: Answer): void {
+    this.#remove(id)?.resolve(answer);
+  }
+
+  reject(id: number, error: MatrixError): void {
+    this.#remove(id)?.reject(error);
+  }
+
+  /** When the connection last moved data ahead of this call. */
+  progressAt(id: number): number {
+    return this.#progress.findLast(({ afterId }) => afterId < id)?.at ?? Number.NEGATIVE_INFINITY;
+  }
+
+  /** Rejects the call with TIMEOUT, unless it is settled. */
+  giveUp(id: number): void {
+    const call = this.#remove(id);
+    if (call === undefined) return;
+    const outcome = call.isSent ? 'unknown' : 'not-applied';
+    call.reject(new MatrixError('TIMEOUT', `No answer from ${this.#address}`, { outcome }));
+  }
+
+  /** The connection is gone. `refusal` is why nothing that was not sent ever will be. */
+  failAll(refusal: MatrixError): void {
+    const calls = [...this.#calls.values()];
+    this.#calls.clear();
+    this.#cancelExpiry();
+    for (const call of calls) call.reject(call.isSent ? this.#lost(refusal) : refusal);
+  }
+
+  #lost(cause: MatrixError): MatrixError {
+    const text = `Connection to ${this.#address} was lost before the answer`;
+    return new MatrixError('UNAVAILABLE', text, { outcome: 'unknown', cause });
+  }
+
+  #remove(id: number): OpenCall<Answer> | undefined {
+    const call = this.#calls.get(id);
+    if (call === undefined) return undefined;
+    this.#calls.delete(id);
+    // Outgrown tables of the map outlive young collections, and would keep the whole request alive.
+    call.attempt = undefined;
+    if (this.#calls.size === 0) {
+      this.#cancelExpiry();
+      this.#onIdle?.();
+    }
+    return call;
+  }
+
+  #expectExpiry(at: number): void {
+    if (this.#expiry !== undefined) {
+      if (this.#expiry.at <= at) return;
+      this.#expiry.timer.cancel();
+    }
+    const delayMs = Math.max(EXPIRY_INTERVAL_MS, at - this.#clock.now());
+    this.#expiry = { at, timer: this.#clock.after(delayMs, () => this.#expire()) };
+  }
+
+  #cancelExpiry(): void {
+    this.#expiry?.timer.cancel();
+    this.#expiry = undefined;
+  }
+
+  #expire(): void {
+    this.#expiry = undefined;
+    const now = this.#clock.now();
+    let next = Number.POSITIVE_INFINITY;
+    for (const [id, call] of this.#calls) {
+      if (call.deadline > now) next = Math.min(next, call.deadline);
+      else this.giveUp(id);
+    }
+    if (next !== Number.POSITIVE_INFINITY) this.#expectExpiry(next);
+  }
+}
+
+/** A class, because closures for each call cost more. */
+class CallHandle<Answer> implements RemoteCall {
+  readonly #calls: OpenCalls<Answer>;
+  readonly #id: number;
+
+  constructor(calls: OpenCalls<Answer>, id: number) {
+    this.#calls = calls;
+    this.#id = id;
+  }
+
+  get address(): string {
+    return this.#calls.address;
+  }
+
+  progressAt(): number {
+    return this.#calls.progressAt(this.#id);
+  }
+
+  cancel(): void {
+    this.#calls.giveUp(this.#id);
+  }
+}

@@ -1,0 +1,139 @@
+// One end of a stream that has a connection to itself (ADR 0033). Each end says in a frame that it
+// has ended, so that a connection which is just cut off is never taken for an end in order.
+
+import { EMPTY } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { decodeError } from '../protobuf/error-codec.ts';
+import type { MessageCodec } from '../protobuf/message-codec.ts';
+import { toTrailer } from '../protobuf/status.ts';
+import type { Intake, Link, LinkEvents } from '../streams/link.ts';
+import { OneClose } from '../streams/one-close.ts';
+import {
+  FRAME_KINDS,
+  type Frame,
+  HEAD_BYTES,
+  MESSAGE_BYTES_MAX,
+  smallFrame,
+  writeHead,
+} from './frame-reader.ts';
+import type { FrameSocket, FrameSocketEvents } from './frame-socket.ts';
+
+export interface TcpLinkOptions<Sent, Received> {
+  readonly frames: FrameSocket;
+  readonly sent: Pick<MessageCodec<Sent, unknown>, 'encodeBehind'>;
+  readonly received: Pick<MessageCodec<never, Received>, 'decode'>;
+  /** The end that accepts may say why it breaks the stream, the one that dialled just goes. */
+  readonly side: 'dialled' | 'accepted';
+  /** Gets this end, and says what its events do. */
+  readonly accept: (link: Link<Sent>) => LinkEvents<Received>;
+}
+
+const END = smallFrame(FRAME_KINDS.end, EMPTY);
+
+export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
+  readonly #options: TcpLinkOptions<Sent, Received>;
+  readonly #frames: FrameSocket;
+  readonly #events: LinkEvents<Received>;
+  readonly #close = new OneClose((error) => this.#events.onClose(error));
+  #hasEnded = false;
+  #hasOtherEnded = false;
+
+  constructor(options: TcpLinkOptions<Sent, Received>) {
+    this.#options = options;
+    this.#frames = options.frames;
+    this.#events = options.accept(this);
+    this.#frames.listen(this);
+  }
+
+  get intake(): Intake | undefined {
+    return this.#events.intake;
+  }
+
+  write(message: Sent): boolean {
+    if (this.#close.isClosed || this.#hasEnded) return true;
+    const parts = this.#options.sent.encodeBehind(HEAD_BYTES, message);
+    const bytes = parts.reduce((sum, part) => sum + part.length, -HEAD_BYTES);
+    if (bytes > MESSAGE_BYTES_MAX) {
+      this.destroy(new MatrixError('UNAVAILABLE', `Frame of ${bytes} bytes is too large`));
+      return true;
+    }
+    const [head] = parts;
+    if (head !== undefined) writeHead(head, FRAME_KINDS.message, bytes);
+    return this.#frames.write(...parts);
+  }
+
+  end(): void {
+    if (this.#close.isClosed || this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#frames.write(END);
+    if (this.#hasOtherEnded && this.#close.soon(undefined)) this.#frames.finish();
+  }
+
+  destroy(error: MatrixError): void {
+    if (!this.#close.soon(error)) return;
+    if (this.#options.side === 'dialled') {
+      this.#frames.destroy();
+      return;
+    }
+    this.#frames.write(smallFrame(FRAME_KINDS.error, toTrailer(error)));
+    this.#frames.finish();
+  }
+
+  abort(): void {
+    this.#frames.destroy();
+  }
+
+  pause(): void {
+    this.#frames.pause();
+  }
+
+  resume(): void {
+    this.#frames.resume();
+  }
+
+  onFrame({ kind, body }: Frame): void {
+    if (this.#close.isClosed) return;
+    if (kind === FRAME_KINDS.message && !this.#hasOtherEnded) this.#take(body);
+    else if (kind === FRAME_KINDS.end && !this.#hasOtherEnded) this.#takeEnd();
+    else this.#break(kind === FRAME_KINDS.error ? decodeError(body) : undefined);
+  }
+
+  onProgress(): void {
+    this.#close.unlessClosed(() => this.#events.onProgress?.());
+  }
+
+  onDrain(): void {
+    this.#close.unlessClosed(() => this.#events.onDrain());
+  }
+
+  onClose(reason: string): void {
+    this.#close.now(new MatrixError('UNAVAILABLE', reason));
+  }
+
+  #take(body: Uint8Array): void {
+    let message: Received;
+    try {
+      message = this.#options.received.decode(body);
+    } catch (error) {
+      if (!(error instanceof MatrixError)) throw error;
+      this.destroy(new MatrixError('UNAVAILABLE', error.text));
+      return;
+    }
+    this.#events.onFrame(message);
+  }
+
+  #takeEnd(): void {
+    this.#hasOtherEnded = true;
+    this.#events.onEnd();
+    if (!this.#hasEnded || this.#close.isClosed) return;
+    this.#close.now(undefined);
+    this.#frames.finish();
+  }
+
+  /** By the word of the other end, which only who accepted has; or because it makes no sense. */
+  #break(word: MatrixError | undefined): void {
+    const isHeard = word !== undefined && this.#options.side === 'dialled';
+    this.#close.now(isHeard ? word : new MatrixError('UNAVAILABLE', 'Connection was lost'));
+    this.#frames.destroy();
+  }
+}

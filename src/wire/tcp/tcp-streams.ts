@@ -1,0 +1,155 @@
+// Streams over connections of their own, one function for each end. Who dials sends a preface, and
+// nothing else before the other end has answered with the same. Any other answer is of somebody
+// who speaks gRPC, if anything: a node of an older release, or a proxy that knows HTTP/2, which
+// refuses a preface that is not its own (RFC 9113, 3.4). Nothing that counts was sent by then. So
+// the stream is opened again by gRPC, and nobody has to remember who speaks what.
+
+import { connect, type Socket } from 'node:net';
+import { utf8 } from '../../kernel/bytes.ts';
+import type { Clock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { parseHostPort } from '../../kernel/quantity.ts';
+import type { MessageCodec } from '../protobuf/message-codec.ts';
+import type { Method, Service } from '../protobuf/service.ts';
+import { toTrailer } from '../protobuf/status.ts';
+import { LateLink } from '../streams/late-link.ts';
+import type { Link, LinkEvents } from '../streams/link.ts';
+import { detectProtocol, FRAMES_PREFACE, type Protocol } from './first-bytes.ts';
+import { FRAME_KINDS, smallFrame } from './frame-reader.ts';
+import { FrameSocket } from './frame-socket.ts';
+import { TcpLink } from './tcp-link.ts';
+
+/** One method of a service, for both ends of a stream. */
+export interface StreamMethod<Request, Response> {
+  readonly path: string;
+  readonly request: MessageCodec<Request, Request>;
+  readonly response: MessageCodec<Response, Response>;
+}
+
+export function toStreamMethod<Request, Response>(
+  { typeName }: Pick<Service, 'typeName'>,
+  { name, request, response }: Method<Request, Response>,
+): StreamMethod<Request, Response> {
+  return { path: `/${typeName}/${name}`, request, response };
+}
+
+export interface TcpTarget<Sent, Received> {
+  /** `host:port` */
+  readonly address: string;
+  readonly stream: StreamMethod<Sent, Received>;
+  readonly clock: Clock;
+  /** Who accepts the connection and says nothing for so long is asked by gRPC. */
+  readonly silenceMs: number;
+  /** Opens the same stream by gRPC. */
+  readonly dialGrpc: (events: LinkEvents<Received>) => Link<Sent>;
+}
+
+export function dialTcp<Sent, Received>(
+  target: TcpTarget<Sent, Received>,
+  events: LinkEvents<Received>,
+): Link<Sent> {
+  const { clock, silenceMs, dialGrpc } = target;
+  const place = parseHostPort(target.address);
+  // gRPC knows more forms of addresses, and what to say of those that are none.
+  if (place === undefined) return dialGrpc(events);
+  const socket = connect({ ...place, noDelay: true });
+  const link = new LateLink<Sent>({ events, giveUp: () => socket.destroy() });
+  let failure: Error | undefined;
+  const refuse = (): void => link.fail(new MatrixError('UNAVAILABLE', reasonOf(failure)));
+  socket.on('error', (error) => {
+    failure = error;
+  });
+  socket.once('close', refuse);
+  socket.once('connect', () => {
+    socket.off('close', refuse);
+    socket.write(FRAMES_PREFACE);
+    const decide = (protocol: Protocol): void => {
+      if (protocol === 'frames') {
+        link.carryBy(() => openStream(socket, target, events));
+        return;
+      }
+      socket.destroy();
+      link.carryBy(() => dialGrpc(events));
+    };
+    detectProtocol(socket, { clock, silenceMs, decide });
+  });
+  return link;
+}
+
+/** `socket` has the other end's preface still to be read. */
+function openStream<Sent, Received>(
+  socket: Socket,
+  { clock, stream }: TcpTarget<Sent, Received>,
+  events: LinkEvents<Received>,
+): Link<Sent> {
+  socket.read(FRAMES_PREFACE.length);
+  const frames = new FrameSocket(socket, clock);
+  frames.write(smallFrame(FRAME_KINDS.open, utf8(stream.path)));
+  const { request, response } = stream;
+  return new TcpLink({
+    ...{ frames, sent: request, received: response, side: 'dialled' },
+    accept: () => events,
+  });
+}
+
+/** How a socket says that it has no connection. */
+function reasonOf(error: (Error & { readonly code?: string }) | undefined): string {
+  if (error?.code === 'ECONNREFUSED') return 'connection refused';
+  // Where a name has several addresses, only the code tells.
+  return error?.message || error?.code || 'Connection was lost';
+}
+
+/** Streams by their paths, and what takes the connection of each. */
+export type ServedStreams = ReadonlyMap<string, (frames: FrameSocket) => void>;
+
+/** An entry of `ServedStreams`. `accept` gets the accepting end, and says what its events do. */
+export function served<Received, Sent>(
+  {
+    path,
+    request,
+    response,
+  }: Omit<StreamMethod<Received, Sent>, 'request'> & {
+    readonly request: Pick<MessageCodec<never, Received>, 'decode'>;
+  },
+  accept: (link: Link<Sent>) => LinkEvents<Received>,
+): readonly [string, (frames: FrameSocket) => void] {
+  return [
+    path,
+    (frames) => {
+      new TcpLink({ frames, sent: response, received: request, side: 'accepted', accept });
+    },
+  ];
+}
+
+/** Who has not said by then what he wants is sent away. */
+const OPENING_MS = 5000;
+const OPENING_BYTES_MAX = 1024;
+
+/** Takes a connection that began with our preface, which is still to be read. */
+export function acceptTcp(
+  socket: Socket,
+  { clock, streams }: { readonly clock: Clock; readonly streams: ServedStreams },
+): void {
+  socket.read(FRAMES_PREFACE.length);
+  socket.write(FRAMES_PREFACE);
+  const frames = new FrameSocket(socket, clock);
+  const timer = clock.after(OPENING_MS, () => frames.destroy());
+  frames.listen({
+    frameBytesMax: OPENING_BYTES_MAX,
+    onFrame: ({ kind, body }) => {
+      timer.cancel();
+      const take = kind === FRAME_KINDS.open ? streams.get(body.toString()) : undefined;
+      if (take === undefined) refuse(frames);
+      else take(frames);
+    },
+    onDrain: () => {},
+    onClose: () => timer.cancel(),
+  });
+}
+
+function refuse(frames: FrameSocket): void {
+  const text = 'a port for users alone, nodes are answered at --listen';
+  const error = new MatrixError('UNAVAILABLE', text);
+  frames.write(smallFrame(FRAME_KINDS.error, toTrailer(error)));
+  frames.finish();
+}

@@ -1,0 +1,25 @@
+// The history of a run as a file, written while it is made. Without a path it goes nowhere.
+
+import { createWriteStream, type WriteStream } from 'node:fs';
+import { finished } from 'node:stream/promises';
+import type { Operation } from '../../../src/verify/history.ts';
+import { headerLine, operationLine } from '../../../src/verify/history-file.ts';
+
+export class HistoryFile {
+  readonly #file: WriteStream | undefined;
+
+  constructor(path: string | undefined) {
+    this.#file = path === undefined ? undefined : createWriteStream(path);
+    this.#file?.write(`${headerLine()}\n`);
+  }
+
+  write(operation: Operation): void {
+    this.#file?.write(`${operationLine(operation)}\n`);
+  }
+
+  async close(): Promise<void> {
+    if (this.#file === undefined) return;
+    this.#file.end();
+    await finished(this.#file);
+  }
+}

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, test } from 'node:test';
+import { makeDirectory, removeDirectory } from '../../process/temporary-directory.ts';
+import { reviewLogs } from './log-review.ts';
+
+describe('the review of logs', () => {
+  let directory = '';
+  beforeEach(async () => {
+    directory = await makeDirectory();
+  });
+  afterEach(async () => {
+    await removeDirectory(directory);
+  });
+
+  async function review(...lines: readonly string[]): Promise<readonly string[]> {
+    const path = join(directory, 'node0.log');
+    await writeFile(path, lines.map((line) => `${line}\n`).join(''));
+    return await reviewLogs([{ node: 'node0', path }]);
+  }
+
+  function entry(level: string, msg: string): string {
+    return JSON.stringify({ level, msg });
+  }
+
+  test('finds errors, each kind once', async () => {
+    const damaged = entry('error', 'Replica is damaged and out of service');
+    const found = await review(entry('info', 'x'), damaged, damaged, entry('warn', 'y'));
+    assert.deepEqual(found, [
+      `node0 said: Replica is damaged and out of service (2 times)\n    ${damaged}`,
+    ]);
+  });
+
+  test('does not mind what faults explain', async () => {
+    const found = await review(
+      entry('error', 'Many stores are down, replicas are not made up'),
+      entry('error', 'Disk is nearly full: delete keys or enlarge the volume'),
+      'Cannot write to storage /x/db, the node must stop: IO error: No space left on device',
+      '',
+    );
+    assert.deepEqual(found, []);
+  });
+
+  test('finds what is no log at all', async () => {
+    const [found, ...more] = await review('TypeError: x is undefined', '    at y (z.ts:1:2)');
+    assert.match(found ?? '', /^node0 said: something that is no log \(2 times\)\n +TypeError: x/);
+    assert.deepEqual(more, []);
+  });
+});

@@ -1,0 +1,81 @@
+// Which faults were there when, how many of each, and the longest gap that each is to blame for. A
+// gap that meets several faults belongs to none of them alone.
+
+import type { Gap } from '../checks/unavailability.ts';
+
+/** So long after its end a fault is still blamed: elections, restarts, copies. */
+const AFTERMATH_MS = 3_000;
+const NO_FAULT = 'no fault';
+const TOGETHER = 'several at once';
+
+interface Spell {
+  readonly label: string;
+  readonly fromMs: number;
+  /** Infinite while it lasts. */
+  toMs: number;
+}
+
+export interface FaultFigures {
+  readonly label: string;
+  count: number;
+  skipped: number;
+  longest: Gap | undefined;
+  /** The longest part of a gap that came after the end of the fault. */
+  longestAfterMs: number;
+}
+
+export class FaultLog {
+  readonly #figures = new Map<string, FaultFigures>();
+  /** Those that a gap which ends now may meet. */
+  #spells: Spell[] = [];
+
+  /** Sorted by name; what belongs to no fault alone comes last. */
+  figures(): readonly FaultFigures[] {
+    const last = [TOGETHER, NO_FAULT];
+    const rank = ({ label }: FaultFigures): number => last.indexOf(label);
+    return [...this.#figures.values()].toSorted(
+      (a, b) => rank(a) - rank(b) || (a.label < b.label ? -1 : 1),
+    );
+  }
+
+  /** The function that is returned ends it. */
+  begin(label: string, nowMs: number): (nowMs: number) => void {
+    this.#of(label).count += 1;
+    const spell: Spell = { label, fromMs: nowMs, toMs: Number.POSITIVE_INFINITY };
+    this.#spells.push(spell);
+    return (endMs) => {
+      spell.toMs = endMs;
+    };
+  }
+
+  skip(label: string): void {
+    this.#of(label).skipped += 1;
+  }
+
+  take(gap: Gap): void {
+    const met = this.#spells.filter(
+      ({ fromMs, toMs }) => fromMs < gap.toMs && toMs + AFTERMATH_MS > gap.fromMs,
+    );
+    const [only, other] = new Set(met.map(({ label }) => label));
+    const figures = this.#of(other === undefined ? (only ?? NO_FAULT) : TOGETHER);
+    if (lengthOf(gap) > lengthOf(figures.longest)) figures.longest = gap;
+    const endMs = Math.max(gap.fromMs, ...met.map(({ toMs }) => toMs));
+    figures.longestAfterMs = Math.max(figures.longestAfterMs, gap.toMs - endMs);
+  }
+
+  /** No gap that is still open began before this moment: what was over by then can be forgotten. */
+  forgetBefore(nowMs: number): void {
+    this.#spells = this.#spells.filter(({ toMs }) => toMs + AFTERMATH_MS >= nowMs);
+  }
+
+  #of(label: string): FaultFigures {
+    const none = { label, count: 0, skipped: 0, longest: undefined, longestAfterMs: 0 };
+    const figures = this.#figures.get(label) ?? none;
+    this.#figures.set(label, figures);
+    return figures;
+  }
+}
+
+export function lengthOf(gap: Gap | undefined): number {
+  return gap === undefined ? 0 : gap.toMs - gap.fromMs;
+}

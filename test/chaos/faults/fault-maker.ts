@@ -1,0 +1,145 @@
+// Carries faults out. Each is begun, and gives back how to end it.
+
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { must, unreachable } from '../../../src/kernel/assert.ts';
+import type { PlainNodes } from '../../process/plain-nodes.ts';
+import { pause } from '../../process/until.ts';
+import { findMissingReplicas, SILENT_MS_MAX } from '../checks/full-replication.ts';
+import { linesBetween } from '../network/network.ts';
+import type { Lift, NodeKeeper } from '../node-keeper.ts';
+import type { Surroundings } from '../surroundings.ts';
+import { fill, free } from './disks.ts';
+import type { Fault } from './fault.ts';
+import { transferLeaders } from './transfer.ts';
+
+/** Ends the fault; or the reason why it was left out. */
+export type Begun = { readonly lift: Lift } | { readonly skipped: string };
+
+const NOTHING: Lift = async () => {};
+/** Of the sentence on why a disk is spared. */
+const WOUND_LENGTH_MAX = 200;
+const GOOD_LINE = { delayMs: 0, lossPercent: 0 };
+const RIGHT_CLOCK = { jumpMs: 0, driftPpm: 0 };
+
+export class FaultMaker {
+  readonly #nodes: PlainNodes;
+  readonly #keeper: NodeKeeper;
+  readonly #surroundings: Surroundings;
+  #isWiping = false;
+
+  constructor(parts: {
+    readonly nodes: PlainNodes;
+    readonly keeper: NodeKeeper;
+    readonly surroundings: Surroundings;
+  }) {
+    this.#nodes = parts.nodes;
+    this.#keeper = parts.keeper;
+    this.#surroundings = parts.surroundings;
+  }
+
+  async begin(fault: Fault): Promise<Begun> {
+    const { network } = this.#surroundings;
+    switch (fault.kind) {
+      case 'kill':
+      case 'restart': {
+        const how = { politely: fault.kind === 'restart' };
+        return { lift: await all(fault.nodes, (node) => this.#keeper.takeDown(node, how)) };
+      }
+      case 'pause':
+        return { lift: await all(fault.nodes, (node) => this.#keeper.freeze(node)) };
+      case 'partition':
+        await network.cut(linesBetween(fault));
+        return { lift: () => network.cut([]) };
+      case 'slow-line':
+        await network.spoil(fault.nodes, fault.line);
+        return { lift: () => network.spoil([], GOOD_LINE) };
+      case 'full-disk':
+        return { lift: await this.#fill(fault.node, fault.percent) };
+      case 'slow-disk':
+        return { lift: await all(fault.nodes, (node) => this.#slow(node, fault.syncMs)) };
+      case 'wipe':
+        return await this.#wipe(fault.node);
+      case 'clock': {
+        const preload = must(this.#surroundings.preload, 'Clocks can be set');
+        return {
+          lift: await all(fault.nodes, async (node) => {
+            await preload.setClock(node, fault.error);
+            return () => preload.setClock(node, RIGHT_CLOCK);
+          }),
+        };
+      }
+      case 'transfer':
+        await transferLeaders(this.#nodes.urls(), fault);
+        return { lift: NOTHING };
+      default:
+        return unreachable(fault);
+    }
+  }
+
+  /** Empty when every shard has three live replicas, as the first node that answers tells. */
+  async findMissingReplicas(): Promise<string> {
+    let problem = 'nobody answers';
+    for (const url of this.#nodes.urls()) {
+      try {
+        return await findMissingReplicas(url);
+      } catch (error) {
+        problem = String(error);
+      }
+    }
+    return problem;
+  }
+
+  async #fill(node: number, percent: number): Promise<Lift> {
+    const directory = this.#nodes.dataDirectory(node);
+    const forgive = this.#keeper.excuse(node);
+    await fill(directory, percent);
+    return async () => {
+      await free(directory);
+      await forgive();
+    };
+  }
+
+  async #slow(node: number, syncMs: number): Promise<Lift> {
+    const preload = must(this.#surroundings.preload, 'Disks can be slowed');
+    await preload.slowSyncs(node, syncMs);
+    return () => preload.slowSyncs(node, 0);
+  }
+
+  /** Never while another copy is missing: then it might be the last one. One at a time. */
+  async #wipe(node: number): Promise<Begun> {
+    if (this.#isWiping) return { skipped: 'another disk has just been lost' };
+    this.#isWiping = true;
+    const wound = await this.findMissingReplicas();
+    if (wound !== '') {
+      this.#isWiping = false;
+      return { skipped: `not whole: ${wound.slice(0, WOUND_LENGTH_MAX)}` };
+    }
+    const directory = this.#nodes.dataDirectory(node);
+    const empty = async (): Promise<void> => {
+      // The directory itself may be a mount.
+      for (const name of await readdir(directory)) {
+        await rm(join(directory, name), { recursive: true });
+      }
+    };
+    const start = await this.#keeper.takeDown(node, { politely: false }, empty);
+    const lift: Lift = async () => {
+      await start();
+      // Until then the lost store may still pass for a live one.
+      await pause(2 * SILENT_MS_MAX);
+      this.#isWiping = false;
+    };
+    return { lift };
+  }
+}
+
+/** Begins for each node; what is lifted is lifted for all, whatever happens. */
+async function all(
+  nodes: readonly number[],
+  begin: (node: number) => Promise<Lift>,
+): Promise<Lift> {
+  const lifts = await Promise.all(nodes.map(begin));
+  return async () => {
+    await Promise.all(lifts.map((lift) => lift()));
+  };
+}

@@ -1,0 +1,115 @@
+// What can go wrong from outside of the nodes, as data: drawn, printed, carried out.
+
+import { unreachable } from '../../../src/kernel/assert.ts';
+import { formatDuration } from '../../../src/kernel/quantity.ts';
+
+/** Names for `--faults`. */
+export const FAULT_KINDS = [
+  'kill',
+  'pause',
+  'restart',
+  'partition',
+  'slow-line',
+  'full-disk',
+  'slow-disk',
+  'wipe',
+  'clock',
+  'transfer',
+] as const;
+
+export type FaultKind = (typeof FAULT_KINDS)[number];
+
+/** Nodes are named by their numbers. `forMs`: how long it lasts. */
+export type Fault = { readonly forMs: number } & (
+  | { readonly kind: 'kill' | 'pause' | 'restart'; readonly nodes: readonly number[] }
+  /** What `from` says does not reach `to`; both ways when the line is dead. */
+  | {
+      readonly kind: 'partition';
+      readonly from: readonly number[];
+      readonly to: readonly number[];
+      readonly isOneWay: boolean;
+    }
+  | { readonly kind: 'slow-line'; readonly nodes: readonly number[]; readonly line: BadLine }
+  /** Something else takes room until so much is used. */
+  | { readonly kind: 'full-disk'; readonly node: number; readonly percent: number }
+  | { readonly kind: 'slow-disk'; readonly nodes: readonly number[]; readonly syncMs: number }
+  /** The disk is lost, and the node comes back with an empty one. */
+  | { readonly kind: 'wipe'; readonly node: number }
+  | { readonly kind: 'clock'; readonly nodes: readonly number[]; readonly error: ClockError }
+  /**
+   * An administrator's order: leaderships of `count` shards, or of all, go to the store of a node.
+   */
+  | { readonly kind: 'transfer'; readonly node: number; readonly count: number | 'all' }
+);
+
+/** Of all lines of a node, in both directions. */
+export interface BadLine {
+  readonly delayMs: number;
+  readonly lossPercent: number;
+}
+
+/** Of the wall clock: other clocks cannot be wrong. */
+export interface ClockError {
+  readonly jumpMs: number;
+  readonly driftPpm: number;
+}
+
+export function describeFault(fault: Fault): string {
+  return `${describeWhat(fault)} for ${formatDuration(fault.forMs)}`;
+}
+
+function describeWhat(fault: Fault): string {
+  switch (fault.kind) {
+    case 'kill':
+      return `kill -9 ${names(fault.nodes)}`;
+    case 'pause':
+      return `pause ${names(fault.nodes)}`;
+    case 'restart':
+      return `stop politely ${names(fault.nodes)}`;
+    case 'partition':
+      return `cut ${names(fault.from)} ${fault.isOneWay ? '->' : '|'} ${names(fault.to)}`;
+    case 'slow-line':
+      return `slow line of ${names(fault.nodes)}, ${fault.line.delayMs} ms, ${fault.line.lossPercent} % lost`;
+    case 'full-disk':
+      return `fill the disk of ${names([fault.node])} to ${fault.percent} %`;
+    case 'slow-disk':
+      return `slow disk of ${names(fault.nodes)}, ${formatDuration(fault.syncMs)} a sync`;
+    case 'wipe':
+      return `wipe the disk of ${names([fault.node])}`;
+    case 'clock': {
+      const { jumpMs, driftPpm } = fault.error;
+      return `wrong clock of ${names(fault.nodes)}, ${jumpMs} ms and ${driftPpm} ppm`;
+    }
+    case 'transfer':
+      return `lead ${fault.count === 'all' ? 'all' : fault.count} shards from ${names([fault.node])}`;
+    default:
+      return unreachable(fault);
+  }
+}
+
+/** What figures are gathered by: the kind and how many it hits. */
+export function labelOf(fault: Fault, nodes: number): string {
+  switch (fault.kind) {
+    case 'kill':
+    case 'pause':
+    case 'restart':
+    case 'slow-disk':
+    case 'slow-line':
+    case 'clock': {
+      const count = fault.nodes.length;
+      return `${fault.kind}, ${count === nodes ? 'all nodes' : count === 1 ? '1 node' : 'several'}`;
+    }
+    case 'partition':
+      return `${fault.kind}, ${fault.isOneWay ? 'one way' : 'both ways'}`;
+    case 'full-disk':
+    case 'wipe':
+    case 'transfer':
+      return fault.kind;
+    default:
+      return unreachable(fault);
+  }
+}
+
+function names(nodes: readonly number[]): string {
+  return nodes.map((node) => `node${node}`).join('+');
+}

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { afterEach, beforeEach, describe, test } from 'node:test';
+import { startProgram } from '../../process/started-processes.ts';
+import { makeDirectory, removeDirectory } from '../../process/temporary-directory.ts';
+import { until } from '../../process/until.ts';
+import { Preload, type PreloadOrReason } from './preload.ts';
+
+const WITHIN_MS = 10_000;
+/** Prints what its clocks say, and syncs a file, all the time. */
+const PROGRAM = `
+  const { constants, openSync, fdatasyncSync, writeSync, writevSync } = require('node:fs');
+  const file = openSync(process.argv[1], 'w');
+  const log = openSync(process.argv[1], constants.O_WRONLY | constants.O_DSYNC);
+  setInterval(() => {
+    const before = performance.now();
+    writevSync(log, [Buffer.from('x'), Buffer.from('y')], 0);
+    const start = performance.now();
+    writeSync(file, 'x');
+    fdatasyncSync(file);
+    console.log(JSON.stringify({ wall: Date.now(), monotonic: start, sync: performance.now() - start, append: start - before }));
+  }, 10);
+`;
+
+interface Line {
+  readonly wall: number;
+  readonly monotonic: number;
+  readonly sync: number;
+  readonly append: number;
+}
+
+describe('a preloaded library', () => {
+  let directory = '';
+  let made: PreloadOrReason | undefined;
+  beforeEach(async () => {
+    directory = await makeDirectory();
+    made = await Preload.make(directory, 2);
+  });
+  afterEach(async () => {
+    await made?.preload?.close();
+    await removeDirectory(directory);
+  });
+
+  /** A program on the machine of a node, and its newest line. */
+  function start(preload: Preload, node: number): { newest(): Promise<Line>; stop(): void } {
+    const args = ['--eval', PROGRAM, join(directory, `file${node}`)];
+    const program = startProgram(args, { environment: preload.environment(node) });
+    const lines = (): string[] => program.output().split('\n').slice(0, -1);
+    return {
+      newest: async () => {
+        const before = lines().length;
+        // The first one of these may have begun before now.
+        await until({ what: 'new lines', withinMs: WITHIN_MS, pollMs: 5 }, () =>
+          lines().length > before + 1 ? '' : `more than ${lines().length}: ${program.output()}`,
+        );
+        return JSON.parse(lines().at(-1) ?? '');
+      },
+      stop: () => program.signal('SIGKILL'),
+    };
+  }
+
+  test('sets the wall clock of one node wrong, and no other clock', async (t) => {
+    const preload = made?.preload;
+    if (preload === undefined) {
+      t.skip(made?.preload === undefined ? made?.reason : '');
+      return;
+    }
+    const [wrong, right] = [start(preload, 0), start(preload, 1)];
+    try {
+      const before = await wrong.newest();
+      await preload.setClock(0, { jumpMs: -3_600_000, driftPpm: 0 });
+      const after = await wrong.newest();
+      const passed = after.monotonic - before.monotonic;
+      assert.ok(passed > 0 && passed < 60_000, `${passed}`);
+      assert.ok(Math.abs(after.wall - before.wall - passed + 3_600_000) < 100);
+      assert.ok(Math.abs((await right.newest()).wall - Date.now()) < WITHIN_MS);
+      // A tenth faster than time.
+      await preload.setClock(0, { jumpMs: 0, driftPpm: 100_000 });
+      const from = await wrong.newest();
+      let to = from;
+      // Long enough for milliseconds to be a good measure.
+      while (to.monotonic - from.monotonic < 300) to = await wrong.newest();
+      const drift = (to.wall - from.wall) / (to.monotonic - from.monotonic);
+      assert.ok(drift > 1.02, `${drift}`);
+      await preload.setClock(0, { jumpMs: 0, driftPpm: 0 });
+      assert.ok(Math.abs((await wrong.newest()).wall - Date.now()) < WITHIN_MS);
+    } finally {
+      wrong.stop();
+      right.stop();
+    }
+  });
+
+  test('slows syncs down, and lets one that hangs go on', async (t) => {
+    const preload = made?.preload;
+    if (preload === undefined) {
+      t.skip(made?.preload === undefined ? made?.reason : '');
+      return;
+    }
+    const program = start(preload, 1);
+    try {
+      await program.newest();
+      await preload.slowSyncs(1, 150);
+      const { sync, append } = await program.newest();
+      assert.ok(sync >= 150 && append >= 150, `${sync} ms and ${append} ms`);
+      await preload.slowSyncs(1, 3_600_000);
+      const hanging = program.newest();
+      const calm = performance.now() + 300;
+      await until({ what: 'some time', withinMs: WITHIN_MS }, () =>
+        performance.now() > calm ? '' : 'too early',
+      );
+      await preload.slowSyncs(1, 0);
+      await hanging;
+    } finally {
+      program.stop();
+    }
+  });
+
+  test('says that there is no compiler where there is none', async () => {
+    const path = process.env['PATH'];
+    process.env['PATH'] = directory;
+    try {
+      const none = await Preload.make(directory, 1);
+      assert.equal(none.preload, undefined);
+      assert.match(none.preload === undefined ? none.reason : '', /no C compiler|LD_PRELOAD/);
+    } finally {
+      process.env['PATH'] = path;
+    }
+  });
+});

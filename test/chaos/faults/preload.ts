@@ -1,0 +1,119 @@
+// Makes `preload.c` into a library with whatever compiler is there, and steers it: one control file
+// for each node. Where there is no compiler, or the library does not do its work, it says why.
+
+import { type FileHandle, open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { fileURLToPath } from 'node:url';
+import { must } from '../../../src/kernel/assert.ts';
+import { runTool } from '../tools.ts';
+import type { ClockError } from './fault.ts';
+
+const SOURCE = fileURLToPath(new URL('preload.c', import.meta.url));
+const COMPILERS = ['cc', 'gcc', 'clang'] as const;
+const MILLISECOND = 1_000_000n;
+/** The fields of `struct control`, by their positions. */
+const CLOCK_AT = 0;
+const SYNC_AT = 24;
+const CONTROL_BYTES = 32;
+const PROBE_JUMP_MS = 3_600_000;
+const PROBE_ERROR_MS_MAX = 60_000;
+
+/** The library, or a sentence on why there is none. */
+export type PreloadOrReason =
+  | { readonly preload: Preload }
+  | { readonly preload: undefined; readonly reason: string };
+
+interface Control {
+  readonly path: string;
+  readonly file: FileHandle;
+}
+
+export class Preload {
+  readonly #library: string;
+  readonly #controls: readonly Control[];
+
+  private constructor(library: string, controls: readonly Control[]) {
+    this.#library = library;
+    this.#controls = controls;
+  }
+
+  /** Puts the library and the control files into a directory. */
+  static async make(directory: string, nodes: number): Promise<PreloadOrReason> {
+    const library = join(directory, 'preload.so');
+    const reason = await compile(library);
+    if (reason !== '') return { preload: undefined, reason };
+    const controls = await Promise.all(
+      Array.from({ length: nodes }, async (_, node) => {
+        const path = join(directory, `node${node}.control`);
+        const file = await open(path, 'w+');
+        await file.write(Buffer.alloc(CONTROL_BYTES));
+        return { path, file };
+      }),
+    );
+    const preload = new Preload(library, controls);
+    if (nodes === 0 || (await preload.#works())) return { preload };
+    await preload.close();
+    return { preload: undefined, reason: 'the preloaded library has no effect on this Node' };
+  }
+
+  environment(node: number): Readonly<Record<string, string>> {
+    return { LD_PRELOAD: this.#library, CHAOS_CONTROL: this.#control(node).path };
+  }
+
+  /** How long each sync of the node takes at least. */
+  async slowSyncs(node: number, milliseconds: number): Promise<void> {
+    await this.#write(node, SYNC_AT, [BigInt(milliseconds) * MILLISECOND]);
+  }
+
+  /** From now on, in place of any error before. */
+  async setClock(node: number, { jumpMs, driftPpm }: ClockError): Promise<void> {
+    // The same clock as in C: CLOCK_MONOTONIC.
+    const from = process.hrtime.bigint();
+    await this.#write(node, CLOCK_AT, [
+      BigInt(jumpMs) * MILLISECOND,
+      BigInt(driftPpm) * 1_000n,
+      from,
+    ]);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#controls.map(({ file }) => file.close()));
+  }
+
+  /** A Node that is told another time believes it. */
+  async #works(): Promise<boolean> {
+    await this.setClock(0, { jumpMs: PROBE_JUMP_MS, driftPpm: 0 });
+    const environment = this.environment(0);
+    const print = [process.execPath, '--print', 'Date.now()'];
+    const { code, output } = await runTool(print, { environment });
+    await this.setClock(0, { jumpMs: 0, driftPpm: 0 });
+    const now = performance.timeOrigin + performance.now();
+    const error = Number(output.trim()) - now - PROBE_JUMP_MS;
+    return code === 0 && Math.abs(error) < PROBE_ERROR_MS_MAX;
+  }
+
+  async #write(node: number, at: number, values: readonly bigint[]): Promise<void> {
+    const bytes = Buffer.alloc(8 * values.length);
+    for (const [index, value] of values.entries()) bytes.writeBigInt64LE(value, 8 * index);
+    await this.#control(node).file.write(bytes, 0, bytes.length, at);
+  }
+
+  #control(node: number): Control {
+    return must(this.#controls[node], `node${node} has a control file`);
+  }
+}
+
+/** Empty when it is there. */
+async function compile(library: string): Promise<string> {
+  if (process.platform !== 'linux') return `LD_PRELOAD is not there on ${process.platform}`;
+  let problem = '';
+  for (const compiler of COMPILERS) {
+    const options = ['-O2', '-Wall', '-Werror', '-shared', '-fPIC'];
+    const { code, output } = await runTool([compiler, ...options, '-o', library, SOURCE, '-ldl']);
+    if (code === 0) return '';
+    // A compiler that is there and fails says more than one that is not.
+    if (code !== undefined) problem = `${compiler} fails: ${output.trim()}`;
+  }
+  return problem === '' ? `no C compiler (${COMPILERS.join(', ')})` : problem;
+}

@@ -1,0 +1,42 @@
+// An administrator who moves leaderships at any moment, whether it is a good one or not. Refusals
+// are part of the game.
+
+import { readShards, readStores, type ShardView } from '../../process/cluster-views.ts';
+import { call } from '../../process/http-calls.ts';
+
+const CALL_MS = 2_000;
+
+/** Through the first node that answers. */
+export async function transferLeaders(
+  urls: readonly string[],
+  order: { readonly node: number; readonly count: number | 'all' },
+): Promise<void> {
+  for (const url of urls) {
+    try {
+      const stores = await readStores(url);
+      // Of several stores of one name, the last one is the disk that the node has now.
+      const store = stores.findLast(({ name }) => name === `node${order.node}`);
+      if (store === undefined) return;
+      const isCandidate = ({ leaderStoreId, replicas }: ShardView): boolean =>
+        leaderStoreId !== store.id && replicas.some(({ storeId }) => storeId === store.id);
+      const shards = (await readShards(url)).filter(isCandidate);
+      const chosen = order.count === 'all' ? shards : shards.slice(0, order.count);
+      await Promise.allSettled(chosen.map(({ id }) => transfer(url, { id, storeId: store.id })));
+      return;
+    } catch {
+      // This one does not answer; the next may.
+    }
+  }
+}
+
+async function transfer(
+  url: string,
+  { id, storeId }: { readonly id: number; readonly storeId: number },
+): Promise<void> {
+  await call(`${url}/v1/shards/${id}/leader?timeout=${CALL_MS}`, {
+    method: 'POST',
+    body: JSON.stringify({ storeId }),
+    headers: { 'Content-Type': 'application/json' },
+    timeoutMs: 2 * CALL_MS,
+  });
+}

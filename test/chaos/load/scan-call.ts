@@ -1,0 +1,40 @@
+// One page of a scan as one HTTP call.
+
+import { numberIn, objectsIn, parseObject, stringIn } from '../../../src/kernel/json-reader.ts';
+import type { CheckedPage } from '../../../src/verify/checked-node.ts';
+import { CallFailure, call } from '../../process/http-calls.ts';
+
+export interface ScanCall {
+  /** The HTTP address of the node that is asked. */
+  readonly node: string;
+  readonly prefix: string;
+  readonly isReverse: boolean;
+  readonly limit: number;
+  readonly timeoutMs: number;
+}
+
+const PATIENCE_MS = 1_000;
+
+/** Undefined when there was no answer. Throws on an answer that the API does not allow: a bug. */
+export async function scanPage(scan: ScanCall): Promise<CheckedPage | undefined> {
+  const { node, prefix, isReverse, limit, timeoutMs } = scan;
+  const query = `prefix=${prefix}&reverse=${isReverse}&limit=${limit}&timeout=${timeoutMs}`;
+  const patience = { timeoutMs: timeoutMs + PATIENCE_MS };
+  const reply = await call(`${node}/v1/kv?${query}`, patience).catch((error: unknown) => {
+    if (error instanceof CallFailure) return undefined;
+    throw error;
+  });
+  if (reply === undefined) return undefined;
+  const { status, body } = reply;
+  if (status !== 200) {
+    if (/"outcome":/.test(body) && !/"code":"INTERNAL"/.test(body)) return undefined;
+    throw new Error(`${node} answered a scan with ${status}: ${body}`);
+  }
+  const json = parseObject(body);
+  const items = objectsIn(json, 'items').map((item) => ({
+    key: stringIn(item, 'key'),
+    value: stringIn(item, 'value'),
+    version: numberIn(item, 'version'),
+  }));
+  return { items, next: json['next'] === undefined ? undefined : stringIn(json, 'next') };
+}

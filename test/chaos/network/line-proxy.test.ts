@@ -1,0 +1,186 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
+import { afterEach, describe, test } from 'node:test';
+import { must } from '../../../src/kernel/assert.ts';
+import { isObject } from '../../../src/kernel/json-reader.ts';
+import { SeededRandom } from '../../../src/kernel/random.ts';
+import { until } from '../../process/until.ts';
+import { LineProxy } from './line-proxy.ts';
+import { Gate } from './link-shaper.ts';
+
+const HOST = '127.0.0.1';
+const WITHIN_MS = 10_000;
+
+/** One end of a connection: what it heard, and how it ended. */
+class Peer {
+  readonly socket: Socket;
+  heard = '';
+  ending = '';
+
+  constructor(socket: Socket) {
+    this.socket = socket;
+    socket.on('data', (bytes: Buffer) => {
+      this.heard += bytes.toString('latin1');
+    });
+    socket.on('end', () => {
+      this.ending ||= 'ended';
+    });
+    socket.on('error', () => {
+      this.ending = 'reset';
+    });
+  }
+
+  async hears(text: string): Promise<void> {
+    await until({ what: text, withinMs: WITHIN_MS, pollMs: 2 }, () =>
+      this.heard === text ? '' : `heard ${JSON.stringify(this.heard)}`,
+    );
+  }
+}
+
+describe('a line through a proxy', () => {
+  const closers: (() => unknown)[] = [];
+  afterEach(async () => {
+    for (const close of closers.splice(0)) await close();
+  });
+
+  interface World {
+    readonly there: Gate;
+    readonly back: Gate;
+    readonly arrived: readonly Peer[];
+    readonly dial: () => Peer;
+    readonly server: Server;
+  }
+
+  async function build(): Promise<World> {
+    const arrived: Peer[] = [];
+    const server = createServer({ allowHalfOpen: true }, (socket) => {
+      arrived.push(new Peer(socket));
+      closers.push(() => socket.destroy());
+    });
+    server.listen({ host: HOST, port: 0 });
+    await once(server, 'listening');
+    const address: unknown = server.address();
+    const targetPort = isObject(address) ? Number(address['port']) : 0;
+    const there = new Gate(new SeededRandom(1));
+    const back = new Gate(new SeededRandom(2));
+    const proxy = await LineProxy.open({ host: HOST, targetPort, there, back });
+    closers.push(
+      () => proxy.close(),
+      () => server.close(),
+    );
+    const dial = (): Peer => {
+      const socket = connect({ host: HOST, port: proxy.port, allowHalfOpen: true });
+      closers.push(() => socket.destroy());
+      return new Peer(socket);
+    };
+    return { there, back, arrived, dial, server };
+  }
+
+  /** A connection that has carried a word each way. */
+  async function connected(world: World): Promise<{ readonly near: Peer; readonly far: Peer }> {
+    const near = world.dial();
+    near.socket.write('a');
+    await until({ what: 'it arrives', withinMs: WITHIN_MS, pollMs: 2 }, () =>
+      world.arrived.length > 0 ? '' : 'nobody',
+    );
+    const far = must(world.arrived[0], 'It arrived');
+    await far.hears('a');
+    far.socket.write('b');
+    await near.hears('b');
+    return { near, far };
+  }
+
+  test('is cut in one direction only, and what waited comes when it is healed, in order', async () => {
+    const world = await build();
+    const { near, far } = await connected(world);
+    world.there.set(false);
+    near.socket.write('1');
+    for (const word of ['c', 'd', 'e']) {
+      far.socket.write(word);
+      await until({ what: word, withinMs: WITHIN_MS, pollMs: 2 }, () =>
+        near.heard.endsWith(word) ? '' : near.heard,
+      );
+    }
+    assert.equal(far.heard, 'a');
+    near.socket.write('2');
+    world.there.set(true);
+    await far.hears('a12');
+  });
+
+  test('tells nobody of an end while it is cut', async () => {
+    const world = await build();
+    const { near, far } = await connected(world);
+    world.there.set(false);
+    near.socket.resetAndDestroy();
+    far.socket.write('still there?');
+    // The other direction is open, and shows that time has passed.
+    const other = world.dial();
+    await once(other.socket, 'connect');
+    assert.equal(far.ending, '');
+    world.there.set(true);
+    await until({ what: 'the end', withinMs: WITHIN_MS }, () => (far.ending === '' ? 'none' : ''));
+  });
+
+  test('answers no new connection until both directions are open', async () => {
+    const world = await build();
+    for (const gate of [world.there, world.back]) {
+      const before = world.arrived.length;
+      gate.set(false);
+      const near = world.dial();
+      near.socket.write('x');
+      await once(near.socket, 'connect');
+      assert.equal(world.arrived.length, before);
+      gate.set(true);
+      await until({ what: 'it arrives', withinMs: WITHIN_MS }, () =>
+        world.arrived[before]?.heard === 'x' ? '' : 'not yet',
+      );
+    }
+  });
+
+  test('passes on that nobody listens', async () => {
+    const world = await build();
+    world.server.close();
+    const near = world.dial();
+    await until({ what: 'the reset', withinMs: WITHIN_MS }, () =>
+      near.ending === 'reset' ? '' : 'no',
+    );
+  });
+
+  test('passes on the end of one direction while the other still speaks', async () => {
+    const world = await build();
+    const { near, far } = await connected(world);
+    near.socket.end('z');
+    await far.hears('az');
+    await until({ what: 'the end', withinMs: WITHIN_MS }, () =>
+      far.ending === 'ended' ? '' : 'no',
+    );
+    far.socket.end('y');
+    await near.hears('by');
+  });
+
+  test('delays, keeps the order, and slows a sender down that nobody hears', async () => {
+    const world = await build();
+    const { near, far } = await connected(world);
+    world.there.spoil({ delayMs: 60, lossPercent: 30 });
+    const start = performance.now();
+    let sent = 'a';
+    for (let number = 0; number < 20; number += 1) {
+      near.socket.write(String(number % 10));
+      sent += number % 10;
+    }
+    await far.hears(sent);
+    assert.ok(performance.now() - start >= 59, 'It took its time');
+    world.there.spoil(undefined);
+    world.there.set(false);
+    // Much more than all buffers hold.
+    near.socket.write(Buffer.alloc(64 << 20));
+    const calm = performance.now() + 300;
+    await until({ what: 'some time', withinMs: WITHIN_MS }, () =>
+      performance.now() > calm ? '' : 'no',
+    );
+    assert.ok(near.socket.writableLength > 32 << 20, 'Most of it has not left');
+    near.socket.destroy();
+  });
+});

@@ -1,0 +1,119 @@
+// One direction of one line between two nodes, and what passes through it. Like TCP on a dead line,
+// a shut gate loses nothing: what was sent waits, and so does the news that a connection was
+// closed, or that a process died. Then the gate opens, or the ends lose patience.
+
+import type { Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
+import { chance, type Random } from '../../../src/kernel/random.ts';
+import type { BadLine } from '../faults/fault.ts';
+
+/** A packet that is lost is sent again so much later, and all behind it wait. */
+const RETRANSMIT_MS = 300;
+/** What waits in one direction of one connection before its sender is slowed down. */
+const WAITING_BYTES_MAX = 1 << 20;
+
+export class Gate {
+  readonly #random: Random;
+  readonly #listeners = new Set<() => void>();
+  #isOpen = true;
+  #line: BadLine | undefined;
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  set(isOpen: boolean): void {
+    this.#isOpen = isOpen;
+    for (const listener of [...this.#listeners]) listener();
+  }
+
+  /** Without a line it is a good one. */
+  spoil(line: BadLine | undefined): void {
+    this.#line = line;
+  }
+
+  /** How long what comes now is on its way. */
+  delayMs(): number {
+    if (this.#line === undefined) return 0;
+    const { delayMs, lossPercent } = this.#line;
+    return delayMs + (chance(this.#random, lossPercent, 100) ? RETRANSMIT_MS : 0);
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+}
+
+type News =
+  | { readonly type: 'bytes'; readonly bytes: Buffer }
+  | { readonly type: 'end' }
+  | { readonly type: 'reset' };
+
+/** Carries what one end of a connection says through a gate to the other end. */
+export class Passage {
+  readonly #from: Socket;
+  readonly #to: Socket;
+  readonly #gate: Gate;
+  readonly #waiting: { readonly news: News; readonly dueAt: number }[] = [];
+  readonly #forget: () => void;
+  #waitingBytes = 0;
+  #lastDueAt = 0;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(ends: { readonly from: Socket; readonly to: Socket; readonly gate: Gate }) {
+    this.#from = ends.from;
+    this.#to = ends.to;
+    this.#gate = ends.gate;
+    this.#forget = this.#gate.onChange(() => this.#deliver());
+    this.#from.on('data', (bytes: Buffer) => this.#take({ type: 'bytes', bytes }));
+    this.#from.on('end', () => this.#take({ type: 'end' }));
+    this.#from.on('error', () => {}); // `close` follows.
+    this.#from.on('close', (hadError) => this.#take({ type: hadError ? 'reset' : 'end' }));
+    this.#to.on('drain', () => this.#deliver());
+    this.#to.on('close', () => this.#end());
+  }
+
+  #take(news: News): void {
+    // A line keeps the order.
+    this.#lastDueAt = Math.max(this.#lastDueAt, performance.now() + this.#gate.delayMs());
+    this.#waiting.push({ news, dueAt: this.#lastDueAt });
+    if (news.type === 'bytes') this.#waitingBytes += news.bytes.length;
+    if (this.#waitingBytes > WAITING_BYTES_MAX) this.#from.pause();
+    this.#deliver();
+  }
+
+  #deliver(): void {
+    clearTimeout(this.#timer);
+    const now = performance.now();
+    for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
+      if (!this.#gate.isOpen || this.#to.destroyed || this.#to.writableNeedDrain) return;
+      if (next.dueAt > now) {
+        this.#timer = setTimeout(() => this.#deliver(), next.dueAt - now);
+        return;
+      }
+      this.#waiting.shift();
+      this.#hand(next.news);
+    }
+    if (this.#from.isPaused()) this.#from.resume();
+  }
+
+  #hand(news: News): void {
+    if (news.type === 'reset') this.#to.resetAndDestroy();
+    else if (news.type === 'end') this.#to.end();
+    else {
+      this.#waitingBytes -= news.bytes.length;
+      this.#to.write(news.bytes);
+    }
+  }
+
+  #end(): void {
+    clearTimeout(this.#timer);
+    this.#forget();
+    this.#waiting.length = 0;
+  }
+}

@@ -1,0 +1,23 @@
+// Loaded into a node by `--import`: connections to the addresses of its peers go to the ports of
+// this node's own lines instead. Everything else is left alone. CHAOS_REDIRECTS is JSON:
+// {"host:port": port}.
+
+import { Socket } from 'node:net';
+import { isObject } from '../../../src/kernel/json-reader.ts';
+
+const ports = new Map<string, number>();
+const given: unknown = JSON.parse(process.env['CHAOS_REDIRECTS'] ?? '{}');
+if (isObject(given)) {
+  for (const [address, port] of Object.entries(given)) ports.set(address, Number(port));
+}
+
+const connect = Socket.prototype.connect;
+Socket.prototype.connect = function redirected(this: Socket, ...args: unknown[]): Socket {
+  // `net.connect` hands on its arguments as one array, of which the first is the options.
+  const first = Array.isArray(args[0]) ? args[0][0] : args[0];
+  if (isObject(first)) {
+    const port = ports.get(`${String(first['host'])}:${String(first['port'])}`);
+    if (port !== undefined) Object.assign(first, { port });
+  }
+  return Reflect.apply(connect, this, args);
+};

@@ -1,0 +1,57 @@
+// Batches of writes as clients of a run make them, and what their answers say about single keys.
+
+import { utf8 } from '../../../src/kernel/bytes.ts';
+import type { MatrixError } from '../../../src/kernel/errors.ts';
+import type { BatchResult, KeyWrite } from '../../../src/kernel/kv-types.ts';
+import { between, type Random } from '../../../src/kernel/random.ts';
+import type { Action, Ending } from '../../../src/verify/history.ts';
+import { drawBatchedWrite } from '../../../src/verify/random-actions.ts';
+import type { Endings } from './scan-endings.ts';
+
+export interface BatchedCall {
+  readonly key: string;
+  readonly action: Action;
+  readonly write: KeyWrite;
+}
+
+interface BatchDraw {
+  /** Of the batch in the history. */
+  readonly number: number;
+  /** What each put writes. */
+  readonly value: string;
+  readonly versionOf: (key: string) => number | undefined;
+}
+
+const KEYS_MAX = 4;
+
+/** Neighbours, as these often lie in one shard. */
+export function drawBatch(
+  random: Random,
+  all: readonly string[],
+  { number, value, versionOf }: BatchDraw,
+): readonly BatchedCall[] {
+  const first = random.below(all.length);
+  const keys = all.slice(first, first + between(random, 2, KEYS_MAX));
+  return keys.map((key) => {
+    const action = drawBatchedWrite(random, { value, version: versionOf(key) });
+    const { precondition } = action;
+    const fields = { key: utf8(key), ...(precondition === undefined ? {} : { precondition }) };
+    const write: KeyWrite =
+      action.type === 'put'
+        ? { type: 'put', value: utf8(action.value), ...fields }
+        : { type: 'delete', ...fields };
+    return { key, action: { ...action, batch: number }, write };
+  });
+}
+
+export function endingsOfBatch({ applied, results }: BatchResult): Endings {
+  const each = results.map(({ existed, version }): Ending => {
+    return { type: 'ok', result: { type: 'written', applied, existed, version } };
+  });
+  return { type: 'ok', each };
+}
+
+/** A split has parted the keys: the store has done all that it owes. */
+export function isApart({ code }: MatrixError): boolean {
+  return code === 'INVALID_ARGUMENT';
+}

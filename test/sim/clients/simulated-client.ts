@@ -1,0 +1,254 @@
+// One client of a run: draws calls, makes them, and remembers versions for compare-and-set.
+// Everything that it asked and heard goes into the history. Values are unique, so that a read says
+// which write it saw.
+
+import { must } from '../../../src/kernel/assert.ts';
+import { compareBytes, utf8, view } from '../../../src/kernel/bytes.ts';
+import type { Clock } from '../../../src/kernel/clock.ts';
+import type { MatrixError } from '../../../src/kernel/errors.ts';
+import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import type { CallContext, KvService } from '../../../src/node/routing/services.ts';
+import type { Action, Ending, History, Result } from '../../../src/verify/history.ts';
+import { drawAction } from '../../../src/verify/random-actions.ts';
+import { violated } from '../invariants/violation.ts';
+import type { Endpoint } from '../world/targets.ts';
+import { drawBatch, endingsOfBatch, isApart } from './batch-calls.ts';
+import { boundsOfCount } from './count-bounds.ts';
+import type { Load } from './load.ts';
+import { isRefusal } from './rejections.ts';
+import { drawScan, type Endings, endingsOfScan } from './scan-endings.ts';
+
+export interface ClientOptions {
+  readonly clock: Clock;
+  readonly history: History;
+  readonly keys: number;
+  /** Of 100 calls, how many look at many keys at once. */
+  readonly scanPercent: number;
+  readonly load: Load;
+  readonly deadlineMsMin: number;
+  readonly deadlineMsMax: number;
+}
+
+export interface Call {
+  readonly endpoint: Endpoint;
+  readonly process: number;
+  /** What a put writes. */
+  readonly value: string;
+  /** The last call is made again. */
+  readonly isAgain: boolean;
+}
+
+interface Access {
+  readonly key: string;
+  readonly action: Action;
+}
+
+type Kind = 'access' | 'scan' | 'count' | 'batch';
+
+/** So much later than the deadline, a client gives up by itself, as on a broken connection. */
+const PATIENCE_MS = 500;
+const LARGE_BYTES_MIN = 1_024;
+const LARGE_BYTES_MAX = 8_192;
+
+export class SimulatedClient {
+  readonly #random: Random;
+  readonly #options: ClientOptions;
+  readonly #versions = new Map<string, number>();
+  #kind: Kind = 'access';
+  #last: Access | undefined;
+
+  constructor(random: Random, options: ClientOptions) {
+    this.#random = random;
+    this.#options = options;
+  }
+
+  /** Makes one call, another one or the last one again, and tells how it ended. */
+  async call(call: Call): Promise<Ending['type']> {
+    if (!call.isAgain) this.#kind = this.#drawKind();
+    switch (this.#kind) {
+      case 'access':
+        return await this.#access(call);
+      case 'scan':
+        return await this.#scan(call);
+      case 'count':
+        return await this.#count(call);
+      case 'batch':
+        return await this.#batch(call);
+    }
+  }
+
+  #drawKind(): Kind {
+    const { scanPercent, load } = this.#options;
+    if (chance(this.#random, scanPercent, 100)) {
+      return chance(this.#random, 1, 4) ? 'count' : 'scan';
+    }
+    // Without batches a seed draws what it has always drawn.
+    const isBatch = load.batchPercent > 0 && chance(this.#random, load.batchPercent, 100);
+    return isBatch ? 'batch' : 'access';
+  }
+
+  async #access({ endpoint, process, value, isAgain }: Call): Promise<Ending['type']> {
+    const { history } = this.#options;
+    const { key, action } = this.#drawAccess(this.#sized(value), isAgain);
+    const id = history.begin({ process, key, action });
+    const { kv } = endpoint;
+    const ending = await this.#perform(endpoint, async (context): Promise<Ending> => {
+      return { type: 'ok', result: await perform({ kv, key, action, context }) };
+    });
+    history.end(id, ending);
+    if (ending.type === 'ok') this.#remember(key, ending.result);
+    return ending.type;
+  }
+
+  /** A write that is made again writes another value: a read must say which of the two it saw. */
+  #drawAccess(value: string, isAgain: boolean): Access {
+    const { action: last, key: lastKey } = this.#last ?? {};
+    if (isAgain && last !== undefined && lastKey !== undefined) {
+      const action = last.type === 'put' ? { ...last, value } : last;
+      return { key: lastKey, action };
+    }
+    const key = keyNamed(this.#random.below(this.#options.keys));
+    const version = this.#versions.get(key);
+    this.#last = { key, action: drawAction(this.#random, { value, version }) };
+    return this.#last;
+  }
+
+  #sized(value: string): string {
+    if (!chance(this.#random, this.#options.load.largePercent, 100)) return value;
+    return value.padEnd(between(this.#random, LARGE_BYTES_MIN, LARGE_BYTES_MAX), '.');
+  }
+
+  /** Each key that the answer speaks of was read at some moment of the scan, each on its own. */
+  async #scan({ endpoint, process }: Call): Promise<Ending['type']> {
+    const { keys, request } = drawScan(this.#random, this.#allKeys());
+    const action: Action = { type: 'get' };
+    const calls = keys.map((key) => ({ process, key, action }));
+    const ending = await this.#together(calls, endpoint, async (context) =>
+      endingsOfScan({ keys, request, answer: await endpoint.kv.scan(request, context) }),
+    );
+    return ending.type;
+  }
+
+  /** No single key can tell whether a number is right, so that it is judged at once. */
+  async #count({ endpoint }: Call): Promise<Ending['type']> {
+    const { history } = this.#options;
+    const { keys, request } = drawScan(this.#random, this.#allKeys());
+    const { position: start } = history.mark();
+    const answer = await this.#perform(endpoint, (context) => endpoint.kv.count(request, context));
+    if ('type' in answer) return answer.type;
+    const { count, next } = answer;
+    const covered = keys.filter((key) => next === undefined || compareBytes(utf8(key), next) < 0);
+    const { min, max } = boundsOfCount(history.operations(), { keys: covered, start });
+    if (count >= min && count <= max) return 'ok';
+    const range = `${covered[0] ?? ''} to ${covered.at(-1) ?? ''}`;
+    return violated(`A node counts ${count} keys from ${range}, where ${min} to ${max} are`);
+  }
+
+  /** Several writes at once; which of them are one batch the history says. */
+  async #batch({ endpoint, process, value }: Call): Promise<Ending['type']> {
+    const batch = drawBatch(this.#random, this.#allKeys(), {
+      number: this.#options.history.operations().length,
+      value: this.#sized(value),
+      versionOf: (key) => this.#versions.get(key),
+    });
+    const calls = batch.map(({ key, action }) => ({ process, key, action }));
+    let isParted = false;
+    const ending = await this.#together(calls, endpoint, async (context) => {
+      try {
+        const writes = batch.map(({ write }) => write);
+        return endingsOfBatch(await endpoint.kv.batch(writes, context));
+      } catch (error) {
+        isParted = isRefusal(error) && isApart(error);
+        throw error;
+      }
+    });
+    calls.forEach(({ key }, position) => {
+      const one = 'each' in ending ? ending.each[position] : undefined;
+      if (one?.type === 'ok') this.#remember(key, one.result);
+    });
+    return isParted ? 'ok' : ending.type;
+  }
+
+  /**
+   * One call that is about several keys: each has its own place in the history, and its own ending.
+   */
+  async #together(
+    calls: readonly (Access & { readonly process: number })[],
+    endpoint: Endpoint,
+    work: (context: CallContext) => Promise<Endings>,
+  ): Promise<Ending | Endings> {
+    const { history } = this.#options;
+    const ids = calls.map((call) => history.begin(call));
+    const ending = await this.#perform<Ending | Endings>(endpoint, work);
+    ids.forEach((id, position) => {
+      const one = must('each' in ending ? ending.each[position] : ending, 'Each key has an ending');
+      history.end(id, one);
+    });
+    return ending;
+  }
+
+  #allKeys(): readonly string[] {
+    return Array.from({ length: this.#options.keys }, (_, position) => keyNamed(position));
+  }
+
+  /** The answer, or "unknown" when the node stays silent, for instance because it died. */
+  #perform<Answer>(
+    endpoint: Endpoint,
+    work: (context: CallContext) => Promise<Answer>,
+  ): Promise<Answer | Ending> {
+    const { clock, deadlineMsMin, deadlineMsMax } = this.#options;
+    const timeoutMs = between(this.#random, deadlineMsMin, deadlineMsMax);
+    const context = { deadline: endpoint.clock.now() + timeoutMs };
+    return new Promise((resolve, reject) => {
+      const giveUp = (): void => resolve({ type: 'unknown' });
+      const timer = clock.after(timeoutMs + PATIENCE_MS, giveUp);
+      work(context).then(
+        (answer) => {
+          timer.cancel();
+          resolve(answer);
+        },
+        (error: unknown) => {
+          timer.cancel();
+          if (isRefusal(error)) resolve(endingOf(error));
+          else reject(error);
+        },
+      );
+    });
+  }
+
+  #remember(key: string, result: Result): void {
+    if (result.type === 'absent') this.#versions.delete(key);
+    else if (result.version > 0) this.#versions.set(key, result.version);
+  }
+}
+
+/** In the order of their numbers. */
+function keyNamed(position: number): string {
+  return `key-${String(position).padStart(2, '0')}`;
+}
+
+function endingOf(error: MatrixError): Ending {
+  return error.outcome === 'not-applied' ? { type: 'fail' } : { type: 'unknown' };
+}
+
+async function perform(call: {
+  readonly kv: KvService;
+  readonly key: string;
+  readonly action: Action;
+  readonly context: CallContext;
+}): Promise<Result> {
+  const { kv, action, context } = call;
+  const key = utf8(call.key);
+  if (action.type === 'get') {
+    const answer = await kv.get(key, context);
+    if (!answer.found) return { type: 'absent' };
+    return { type: 'found', value: view(answer.value).toString(), version: answer.version };
+  }
+  const condition = action.precondition === undefined ? {} : { precondition: action.precondition };
+  const answer =
+    action.type === 'put'
+      ? await kv.put({ key, value: utf8(action.value), ...condition }, context)
+      : await kv.delete({ key, ...condition }, context);
+  const { applied, existed, version } = answer;
+  return { type: 'written', applied, existed, version };
+}

@@ -1,0 +1,131 @@
+// The clients of a run: each calls one node after the other, at its own pace, and counts how the
+// nodes serve. What it calls is the matter of simulated-client.ts.
+
+import { must } from '../../../src/kernel/assert.ts';
+import { sleep } from '../../../src/kernel/clock.ts';
+import { between, chance, fork, type Random } from '../../../src/kernel/random.ts';
+import type { Target } from '../world/targets.ts';
+import { type ClientOptions, SimulatedClient } from './simulated-client.ts';
+
+export interface WorkloadOptions extends ClientOptions {
+  readonly random: Random;
+  readonly targets: readonly Target[];
+  readonly clients: number;
+  /** Longest pause of a client between two calls. */
+  readonly pauseMsMax: number;
+  /** Told of everything that a service may not throw: a bug. */
+  readonly onBug: (error: unknown) => void;
+  /** Told of each ending, for the trace. */
+  readonly onEnding?: (line: string) => void;
+}
+
+/** How a client goes on after a call. */
+interface Pace {
+  /** So many calls without a pause. */
+  readonly atOnce: number;
+  /** The last call is made again, at any node but this. */
+  readonly again?: string;
+}
+
+const CALM: Pace = { atOnce: 0 };
+const BURST_CALLS = 25;
+
+export class Workload {
+  readonly #options: WorkloadOptions;
+  readonly #streaks = new Map<string, number>();
+  #processes = 0;
+  #values = 0;
+  #isStopped = false;
+  #clientsRunning = 0;
+
+  constructor(options: WorkloadOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    for (let client = 0; client < this.#options.clients; client += 1) {
+      this.#clientsRunning += 1;
+      this.#runClient(fork(this.#options.random))
+        .catch((error: unknown) => this.#options.onBug(error))
+        .finally(() => {
+          this.#clientsRunning -= 1;
+        });
+    }
+  }
+
+  /** Each client ends after the call that it is in. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  isDone(): boolean {
+    return this.#isStopped && this.#clientsRunning === 0;
+  }
+
+  /** Starts to count anew: see `streak`. */
+  resetStreaks(): void {
+    this.#streaks.clear();
+  }
+
+  /** How many calls in a row have succeeded at the node where the fewest did. */
+  streak(): number {
+    const present = this.#options.targets.filter((target) => !target.isLost());
+    return Math.min(...present.map(({ name }) => this.#streaks.get(name) ?? 0));
+  }
+
+  async #runClient(random: Random): Promise<void> {
+    const client = new SimulatedClient(random, this.#options);
+    const { clock, pauseMsMax, targets, onEnding } = this.#options;
+    let process = this.#takeProcess();
+    let pace = CALM;
+    while (!this.#isStopped) {
+      if (pace.atOnce === 0) {
+        await sleep(clock, this.#restLeftMs() + between(random, 0, pauseMsMax));
+      }
+      const others = targets.filter(({ name }) => name !== pace.again);
+      const from = others.length === 0 ? targets : others;
+      const target = must(from[random.below(from.length)], 'The index is in range');
+      const endpoint = target.endpoint();
+      if (endpoint === undefined) {
+        this.#streaks.set(target.name, 0);
+        pace = CALM;
+        continue;
+      }
+      this.#values += 1;
+      const isAgain = pace.again !== undefined;
+      const ending = await client.call({ endpoint, process, value: `v${this.#values}`, isAgain });
+      const streak = ending === 'ok' ? (this.#streaks.get(target.name) ?? 0) + 1 : 0;
+      this.#streaks.set(target.name, streak);
+      onEnding?.(`process ${process} at ${target.name}: ${ending}`);
+      if (ending === 'unknown') process = this.#takeProcess();
+      pace = this.#drawPace(random, { pace, target, isGood: ending === 'ok' });
+    }
+  }
+
+  #restLeftMs(): number {
+    const { clock, load } = this.#options;
+    if (load.restMs === 0) return 0;
+    const sinceRest = (clock.now() % (2 * load.restMs)) - load.restMs;
+    return sinceRest < 0 ? 0 : load.restMs - sinceRest;
+  }
+
+  #drawPace(
+    random: Random,
+    last: { readonly pace: Pace; readonly target: Target; readonly isGood: boolean },
+  ): Pace {
+    const { burstPercent, retryPercent } = this.#options.load;
+    const left = Math.max(0, last.pace.atOnce - 1);
+    // Not more than once: a node that has just started refuses at once, and no time would pass.
+    const isFirst = last.pace.again === undefined;
+    if (!last.isGood && isFirst && chance(random, retryPercent, 100)) {
+      return { atOnce: Math.max(1, left), again: last.target.name };
+    }
+    if (left > 0 && last.isGood) return { atOnce: left };
+    return chance(random, burstPercent, 100) ? { atOnce: BURST_CALLS } : CALM;
+  }
+
+  #takeProcess(): number {
+    this.#processes += 1;
+    return this.#processes;
+  }
+}

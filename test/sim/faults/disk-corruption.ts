@@ -1,0 +1,77 @@
+// What is damaged on a disk, noticed or not, judged by what lies there, and whom it belongs to.
+
+import { type KeyRange, rangeContains } from '../../../src/kernel/bytes.ts';
+import { DamageError } from '../../../src/kernel/corruption.ts';
+import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
+import { decodeMeta } from '../../../src/node/shard/shard-records.ts';
+import { openRecord } from '../../../src/node/storage/checksum.ts';
+import type { Engine } from '../../../src/node/storage/engine.ts';
+import {
+  identKey,
+  isDataKey,
+  metasRange,
+  quarantineKey,
+  quarantinesRange,
+  userKeyOf,
+} from '../../../src/node/storage/keys.ts';
+import { readAll } from '../invariants/disk-leftovers.ts';
+import { shardIdIn } from '../invariants/stored-key.ts';
+import { kindOfRecord } from './record-kinds.ts';
+
+/** Whom a damaged record belongs to: a shard, or the store as a whole. */
+export type Owner = ShardId | 'store';
+
+const EVERYTHING: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) };
+
+/** What is damaged on a disk, noticed or not, and one reason for each. */
+async function findDamage(disk: Engine): Promise<ReadonlyMap<Owner, string>> {
+  const ownerOf = await ownersOn(disk);
+  const damage = new Map<Owner, string>();
+  for (const { key } of await readAll(disk, quarantinesRange())) {
+    damage.set(ownerOf(key), 'its replica is out of service');
+  }
+  for (const { key, value } of await readAll(disk, EVERYTHING)) {
+    if (!isSound(key, value))
+      damage.set(ownerOf(key), `a record (${kindOfRecord(key)}) is damaged`);
+  }
+  return damage;
+}
+
+export type Damages = ReadonlyMap<string, ReadonlyMap<Owner, string>>;
+
+/** By machine. */
+export async function findAllDamage(disks: ReadonlyMap<string, Engine>): Promise<Damages> {
+  const damages = new Map<string, ReadonlyMap<Owner, string>>();
+  for (const [name, disk] of disks) damages.set(name, await findDamage(disk));
+  return damages;
+}
+
+/** What is left of a corrupt member of Prophet stays until somebody replaces it. */
+export function isMemberOut(disk: Engine): boolean {
+  return disk.get(quarantineKey(PROPHET_SHARD)) !== undefined;
+}
+
+function isSound(key: Uint8Array, value: Uint8Array): boolean {
+  try {
+    openRecord(key, value);
+    return true;
+  } catch (error) {
+    if (!(error instanceof DamageError)) throw error;
+    return false;
+  }
+}
+
+/** To whom each record of this disk belongs. */
+export async function ownersOn(disk: Engine): Promise<(key: Uint8Array) => Owner> {
+  const metas = (await readAll(disk, metasRange()))
+    .filter(({ key, value }) => isSound(key, value))
+    .map(({ key, value }) => decodeMeta(key, value))
+    .filter(({ state, meta }) => state !== 'tombstone' && meta.id !== PROPHET_SHARD);
+  const [ofNode] = identKey();
+  return (key) => {
+    if (key[0] === ofNode) return 'store';
+    if (!isDataKey(key)) return shardIdIn(key) ?? PROPHET_SHARD;
+    const userKey = userKeyOf(key);
+    return metas.find(({ meta }) => rangeContains(meta, userKey))?.meta.id ?? 'store';
+  };
+}

@@ -1,0 +1,244 @@
+// Draws what goes wrong in a run before it begins. Each seed draws which kinds of faults it has,
+// how often each, and whether they are aimed at roles (swarm testing): a run with few kinds goes
+// deeper than one with all of them at once, and a fault that hits a leader in the middle of its
+// work finds more than one that hits anybody at any time.
+
+import { must } from '../../../src/kernel/assert.ts';
+import { between, chance, type Random } from '../../../src/kernel/random.ts';
+import type { Lossiness } from '../world/lossy-transport.ts';
+import type { DiskSpeed } from '../world/simulated-disk.ts';
+import type { NetworkQuality } from '../world/simulated-network.ts';
+import {
+  type Aim,
+  describeFault,
+  type Fault,
+  type FaultKind,
+  type PlannedFault,
+} from './faults.ts';
+
+/** Everything about a run that is drawn before it begins. */
+export interface RunPlan {
+  readonly faults: readonly PlannedFault[];
+  readonly disk: DiskSpeed;
+  readonly network: NetworkQuality;
+  readonly lossiness: Lossiness;
+  /** Parts per million by node, in the order of the nodes. */
+  readonly driftsPpm: readonly number[];
+  /** A process that starts has a wall clock that is wrong by up to so much, either way. */
+  readonly wallErrorMsMax: number;
+}
+
+/** What a run has once everything is healed. */
+export const CALM_NETWORK: NetworkQuality = {
+  latencyMicrosMin: 1_000,
+  latencyMicrosMax: 2_000,
+  slowPerMille: 0,
+  breaksPer10000: 0,
+};
+
+export const NOTHING_LOST: Lossiness = {
+  lostPerMille: 0,
+  repeatedPerMille: 0,
+  delayedPerMille: 0,
+  delayMsMax: 0,
+};
+
+/**
+ * How long a fault lasts: up to several election time-outs, or longer than a store may be silent.
+ */
+const FAULT_MS_MIN = 50;
+const FAULT_MS_MAX = 6_000;
+const LONG_FAULT_MS_MAX = 25_000;
+/** Of so many faults one is long. */
+const FAULTS_PER_LONG = 12;
+/** Faults begin at least so much later than those before, on average four times as much. */
+const FAULT_GAP_MS_MIN = 100;
+const FAULT_GAP_MS_MAX = 4_000;
+const DRIFT_PPM_MAX = 5_000;
+const WALL_ERROR_MS_MAX = 3_600_000;
+const SLOW_FACTOR_MIN = 10;
+const SLOW_FACTOR_MAX = 100;
+/** Just below and just above what a node may care about, and no space at all. */
+const FILLS = [79, 85, 92, 98, 100];
+/** Of how many kinds that are possible a run has one, on average. */
+const KINDS_PER_DRAWN = [2, 4, 8];
+const WEIGHT_MAX = 4;
+const AIMED_PERCENTS = [0, 50, 90];
+
+const ROLES: readonly Exclude<Aim, string>[] = [
+  { role: 'prophet-leader' },
+  { role: 'shard-leader' },
+  { role: 'busiest-leader' },
+  { next: 'reader' },
+  { next: 'snapshot-sender' },
+  { next: 'snapshot-receiver' },
+  { next: 'splitter' },
+];
+
+interface Draw {
+  readonly random: Random;
+  readonly nodes: readonly string[];
+  /** Somebody. */
+  node(): Aim;
+  /** How long the fault lasts. */
+  ms(): number;
+}
+
+const KINDS: Readonly<Record<FaultKind, (draw: Draw) => Fault>> = {
+  crash: ({ node, ms }) => ({ type: 'crash', node: node(), downMs: ms() }),
+  'crash-in-write': ({ node, ms }) => ({ type: 'crash-in-write', node: node(), downMs: ms() }),
+  blackout: ({ ms }) => ({ type: 'blackout', downMs: ms() }),
+  'prophet-blackout': ({ ms }) => ({ type: 'prophet-blackout', downMs: ms() }),
+  stop: ({ node, ms }) => ({ type: 'stop', node: node(), downMs: ms() }),
+  upgrade: ({ ms }) => ({ type: 'upgrade', downMs: ms() }),
+  pause: ({ node, ms }) => ({ type: 'pause', node: node(), forMs: ms() }),
+  'set-clock': ({ random, node }) => {
+    const byMs = between(random, -WALL_ERROR_MS_MAX, WALL_ERROR_MS_MAX);
+    return { type: 'set-clock', node: node(), byMs };
+  },
+  lose: ({ node }) => ({ type: 'lose', node: node() }),
+  wipe: ({ random, node, ms }) => {
+    const wipe = { type: 'wipe', node: node(), downMs: ms() } as const;
+    return chance(random, 1, 2) ? wipe : { ...wipe, returnsMs: ms() };
+  },
+  'put-back': ({ node }) => ({ type: 'put-back', node: node() }),
+  'stall-disk': ({ node, ms }) => ({ type: 'stall-disk', node: node(), forMs: ms() }),
+  'slow-disk': ({ random, node, ms }) => {
+    const factor = between(random, SLOW_FACTOR_MIN, SLOW_FACTOR_MAX);
+    return { type: 'slow-disk', node: node(), factor, forMs: ms() };
+  },
+  'fill-disk': ({ random, node, ms }) => {
+    return { type: 'fill-disk', node: node(), percent: pick(random, FILLS), forMs: ms() };
+  },
+  'fail-write': ({ node }) => ({ type: 'fail-write', node: node() }),
+  'fail-reads': ({ node, ms }) => ({ type: 'fail-reads', node: node(), forMs: ms() }),
+  partition: ({ random, nodes, ms }) => {
+    const side = nodes.filter(() => chance(random, 1, 2));
+    return { type: 'partition', nodes: side, forMs: ms() };
+  },
+  isolate: ({ node, ms }) => ({ type: 'isolate', node: node(), forMs: ms() }),
+  mute: ({ node, ms }) => ({ type: 'mute', node: node(), forMs: ms() }),
+  deafen: ({ node, ms }) => ({ type: 'deafen', node: node(), forMs: ms() }),
+  'one-way': ({ random, nodes, ms }) => {
+    return { type: 'one-way', ...drawPath(random, nodes), forMs: ms() };
+  },
+  clog: ({ random, nodes, ms }) => {
+    return { type: 'clog', ...drawPath(random, nodes), forMs: ms() };
+  },
+  disconnect: ({ node }) => ({ type: 'disconnect', node: node() }),
+  'flip-bit': ({ node }) => ({ type: 'flip-bit', node: node() }),
+};
+
+/** What needs a second machine. */
+const OF_SEVERAL: ReadonlySet<FaultKind> = new Set<FaultKind>([
+  ...(['prophet-blackout', 'lose', 'wipe', 'partition', 'isolate', 'mute'] as const),
+  ...(['deafen', 'one-way', 'clog', 'disconnect', 'upgrade', 'flip-bit', 'put-back'] as const),
+]);
+const OF_DISKS_LOST: ReadonlySet<FaultKind> = new Set<FaultKind>(['lose', 'wipe']);
+
+export interface PlanOptions {
+  readonly random: Random;
+  readonly nodes: readonly string[];
+  /** Faults begin in this span of simulated time. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** Whether disks may be lost for good. */
+  readonly mayLose: boolean;
+  /** Whether records may be damaged. */
+  readonly mayDamage: boolean;
+}
+
+export function drawPlan(options: PlanOptions): RunPlan {
+  const { random, nodes } = options;
+  return {
+    faults: drawFaults(options),
+    disk: {
+      writeMicrosMin: 100,
+      writeMicrosMax: between(random, 1_000, 10_000),
+      slowPerMille: drawRate(random, 10),
+    },
+    network: {
+      latencyMicrosMin: 200,
+      latencyMicrosMax: between(random, 1_000, 40_000),
+      slowPerMille: drawRate(random, 50),
+      breaksPer10000: drawRate(random, 30),
+    },
+    lossiness: {
+      lostPerMille: drawRate(random, 150),
+      repeatedPerMille: drawRate(random, 100),
+      delayedPerMille: drawRate(random, 150),
+      delayMsMax: between(random, 10, 2_000),
+    },
+    driftsPpm: nodes.map(() => between(random, -DRIFT_PPM_MAX, DRIFT_PPM_MAX)),
+    wallErrorMsMax: drawRate(random, WALL_ERROR_MS_MAX),
+  };
+}
+
+export function describePlan(plan: RunPlan): string {
+  const { faults, ...rates } = plan;
+  const lines = faults.map(({ atMs, fault }) => `  ${atMs} ms: ${describeFault(fault)}`);
+  return [JSON.stringify(rates), ...lines].join('\n');
+}
+
+function drawFaults({ random, nodes, fromMs, untilMs, ...may }: PlanOptions): PlannedFault[] {
+  const isAlone = nodes.length === 1;
+  const kinds = drawKinds(random, { isAlone, ...may });
+  if (kinds.length === 0) return [];
+  // One that is alone says nothing by which it could be told what it does.
+  const aimedPercent = isAlone ? 0 : pick(random, AIMED_PERCENTS);
+  const draw: Draw = {
+    random,
+    nodes,
+    node: () => (chance(random, aimedPercent, 100) ? pick(random, ROLES) : pick(random, nodes)),
+    ms: () => {
+      const isLong = chance(random, 1, FAULTS_PER_LONG);
+      return between(random, FAULT_MS_MIN, isLong ? LONG_FAULT_MS_MAX : FAULT_MS_MAX);
+    },
+  };
+  const gapMsMax = between(random, FAULT_GAP_MS_MIN, FAULT_GAP_MS_MAX);
+  const drawGap = (): number => between(random, FAULT_GAP_MS_MIN, FAULT_GAP_MS_MIN + gapMsMax);
+  const faults: PlannedFault[] = [];
+  for (let atMs = fromMs + drawGap(); atMs < untilMs; atMs += drawGap()) {
+    faults.push({ atMs, fault: KINDS[pick(random, kinds)](draw) });
+  }
+  return faults;
+}
+
+/** The kinds of a run, each as often as it weighs. */
+function drawKinds(
+  random: Random,
+  {
+    isAlone,
+    mayLose,
+    mayDamage,
+  }: Pick<PlanOptions, 'mayLose' | 'mayDamage'> & { isAlone: boolean },
+): readonly FaultKind[] {
+  const share = pick(random, KINDS_PER_DRAWN);
+  // The keys of the table are what its type says.
+  const kinds = Object.keys(KINDS) as FaultKind[];
+  return kinds
+    .filter((kind) => !(isAlone && OF_SEVERAL.has(kind)))
+    .filter((kind) => mayLose || !OF_DISKS_LOST.has(kind))
+    .filter((kind) => mayDamage || kind !== 'flip-bit')
+    .filter(() => chance(random, 1, share))
+    .flatMap((kind) => Array.from({ length: between(random, 1, WEIGHT_MAX) }, () => kind));
+}
+
+/** From one to another. */
+function drawPath(
+  random: Random,
+  nodes: readonly string[],
+): { readonly from: string; readonly to: string } {
+  const at = random.below(nodes.length);
+  const otherAt = (at + between(random, 1, Math.max(1, nodes.length - 1))) % nodes.length;
+  return { from: must(nodes[at], 'In range'), to: must(nodes[otherAt], 'In range') };
+}
+
+/** Zero in half of all runs. */
+function drawRate(random: Random, max: number): number {
+  return chance(random, 1, 2) ? 0 : between(random, 1, max);
+}
+
+function pick<Thing>(random: Random, things: readonly Thing[]): Thing {
+  return must(things[random.below(things.length)], 'The index is in range');
+}

@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { putHardState, putMeta } from '../../../src/node/shard/shard-records.ts';
+import {
+  garbageKey,
+  hardStateKey,
+  quarantineKey,
+  stagingKey,
+} from '../../../src/node/storage/keys.ts';
+import { OverlayBatch } from '../../../src/node/storage/overlay-batch.ts';
+import { MemoryEngine } from '../../../src/node/storage/testing/memory-engine.ts';
+import { shardMeta } from '../../store/hand-made.ts';
+import { findLeftover } from './disk-leftovers.ts';
+
+const HARD_STATE = { term: 5, vote: 0, commit: 5 };
+
+/** A disk with a replica of shard 1 and the tombstone of one of shard 2. */
+async function disk(): Promise<MemoryEngine> {
+  const engine = new MemoryEngine();
+  const batch = new OverlayBatch(engine);
+  const replica = { replicaId: 10, minReplicaId: 10 };
+  putMeta(batch, { ...replica, state: 'normal', meta: shardMeta(1, ['10@1']) });
+  putHardState(batch, 1, HARD_STATE);
+  putMeta(batch, { ...replica, state: 'tombstone', meta: shardMeta(2, ['10@1']) });
+  await engine.write(batch.operations());
+  return engine;
+}
+
+test('a replica, a tombstone, and the vote of one that never had a state belong there', async () => {
+  const engine = await disk();
+  await engine.write([{ type: 'put', key: hardStateKey(3), value: Uint8Array.of(1) }]);
+  assert.equal(await findLeftover(engine), undefined);
+});
+
+test('whatever else is left is found', async () => {
+  const value = Uint8Array.of(1);
+  for (const key of [hardStateKey(2), garbageKey(2), stagingKey(3, 0), quarantineKey(1)]) {
+    const engine = await disk();
+    await engine.write([{ type: 'put', key, value }]);
+    assert.match((await findLeftover(engine)) ?? '', /left|destroyed/);
+  }
+});

@@ -1,0 +1,68 @@
+// What lies on a disk and belongs to no replica that is there: a removal, a snapshot or a
+// replacement that was not finished. Of a removed replica only its tombstone stays, in both its
+// copies; of one that had voted and was removed before it had any state, only its vote.
+
+import type { KeyRange } from '../../../src/kernel/bytes.ts';
+import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
+import { decodeMeta } from '../../../src/node/shard/shard-records.ts';
+import type { Engine, EngineEntry } from '../../../src/node/storage/engine.ts';
+import {
+  garbageRange,
+  metasRange,
+  quarantineKey,
+  quarantinesRange,
+  shardIdOfMetaKey,
+  stagingsRange,
+} from '../../../src/node/storage/keys.ts';
+import { kindOfRecord } from '../faults/record-kinds.ts';
+import { shardIdIn } from './stored-key.ts';
+
+/** Far more than a run writes. */
+const ENTRIES_MAX = 1_000_000;
+/** The records of all shards but their metas. */
+const SHARD_RECORDS: KeyRange = { start: Uint8Array.of(0x02), end: Uint8Array.of(0x03) };
+
+export function readAll(disk: Engine, range: KeyRange): Promise<readonly EngineEntry[]> {
+  return read(disk, range, false);
+}
+
+/** The values are left empty. */
+export function readKeys(disk: Engine, range: KeyRange): Promise<readonly EngineEntry[]> {
+  return read(disk, range, true);
+}
+
+async function read(
+  disk: Engine,
+  range: KeyRange,
+  keysOnly: boolean,
+): Promise<readonly EngineEntry[]> {
+  const limits = { limit: ENTRIES_MAX, bytesMax: Number.MAX_SAFE_INTEGER };
+  return (await disk.scan({ ...range, ...limits, keysOnly })).entries;
+}
+
+/** The first of them in words; undefined when there is none. */
+export async function findLeftover(disk: Engine): Promise<string | undefined> {
+  if ((await readAll(disk, garbageRange())).length > 0) return 'a replica is still being destroyed';
+  if ((await readAll(disk, stagingsRange())).length > 0) return 'a part of a snapshot is left';
+  // What is left of a corrupt member of Prophet stays until somebody replaces it.
+  const isMemberOut = disk.get(quarantineKey(PROPHET_SHARD)) !== undefined;
+  const damaged = await readAll(disk, quarantinesRange());
+  if (damaged.length > (isMemberOut ? 1 : 0)) return 'a damaged replica is left';
+  const there = new Set<ShardId>(isMemberOut ? [PROPHET_SHARD] : []);
+  for (const { key, value } of await readAll(disk, metasRange())) {
+    if (there.has(shardIdOfMetaKey(key))) continue;
+    const { state, meta } = decodeMeta(key, value);
+    if (state !== 'tombstone') there.add(meta.id);
+  }
+  const records = await readKeys(disk, SHARD_RECORDS);
+  const countOf = (shardId: ShardId): number =>
+    records.filter(({ key }) => shardIdIn(key) === shardId).length;
+  for (const { key } of records) {
+    const kind = kindOfRecord(key);
+    const shardId = shardIdIn(key);
+    if (shardId !== undefined && there.has(shardId)) continue;
+    const isOnlyVote = kind === 'hard-state' && shardId !== undefined && countOf(shardId) === 1;
+    if (!isOnlyVote && kind !== 'meta-copy') return `a record (${kind}) of no replica is left`;
+  }
+  return undefined;
+}

@@ -1,0 +1,317 @@
+// Runs that lie in wait for one class of bugs each, where whatever a seed draws would take long to
+// meet them. All that they do is legal: a node without a bug passes every one.
+
+import { between, type Random, SeededRandom } from '../../../src/kernel/random.ts';
+import { runCluster, runMemberChanges } from '../cluster-run.ts';
+import type { Fault, PlannedFault } from '../faults/faults.ts';
+import { type Scene, simulateScene } from '../scenario.ts';
+import type { SimulationReport } from '../simulation.ts';
+import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
+import { watchSafety } from './safety-watch.ts';
+import { watchSleeper } from './sleeper.ts';
+import { watchSuccessors } from './successors.ts';
+
+interface Ambush {
+  readonly scene: Omit<Scene, 'faults' | 'seed'>;
+  /** Again and again one of them; the faults of a strike come at once. */
+  readonly strikes: readonly (readonly Fault[])[];
+  /** The first strike; when left out, as soon as a cluster is there. */
+  readonly fromMs?: number;
+  /** The longest time between two of them. */
+  readonly gapMsMax: number;
+}
+
+const BUSIEST = { role: 'busiest-leader' } as const;
+const FROM_MS = 500;
+
+const AMBUSHES = {
+  /** A leader that was asleep, and that nobody has told yet that there is a newer one. */
+  'old-leaders': {
+    scene: { keys: 1, clients: 4, faultsMs: 10_000 },
+    strikes: [
+      [
+        { type: 'pause', node: BUSIEST, forMs: 2_500 },
+        { type: 'isolate', node: BUSIEST, forMs: 4_000 },
+      ],
+    ],
+    fromMs: 3_000,
+    gapMsMax: 8_000,
+  },
+  /** Answers get lost, so that calls are made again. */
+  retries: {
+    scene: { keys: 2, clients: 8, faultsMs: 5_000 },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 200,
+  },
+  /** The same for those who call through the client library, which repeats by itself. */
+  programs: {
+    scene: { keys: 2, clients: 12, pauseMsMax: 10, programs: true, called: [], faultsMs: 5_000 },
+    strikes: [
+      [{ type: 'disconnect', node: BUSIEST }],
+      [{ type: 'crash', node: BUSIEST, downMs: 200 }],
+      [{ type: 'isolate', node: BUSIEST, forMs: 3_000 }],
+    ],
+    gapMsMax: 500,
+  },
+  /** The same for calls that write several keys at once, while some of these keys part. */
+  batches: {
+    scene: { keys: 4, clients: 8, batchPercent: 60, splits: true, faultsMs: 5_000 },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 200,
+  },
+  /** Messages that come late, twice or never, while leaders change. */
+  losses: {
+    scene: {
+      keys: 2,
+      clients: 8,
+      pauseMsMax: 20,
+      faultsMs: 5_000,
+      lossiness: {
+        lostPerMille: 150,
+        repeatedPerMille: 200,
+        delayedPerMille: 200,
+        delayMsMax: 100,
+      },
+    },
+    strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
+    gapMsMax: 2_500,
+  },
+  /** Leaders that end while one of their followers is behind. */
+  laggards: {
+    scene: {
+      keys: 2,
+      clients: 4,
+      pauseMsMax: 20,
+      faultsMs: 5_000,
+      lossiness: { lostPerMille: 300, repeatedPerMille: 0, delayedPerMille: 0, delayMsMax: 0 },
+    },
+    strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
+    fromMs: 1_500,
+    gapMsMax: 1_500,
+  },
+  /** Processes that end while a turn of theirs takes in a part of what is committed. */
+  restarts: {
+    scene: { keys: 2, clients: 8, oneByOne: true, faultsMs: 6_000 },
+    strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 300 }] as const),
+    gapMsMax: 2_000,
+  },
+  /** Leaders that end before the others have all of their entries, which come one by one. */
+  elections: {
+    scene: { keys: 2, clients: 6, pauseMsMax: 20, oneByOne: true, faultsMs: 6_000 },
+    strikes: [
+      [{ type: 'crash', node: BUSIEST, downMs: 300 }],
+      [{ type: 'mute', node: BUSIEST, forMs: 2_000 }],
+      [{ type: 'deafen', node: BUSIEST, forMs: 2_500 }],
+    ],
+    gapMsMax: 3_000,
+  },
+  /** One node is away, so that each commit needs the leader's own disk, which is the slower. */
+  'bare-majorities': {
+    scene: { keys: 2, clients: 12, pauseMsMax: 60, faultsMs: 8_000 },
+    strikes: [
+      [
+        { type: 'isolate', node: 'three', forMs: 3_000 },
+        { type: 'slow-disk', node: BUSIEST, factor: 5, forMs: 1_000 },
+      ],
+    ],
+    fromMs: 2_500,
+    gapMsMax: 2_000,
+  },
+  /** Many wait for each new leader, whose first entry is often lost or late. */
+  'new-leaders': {
+    scene: {
+      ...{ keys: 6, clients: 16, pauseMsMax: 100, oneByOne: true, faultsMs: 10_000 },
+      lossiness: { lostPerMille: 100, repeatedPerMille: 0, delayedPerMille: 300, delayMsMax: 100 },
+    },
+    strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
+    fromMs: 2_000,
+    gapMsMax: 1_500,
+  },
+  /** Shards that split under scans, while whoever splits one stands still or ends. */
+  splits: {
+    scene: {
+      keys: 12,
+      clients: 10,
+      pauseMsMax: 30,
+      splits: true,
+      scanPercent: 50,
+      faultsMs: 3_000,
+    },
+    strikes: [
+      [{ type: 'crash-in-write', node: { next: 'splitter' }, downMs: 300 }],
+      [{ type: 'pause', node: { next: 'splitter' }, forMs: 2_000 }],
+    ],
+    gapMsMax: 1_000,
+  },
+  /** All machines lose power in the middle of writes, again and again. */
+  blackouts: {
+    scene: {
+      ...{ keys: 8, clients: 10, pauseMsMax: 20, logEntriesMax: 16, splits: true },
+      faultsMs: 12_000,
+    },
+    strikes: [[{ type: 'blackout', downMs: 200 }]],
+    gapMsMax: 3_000,
+  },
+  /** Logs so short that whoever was away needs a snapshot. */
+  snapshots: {
+    scene: { keys: 12, logEntriesMax: 4, faultsMs: 8_000 },
+    strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 1_000 }] as const),
+    gapMsMax: 3_000,
+  },
+  /** Stores that learn of the first shard one after the other. */
+  beginnings: {
+    scene: { nodes: FIVE, keys: 2, clients: 2, faultsMs: 2_500 },
+    strikes: FIVE.map((node) => [{ type: 'deafen', node, forMs: 400 }] as const),
+    fromMs: 0,
+    gapMsMax: 500,
+  },
+  /** Shards that split while one store is behind. */
+  'late-splits': {
+    scene: {
+      keys: 12,
+      clients: 12,
+      pauseMsMax: 20,
+      splits: true,
+      logEntriesMax: 4,
+      faultsMs: 3_000,
+    },
+    strikes: THREE.map((node) => [{ type: 'slow-disk', node, factor: 50, forMs: 1_000 }] as const),
+    gapMsMax: 1_000,
+  },
+  'failed-writes': {
+    scene: { keys: 2, clients: 8, faultsMs: 6_000 },
+    strikes: [[{ type: 'fail-write', node: BUSIEST }]],
+    gapMsMax: 2_000,
+  },
+  /** Members of Prophet come back with an empty disk while the others elect. */
+  'wiped-members': {
+    scene: { nodes: FOUR, keys: 2, clients: 4, faultsMs: 10_000 },
+    strikes: [
+      [{ type: 'wipe', node: 'one', downMs: 300 }],
+      [{ type: 'wipe', node: 'two', downMs: 300 }],
+      [{ type: 'crash', node: { role: 'prophet-leader' }, downMs: 1_000 }],
+    ],
+    gapMsMax: 3_000,
+  },
+  /** A member of Prophet loses its disk before any leader could write down that it had voted. */
+  'early-wipes': {
+    scene: { nodes: FOUR, keys: 2, clients: 2, faultsMs: 8_000 },
+    strikes: [
+      [{ type: 'mute', node: 'one', forMs: 4_000 }],
+      [{ type: 'wipe', node: 'one', downMs: 300 }],
+    ],
+    fromMs: 450,
+    gapMsMax: 1_500,
+  },
+  /** Somebody restores a machine from a snapshot, while others restart. */
+  'older-copies': {
+    scene: { keys: 2, clients: 6, faultsMs: 25_000 },
+    strikes: [
+      [{ type: 'put-back', node: 'one' }],
+      [{ type: 'put-back', node: BUSIEST }],
+      [{ type: 'crash', node: 'two', downMs: 500 }],
+      [{ type: 'isolate', node: 'three', forMs: 3_000 }],
+    ],
+    fromMs: 2_000,
+    gapMsMax: 4_000,
+  },
+  /** Replicas are moved, and the disks take their time. */
+  moves: {
+    scene: { nodes: FOUR, keys: 6, clients: 3, splits: true, drains: true, faultsMs: 15_000 },
+    strikes: [
+      FOUR.map((node) => ({ type: 'slow-disk', node, factor: 100, forMs: 1_500 }) as const),
+    ],
+    fromMs: 3_000,
+    gapMsMax: 5_000,
+  },
+  /**
+   * Replicas of a lost store are made anew elsewhere, and one disk after the other takes its time.
+   */
+  replacements: {
+    scene: { nodes: FOUR, keys: 6, clients: 3, splits: true, faultsMs: 18_000 },
+    strikes: [
+      [{ type: 'lose', node: 'four' }],
+      ...THREE.map((node) => [{ type: 'slow-disk', node, factor: 50, forMs: 1_000 }] as const),
+    ],
+    fromMs: 1_500,
+    gapMsMax: 1_000,
+  },
+  /** A store comes back with a new disk, and much later with the old one. */
+  'new-disks': {
+    scene: {
+      ...{ nodes: SIX, rolesApart: true, keys: 2, clients: 4, faultsMs: 18_000 },
+      onBegin: watchSuccessors('one'),
+    },
+    strikes: [[{ type: 'wipe', node: 'six', downMs: 300, returnsMs: 7_000 }]],
+    fromMs: 5_000,
+    gapMsMax: 20_000,
+  },
+  /** The old disk of a store comes back as soon as the new one is known. */
+  'old-disks': {
+    scene: { nodes: SIX, rolesApart: true, keys: 2, clients: 4, faultsMs: 12_000 },
+    strikes: [[{ type: 'wipe', node: 'six', downMs: 300, returnsMs: 1 }]],
+    fromMs: 5_000,
+    gapMsMax: 10_000,
+  },
+  /** As many zones as replicas, and more stores. */
+  zones: {
+    scene: { nodes: FIVE, zones: 3, keys: 2, clients: 2, faultsMs: 2_000 },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 2_000,
+  },
+  /**
+   * One of three stores is away now and then, and all the time somebody asks which other may go.
+   */
+  'restarts-asked-for': {
+    scene: {
+      ...{ nodes: SIX, rolesApart: true, keys: 2, clients: 4, faultsMs: 15_000 },
+      onBegin: watchSafety('one'),
+    },
+    strikes: [[{ type: 'crash', node: 'six', downMs: 8_000 }]],
+    fromMs: 4_000,
+    gapMsMax: 12_000,
+  },
+  /** A process that is stopped for a while in a cluster that nothing else disturbs. */
+  sleepers: {
+    scene: { keys: 2, faultsMs: 9_000, onBegin: watchSleeper('three') },
+    strikes: [[{ type: 'pause', node: 'three', forMs: 2_000 }]],
+    fromMs: 3_000,
+    gapMsMax: 4_000,
+  },
+  /** Upgrades that never reach the last member, and are reverted. */
+  'reverted-upgrades': {
+    scene: { nodes: FOUR, releases: 'reverted', keys: 2, clients: 2, faultsMs: 8_000 },
+    strikes: [[{ type: 'upgrade', downMs: 200 }]],
+    fromMs: 1_500,
+    gapMsMax: 4_000,
+  },
+} satisfies Readonly<Record<string, Ambush>>;
+
+export type AmbushName = keyof typeof AMBUSHES | 'member-changes';
+
+export const AMBUSH_NAMES = [...Object.keys(AMBUSHES), 'member-changes'] as readonly AmbushName[];
+
+/** The ambush as this seed lays it, or all that the seed draws. Throws SimulationFailure. */
+export function runAmbush(name: AmbushName | undefined, seed: number): Promise<SimulationReport> {
+  if (name === undefined) return runCluster(seed);
+  if (name === 'member-changes') return runMemberChanges(seed);
+  const ambush: Ambush = AMBUSHES[name];
+  return simulateScene({
+    ...ambush.scene,
+    seed,
+    faults: drawFaults(new SeededRandom(seed), ambush),
+  });
+}
+
+function drawFaults(
+  random: Random,
+  { scene, strikes, fromMs = FROM_MS, gapMsMax }: Ambush,
+): readonly PlannedFault[] {
+  const faults: PlannedFault[] = [];
+  const untilMs = scene.faultsMs ?? 0;
+  for (let atMs = fromMs; atMs < untilMs; atMs += between(random, 1, gapMsMax)) {
+    const strike = strikes[random.below(strikes.length)] ?? [];
+    faults.push(...strike.map((fault) => ({ atMs, fault })));
+  }
+  return faults;
+}

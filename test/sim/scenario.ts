@@ -1,0 +1,166 @@
+// A run whose faults are written down, on a network and disks that do no harm of their own: what
+// one kind of fault may cost, and what a cluster must look like after it.
+
+import type { ProphetState } from '../../src/node/prophet/state/command-checks.ts';
+import type { Operation } from '../../src/verify/history.ts';
+import { STEADY } from './clients/load.ts';
+import { DAMAGE, EVERY_RUN, lossesOf } from './cluster-run.ts';
+import { findAllDamage } from './faults/disk-corruption.ts';
+import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';
+import type { Fault, PlannedFault } from './faults/faults.ts';
+import { readProphet } from './invariants/disk-inspection.ts';
+import { type RunSeen, type SimulationReport, simulate } from './simulation.ts';
+import type { Lossiness } from './world/lossy-transport.ts';
+import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
+import { THREE } from './world/topologies.ts';
+
+export interface Scene {
+  /** Of all delays; 1 when left out. */
+  readonly seed?: number;
+  readonly nodes?: readonly string[];
+  /** Shards so small that the keys split them. */
+  readonly splits?: boolean;
+  /** The log keeps so many entries. */
+  readonly logEntriesMax?: number;
+  /** Replicas are compared so often; never when left out. */
+  readonly hashCheckIntervalMs?: number;
+  readonly rolesApart?: boolean;
+  /** See ClusterSettings. */
+  readonly zones?: number;
+  /** An administrator drains stores and cancels it again. */
+  readonly drains?: boolean;
+  /** See ClusterSettings. */
+  readonly oneByOne?: boolean;
+  /** See ClusterSettings. */
+  readonly releases?: ClusterSettings['releases'];
+  readonly keys?: number;
+  readonly clients?: number;
+  /** Longest pause of a client between two calls. */
+  readonly pauseMsMax?: number;
+  /**
+   * Of 100 calls, how many are scans; none when left out. One that covers a part of the keys leaves
+   * the others unknown.
+   */
+  readonly scanPercent?: number;
+  /** Of 100 calls, how many write several keys at once; none when left out. */
+  readonly batchPercent?: number;
+  /** Beside the nodes, clients call programs that use the client library; not when left out. */
+  readonly programs?: boolean;
+  /** The nodes that clients call: all when left out. */
+  readonly called?: readonly string[];
+  readonly faults?: readonly PlannedFault[];
+  /** Single Raft messages that are lost, late or repeated; none when left out. */
+  readonly lossiness?: Lossiness;
+  /** How long clients are at work among faults. */
+  readonly faultsMs?: number;
+  /** Looks on from the begin of the run. */
+  readonly onBegin?: (run: RunSeen) => void;
+}
+
+export interface SceneSeen extends SimulationReport {
+  readonly history: readonly Operation[];
+  /** The machines that are left in the end. */
+  readonly machines: readonly string[];
+  /** What Prophet has written down in the end. */
+  readonly prophet: ProphetState;
+}
+
+const FAULTS_MS = 20_000;
+const CLIENTS = 6;
+const KEYS = 5;
+const SPLITTING_BYTES = 40;
+
+/** Throws SimulationFailure. */
+export async function runScene(scene: Scene): Promise<SceneSeen> {
+  let run: RunSeen | undefined;
+  const report = await simulateScene({
+    ...scene,
+    onBegin: (seen) => {
+      run = seen;
+      scene.onBegin?.(seen);
+    },
+  });
+  const disks = run?.world.disks() ?? new Map();
+  return {
+    ...report,
+    history: run?.history.operations() ?? [],
+    machines: [...disks.keys()],
+    prophet: await readProphet(disks, await findAllDamage(disks)),
+  };
+}
+
+/** The same, and only its figures. */
+export function simulateScene(scene: Scene): Promise<SimulationReport> {
+  const {
+    nodes = THREE,
+    keys = KEYS,
+    faultsMs = FAULTS_MS,
+    clients = CLIENTS,
+    drains = false,
+  } = scene;
+  return simulate({
+    ...EVERY_RUN,
+    mayLose: lossesOf({ drains }),
+    mayDamage: DAMAGE,
+    errands: { transfers: false, drains },
+    seed: scene.seed ?? 1,
+    faultsMs,
+    clients,
+    called: scene.called,
+    programs: scene.programs ?? false,
+    pauseMsMax: scene.pauseMsMax,
+    nodes,
+    makeNode: makeRealNode({
+      ...USUAL_SETTINGS,
+      ...(scene.splits === true && { shardCapacityBytes: SPLITTING_BYTES }),
+      ...(scene.logEntriesMax !== undefined && { logEntriesMax: scene.logEntriesMax }),
+      hashCheckIntervalMs: scene.hashCheckIntervalMs ?? 0,
+      drains,
+      rolesApart: scene.rolesApart ?? false,
+      zones: scene.zones ?? 0,
+      oneByOne: scene.oneByOne ?? false,
+      releases: scene.releases ?? 'current',
+    }),
+    keys,
+    scanPercent: scene.scanPercent ?? 0,
+    load: { ...STEADY, batchPercent: scene.batchPercent ?? 0 },
+    ...(scene.onBegin !== undefined && { onBegin: scene.onBegin }),
+    plan: () => ({
+      faults: scene.faults ?? [],
+      disk: { writeMicrosMin: 500, writeMicrosMax: 5_000, slowPerMille: 0 },
+      network: CALM_NETWORK,
+      lossiness: scene.lossiness ?? NOTHING_LOST,
+      driftsPpm: [],
+      wallErrorMsMax: 0,
+    }),
+  });
+}
+
+export function once(fault: Fault, atMs: number): PlannedFault {
+  return { atMs, fault };
+}
+
+/** The same fault again and again. */
+export function repeated(
+  fault: Fault,
+  times: { readonly fromMs: number; readonly everyMs: number; readonly count: number },
+): readonly PlannedFault[] {
+  const { fromMs, everyMs, count } = times;
+  return Array.from({ length: count }, (_, at) => ({ atMs: fromMs + at * everyMs, fault }));
+}
+
+/** How many calls succeeded that ended in this span of simulated time. */
+export function successesIn(
+  { history }: SceneSeen,
+  span: { readonly fromMs: number; readonly untilMs: number },
+): number {
+  return history.filter(
+    ({ ending, endMs = 0 }) => ending.type === 'ok' && endMs >= span.fromMs && endMs < span.untilMs,
+  ).length;
+}
+
+/** How long a client waited at most for an answer, of whatever kind, to a call since then. */
+export function slowestCallMs({ history }: SceneSeen, since: { readonly fromMs: number }): number {
+  const calls = history.filter(({ startMs }) => startMs >= since.fromMs);
+  return Math.max(0, ...calls.map(({ startMs, endMs }) => (endMs ?? Infinity) - startMs));
+}

@@ -1,0 +1,90 @@
+// What somebody who listens to the network knows of the cluster: who leads which group, who begins
+// to send a snapshot, whose shard was just split. Faults are aimed by it. It only listens: a run
+// with it is the same run as one without.
+
+import { PROPHET_SHARD, type ShardId, type Term } from '../../../src/kernel/ids.ts';
+import type { Random } from '../../../src/kernel/random.ts';
+import type { Envelope } from '../../../src/node/transport/transport.ts';
+import type { Role, Sight } from '../faults/faults.ts';
+
+interface Leader {
+  readonly machine: string;
+  readonly term: Term;
+  /** Entries that it sent, repetitions included: how busy the shard is. */
+  entries: number;
+  /** The newest read round that it asked its followers to confirm. */
+  readSequence: number;
+  /** The machine that answered it last. */
+  follower: string | undefined;
+}
+
+export class Lookout {
+  readonly #random: Random;
+  readonly #leaders = new Map<ShardId, Leader>();
+  readonly #known = new Set<ShardId>();
+  readonly #waiting = new Map<Sight, ((machine: string) => void)[]>();
+  readonly #preVotes = new Map<string, number>();
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  /** How often this machine has asked another for a pre-vote so far. */
+  preVotesOf(machine: string): number {
+    return this.#preVotes.get(machine) ?? 0;
+  }
+
+  /** The machine in this role at this moment, as far as its messages tell. */
+  find(role: Role): string | undefined {
+    if (role === 'prophet-leader') return this.leaderOf(PROPHET_SHARD);
+    const leaders = [...this.#leaders].filter(([id]) => id !== PROPHET_SHARD);
+    if (leaders.length === 0) return undefined;
+    if (role === 'shard-leader') return leaders[this.#random.below(leaders.length)]?.[1].machine;
+    const [, busiest] = leaders.reduce((a, b) => (b[1].entries > a[1].entries ? b : a));
+    return role === 'follower' ? busiest.follower : busiest.machine;
+  }
+
+  leaderOf(shardId: ShardId): string | undefined {
+    return this.#leaders.get(shardId)?.machine;
+  }
+
+  /** Tells, once, who is seen doing this next. */
+  onNext(sight: Sight, tell: (machine: string) => void): void {
+    const others = this.#waiting.get(sight) ?? [];
+    this.#waiting.set(sight, [...others, tell]);
+  }
+
+  hearSnapshot(from: string, to: string): void {
+    this.#saw('snapshot-sender', from);
+    this.#saw('snapshot-receiver', to);
+  }
+
+  hear(from: string, { shardId, message }: Envelope): void {
+    if (!this.#known.has(shardId)) {
+      this.#known.add(shardId);
+      this.#saw('splitter', from);
+    }
+    if (message.type === 'pre-vote') this.#preVotes.set(from, this.preVotesOf(from) + 1);
+    let leader = this.#leaders.get(shardId);
+    if (message.type === 'append-response' && leader?.term === message.term) leader.follower = from;
+    if (message.type !== 'append' && message.type !== 'heartbeat') return;
+    if (leader !== undefined && leader.term > message.term) return;
+    if (leader?.term !== message.term) {
+      const { term } = message;
+      leader = { machine: from, term, entries: 0, readSequence: 0, follower: undefined };
+      this.#leaders.set(shardId, leader);
+    }
+    if (message.type === 'append') leader.entries += message.entries.length;
+    else if (message.readSequence > leader.readSequence) {
+      leader.readSequence = message.readSequence;
+      this.#saw('reader', from);
+    }
+  }
+
+  #saw(sight: Sight, machine: string): void {
+    const waiting = this.#waiting.get(sight);
+    if (waiting === undefined) return;
+    this.#waiting.delete(sight);
+    for (const tell of waiting) tell(machine);
+  }
+}

@@ -1,0 +1,278 @@
+// The real node on simulated ports: `build` of src/node/node.ts, with the transport that it has in
+// production over a simulated wire. Nothing of the node itself is replaced.
+
+import { sleep } from '../../../src/kernel/clock.ts';
+import {
+  FIRST_CLUSTER_VERSION,
+  SUPPORTED_CLUSTER_VERSION,
+} from '../../../src/kernel/cluster-version.ts';
+import { MatrixError } from '../../../src/kernel/errors.ts';
+import { chance, fork, type Random } from '../../../src/kernel/random.ts';
+import { build, type Node } from '../../../src/node/node.ts';
+import type { NodeConfig } from '../../../src/node/node-config.ts';
+import type { AdminService, KvService } from '../../../src/node/routing/services.ts';
+import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
+import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
+import type { Deployment } from './deployment.ts';
+import { lossyTransport } from './lossy-transport.ts';
+import type { MakeNode, NodePorts, SimulatedNode } from './machine.ts';
+import { recordingObserver } from './recording-observer.ts';
+import { PROPHETS } from './topologies.ts';
+import { watchedTransport } from './watched-transport.ts';
+
+/** What a run draws about its nodes, beside the faults. */
+export interface ClusterSettings {
+  readonly shardCapacityBytes: number;
+  /** A follower that lags further behind needs a snapshot. */
+  readonly logEntriesMax: number;
+  /** Stores are drained: one that is empty in the end is removed, and its process must end. */
+  readonly drains: boolean;
+  /** The members of Prophet hold no data. */
+  readonly rolesApart: boolean;
+  /** A message takes one entry, a turn applies one, and few messages are on their way at a time. */
+  readonly oneByOne: boolean;
+  /** How often replicas are compared by their hashes; never when 0. */
+  readonly hashCheckIntervalMs: number;
+  /** Ticks without news after which a shard sleeps. */
+  readonly quietTicks: number;
+  /** The nodes stand in so many zones, in turn, on two hosts each; none have a place when 0. */
+  readonly zones: number;
+  /**
+   * `upgraded`: nodes start with a release of the first cluster version, until they are upgraded.
+   * `reverted`: every second upgrade goes back to that release, and one member never leaves it.
+   */
+  readonly releases: 'current' | 'upgraded' | 'reverted';
+  /** In place of the usual ones: after a recovery. */
+  readonly cluster?: { readonly clusterId: string; readonly prophets: readonly string[] };
+}
+
+const CLUSTER_ID = 'simulated';
+export const MAX_REPLICAS = 3;
+/** As in the local cluster. */
+const STORE_DOWN_AFTER_MS = 10_000;
+const PREPARE_AFTER_MS = 10_000;
+/** So often that a run sees it many times. */
+const RENEW_EVERY_MS = 5_000;
+
+/** Shards so small that a few keys split them. */
+const SPLITTING_BYTES = [30, 60, 100];
+const SHORT_LOGS = [4, 16, 64];
+const HASH_CHECKS_MS = [500, 2_000, 8_000];
+/** Shards that sleep as soon as nobody calls for a moment. */
+const SLEEPY_TICKS = [2, 4, 10];
+/** Fewer than replicas, or as many. */
+const ZONES = [2, MAX_REPLICAS];
+
+/** No splits, no snapshots, no drains, no comparisons. */
+export const USUAL_SETTINGS: ClusterSettings = {
+  shardCapacityBytes: 2 ** 20,
+  logEntriesMax: 10_000,
+  drains: false,
+  rolesApart: false,
+  oneByOne: false,
+  hashCheckIntervalMs: 0,
+  quietTicks: 60,
+  zones: 0,
+  releases: 'current',
+};
+
+/** One entry is always sent and applied, however large. */
+const ONE_BY_ONE = { messageBytesMax: 1, inflightMessagesMax: 2, applyBytesMax: 1 };
+
+export function drawSettings(random: Random): ClusterSettings {
+  const { shardCapacityBytes, logEntriesMax, hashCheckIntervalMs, quietTicks } = USUAL_SETTINGS;
+  return {
+    shardCapacityBytes: drawOne(random, SPLITTING_BYTES, shardCapacityBytes),
+    logEntriesMax: drawOne(random, SHORT_LOGS, logEntriesMax),
+    drains: chance(random, 1, 4),
+    rolesApart: false,
+    oneByOne: chance(random, 1, 4),
+    hashCheckIntervalMs: drawOne(random, HASH_CHECKS_MS, hashCheckIntervalMs),
+    quietTicks,
+    zones: USUAL_SETTINGS.zones,
+    releases: USUAL_SETTINGS.releases,
+  };
+}
+
+export function drawZones(random: Random): number {
+  return drawOne(random, ZONES, USUAL_SETTINGS.zones);
+}
+
+export function drawQuietTicks(random: Random): number {
+  return drawOne(random, SLEEPY_TICKS, USUAL_SETTINGS.quietTicks);
+}
+
+/** Without a deployment Prophet's members are fixed. */
+export function makeRealNode(settings: ClusterSettings, deployment?: Deployment): MakeNode {
+  return (ports) => new RealNode(ports, settings, configOf(ports, settings, deployment));
+}
+
+class RealNode implements SimulatedNode {
+  readonly kv: KvService;
+  readonly #ports: NodePorts;
+  readonly #settings: ClusterSettings;
+  readonly #config: NodeConfig;
+  #node: Node | undefined;
+  #isStarted = false;
+  #isClosing = false;
+  readonly #inFlight = new Set<Promise<unknown>>();
+
+  constructor(ports: NodePorts, settings: ClusterSettings, config: NodeConfig) {
+    this.#config = config;
+    this.#ports = ports;
+    this.#settings = settings;
+    this.kv = {
+      get: (key, context) => this.#take((kv) => kv.get(key, context)),
+      put: (request, context) => this.#take((kv) => kv.put(request, context)),
+      delete: (request, context) => this.#take((kv) => kv.delete(request, context)),
+      batch: (writes, context) => this.#take((kv) => kv.batch(writes, context)),
+      count: (range, context) => this.#take((kv) => kv.count(range, context)),
+      scan: (request, context) => this.#take((kv) => kv.scan(request, context)),
+    };
+  }
+
+  async start(): Promise<void> {
+    const { clock, diskSpace, openEngine, lossiness, name, wire } = this.#ports;
+    const random = fork(this.#ports.random);
+    const observer = recordingObserver(this.#ports);
+    const config = this.#config;
+    const transport = new NodeTransport({
+      wire,
+      clock,
+      random: fork(random),
+      observer,
+      clusterId: this.#settings.cluster?.clusterId ?? CLUSTER_ID,
+      listenAddress: name,
+      address: name,
+      prophetMembers: config.prophetMembers,
+      supportedVersion: config.supportedVersion,
+    });
+    const node = await build(
+      {
+        clock,
+        random: fork(random),
+        observer,
+        engine: await openEngine((error) => this.#end(error)),
+        transport: watchedTransport(
+          lossyTransport(transport, { clock, random: fork(random), lossiness }),
+          this.#ports,
+        ),
+        diskSpace: async () => diskSpace(),
+        onFatal: (error) => this.#end(error),
+      },
+      config,
+    );
+    this.#node = node;
+    await node.start();
+    this.#isStarted = true;
+  }
+
+  get admin(): AdminService | undefined {
+    return this.#isStarted ? this.#node?.admin : undefined;
+  }
+
+  /**
+   * In the order of the program: leaderships, calls in flight, the rest. One that starts just ends.
+   */
+  async stop(): Promise<void> {
+    if (!this.#isStarted) return;
+    await this.#node?.leave();
+    this.#isClosing = true;
+    const { closeGraceMs } = DEFAULT_SERVER_LIMITS;
+    await Promise.race([
+      Promise.allSettled(this.#inFlight),
+      sleep(this.#ports.clock, closeGraceMs),
+    ]);
+    await this.#node?.stop();
+  }
+
+  #end(error: unknown): void {
+    const isRemoved = error instanceof MatrixError && error.code === 'STORE_REMOVED';
+    if (isRemoved && this.#settings.drains) this.#ports.retire(error);
+    else this.#ports.ended(error);
+  }
+
+  /** A paused process takes the call in when it goes on; before it has started nobody listens. */
+  #take<Answer>(call: (kv: KvService) => Promise<Answer>): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      this.#ports.clock.enter(() => {
+        const kv = this.#isStarted && !this.#isClosing ? this.#node?.kv : undefined;
+        if (kv === undefined) {
+          reject(new MatrixError('UNAVAILABLE', 'The node starts or ends'));
+          return;
+        }
+        const answer = call(kv);
+        this.#inFlight.add(answer);
+        const end = (): void => {
+          this.#inFlight.delete(answer);
+        };
+        answer.then(end, end);
+        answer.then(resolve, reject);
+      });
+    });
+  }
+}
+
+function configOf(
+  ports: NodePorts,
+  settings: ClusterSettings,
+  deployment?: Deployment,
+): NodeConfig {
+  const { name, names, version } = ports;
+  const { clusterId, prophets } = settings.cluster ?? {
+    clusterId: CLUSTER_ID,
+    prophets: PROPHETS.filter((prophet) => names.includes(prophet)),
+  };
+  const { candidates = prophets, listed = prophets, isJoining = false } = deployment ?? {};
+  const isProphet = candidates.includes(name);
+  // A run that was reduced may have too few nodes for it.
+  const isApart = settings.rolesApart && names.length >= PROPHETS.length + MAX_REPLICAS;
+  return {
+    name,
+    clusterId,
+    roles: { isProphet, isData: !(prophets.includes(name) && isApart) },
+    advertise: name,
+    httpAdvertise: name,
+    prophetMembers: listed.map((member) => ({ name: member, address: member })),
+    isJoining: isJoining || !listed.includes(name),
+    maxReplicas: MAX_REPLICAS,
+    bootstrapExpect: MAX_REPLICAS,
+    shardCapacityBytes: settings.shardCapacityBytes,
+    replicaLimits: {
+      logEntriesMax: settings.logEntriesMax,
+      // Three full logs need about as much: where they are short, memory is short as well.
+      allLogsBytesMax: settings.logEntriesMax * 1024,
+      ...(settings.oneByOne && ONE_BY_ONE),
+    },
+    renewEveryMs: RENEW_EVERY_MS,
+    storeDownAfterMs: STORE_DOWN_AFTER_MS,
+    prepareAfterMs: PREPARE_AFTER_MS,
+    hashCheckIntervalMs: settings.hashCheckIntervalMs,
+    quietTicks: settings.quietTicks,
+    labels: labelsOf(names.indexOf(name), settings.zones),
+    requestsMax: 8192,
+    valueBytesMax: 2 ** 20,
+    version,
+    supportedVersion: isOldRelease(ports, settings)
+      ? FIRST_CLUSTER_VERSION
+      : SUPPORTED_CLUSTER_VERSION,
+  };
+}
+
+function isOldRelease({ name, version }: NodePorts, { releases }: ClusterSettings): boolean {
+  const major = Number.parseInt(version, 10);
+  if (releases === 'reverted') return name === PROPHETS.at(-1) || major % 2 === 1;
+  return releases === 'upgraded' && major === 1;
+}
+
+function labelsOf(position: number, zones: number): NodeConfig['labels'] {
+  if (zones === 0) return {};
+  const zone = `zone ${position % zones}`;
+  return { zone, host: `${zone}, host ${position % 2}` };
+}
+
+/** The usual in half of all runs, one of the unusual in the others. */
+function drawOne(random: Random, unusual: readonly number[], usual: number): number {
+  if (chance(random, 1, 2)) return usual;
+  return unusual[random.below(unusual.length)] ?? usual;
+}

@@ -1,0 +1,394 @@
+// The disk of one simulated machine: it outlives the process. A write takes a while; when the
+// process dies in the meantime, chance decides what the disk still got of it. A batch of the
+// database is whole or not there: a torn one is what LevelDB's checksums exclude, and is tested on
+// real files. A write to the log may be torn.
+//
+// Besides what the engine writes it keeps what a process would find that starts now, write by
+// write: that is what others may look at.
+
+import { assert, must } from '../../../src/kernel/assert.ts';
+import { EMPTY, equalBytes, toHex } from '../../../src/kernel/bytes.ts';
+import { between, chance, fork, type Random } from '../../../src/kernel/random.ts';
+import { BlobEngine } from '../../../src/node/storage/blob-engine/blob-engine.ts';
+import { decodePointer } from '../../../src/node/storage/blob-engine/blob-records.ts';
+import type { Engine, EngineEntry, WriteOperation } from '../../../src/node/storage/engine.ts';
+import { tallyKey } from '../../../src/node/storage/keys.ts';
+import { readPosition } from '../../../src/node/storage/logged-engine/log-position.ts';
+import { LoggedEngine } from '../../../src/node/storage/logged-engine/logged-engine.ts';
+import { readPages } from '../../../src/node/storage/read-pages.ts';
+import { SortedMap } from '../../../src/node/storage/sorted-map.ts';
+import { MemoryEngine, MemoryState } from '../../../src/node/storage/testing/memory-engine.ts';
+import { kindOfRecord, type RecordKind } from '../faults/record-kinds.ts';
+import { type DiskSpace, DiskTroubles } from './disk-faults.ts';
+import { bytesAt, bytesIn, SimulatedBlobFiles } from './simulated-blob-files.ts';
+import type { SimulatedClock } from './simulated-clock.ts';
+import { type FileContents, type LateWrite, SimulatedFiles } from './simulated-files.ts';
+import { unreadableEngine } from './unreadable-engine.ts';
+
+export interface DiskSpeed {
+  readonly writeMicrosMin: number;
+  readonly writeMicrosMax: number;
+  /** Of 1000 writes, how many take a hundred times as long. */
+  readonly slowPerMille: number;
+}
+
+export interface SimulatedDiskOptions {
+  readonly random: Random;
+  readonly speed: DiskSpeed;
+  /** The world's time. */
+  readonly now: () => number;
+  /** Told of every write that the disk has taken, whether its process learns of that or not. */
+  readonly onDurable?: (operations: readonly WriteOperation[]) => void;
+  /** Told of each write that fails, when it does. */
+  readonly onWriteFailed?: () => void;
+}
+
+const SLOW_FACTOR = 100;
+
+/** So small that a run fills many, and writes over them. */
+const SEGMENT_BYTES = 16 * 1024;
+/** One of them for each process: state reaches the database at once, often, or once a second. */
+const CHECKPOINTS_BYTES = [1, 2_000, 2 ** 20];
+/** The same: all values go to blob files, all but the shortest, or large ones only. */
+const BLOBS_BYTES_MIN = [1, 18, 2_048];
+const BLOB_LIMITS = { fileBytes: 1_024, garbageBytes: 2_048 };
+
+/** How often a stalled write looks whether the stall is over. */
+const STALL_STEP_MS = 100;
+
+/** All that lies on a disk. */
+export class DiskContent {
+  readonly database: MemoryState;
+  readonly files: FileContents;
+  /** What a process finds that starts now. */
+  readonly found: SortedMap;
+  readonly blobs: FileContents;
+
+  constructor(
+    database = new MemoryState(),
+    files: FileContents = new Map(),
+    found = new SortedMap(),
+    blobs: FileContents = new Map(),
+  ) {
+    this.blobs = blobs;
+    this.database = database;
+    this.files = files;
+    this.found = found;
+  }
+
+  clone(): DiskContent {
+    const { database, files, found, blobs } = this;
+    return new DiskContent(database.clone(), copyFiles(files), found.copy(), copyFiles(blobs));
+  }
+
+  /** Where the value of a record of the database lies, if that is a pointer. */
+  blobOf({ key, value }: EngineEntry): Uint8Array | undefined {
+    const extent = decodePointer(key, value);
+    return extent && bytesAt(this.blobs, extent);
+  }
+}
+
+/** A write of the process, until all of it is on disk. */
+interface Unfinished {
+  readonly number: number;
+  readonly operations: readonly WriteOperation[];
+}
+
+export class SimulatedDisk {
+  /** What is wrong with it. */
+  readonly troubles: DiskTroubles;
+  readonly #options: SimulatedDiskOptions;
+  #content = new DiskContent();
+  /** What was there before the last change of disks. */
+  #former: DiskContent | undefined;
+  #database: MemoryEngine | undefined;
+  readonly #inFlight = new Set<LateWrite>();
+  /** What the process has written and the disk does not have yet, oldest first. */
+  #unfinished: Unfinished[] = [];
+  #isDamaged = false;
+  /** What is to happen in the middle of the next write. */
+  #ambush: (() => void) | undefined;
+
+  constructor(options: SimulatedDiskOptions) {
+    this.#options = options;
+    this.troubles = new DiskTroubles(options);
+  }
+
+  /** The engine of a process that starts now, on what earlier ones left. */
+  async open(clock: SimulatedClock, onFailure = (_: unknown): void => {}): Promise<Engine> {
+    const { random } = this.#options;
+    const content = this.#content;
+    const unfinished: Unfinished[] = [];
+    this.#unfinished = unfinished;
+    const database = new MemoryEngine({
+      state: content.database,
+      commit: (apply, operations) => {
+        const write = (): void => {
+          apply();
+          this.#checkpointed({ content, unfinished }, operations);
+        };
+        const tear = (): boolean => {
+          const isKept = chance(random, 1, 2);
+          if (isKept) write();
+          return isKept;
+        };
+        return this.#commit({ apply: write, tear }, clock);
+      },
+    });
+    this.#database = database;
+    const files = new SimulatedFiles({
+      contents: content.files,
+      random,
+      commit: (write) => this.#commit(write, clock),
+      onRecord: () => {
+        // A start writes the last record of the process before once more.
+        const logged = unfinished.at(-1)?.operations.filter(({ inLog }) => inLog === true);
+        this.#written(content, logged ?? []);
+      },
+    });
+    const engine = await LoggedEngine.open({
+      ...{ name: 'simulated disk', files, clock, random: fork(random) },
+      database: await this.#withBlobs(database, clock, onFailure),
+      onFailure,
+      segmentBytes: SEGMENT_BYTES,
+      checkpointBytes: CHECKPOINTS_BYTES[random.below(CHECKPOINTS_BYTES.length)] ?? 0,
+      onLoss: async (reason) => assert(this.#isDamaged, reason),
+    });
+    if (!this.#isDamaged) await requireSame(engine, content.found);
+    const watched: Engine = {
+      get: (key) => engine.get(key),
+      scan: (options) => engine.scan(options),
+      write: (operations, survives) => {
+        unfinished.push({ number: engine.writes + 1, operations });
+        return engine.write(operations, survives);
+      },
+      snapshot: (ranges) => engine.snapshot(ranges),
+      compact: (range) => engine.compact(range),
+      stats: () => engine.stats(),
+      close: () => engine.close(),
+    };
+    return unreadableEngine(watched, () => this.troubles.readFailure());
+  }
+
+  #withBlobs(
+    database: Engine,
+    clock: SimulatedClock,
+    onFailure: (error: unknown) => void,
+  ): Promise<Engine> {
+    const { random } = this.#options;
+    const valueBytesMin = BLOBS_BYTES_MIN[random.below(BLOBS_BYTES_MIN.length)] ?? 0;
+    const commit = (write: LateWrite): Promise<void> => this.#commit(write, clock);
+    return BlobEngine.open({
+      ...{ name: 'simulated disk', database, clock, limits: { ...BLOB_LIMITS, valueBytesMin } },
+      files: new SimulatedBlobFiles({ contents: this.#content.blobs, random, commit }),
+      onLoss: async (reason) => assert(false, reason),
+      onFailure,
+    });
+  }
+
+  get #usedBytes(): number {
+    return (this.#database?.stats().bytes ?? 0) + bytesIn(this.#content.blobs);
+  }
+
+  /** The same content on a disk of its own. */
+  copy(): Engine {
+    return new MemoryEngine({ state: new MemoryState(this.#content.found.copy()) });
+  }
+
+  /** The same with what is still on its way there: as it will be when nobody writes any more. */
+  copyWithWritten(): Engine {
+    const found = this.#content.found.copy();
+    for (const { operations } of this.#unfinished) change(found, operations);
+    return new MemoryEngine({ state: new MemoryState(found) });
+  }
+
+  /** The database has the state of some more writes. */
+  #checkpointed(
+    { content, unfinished }: { readonly content: DiskContent; readonly unfinished: Unfinished[] },
+    operations: readonly WriteOperation[],
+  ): void {
+    const key = tallyKey();
+    const position = operations.findLast((operation) => equalBytes(operation.key, key));
+    if (position?.type !== 'put') return;
+    const { writes } = readPosition({ get: () => position.value });
+    while (unfinished[0] !== undefined && unfinished[0].number <= writes) {
+      const state = unfinished.shift()?.operations.filter(({ inLog }) => inLog !== true);
+      this.#written(content, state ?? []);
+    }
+  }
+
+  #written({ found }: DiskContent, operations: readonly WriteOperation[]): void {
+    change(found, operations);
+    if (operations.length > 0) this.#options.onDurable?.(operations);
+  }
+
+  space(): DiskSpace {
+    return this.troubles.space(this.#usedBytes);
+  }
+
+  /** The process has died. Says what became of the writes in flight, when there were any. */
+  crash(): string {
+    const fates = [...this.#inFlight].map(({ tear }) => (tear() ? 'kept' : 'lost'));
+    this.#inFlight.clear();
+    this.#unfinished = [];
+    this.#database = undefined;
+    return fates.length === 0 ? 'idle' : fates.join(' and ');
+  }
+
+  /** Another, empty disk takes its place, while no process runs. */
+  wipe(): void {
+    assert(this.#database === undefined, 'A disk is changed only while the machine is off');
+    this.#former = this.#isDamaged ? undefined : this.#content;
+    this.#content = new DiskContent();
+    this.#isDamaged = false;
+  }
+
+  /**
+   * The disk of before the last change takes its place, and this one waits for the next exchange.
+   */
+  exchange(): void {
+    assert(this.#database === undefined, 'A disk is changed only while the machine is off');
+    const former = must(this.#former, 'There is another disk');
+    this.#former = this.#content;
+    this.#content = former;
+  }
+
+  /** What it holds at this moment. */
+  snapshot(): DiskContent {
+    return this.#content.clone();
+  }
+
+  /** An older snapshot takes its place, and it waits for the next exchange. */
+  putBack(snapshot: DiskContent): void {
+    assert(this.#database === undefined, 'A disk is changed only while the machine is off');
+    this.#former = this.#content;
+    this.#content = snapshot;
+  }
+
+  get hasFormer(): boolean {
+    return this.#former !== undefined;
+  }
+
+  /** Of the disk that is not in. */
+  formerRecord(key: Uint8Array): Uint8Array | undefined {
+    return this.#former?.found.get(key);
+  }
+
+  /**
+   * Turns over one bit of a record that may be harmed, of one of these kinds if given, be the
+   * machine on or off. Says of which; undefined if there is none. What the log has of later, hides
+   * such a record.
+   */
+  flipBit(options: {
+    readonly kinds?: readonly RecordKind[] | undefined;
+    readonly mayHarm: (key: Uint8Array) => boolean;
+  }): string | undefined {
+    const { random } = this.#options;
+    const { database, found } = this.#content;
+    const records = [...database.records()]
+      .map((record) => {
+        const blob = this.#content.blobOf(record);
+        return { key: record.key, value: blob ?? record.value, blob };
+      })
+      .filter(
+        ({ key, value }) => options.mayHarm(key) && equalBytes(found.get(key) ?? EMPTY, value),
+      );
+    const kinds = Map.groupBy(records, ({ key }) => kindOfRecord(key));
+    const names = [...kinds.keys()].filter((kind) => options.kinds?.includes(kind) ?? true);
+    if (names.length === 0) return undefined;
+    const kind = must(names[random.below(names.length)], 'The index is in range');
+    const those = kinds.get(kind) ?? [];
+    const { key, value, blob } = must(those[random.below(those.length)], 'The index is in range');
+    const damaged = Uint8Array.from(value);
+    const at = random.below(8 * damaged.length);
+    damaged[at >>> 3] = (damaged[at >>> 3] ?? 0) ^ (1 << (at & 7));
+    if (blob === undefined) database.decay(key, damaged);
+    else blob.set(damaged);
+    found.set(key, damaged);
+    this.#isDamaged = true;
+    return `bit ${at} of ${kind} ${toHex(key)}`;
+  }
+
+  /** A bit of it was flipped. */
+  get isDamaged(): boolean {
+    return this.#isDamaged;
+  }
+
+  /** Once, in the middle of the next write. */
+  duringNextWrite(action: () => void): void {
+    this.#ambush = action;
+  }
+
+  /** Never resolves once the process is dead: its clock drops the timer. */
+  #commit(write: LateWrite, clock: SimulatedClock): Promise<void> {
+    if (clock.isDead()) return new Promise(() => {});
+    this.#inFlight.add(write);
+    return new Promise((resolve, reject) => {
+      const finish = (): void => {
+        const stalledMs = this.troubles.stalledMs();
+        if (stalledMs > 0) {
+          clock.afterGlobal(Math.min(stalledMs, STALL_STEP_MS), finish);
+          return;
+        }
+        this.#inFlight.delete(write);
+        this.#settle({ apply: write.apply, resolve, reject });
+      };
+      const durationMs = this.#drawMs();
+      const ambush = this.#ambush;
+      this.#ambush = undefined;
+      if (ambush !== undefined) clock.afterGlobal(durationMs / 2, ambush);
+      clock.afterGlobal(durationMs, finish);
+    });
+  }
+
+  #settle(write: {
+    readonly apply: () => void;
+    readonly resolve: () => void;
+    readonly reject: (error: Error) => void;
+  }): void {
+    const failure = this.troubles.takeWriteFailure(this.#usedBytes);
+    if (failure?.isWritten !== false) write.apply();
+    if (failure === undefined) {
+      write.resolve();
+      return;
+    }
+    this.#options.onWriteFailed?.();
+    write.reject(failure.error);
+  }
+
+  #drawMs(): number {
+    const { random, speed } = this.#options;
+    const factor = chance(random, speed.slowPerMille, 1000) ? SLOW_FACTOR : 1;
+    const drawnMs = between(random, speed.writeMicrosMin, speed.writeMicrosMax) / 1000;
+    return drawnMs * Math.max(factor, this.troubles.slowness());
+  }
+}
+
+function copyFiles(contents: FileContents): FileContents {
+  return new Map([...contents].map(([file, bytes]) => [file, Buffer.from(bytes)]));
+}
+
+function change(found: SortedMap, operations: readonly WriteOperation[]): void {
+  for (const operation of operations) {
+    if (operation.type === 'put') found.set(operation.key, operation.value);
+    else found.delete(operation.key);
+  }
+}
+
+/** A process that starts has all that was on disk, and nothing else. */
+async function requireSame(engine: Engine, known: SortedMap): Promise<void> {
+  const everything = { start: EMPTY, end: EMPTY, limit: 1_000, bytesMax: 2 ** 20 };
+  const expected = known.from(EMPTY);
+  for await (const page of readPages(engine, everything)) {
+    for (const { key, value } of page) {
+      const next = expected.next();
+      const isSame =
+        next.done !== true &&
+        equalBytes(next.value.key, key) &&
+        equalBytes(next.value.value, value);
+      assert(isSame, () => `A start finds ${toHex(key)}, which was not on the disk like that`);
+    }
+  }
+  const left = expected.next();
+  assert(left.done === true, () => `A start misses ${toHex(left.value?.key ?? EMPTY)}`);
+}

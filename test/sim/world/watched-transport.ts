@@ -1,0 +1,31 @@
+// Shows every Raft message and every snapshot that a node sends to somebody else, before anything
+// can happen to it.
+
+import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
+
+export function watchedTransport(
+  inner: Transport,
+  {
+    onSend,
+    onSnapshot,
+  }: {
+    readonly onSend: (envelope: Envelope) => void;
+    readonly onSnapshot: (address: string) => void;
+  },
+): Transport {
+  return {
+    start: (handlers) => inner.start(handlers),
+    call: (address, request, options) => inner.call(address, request, options),
+    sendSnapshot: (address, options) => {
+      onSnapshot(address);
+      return inner.sendSnapshot(address, options);
+    },
+    identify: (identity) => inner.identify(identity),
+    learn: (stores) => inner.learn(stores),
+    close: () => inner.close(),
+    send: (address, envelope) => {
+      onSend(envelope);
+      inner.send(address, envelope);
+    },
+  };
+}

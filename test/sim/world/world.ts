@@ -1,0 +1,216 @@
+// The world of a run: machines, the network between them, and everything that goes wrong with them
+// until all is healed.
+
+import { between, fork, type Random } from '../../../src/kernel/random.ts';
+import type { Engine } from '../../../src/node/storage/engine.ts';
+import { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
+import { Program, programOn } from '../clients/program.ts';
+import {
+  type DiskHarm,
+  FaultInjector,
+  type MayDamage,
+  type MayLose,
+} from '../faults/fault-injector.ts';
+import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from '../faults/fault-plan.ts';
+import { Invariants } from '../invariants/invariants.ts';
+import type { Lossiness } from './lossy-transport.ts';
+import { Machine, type MakeNode } from './machine.ts';
+import { Lookout } from './network-monitor.ts';
+import type { Scheduler } from './scheduler.ts';
+import { SimulatedClock } from './simulated-clock.ts';
+import { SimulatedNetwork } from './simulated-network.ts';
+import type { Target } from './targets.ts';
+
+export interface WorldOptions {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly names: readonly string[];
+  /** The members of Prophet among them; none when left out. */
+  readonly prophets?: readonly string[];
+  /** Somebody replaces a member of Prophet that has lost its disk. */
+  readonly areMembersReplaced?: boolean;
+  readonly plan: RunPlan;
+  readonly makeNode: MakeNode;
+  /**
+   * Asked at that moment whether the others can do without a machine's disk; never when left out.
+   */
+  readonly mayLose?: MayLose | undefined;
+  /** Asked at that moment which records of a disk may be damaged; none when left out. */
+  readonly mayDamage?: MayDamage | undefined;
+}
+
+export class World {
+  /** Listens to what the machines say to each other. */
+  readonly lookout: Lookout;
+  readonly #scheduler: Scheduler;
+  readonly #machines: ReadonlyMap<string, Machine>;
+  readonly #network: SimulatedNetwork;
+  readonly #wires: MemoryNetwork;
+  readonly #faults: FaultInjector;
+  readonly #invariants = new Invariants();
+  readonly #plan: RunPlan;
+  #lossiness: Lossiness;
+
+  constructor(options: WorldOptions) {
+    const { scheduler, random, names, prophets = [], plan, mayLose, mayDamage } = options;
+    this.#scheduler = scheduler;
+    this.#plan = plan;
+    this.#lossiness = plan.lossiness;
+    this.lookout = new Lookout(fork(random));
+    this.#network = new SimulatedNetwork({
+      random: fork(random),
+      now: () => scheduler.now(),
+      quality: plan.network,
+    });
+    // A program hangs on the cables of its machine.
+    const machines = new Map(names.map((name) => [programOn(name), name]));
+    const wires = new MemoryNetwork({
+      clock: new SimulatedClock({ scheduler }),
+      policy: ({ from, to }) =>
+        this.#network.deliveryOf({ from: machines.get(from) ?? from, to: machines.get(to) ?? to }),
+    });
+    this.#wires = wires;
+    this.#machines = new Map(
+      names.map((name, index) => [name, this.#buildMachine(options, { name, index, wires })]),
+    );
+    this.#faults = new FaultInjector({
+      scheduler,
+      machines: this.#machines,
+      prophets,
+      areMembersReplaced: options.areMembersReplaced ?? false,
+      network: this.#network,
+      wires,
+      lookout: this.lookout,
+      mayLose: mayLose ?? (async () => false),
+      mayDamage: mayDamage ?? (async () => () => false),
+      onWiped: (name) => this.#invariants.wiped(name),
+      onExchanged: (name) => this.#invariants.exchanged(name),
+      onPutBack: (name, state) => this.#invariants.putBack(name, state),
+      onRestored: (name) => this.#invariants.restored(name),
+    });
+    this.#faults.plan(plan.faults);
+  }
+
+  /** How many faults of each kind were carried out so far. */
+  faultsInjected(): Readonly<Record<string, number>> {
+    return this.#faults.counts();
+  }
+
+  /** Outside the plan. False if the cluster cannot do without what it would destroy. */
+  harm(fault: DiskHarm & { readonly node: string }): Promise<boolean> {
+    return this.#faults.harm(fault);
+  }
+
+  restart(name: string, downMs: number): void {
+    this.#faults.restart(name, downMs);
+  }
+
+  /**
+   * Restarts the machine on the disk that was wiped last, or on the one that replaced it. False if
+   * the wiped disk was corrupt, because such a disk is not kept.
+   */
+  exchangeDisk(name: string): boolean {
+    return this.#faults.exchangeDisk(name);
+  }
+
+  /** Counts an event of this kind among the faults. */
+  count(kind: string): void {
+    this.#faults.count(kind);
+  }
+
+  start(): void {
+    for (const machine of this.#machines.values()) machine.start();
+  }
+
+  targets(): readonly Target[] {
+    return [...this.#machines.values()].map((machine) => ({
+      name: machine.name,
+      isLost: () => machine.isLost,
+      endpoint: () => machine.endpoint(),
+    }));
+  }
+
+  /**
+   * Starts a program with the client library on each machine: whoever calls nodes can call these.
+   */
+  startPrograms(random: Random): readonly Target[] {
+    const { driftsPpm, wallErrorMsMax } = this.#plan;
+    const scheduler = this.#scheduler;
+    const nodes = [...this.#machines.keys()];
+    return nodes.map((machine, index) => {
+      const wallOffsetMs = between(random, -wallErrorMsMax, wallErrorMsMax);
+      return new Program({
+        machine,
+        nodes,
+        clock: new SimulatedClock({ scheduler, driftPpm: driftsPpm[index] ?? 0, wallOffsetMs }),
+        random: fork(random),
+        dial: this.#wires.clientAt(programOn(machine)),
+        onBug: (error) => scheduler.fail(error),
+      });
+    });
+  }
+
+  /** What lies on each disk at this moment, to look at: writing to it changes nothing. */
+  disks(): ReadonlyMap<string, Engine> {
+    const machines = [...this.#machines.values()].filter(({ isLost }) => !isLost);
+    return new Map(machines.map(({ name, disk }) => [name, disk.copy()]));
+  }
+
+  /** The same with what the processes have written and the disks do not have yet. */
+  writtenDisks(): ReadonlyMap<string, Engine> {
+    const machines = [...this.#machines.values()].filter(({ isLost }) => !isLost);
+    return new Map(machines.map(({ name, disk }) => [name, disk.copyWithWritten()]));
+  }
+
+  /** Ends all faults: everyone runs, everyone hears everyone, nothing is lost any more. */
+  heal(): void {
+    this.#scheduler.record('heal');
+    this.#faults.end();
+    this.#network.heal();
+    this.#network.setQuality(CALM_NETWORK);
+    this.#lossiness = NOTHING_LOST;
+    for (const machine of this.#machines.values()) {
+      machine.disk.troubles.end();
+      machine.clock?.resume();
+      // Much of what lies on a disk is read at the start only: no damage is left to be met later.
+      if (machine.disk.isDamaged) machine.crash();
+      machine.start();
+    }
+  }
+
+  /** What must never be true ends the run, wherever it comes to light. */
+  #watch(look: () => void): void {
+    try {
+      look();
+    } catch (error) {
+      this.#scheduler.fail(error);
+    }
+  }
+
+  #buildMachine(
+    { scheduler, random, names, plan, makeNode }: WorldOptions,
+    machine: { readonly name: string; readonly index: number; readonly wires: MemoryNetwork },
+  ): Machine {
+    const { name, index, wires } = machine;
+    return new Machine({
+      name,
+      names,
+      scheduler,
+      random: fork(random),
+      wires,
+      diskSpeed: plan.disk,
+      driftPpm: plan.driftsPpm[index] ?? 0,
+      wallErrorMsMax: plan.wallErrorMsMax,
+      makeNode,
+      lossiness: () => this.#lossiness,
+      onSend: (envelope) => {
+        this.lookout.hear(name, envelope);
+        this.#watch(() => this.#invariants.sent(name, envelope));
+      },
+      onSnapshot: (address) => this.lookout.hearSnapshot(name, address),
+      onDurable: (operations) => this.#watch(() => this.#invariants.written(name, operations)),
+      onEnded: (error) => this.#faults.takeEnd(name, error),
+      onRetired: (error) => this.#faults.takeRetirement(name, error),
+    });
+  }
+}
