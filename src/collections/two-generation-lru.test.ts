@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../kernel/bytes.ts';
-import { drawBytes, SeededRandom } from '../kernel/random.ts';
-import { RecentMap } from './two-generation-lru.ts';
+import { generateBytes, SeededRandom } from '../kernel/random.ts';
+import { TwoGenerationLru } from './two-generation-lru.ts';
 
 const filled = (number: number): Buffer => Buffer.alloc(200, `${number} `);
 
-test('RecentMap keeps what is used, and forgets the rest within its budget', () => {
-  const map = new RecentMap(10_000);
+test('TwoGenerationLru keeps what is used, and forgets the rest within its budget', () => {
+  const map = new TwoGenerationLru(10_000);
   map.set(utf8('used'), filled(-1));
   for (let number = 0; number < 1000; number += 1) {
     map.set(utf8(`new ${number}`), filled(number));
@@ -19,9 +19,9 @@ test('RecentMap keeps what is used, and forgets the rest within its budget', () 
   assert.ok(kept.filter((value) => value !== undefined).length < 100);
 });
 
-test('RecentMap finds what was set last or nothing, and what it gave stays as it is', () => {
+test('TwoGenerationLru finds what was set last or nothing, and what it gave stays as it is', () => {
   const random = new SeededRandom(1);
-  const map = new RecentMap(3_000);
+  const map = new TwoGenerationLru(3_000);
   const expected = new Map<string, Buffer>();
   const given: [Buffer, Buffer | undefined][] = [];
   // The first two have one hash. Short entries use up the slots before the memory.
@@ -35,7 +35,9 @@ test('RecentMap finds what was set last or nothing, and what it gave stays as it
       map.delete(utf8(name));
       expected.delete(name);
     } else {
-      const value = Buffer.from(drawBytes(random, step % 2_000 === 1 ? 4_000 : random.below(3)));
+      const value = Buffer.from(
+        generateBytes(random, step % 2_000 === 1 ? 4_000 : random.below(3)),
+      );
       map.set(utf8(name), value);
       expected.set(name, value);
     }

@@ -11,7 +11,7 @@
 import { hashOf } from '../kernel/bytes-map.ts';
 
 /** Invariant: a key is in one generation at most, and there once. */
-export class RecentMap {
+export class TwoGenerationLru {
   readonly #bytesMax: number;
   #young = new Generation(FIRST_BYTES);
   #old = new Generation(FIRST_BYTES);

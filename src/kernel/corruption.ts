@@ -3,6 +3,6 @@
 // is a MatrixError, and both end the process; damage is known to concern one replica, which is put
 // out of service while the others go on (lesson 23).
 
-export class DamageError extends Error {
-  override readonly name: string = 'DamageError';
+export class CorruptionError extends Error {
+  override readonly name: string = 'CorruptionError';
 }

@@ -5,7 +5,7 @@ import {
   describeUsed,
   diskLevel,
   rankOf,
-  refusesData,
+  rejectsWrites,
   DEFAULT_DISK_THRESHOLDS as thresholds,
 } from './disk-level.ts';
 
@@ -45,7 +45,7 @@ test('a disk of unknown size counts as roomy', () => {
 
 test('data is refused from full on, and texts never say more than is used', () => {
   const all = ['roomy', 'crowded', 'full', 'exhausted'] as const;
-  assert.deepEqual(all.map(refusesData), [false, false, true, true]);
+  assert.deepEqual(all.map(rejectsWrites), [false, false, true, true]);
   assert.deepEqual(all.map(rankOf), [0, 1, 2, 3]);
   assert.equal(describeUsed(spaceAt(89.9)), '89 %');
 });

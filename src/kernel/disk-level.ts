@@ -69,7 +69,7 @@ export function diskLevel(
 }
 
 /** Whether a store at this level refuses new data. */
-export function refusesData(level: DiskLevel): boolean {
+export function rejectsWrites(level: DiskLevel): boolean {
   return level === 'full' || level === 'exhausted';
 }
 

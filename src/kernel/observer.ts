@@ -39,7 +39,7 @@ const silentLogger: Logger = {
 };
 
 /** Says nothing: for tests and the simulator. */
-export const SILENT: Observer = {
+export const NOOP_OBSERVER: Observer = {
   log: silentLogger,
   metrics: { count: nothing, observe: nothing, gauge: nothing },
 };

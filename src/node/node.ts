@@ -21,7 +21,7 @@ import { Introductions } from './identity/introductions.ts';
 import { MemberDisks, probeOwnGroup } from './identity/member-disks.ts';
 import { OwnIdentity } from './identity/own-identity.ts';
 import { checkProphetMembers } from './identity/recovery-record.ts';
-import { HashPatrol } from './maintenance/consistency-checker.ts';
+import { ConsistencyChecker } from './maintenance/consistency-checker.ts';
 import { createHashCaller } from './maintenance/hash-calls.ts';
 import { StaleReplicas } from './maintenance/stale-replicas.ts';
 import type { NodeConfig } from './node-config.ts';
@@ -105,7 +105,7 @@ export class Node {
   readonly #link: ProphetLink;
   readonly #addresses: AddressRefresh;
   readonly #stale: StaleReplicas;
-  readonly #hashes: HashPatrol;
+  readonly #hashes: ConsistencyChecker;
   readonly #health: NodeHealth;
   #isLeaving = false;
   #isStopped = false;
@@ -164,7 +164,7 @@ export class Node {
     // What looks after addresses and replicas in the background.
     this.#addresses = new AddressRefresh(shared);
     this.#stale = new StaleReplicas(shared);
-    this.#hashes = new HashPatrol({
+    this.#hashes = new ConsistencyChecker({
       ...shared,
       random: fork(random),
       hashes: this.#store.hashes,

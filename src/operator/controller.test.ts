@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { FakeApiServer } from '../../test/operator/fake-api-server.ts';
 import { SystemClock } from '../kernel/clock.ts';
-import { SILENT } from '../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../kernel/observer.ts';
 import { SeededRandom } from '../kernel/random.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
 import { Controller } from './controller.ts';
@@ -66,7 +66,7 @@ async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Pr
   const events: Happening[] = [];
   const controllerWith: Stage['controllerWith'] = (answers, caches = liveSource(api)) =>
     new Controller({
-      ...{ clock, random: new SeededRandom(1), observer: SILENT, kube: api, caches },
+      ...{ clock, random: new SeededRandom(1), observer: NOOP_OBSERVER, kube: api, caches },
       ...{
         imageRepository: 'matrixkv/matrixkv',
         mayReadNodes: false,

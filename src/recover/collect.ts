@@ -2,7 +2,7 @@
 // every start of the node does first: a snapshot whose installation was interrupted is installed to
 // its end.
 
-import { DamageError } from '../kernel/corruption.ts';
+import { CorruptionError } from '../kernel/corruption.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { readIdent } from '../node/identity/ident.ts';
@@ -37,13 +37,13 @@ export async function collectReport(engine: Engine): Promise<NodeReport> {
   const quarantined = new Set(await keysIn(engine, quarantinesRange(), shardIdOfQuarantineKey));
   for (const shardId of await keysIn(engine, metasRange(), shardIdOfMetaKey)) {
     try {
-      if (quarantined.has(shardId)) throw new DamageError('It was out of service');
+      if (quarantined.has(shardId)) throw new CorruptionError('It was out of service');
       const settled = await settledReplica(engine, shardId);
       if (settled === undefined) continue;
       replicas.push(settled.report);
       if (shardId === PROPHET_SHARD) prophet = await prophetReport(settled);
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error;
+      if (!(error instanceof CorruptionError)) throw error;
       damaged.push({ shardId, reason: error.message });
     }
   }
@@ -86,7 +86,7 @@ async function settledReplica(
   // The node will not trust these replicas either: they may have forgotten votes and entries (ADR
   // 0016).
   if (loss !== undefined && (loss.before === NO_ID || record.replicaId < loss.before)) {
-    throw new DamageError(`Its disk has lost synced writes: ${loss.reason}`);
+    throw new CorruptionError(`Its disk has lost synced writes: ${loss.reason}`);
   }
   const draft = { engine, batch: new OverlayBatch(engine) };
   const replica = await settle(draft, record);

@@ -10,9 +10,9 @@ import type { Output } from '../cli/output/terminal.ts';
 import { toHex } from '../kernel/bytes.ts';
 import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import { SILENT } from '../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../kernel/observer.ts';
 import { counted } from '../kernel/quantity.ts';
-import { drawBytes, SystemRandom } from '../kernel/random.ts';
+import { generateBytes, SystemRandom } from '../kernel/random.ts';
 import { readRecovery } from '../node/identity/recovery-record.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import { openStorage } from '../node/storage/open-storage.ts';
@@ -162,7 +162,7 @@ async function plan(
     lost: namesIn(lost),
     acceptsEmpty: acceptEmpty === true,
     prophets: namesIn(prophet),
-    copyMark: copy === true ? toHex(drawBytes(new SystemRandom(), MARK_BYTES)) : undefined,
+    copyMark: copy === true ? toHex(generateBytes(new SystemRandom(), MARK_BYTES)) : undefined,
   });
   await writeFile(to, sealFile('plan', made));
   terminal.out(`${describePlan(made)}\nNothing was changed yet. The plan is in ${to}\n`);
@@ -218,7 +218,7 @@ async function withEngine<Result>(
     throw new MatrixError('INVALID_ARGUMENT', text, { cause });
   }
   const clock = new SystemClock();
-  const engine = await openStorage({ directory: database, clock, observer: SILENT });
+  const engine = await openStorage({ directory: database, clock, observer: NOOP_OBSERVER });
   try {
     return await work(engine);
   } finally {

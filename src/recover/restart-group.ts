@@ -25,7 +25,7 @@ import { firstReplicaOf, type Part, type Restart } from './shard-plan.ts';
 
 const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024 };
 
-/** `record` is that of the replica. Everything goes into the batch. Throws DamageError. */
+/** `record` is that of the replica. Everything goes into the batch. Throws CorruptionError. */
 export async function restartGroup(
   draft: Draft,
   record: MetaRecord,

@@ -38,7 +38,7 @@ export interface Draft {
   readonly batch: OverlayBatch;
 }
 
-/** Everything goes into the batch; the disk stays as it is. Throws DamageError. */
+/** Everything goes into the batch; the disk stays as it is. Throws CorruptionError. */
 export async function settle(draft: Draft, record: MetaRecord): Promise<SettledReplica> {
   const { id } = record.meta;
   const { batch } = draft;

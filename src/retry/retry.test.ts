@@ -10,7 +10,7 @@ import { Retry } from './retry.ts';
 
 const LIMITS = { attemptTimeoutMs: 100, attemptTimeoutMsMax: 300, backoffMs: 10, backoffMsMax: 40 };
 const BUSY = new MatrixError('OVERLOADED', 'Busy');
-const SILENT = new MatrixError('TIMEOUT', 'No answer');
+const TIMED_OUT = new MatrixError('TIMEOUT', 'No answer');
 
 interface Course {
   readonly answer: string | MatrixError;
@@ -83,9 +83,9 @@ describe('Retry', () => {
   test('lesson 4: no refusal makes a write undone that may have happened before', async () => {
     const refused = new MatrixError('INVALID_ARGUMENT', 'No');
     assert.equal(outcomeOf(await request([refused])), 'INVALID_ARGUMENT not-applied');
-    assert.equal(outcomeOf(await request([SILENT, refused])), 'OUTCOME_UNKNOWN unknown');
-    assert.equal(outcomeOf(await request([SILENT, BUSY], { deadline: 50 })), 'TIMEOUT unknown');
-    const read = await request([SILENT, refused], { isWrite: false });
+    assert.equal(outcomeOf(await request([TIMED_OUT, refused])), 'OUTCOME_UNKNOWN unknown');
+    assert.equal(outcomeOf(await request([TIMED_OUT, BUSY], { deadline: 50 })), 'TIMEOUT unknown');
+    const read = await request([TIMED_OUT, refused], { isWrite: false });
     assert.equal(outcomeOf(read), 'INVALID_ARGUMENT not-applied');
   });
 
@@ -103,7 +103,7 @@ interface Target {
   readonly movesUntilMs?: number;
 }
 
-const HUNG: Target = { endsAfterMs: 5000, end: SILENT };
+const HUNG: Target = { endsAfterMs: 5000, end: TIMED_OUT };
 
 /** A write that asks these targets in turn. `events` says what became of each, and when. */
 async function writeTo(targets: readonly Target[]): Promise<readonly string[]> {

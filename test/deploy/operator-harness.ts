@@ -10,7 +10,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { must } from '../../src/kernel/assert.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import type { JsonObject } from '../../src/kernel/json-reader.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import type { MatrixKVCluster } from '../../src/operator/cluster/custom-resource.ts';
 import { Controller } from '../../src/operator/controller.ts';
@@ -108,7 +108,7 @@ export class Scenario {
 
   async startOperator(): Promise<void> {
     const api = this.#connect(this.#plane.operatorToken);
-    const common = { clock: this.#clock, random: new SeededRandom(1), observer: SILENT };
+    const common = { clock: this.#clock, random: new SeededRandom(1), observer: NOOP_OBSERVER };
     const queue = new WorkQueue({
       ...common,
       work: async (key) => {

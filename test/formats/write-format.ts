@@ -71,12 +71,12 @@ async function leaveUnfinished(directory: string): Promise<void> {
     import(pathToFileURL(join(resolve(checkout), 'src', path)).href);
   const { openStorage } = await load('node/storage/open-storage.ts');
   const { SystemClock } = await load('kernel/clock.ts');
-  const { SILENT } = await load('kernel/observer.ts');
+  const { NOOP_OBSERVER } = await load('kernel/observer.ts');
   const { OverlayBatch } = await load('node/storage/overlay-batch.ts');
   const { [NAMES.tombstone]: putTombstone } = await load('node/shard/shard-records.ts');
   const { putStaging } = await load(NAMES.staging);
   await leave(
-    { openStorage, SystemClock, SILENT, OverlayBatch, putTombstone, putStaging },
+    { openStorage, SystemClock, NOOP_OBSERVER, OverlayBatch, putTombstone, putStaging },
     directory,
   );
 }
@@ -84,7 +84,11 @@ async function leaveUnfinished(directory: string): Promise<void> {
 // biome-ignore lint/suspicious/noExplicitAny: the types are those of another release.
 async function leave(release: Record<string, any>, directory: string): Promise<void> {
   const clock = new release['SystemClock']();
-  const engine = await release['openStorage']({ directory, clock, observer: release['SILENT'] });
+  const engine = await release['openStorage']({
+    directory,
+    clock,
+    observer: release['NOOP_OBSERVER'],
+  });
   const shard = (id: number, start: string): object => ({
     id,
     start: Buffer.from(start),

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { getHeapStatistics } from 'node:v8';
 import type { Arbitrary } from 'fast-check';
 import { DecodeError } from '../../src/kernel/byte-codec.ts';
-import { DamageError } from '../../src/kernel/corruption.ts';
+import { CorruptionError } from '../../src/kernel/corruption.ts';
 import { type ErrorCode, MatrixError } from '../../src/kernel/errors.ts';
 import { mutatedBytes, mutatedText } from './mutations.ts';
 import { type Target, target } from './target.ts';
@@ -16,7 +16,7 @@ export interface Decoder<Input, Value> {
   readonly decode: (input: Input) => Value;
   /** Left out where nothing writes what is read. */
   readonly encode?: (value: Value) => Input;
-  readonly isRefusal: (error: unknown) => boolean;
+  readonly isRejection: (error: unknown) => boolean;
   /** Default: the samples, changed unit by unit. */
   readonly input?: Arbitrary<Input>;
 }
@@ -78,13 +78,13 @@ function check<Input extends { readonly length: number }, Value>(
 }
 
 function read<Input, Value>(
-  { decode, isRefusal }: Decoder<Input, Value>,
+  { decode, isRejection }: Decoder<Input, Value>,
   input: Input,
 ): { readonly value: Value } | undefined {
   try {
     return { value: decode(input) };
   } catch (error) {
-    if (isRefusal(error)) return undefined;
+    if (isRejection(error)) return undefined;
     throw error;
   }
 }
@@ -99,7 +99,7 @@ export function isDecodeError(error: unknown): boolean {
 }
 
 export function isDamage(error: unknown): boolean {
-  return error instanceof DamageError;
+  return error instanceof CorruptionError;
 }
 
 export function refusesWith(...codes: readonly ErrorCode[]): (error: unknown) => boolean {

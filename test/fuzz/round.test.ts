@@ -15,7 +15,7 @@ function faulty(decode: (reader: ByteReader) => readonly [number, number]) {
     samples: [SAMPLE],
     decode: (bytes) => decode(new ByteReader(bytes)),
     encode: ([number, flag]) => new ByteWriter().u32(number).u8(flag).finish(),
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   });
 }
 

@@ -7,7 +7,7 @@ import type { Dial } from '../../src/client/ports.ts';
 import type { DiskLevel } from '../../src/kernel/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
-import { type Observer, SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
 import type { Ballast } from '../../src/node/disk/disk-watch.ts';
 import { build, type Node } from '../../src/node/node.ts';
@@ -232,7 +232,7 @@ export class NodeCluster {
   async #add(name: string, state = new MemoryState()): Promise<void> {
     const clock = new SimulatedClock({ scheduler: this.scheduler });
     const random = fork(this.#random);
-    const observer = this.#options.observer ?? SILENT;
+    const observer = this.#options.observer ?? NOOP_OBSERVER;
     if (name === this.#options.forgetful) {
       const loss = lossRecord({ reason: 'the log was cut', before: NO_ID });
       await new MemoryEngine({ state }).write([loss]);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { DiskFaultError } from '../../src/kernel/node-exit-codes.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { AddressBook } from '../../src/node/cluster/address-book.ts';
 import {
   claimMember,
@@ -39,7 +39,7 @@ class Start {
     const names = ['a', 'b', 'c'];
     return {
       clock: new SimulatedClock({ scheduler: this.scheduler }),
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
       addressBook: new AddressBook(names.map((name) => ({ name, address: `${name}:1` }))),
       transport: { call: (address, { request }) => this.#answer(address, request) },
       prophet: {

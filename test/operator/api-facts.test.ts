@@ -73,7 +73,7 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
     await apply(statefulSet('final', {}));
     const spec = { ...specOf(statefulSet('final', {})), serviceName: 'other' };
     const changed = { ...statefulSet('final', {}), spec } as KubeObject;
-    await assert.rejects(apply(changed), isRefusal(422, 'Invalid'));
+    await assert.rejects(apply(changed), isRejection(422, 'Invalid'));
   });
 
   test('a generation grows with the specification and with nothing else', async () => {
@@ -95,21 +95,24 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
 
   test('a status needs its object', async () => {
     const status = objectOf(KINDS.cluster, 'absent', { status: { observedGeneration: 1 } });
-    await assert.rejects(api.apply(status, { subresource: 'status' }), isRefusal(404, 'NotFound'));
+    await assert.rejects(
+      api.apply(status, { subresource: 'status' }),
+      isRejection(404, 'NotFound'),
+    );
   });
 
   test('an old version, another uid and a second creation are conflicts', async () => {
     const map = objectOf(KINDS.configMap, 'conflict', { data: { a: '1' } });
     const first = await apply(map);
     const second = await apply(objectOf(KINDS.configMap, 'conflict', { data: { a: '2' } }));
-    await assert.rejects(api.replace(KINDS.configMap, first), isRefusal(409, 'Conflict'));
-    await assert.rejects(api.create(map), isRefusal(409, 'AlreadyExists'));
+    await assert.rejects(api.replace(KINDS.configMap, first), isRejection(409, 'Conflict'));
+    await assert.rejects(api.create(map), isRejection(409, 'AlreadyExists'));
     const { uid = '', resourceVersion } = first.metadata;
     const stale = { ...map, metadata: { ...map.metadata, resourceVersion } } as KubeObject;
-    await assert.rejects(apply(stale), isRefusal(409, 'Conflict'));
+    await assert.rejects(apply(stale), isRejection(409, 'Conflict'));
     const other = uid.replace(/^./, (digit) => (digit === '1' ? '2' : '1'));
     const foreign = { ...map, metadata: { ...map.metadata, uid: other } };
-    await assert.rejects(apply(foreign), isRefusal(422, 'Invalid'));
+    await assert.rejects(apply(foreign), isRejection(422, 'Invalid'));
     assert.equal(await api.delete(KINDS.configMap, keyOf(map), { uid: other }), false);
     assert.deepEqual(await api.get(KINDS.configMap, keyOf(map)), second);
   });
@@ -159,14 +162,14 @@ describe(`facts about ${kubeconfig === undefined ? 'the fake' : 'a real'} API se
       async () => {
         for await (const _ of events) assert.fail('An event came');
       },
-      isRefusal(410, 'Expired'),
+      isRejection(410, 'Expired'),
     );
   });
 
   test('the time of a lease needs six digits, and its holder may be absent', async () => {
     const lease = (renewTime: string): KubeObject =>
       objectOf(KINDS.lease, 'time', { spec: { renewTime } });
-    await assert.rejects(api.create(lease('2026-12-20T10:00:00.000Z')), isRefusal(400));
+    await assert.rejects(api.create(lease('2026-12-20T10:00:00.000Z')), isRejection(400));
     made.push(await api.create(lease('2026-12-20T10:00:00.000000Z')));
   });
 });
@@ -216,7 +219,7 @@ function withContainer(set: KubeObject, container: Fields): KubeObject {
   return { ...set, spec: { ...specOf(set), template: { ...template, spec } } } as KubeObject;
 }
 
-function isRefusal(status: number, reason?: string): (error: unknown) => boolean {
+function isRejection(status: number, reason?: string): (error: unknown) => boolean {
   return (error) => {
     assert.ok(error instanceof KubeError, String(error));
     assert.deepEqual([error.status, reason && error.reason], [status, reason], error.message);

@@ -7,7 +7,7 @@ import { EMPTY, toMapKey } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { GetResult, KeyWrite, ScanRequest, WriteResult } from '../../src/kernel/kv-types.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { KvService } from '../../src/node/routing/services.ts';
 import { Admission } from '../../src/node/server/admission.ts';
 import { ClientStream } from '../../src/node/server/grpc/client-stream.ts';
@@ -33,7 +33,7 @@ export async function startStaleProxy(node: string): Promise<StaleProxy> {
   const liar = new Liar(kv);
   const limits = DEFAULT_SERVER_LIMITS;
   const streams = {
-    ...{ clusterId: await clusterIdOf(node), clock, observer: SILENT, limits },
+    ...{ clusterId: await clusterIdOf(node), clock, observer: NOOP_OBSERVER, limits },
     ...{ kv: new GrpcKv({ kv: liar, limits }), admission: new Admission(limits) },
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };

@@ -4,9 +4,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { must } from '../../src/kernel/assert.ts';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { chance, drawBytes, type Random, SeededRandom } from '../../src/kernel/random.ts';
+import { chance, generateBytes, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import { BlobEngine } from '../../src/node/storage/blob-engine/blob-engine.ts';
-import { CorruptRecordError, openRecord, sealRecord } from '../../src/node/storage/checksum.ts';
+import {
+  CorruptRecordError,
+  checksummedRecord,
+  openRecord,
+} from '../../src/node/storage/checksum.ts';
 import type { Engine, ScanOptions, WriteOperation } from '../../src/node/storage/engine.ts';
 import { blobListKey, blobUsageKey, dataKey, identKey } from '../../src/node/storage/keys.ts';
 import { engineSuite } from '../../src/node/storage/testing/engine-suite.ts';
@@ -64,14 +68,14 @@ const keyOf = (number: number): Uint8Array => dataKey(utf8(`key ${number}`));
 
 function put(number: number, text = 'x'): WriteOperation & { type: 'put' } {
   const key = keyOf(number);
-  return { type: 'put', key, value: sealRecord(1, key, Buffer.alloc(95, text)) };
+  return { type: 'put', key, value: checksummedRecord(1, key, Buffer.alloc(95, text)) };
 }
 
 function draw(random: Random, keys: number): WriteOperation[] {
   return Array.from({ length: 1 + random.below(12) }, (): WriteOperation => {
     const key = chance(random, 1, 20) ? identKey() : keyOf(random.below(keys));
     if (chance(random, 1, 5)) return { type: 'delete', key };
-    return { type: 'put', key, value: drawBytes(random, random.below(200)) };
+    return { type: 'put', key, value: generateBytes(random, random.below(200)) };
   });
 }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { readLoss } from '../../src/node/storage/loss-record.ts';
@@ -21,7 +21,7 @@ const LOG_BLOCK_BYTES = 32 * 1024;
 function openAt(directory: string): Promise<Engine> {
   // Small tables: many blocks in an index, many tables in a database.
   const tuning = { writeBufferBytes: 300_000, fileBytes: 1 << 20 };
-  return openStorage({ directory: join(directory, 'db'), clock, observer: SILENT, tuning });
+  return openStorage({ directory: join(directory, 'db'), clock, observer: NOOP_OBSERVER, tuning });
 }
 
 /**

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { openStorage } from '../../src/node/storage/open-storage.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 
@@ -22,7 +22,7 @@ const NEVER_USED = {
 };
 
 const open = (directory: string) =>
-  openStorage({ directory, clock: new SystemClock(), observer: SILENT });
+  openStorage({ directory, clock: new SystemClock(), observer: NOOP_OBSERVER });
 
 async function directoryWith(context: TestContext, files: Record<string, string>) {
   const directory = await makeDirectory();

@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { between, SeededRandom } from '../../src/kernel/random.ts';
 import { readLoss } from '../../src/node/storage/loss-record.ts';
 import { openStorage } from '../../src/node/storage/open-storage.ts';
@@ -35,7 +35,11 @@ test('kill -9 in the middle of writes leaves a whole database', {
     assert.ok(writer.isRunning(), writer.output());
     writer.signal('SIGKILL');
     await writer.ended;
-    const engine = await openStorage({ directory, clock: new SystemClock(), observer: SILENT });
+    const engine = await openStorage({
+      directory,
+      clock: new SystemClock(),
+      observer: NOOP_OBSERVER,
+    });
     const last = Buffer.from(engine.get(utf8('last')) ?? utf8('0')).toString();
     assert.equal(readLoss(engine), undefined);
     await engine.close();

@@ -5,8 +5,8 @@ import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { drawBytes, type Random, SeededRandom } from '../../src/kernel/random.ts';
-import { sealRecord } from '../../src/node/storage/checksum.ts';
+import { generateBytes, type Random, SeededRandom } from '../../src/kernel/random.ts';
+import { checksummedRecord } from '../../src/node/storage/checksum.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { identKey } from '../../src/node/storage/keys.ts';
 
@@ -63,7 +63,7 @@ export class KnownDatabase {
   async #fill(random: Random): Promise<void> {
     const directory = join(this.#parent, 'killed');
     let engine = await this.#open(directory);
-    const ident = sealRecord(1, identKey(), utf8('who this is'));
+    const ident = checksummedRecord(1, identKey(), utf8('who this is'));
     await engine.write([{ type: 'put', key: identKey(), value: ident }]);
     await this.#write(engine, { random, every: 1 });
     await engine.compact({ start: EMPTY, end: EMPTY });
@@ -82,7 +82,7 @@ export class KnownDatabase {
     for (let first = 0; first < KEYS; first += BATCH_KEYS * every) {
       const keys = Array.from({ length: BATCH_KEYS }, (_, at) => `key-${first + at * every}`);
       const operations = keys.map((key) => {
-        const value = `${key}: ${Buffer.from(drawBytes(random, 40)).toString('hex')}`;
+        const value = `${key}: ${Buffer.from(generateBytes(random, 40)).toString('hex')}`;
         this.#values.set(key, value);
         return { type: 'put', key: utf8(key), value: utf8(value) } as const;
       });

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { WriteOperation } from '../../src/node/storage/engine.ts';
 import { LevelEngine, type LevelTuning } from '../../src/node/storage/level-engine.ts';
 import { readLogRecords } from '../../src/node/storage/level-files/log-records.ts';
@@ -23,7 +23,7 @@ async function directoryFor(context: TestContext): Promise<string> {
 }
 
 const open = (directory: string, tuning: LevelTuning = {}) =>
-  LevelEngine.open({ directory, observer: SILENT, tuning });
+  LevelEngine.open({ directory, observer: NOOP_OBSERVER, tuning });
 
 const put = (key: string, value: string | Uint8Array): WriteOperation => {
   return { type: 'put', key: utf8(key), value: Buffer.from(value) };

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
-import { sealRecord } from '../../src/node/storage/checksum.ts';
+import { checksummedRecord } from '../../src/node/storage/checksum.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { identKey, logKey } from '../../src/node/storage/keys.ts';
 import { readLoss } from '../../src/node/storage/loss-record.ts';
@@ -22,7 +22,7 @@ const SHARD = 1;
 const LOG_FILE = /^RAFTLOG-/;
 
 const openAt = (directory: string): Promise<Engine> =>
-  openStorage({ directory, clock: new SystemClock(), observer: SILENT });
+  openStorage({ directory, clock: new SystemClock(), observer: NOOP_OBSERVER });
 
 const entry = (index: number): string => `entry ${index} `.repeat(index % 50);
 
@@ -34,7 +34,7 @@ describe('a damaged Raft log', () => {
     parent = await mkdtemp(join(tmpdir(), 'matrixkv-log-'));
     const directory = join(parent, 'open');
     const engine = await openAt(directory);
-    const ident = sealRecord(1, identKey(), utf8('who this is'));
+    const ident = checksummedRecord(1, identKey(), utf8('who this is'));
     await engine.write([{ type: 'put', key: identKey(), value: ident }]);
     for (let index = 1; index <= ENTRIES; index += 1) {
       const operation = { key: logKey(SHARD, index), value: utf8(entry(index)), inLog: true };

@@ -8,8 +8,8 @@ import { type TestContext, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
-import { drawBytes, SeededRandom } from '../../src/kernel/random.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
 import { LevelEngine } from '../../src/node/storage/level-engine.ts';
 import { isRecentlyUpgraded } from '../../src/node/storage/open-storage.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
@@ -39,7 +39,7 @@ const flush = (database: Database) => database.compactRange('~', '~');
  * starts the next table. `inverted` then moves only the first table down.
  */
 async function misorder(database: Database, state: 'split' | 'inverted', newest?: string) {
-  const filler = (length: number) => Buffer.from(drawBytes(new SeededRandom(1), length / 2));
+  const filler = (length: number) => Buffer.from(generateBytes(new SeededRandom(1), length / 2));
   const put = (key: string, value: string) => database.put(key, value, SYNC);
   // Two tables in level 2, so that a compaction of one does not take its neighbour's keys along.
   for (const key of 'az') {
@@ -75,7 +75,7 @@ async function start(directory: string) {
   const info = (_fields: object, message: string) => {
     isChecked ||= message.startsWith('Checking');
   };
-  const observer = { ...SILENT, log: { ...SILENT.log, info, warn } };
+  const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, info, warn } };
   const engine = await LevelEngine.open({ directory, observer });
   const value = engine.get(utf8(KEY))?.toString();
   await engine.compact({ start: utf8('a'), end: utf8('b') });
@@ -120,7 +120,7 @@ test('the check runs again after a rollback to an older version', async (t) => {
 test('a directory counts as recently upgraded for a day, across restarts', async (t) => {
   const directory = await directoryFor(t);
   const isRecentAfterStart = async () => {
-    await (await LevelEngine.open({ directory, observer: SILENT })).close();
+    await (await LevelEngine.open({ directory, observer: NOOP_OBSERVER })).close();
     return isRecentlyUpgraded(directory, new SystemClock());
   };
   assert.equal(await isRecentAfterStart(), false);

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { EMPTY, type KeyRange, keyAfter, utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
-import { drawBytes, SeededRandom } from '../../src/kernel/random.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
 import type { Engine, EngineSnapshot, WriteOperation } from '../../src/node/storage/engine.ts';
 import { dataKey, dataRange, logKey } from '../../src/node/storage/keys.ts';
 import { openStorage } from '../../src/node/storage/open-storage.ts';
@@ -59,7 +59,7 @@ export class ModelRun {
     this.#options = options;
     this.#engine = engine;
     this.#random = new SeededRandom(options.seed);
-    this.#noise = drawBytes(this.#random, 4 * MIB);
+    this.#noise = generateBytes(this.#random, 4 * MIB);
     this.#keys = Array.from({ length: options.keys }, (_, index) => keyAt(index));
     this.#model = this.#keys.map(() => undefined);
   }
@@ -215,7 +215,7 @@ export class ModelRun {
 
 function open(directory: string): Promise<Engine> {
   const options = { directory, tuning: TUNING, capacityBytes: CAPACITY_BYTES };
-  return openStorage({ ...options, clock: new SystemClock(), observer: SILENT });
+  return openStorage({ ...options, clock: new SystemClock(), observer: NOOP_OBSERVER });
 }
 
 function userKeyAt(index: number): Uint8Array {

@@ -5,7 +5,7 @@ import { readdir } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { WriteOperation } from '../../src/node/storage/engine.ts';
 import { dataKey, dataRange, logKey } from '../../src/node/storage/keys.ts';
 import { openStorage, type StorageOptions } from '../../src/node/storage/open-storage.ts';
@@ -19,7 +19,7 @@ const GIB = 2 ** 30;
 async function open(context: TestContext, options: Partial<StorageOptions>) {
   const directory = await makeDirectory();
   const engine = await openStorage({
-    ...{ directory, clock: new SystemClock(), observer: SILENT },
+    ...{ directory, clock: new SystemClock(), observer: NOOP_OBSERVER },
     tuning: { beforeImageBytes: 1000, fileBytes: 2 ** 20 },
     ...options,
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { decodeHardState } from '../../src/node/shard/shard-records.ts';
 import {
   applyStateKey,
@@ -273,12 +273,15 @@ test('lesson 23: a replica with a damaged record stays out of service after a re
       if (key !== undefined) await cluster.flip(storeId, key);
       const errors: unknown[] = [];
       const gauges = new Map<string, number>();
-      const log = { ...SILENT.log, error: (fields: unknown): unknown => errors.push(fields) };
+      const log = {
+        ...NOOP_OBSERVER.log,
+        error: (fields: unknown): unknown => errors.push(fields),
+      };
       const metrics = {
-        ...SILENT.metrics,
+        ...NOOP_OBSERVER.metrics,
         gauge: (name: string, value: number): unknown => gauges.set(name, value),
       };
-      const again = await cluster.add(storeId, { ...SILENT, log, metrics });
+      const again = await cluster.add(storeId, { ...NOOP_OBSERVER, log, metrics });
       assert.ok(isOut(again, 1), `${kind} of a ${role}`);
       assert.equal(errors.length, 1);
       assert.equal(gauges.get('matrixkv_store_quarantined'), 1);
@@ -318,12 +321,12 @@ test('lesson 23: a damaged meta record is written anew from its copy, and the co
     cluster.kill(storeId);
     await cluster.flip(storeId, key);
     const errors: unknown[] = [];
-    const log = { ...SILENT.log, error: (fields: unknown): unknown => errors.push(fields) };
-    const again = await cluster.add(storeId, { ...SILENT, log });
+    const log = { ...NOOP_OBSERVER.log, error: (fields: unknown): unknown => errors.push(fields) };
+    const again = await cluster.add(storeId, { ...NOOP_OBSERVER, log });
     assert.equal(errors.length, 1);
     assert.equal(again.store.shard(1)?.replicaId, 9 + storeId);
     cluster.kill(storeId);
-    await cluster.add(storeId, { ...SILENT, log });
+    await cluster.add(storeId, { ...NOOP_OBSERVER, log });
     assert.equal(errors.length, 1, 'Both are sound again');
     await cluster.put('a', 'new');
     assert.equal(await cluster.get('a'), 'new');

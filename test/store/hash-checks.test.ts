@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeValue } from '../../src/node/shard/kv/record.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
-import type { HashAnswer } from '../../src/node/store/hashes/state-hashes.ts';
+import type { HashResult } from '../../src/node/store/hashes/state-hashes.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
 const DEADLINE_MS = 10_000;
@@ -16,7 +16,7 @@ async function threeStores(): Promise<StoreCluster> {
   return cluster;
 }
 
-function answerOf({ store }: TestNode, index: number): HashAnswer {
+function answerOf({ store }: TestNode, index: number): HashResult {
   const shard = store.shard(1);
   assert.ok(shard);
   return store.hashes.at({ shardId: 1, replicaId: shard.replicaId, index });

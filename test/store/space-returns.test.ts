@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { SystemClock } from '../../src/kernel/clock.ts';
-import { SILENT } from '../../src/kernel/observer.ts';
-import { drawBytes, SeededRandom } from '../../src/kernel/random.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../src/kernel/random.ts';
 import type { WriteCommand } from '../../src/node/shard/kv/commands.ts';
 import { LevelEngine } from '../../src/node/storage/level-engine.ts';
 import { Store } from '../../src/node/store/store.ts';
@@ -22,7 +22,7 @@ async function startStore(engine: LevelEngine): Promise<Store> {
     engine,
     clock: new SystemClock(),
     random: new SeededRandom(1),
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     timing: { tickMs: 10, electionTicks: 10, heartbeatTicks: 3 },
     shardCapacityBytes: 1024 * MIB,
     limits: { logBytesMax: MIB, inflightBytesMax: MIB },
@@ -58,7 +58,7 @@ async function bytesIn(directory: string): Promise<number> {
 
 test('lesson 16: what is deleted on a full disk gives its space back', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-space-'));
-  const engine = await LevelEngine.open({ directory, observer: SILENT });
+  const engine = await LevelEngine.open({ directory, observer: NOOP_OBSERVER });
   const store = await startStore(engine);
   try {
     const random = new SeededRandom(2);
@@ -73,7 +73,7 @@ test('lesson 16: what is deleted on a full disk gives its space back', async () 
       const write = (one: WriteCommand) => store.write({ shardId: 1, command: one }, 1e12);
       await Promise.all(commands.map(write));
     };
-    await writeAll(1, () => drawBytes(random, VALUE_BYTES));
+    await writeAll(1, () => generateBytes(random, VALUE_BYTES));
     const full = await bytesIn(directory);
     assert.ok(full > 15 * MIB, `${full} bytes`);
     store.diskIsAt('full');

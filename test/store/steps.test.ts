@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { StoreStep } from '../../src/node/store/local-store.ts';
 import { StoreCluster, type TestNode } from './store-cluster.ts';
 
@@ -99,7 +99,7 @@ test('keys to split at that are not inside the shard, or not in order, split not
   const count = (name: string): void => {
     splits += name === 'matrixkv_shard_splits_total' ? 1 : 0;
   };
-  const observer = { ...SILENT, metrics: { ...SILENT.metrics, count } };
+  const observer = { ...NOOP_OBSERVER, metrics: { ...NOOP_OBSERVER.metrics, count } };
   const cluster = new StoreCluster();
   await cluster.add(1, observer);
   await cluster.bootstrap([1]);

@@ -5,7 +5,7 @@ import type { SpaceAccount } from '../../src/kernel/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import { NO_ID } from '../../src/kernel/ids.ts';
 import type { WriteResult } from '../../src/kernel/kv-types.ts';
-import { type Observer, SILENT } from '../../src/kernel/observer.ts';
+import { NOOP_OBSERVER, type Observer } from '../../src/kernel/observer.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
 import { ProphetMachine } from '../../src/node/prophet/state/prophet-machine.ts';
 import type { ConfChange } from '../../src/node/shard/conf-change.ts';
@@ -82,7 +82,7 @@ export class StoreCluster {
     this.lines = new SnapshotLines((storeId) => this.#running(storeId));
   }
 
-  async add(storeId: number, observer: Observer = SILENT): Promise<TestNode> {
+  async add(storeId: number, observer: Observer = NOOP_OBSERVER): Promise<TestNode> {
     const state = this.#states.get(storeId) ?? new MemoryState();
     this.#states.set(storeId, state);
     const clock = new SimulatedClock({ scheduler: this.scheduler });

@@ -15,7 +15,7 @@ import { CliError } from '../exit-codes.ts';
 import { decode } from '../http/api.ts';
 import { bytesFromJson } from '../output/byte-json.ts';
 import { formatTable } from '../output/table.ts';
-import { damagedOn, describeDisk, findProblems, formatStatus } from './cluster-status.ts';
+import { corruptReplicasOn, describeDisk, findProblems, formatStatus } from './cluster-status.ts';
 
 export function addClusterCommands(program: Command, context: CommandContext): void {
   program
@@ -131,7 +131,7 @@ async function runStores(options: GlobalOptions, context: CommandContext): Promi
   for (const store of stores) {
     const blockedBy = decode(() => stringIn(store, 'blockedBy'));
     if (blockedBy !== '') terminal.note(`${String(store['name'])} cannot be drained: ${blockedBy}`);
-    const damaged = decode(() => damagedOn(store));
+    const damaged = decode(() => corruptReplicasOn(store));
     if (damaged > 0) {
       const text = `has ${damaged} damaged replicas out of service: \`mkv status\` tells which`;
       terminal.note(`${String(store['name'])} ${text}`);

@@ -52,7 +52,7 @@ export function findProblems(
     const disk = state === 'removed' ? '' : describeFullDisk(store);
     if (disk !== '') problems.push(`the disk of ${name} is ${disk}`);
   }
-  return [...problems, ...describeDamage(cluster, stores)];
+  return [...problems, ...describeCorruption(cluster, stores)];
 }
 
 /** ` (5, 7, ...)`; nodes of older releases only count. */
@@ -64,11 +64,11 @@ function which(cluster: JsonObject): string {
 }
 
 /** Out of service, as a record is damaged; nodes of older releases say nothing about it. */
-export function damagedOn(store: JsonObject): number {
+export function corruptReplicasOn(store: JsonObject): number {
   return store['damagedReplicas'] === undefined ? 0 : numberIn(store, 'damagedReplicas');
 }
 
-function describeDamage(cluster: JsonObject, stores: readonly JsonObject[]): readonly string[] {
+function describeCorruption(cluster: JsonObject, stores: readonly JsonObject[]): readonly string[] {
   if (cluster['damagedReplicas'] === undefined) return [];
   const told = objectsIn(cluster, 'damagedReplicas').slice(0, DAMAGE_TOLD_MAX);
   const texts = told.map((damage) => {
@@ -82,7 +82,7 @@ function describeDamage(cluster: JsonObject, stores: readonly JsonObject[]): rea
     const fate = blockedBy === '' ? 'being replaced' : `cannot be replaced: ${blockedBy}`;
     return `${who} is damaged and ${fate}`;
   });
-  const more = stores.reduce((sum, store) => sum + damagedOn(store), 0) - told.length;
+  const more = stores.reduce((sum, store) => sum + corruptReplicasOn(store), 0) - told.length;
   return more > 0 ? [...texts, `${counted(more, 'more damaged replica')}`] : texts;
 }
 

@@ -1,7 +1,7 @@
 // The names of checking runs and of their keys.
 
 import { toHex } from '../../kernel/bytes.ts';
-import { drawBytes, type Random } from '../../kernel/random.ts';
+import { generateBytes, type Random } from '../../kernel/random.ts';
 
 /** All keys of all runs begin with this; then comes the id of the run. */
 const RESERVED_PREFIX = 'mkv-verify/';
@@ -9,7 +9,7 @@ const RUN_ID_BYTES = 6;
 export const RUN_ID_PATTERN = /^[0-9a-f]{12}$/;
 
 export function drawRunId(random: Random): string {
-  return toHex(drawBytes(random, RUN_ID_BYTES));
+  return toHex(generateBytes(random, RUN_ID_BYTES));
 }
 
 export function prefixOf(runId: string): string {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import type { StoreStatus } from '../prophet/protocol.ts';
 import { descriptorOf, TestCluster } from '../routing/testing/test-cluster.ts';
 import { AddressBook } from './address-book.ts';
@@ -30,7 +30,7 @@ test('a node without a store learns where the stores are, and keeps it while Pro
   let asked = 0;
   const refresh = new AddressRefresh({
     clock: cluster.clock,
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     addressBook,
     transport: { learn: (known) => learned.push(known.map(({ id }) => id)) },
     prophet: {

@@ -4,7 +4,7 @@
 
 import { MatrixError } from '../../kernel/errors.ts';
 import type { PeerRequest, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import type { PeerAnswer, PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
+import type { PeerQuestion, PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import { checkedId } from '../../wire/protobuf/shard-codec.ts';
 import type * as protocol from '../prophet/protocol.ts';
 import * as codec from './prophet-codec.ts';
@@ -46,7 +46,7 @@ export type ProphetService = {
 interface WireForm<Name extends CallName> {
   readonly toRequest: (request: Calls[Name]['request']) => Messages<PeerQuestion>[Name];
   readonly fromRequest: (message: Requests[Name]) => Calls[Name]['request'];
-  readonly toResponse: (response: Calls[Name]['response']) => Messages<PeerAnswer>[Name];
+  readonly toResponse: (response: Calls[Name]['response']) => Messages<PeerResponseBody>[Name];
   readonly fromResponse: (message: Responses[Name]) => Calls[Name]['response'];
   /** The term of the leader that answered, where the answer says it. */
   readonly termOf?: (response: Calls[Name]['response']) => number;
@@ -73,8 +73,8 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
   storeHeartbeat: {
     toRequest: codec.toHeartbeat,
     fromRequest: codec.fromHeartbeat,
-    toResponse: codec.toHeartbeatAnswer,
-    fromResponse: codec.fromHeartbeatAnswer,
+    toResponse: codec.encodeHeartbeatResponse,
+    fromResponse: codec.decodeHeartbeatResponse,
     termOf: ({ prophetTerm }) => prophetTerm,
   },
   allocateIds: { ...SAME, fromResponse: ({ first }) => ({ first: checkedId(first, 'first') }) },
@@ -137,10 +137,10 @@ function createCall<Name extends CallName>(
 }
 
 /** What the member of Prophet here says. It refuses with NOT_LEADER when it does not lead. */
-export async function answerProphetCall(
+export async function handleProphetCall(
   { case: name, value }: PeerRequest['request'],
   context: { readonly prophet: ProphetService | undefined; readonly deadline: number },
-): Promise<PeerAnswer> {
+): Promise<PeerResponseBody> {
   const { prophet, deadline } = context;
   if (prophet === undefined) {
     throw new MatrixError('NOT_LEADER', 'This node is no member of Prophet');
@@ -156,10 +156,10 @@ async function answer<Name extends CallName>(
     readonly prophet: ProphetService;
     readonly deadline: number;
   },
-): Promise<PeerAnswer> {
+): Promise<PeerResponseBody> {
   const { fromRequest, toResponse } = WIRE[name];
   const response = await asked.prophet[name](fromRequest(asked.message), asked.deadline);
-  return { case: name, value: toResponse(response) } as PeerAnswer;
+  return { case: name, value: toResponse(response) } as PeerResponseBody;
 }
 
 function isCall(name: string | undefined): name is CallName {

@@ -10,7 +10,11 @@ import {
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import type { Step } from '../prophet/protocol.ts';
 import { serviceThrough } from './prophet-calls.ts';
-import { fromHeartbeatAnswer, fromRegistered, toHeartbeatAnswer } from './prophet-codec.ts';
+import {
+  decodeHeartbeatResponse,
+  encodeHeartbeatResponse,
+  fromRegistered,
+} from './prophet-codec.ts';
 
 function isInvalid(error: unknown): boolean {
   return error instanceof MatrixError && error.code === 'INVALID_ARGUMENT';
@@ -21,8 +25,8 @@ function throughBytes(step: Step): Step | undefined {
   const steps = [{ shardId: 1, epoch, step }];
   const nothing = { initialShards: [], stores: [], fullStoreIds: [], isDraining: false };
   const plain = { prophetTerm: 1, steps, ...nothing };
-  const bytes = StoreHeartbeatResponse.encode(toHeartbeatAnswer(plain));
-  return fromHeartbeatAnswer(StoreHeartbeatResponse.decode(bytes)).steps[0]?.step;
+  const bytes = StoreHeartbeatResponse.encode(encodeHeartbeatResponse(plain));
+  return decodeHeartbeatResponse(StoreHeartbeatResponse.decode(bytes)).steps[0]?.step;
 }
 
 test('a step to add a replica without an id, or to no store, is refused', () => {

@@ -101,7 +101,9 @@ export function fromHeartbeat(request: WireHeartbeat): StoreHeartbeatRequest {
   };
 }
 
-export function toHeartbeatAnswer(response: StoreHeartbeatResponse): StoreHeartbeatResponseInit {
+export function encodeHeartbeatResponse(
+  response: StoreHeartbeatResponse,
+): StoreHeartbeatResponseInit {
   return {
     ...response,
     steps: response.steps.map(toStep),
@@ -110,7 +112,7 @@ export function toHeartbeatAnswer(response: StoreHeartbeatResponse): StoreHeartb
   };
 }
 
-export function fromHeartbeatAnswer({
+export function decodeHeartbeatResponse({
   incarnations,
   ...response
 }: WireHeartbeatAnswer): StoreHeartbeatResponse {

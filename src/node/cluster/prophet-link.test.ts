@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Start } from '../../kernel/incarnation.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import type * as protocol from '../prophet/protocol.ts';
 import { descriptorOf, TestCluster } from '../routing/testing/test-cluster.ts';
 import { AddressBook } from './address-book.ts';
@@ -28,7 +28,7 @@ class TestLink {
   readonly link = new ProphetLink({
     clock: this.cluster.clock,
     random: this.cluster.random,
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     prophet: this.#prophet(),
     addressBook: this.addressBook,
     descriptor: descriptorOf(0),

@@ -225,7 +225,7 @@ export class ProphetLink {
         sizeBytes: shards.reduce((sum, shard) => sum + shard.sizeBytes, 0),
         shards: shards.length,
         leaders: shards.filter((shard) => shard.isLeader).length,
-        damagedReplicas: damagedOn(store),
+        damagedReplicas: corruptReplicasOn(store),
         reports: batch.reports,
         isComplete: batch.isComplete,
         supportedVersion: this.#options.supportedVersion,
@@ -299,7 +299,7 @@ export class ProphetLink {
   }
 }
 
-function damagedOn(store: LocalStore): readonly DamagedReplica[] {
+function corruptReplicasOn(store: LocalStore): readonly DamagedReplica[] {
   const damaged = store.quarantined().slice(0, DAMAGED_MAX);
   return damaged.map(({ meta, replicaId }) => ({ shardId: meta.id, replicaId }));
 }

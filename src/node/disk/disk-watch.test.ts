@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { DEFAULT_DISK_THRESHOLDS as thresholds } from '../../kernel/disk-level.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { type Ballast, DiskWatch, makeRoomToOpen } from './disk-watch.ts';
 
 const MIB = 2 ** 20;
@@ -51,8 +51,8 @@ class Watched {
     this.watch = new DiskWatch({
       clock: new SimulatedClock({ scheduler: this.scheduler }),
       observer: {
-        log: { ...SILENT.log, info: say, warn: say, error: say },
-        metrics: { ...SILENT.metrics, gauge: (name, value) => this.gauges.set(name, value) },
+        log: { ...NOOP_OBSERVER.log, info: say, warn: say, error: say },
+        metrics: { ...NOOP_OBSERVER.metrics, gauge: (name, value) => this.gauges.set(name, value) },
       },
       diskSpace: this.disk.space,
       thresholds,
@@ -175,7 +175,12 @@ test('nothing is looked at after the close', async () => {
 
 test('the ballast makes room for the database to open, when there is no other', async () => {
   const { disk } = new Watched();
-  const opening = { diskSpace: disk.space, thresholds, observer: SILENT, ballast: disk.ballast };
+  const opening = {
+    diskSpace: disk.space,
+    thresholds,
+    observer: NOOP_OBSERVER,
+    ballast: disk.ballast,
+  };
   disk.ballastBytes = 20 * MIB;
   disk.fill(94);
   await makeRoomToOpen(opening);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EMPTY } from '../../kernel/bytes.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { SeededRandom } from '../../kernel/random.ts';
-import { CorruptRecordError, openRecord, sealRecord } from '../storage/checksum.ts';
+import { CorruptRecordError, checksummedRecord, openRecord } from '../storage/checksum.ts';
 import { identKey } from '../storage/keys.ts';
 import { lossRecord } from '../storage/loss-record.ts';
 import { MemoryEngine, MemoryState } from '../storage/testing/memory-engine.ts';
@@ -91,7 +91,7 @@ test('a damaged identity, or one of a newer program, is refused and stays as it 
 });
 
 test('an identity that is sealed and cannot be read is called damaged', () => {
-  const record = sealRecord(1, identKey(), Uint8Array.of(0, 0, 0, 9));
+  const record = checksummedRecord(1, identKey(), Uint8Array.of(0, 0, 0, 9));
   assert.throws(() => decodeIdent(record), CorruptRecordError);
 });
 

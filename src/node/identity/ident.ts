@@ -9,9 +9,9 @@ import { NO_ID, type StoreId } from '../../kernel/ids.ts';
 import { NEVER_STARTED, nextStart, type Start, startAfterLoss } from '../../kernel/incarnation.ts';
 import { type ClusterFacts, NO_FACTS } from '../../kernel/membership.ts';
 import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
-import { drawBytes, type Random } from '../../kernel/random.ts';
+import { generateBytes, type Random } from '../../kernel/random.ts';
 import { readList, readMembership, writeMembership } from '../prophet/state/records.ts';
-import { openRecord, readRecord, sealRecord } from '../storage/checksum.ts';
+import { checksummedRecord, openRecord, readRecord } from '../storage/checksum.ts';
 import type { Engine } from '../storage/engine.ts';
 import { identKey } from '../storage/keys.ts';
 import { readLoss } from '../storage/loss-record.ts';
@@ -55,7 +55,7 @@ export async function openIdent(engine: Engine, owner: IdentOwner): Promise<Iden
   const ident: Ident = {
     clusterId: owner.clusterId,
     name: owner.name,
-    nonce: stored?.nonce ?? drawBytes(owner.random, NONCE_BYTES),
+    nonce: stored?.nonce ?? generateBytes(owner.random, NONCE_BYTES),
     storeId: stored?.storeId ?? NO_ID,
     facts: stored?.facts ?? NO_FACTS,
     ...nextStart(lastStart(engine, stored), owner.random),
@@ -76,11 +76,11 @@ export function encodeIdent(ident: Ident): Uint8Array {
   writer.bool(ident.isVoid === true);
   const { clusterVersion, membership } = ident.facts;
   if (clusterVersion === FIRST_CLUSTER_VERSION) {
-    return sealRecord(FIRST_VERSION_FORMAT, identKey(), writer.finish());
+    return checksummedRecord(FIRST_VERSION_FORMAT, identKey(), writer.finish());
   }
   writer.u32(clusterVersion).bool(membership !== undefined);
   if (membership !== undefined) writeMembership(writer, membership);
-  return sealRecord(FORMAT, identKey(), writer.finish());
+  return checksummedRecord(FORMAT, identKey(), writer.finish());
 }
 
 /** Undefined for a directory that was never used. */

@@ -19,7 +19,7 @@ import { toShard } from '../../wire/protobuf/shard-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { VersionReport } from '../prophet/members/local-member.ts';
 import { FIRST_ENTRY } from '../shard/split.ts';
-import { CorruptRecordError, readRecord, sealRecord } from '../storage/checksum.ts';
+import { CorruptRecordError, checksummedRecord, readRecord } from '../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../storage/engine.ts';
 import { memberDiskKey } from '../storage/keys.ts';
 import type { Store } from '../store/store.ts';
@@ -96,7 +96,7 @@ export interface MemberDisk {
 
 export function encodeMemberDisk(key: Uint8Array, disk: MemberDisk): Uint8Array {
   const writer = new ByteWriter().text(disk.clusterId).bytes(disk.nonce).u64(disk.incarnation);
-  return sealRecord(RECORD_VERSION, key, writer.finish());
+  return checksummedRecord(RECORD_VERSION, key, writer.finish());
 }
 
 /**

@@ -5,7 +5,7 @@ import { ByteWriter } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { RecoveryDecision } from '../prophet/protocol.ts';
 import { readDecision, writeDecision } from '../prophet/state/commands.ts';
-import { readRecord, sealRecord } from '../storage/checksum.ts';
+import { checksummedRecord, readRecord } from '../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../storage/engine.ts';
 import { recoveryKey } from '../storage/keys.ts';
 
@@ -63,6 +63,6 @@ export function putRecovery({ decision, before, summary }: RecoveryRecord): Writ
   return {
     type: 'put',
     key,
-    value: sealRecord(RECORD_VERSION, key, writer.text(before).text(summary).finish()),
+    value: checksummedRecord(RECORD_VERSION, key, writer.text(before).text(summary).finish()),
   };
 }

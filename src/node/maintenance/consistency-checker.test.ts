@@ -3,12 +3,12 @@ import { beforeEach, describe, test } from 'node:test';
 import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { TestCluster } from '../routing/testing/test-cluster.ts';
 import type { HashClaim, ReplicaHashes } from '../store/hashes/hash-checks.ts';
-import type { HashAnswer } from '../store/hashes/state-hashes.ts';
-import { HashPatrol } from './consistency-checker.ts';
+import type { HashResult } from '../store/hashes/state-hashes.ts';
+import { ConsistencyChecker } from './consistency-checker.ts';
 
 const INTERVAL_MS = 10_000;
 const INDEX = 77;
@@ -21,7 +21,7 @@ let computed: number[];
 let verified: HashClaim[];
 let asked: number;
 /** What each store says of its replica; a store that is not here cannot be reached. */
-let answers: Map<number, () => HashAnswer>;
+let answers: Map<number, () => HashResult>;
 
 beforeEach(() => {
   scheduler = new Scheduler();
@@ -32,11 +32,11 @@ beforeEach(() => {
   answers = new Map([1, 2, 3].map((id) => [id, () => done(GOOD)]));
 });
 
-function done(hash: Uint8Array): HashAnswer {
+function done(hash: Uint8Array): HashResult {
   return { type: 'done', hash };
 }
 
-function patrol(intervalMs = INTERVAL_MS, isUrgent = false): HashPatrol {
+function patrol(intervalMs = INTERVAL_MS, isUrgent = false): ConsistencyChecker {
   const hashes: ReplicaHashes = {
     compute: async (shardId) => {
       computed.push(shardId);
@@ -47,10 +47,10 @@ function patrol(intervalMs = INTERVAL_MS, isUrgent = false): HashPatrol {
       verified.push(claim);
     },
   };
-  const built = new HashPatrol({
+  const built = new ConsistencyChecker({
     clock: new SimulatedClock({ scheduler }),
     random: new SeededRandom(1),
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     localStore: () => cluster.store(1),
     hashes,
     caller: async (storeId, { index }) => {

@@ -9,12 +9,12 @@ import type { Observer } from '../../kernel/observer.ts';
 import { between, type Random } from '../../kernel/random.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../shard/model/shard-meta.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
-import type { HashAnswer } from '../store/hashes/state-hashes.ts';
+import type { HashResult } from '../store/hashes/state-hashes.ts';
 import type { LocalShard, LocalStore } from '../store/local-store.ts';
 import type { HashCaller } from './hash-calls.ts';
 import { judgeHashes, type ReplicaHash } from './hash-verdict.ts';
 
-export interface HashPatrolOptions {
+export interface ConsistencyCheckerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
@@ -40,8 +40,8 @@ const RECHECK_MS = 60_000;
 /** Urgent checks are spread over this time. */
 const URGENT_MS = 10 * 60_000;
 
-export class HashPatrol {
-  readonly #options: HashPatrolOptions;
+export class ConsistencyChecker {
+  readonly #options: ConsistencyCheckerOptions;
   /** When each led shard is due; a shard that is new here waits a random part of the interval. */
   readonly #dueAt = new Map<ShardId, number>();
   /** Shards whose replicas were found equal during the urgent period. */
@@ -51,7 +51,7 @@ export class HashPatrol {
   #isChecking = false;
   #isClosed = false;
 
-  constructor(options: HashPatrolOptions) {
+  constructor(options: ConsistencyCheckerOptions) {
     this.#options = options;
   }
 
@@ -172,7 +172,7 @@ export class HashPatrol {
     shardId: ShardId,
     { replicaId, storeId }: ReplicaDescriptor,
     index: LogIndex,
-  ): Promise<HashAnswer | undefined> {
+  ): Promise<HashResult | undefined> {
     const { hashes, caller, localStore } = this.#options;
     const request = { shardId, replicaId, index };
     if (localStore()?.storeId === storeId) return hashes.at(request);

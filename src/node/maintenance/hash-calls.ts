@@ -9,14 +9,14 @@ import {
   ReplicaHashResponse_State as State,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
-import type { PeerAnswer } from '../../wire/protobuf/peer-messages.ts';
+import type { PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { ReplicaAtIndex, ReplicaHashes } from '../store/hashes/hash-checks.ts';
-import type { HashAnswer } from '../store/hashes/state-hashes.ts';
+import type { HashResult } from '../store/hashes/state-hashes.ts';
 import type { Transport } from '../transport/transport.ts';
 
 /** Rejects with a MatrixError when the store cannot be asked. */
-export type HashCaller = (storeId: StoreId, request: ReplicaAtIndex) => Promise<HashAnswer>;
+export type HashCaller = (storeId: StoreId, request: ReplicaAtIndex) => Promise<HashResult>;
 
 export interface HashCallerOptions {
   readonly clock: Clock;
@@ -42,15 +42,15 @@ export function createHashCaller({ clock, transport, addressBook }: HashCallerOp
   };
 }
 
-export function answerReplicaHash(
+export function handleReplicaHash(
   request: ReplicaHashRequest,
   hashes: ReplicaHashes | undefined,
-): PeerAnswer {
+): PeerResponseBody {
   const answer = hashes?.at(request) ?? { type: 'unknown' };
   return { case: 'replicaHash', value: writeAnswer(answer) };
 }
 
-function writeAnswer(answer: HashAnswer): { state: State; hash?: Uint8Array } {
+function writeAnswer(answer: HashResult): { state: State; hash?: Uint8Array } {
   switch (answer.type) {
     case 'unknown':
       return { state: State.UNKNOWN };
@@ -61,7 +61,7 @@ function writeAnswer(answer: HashAnswer): { state: State; hash?: Uint8Array } {
   }
 }
 
-function readAnswer({ state, hash }: ReplicaHashResponse): HashAnswer {
+function readAnswer({ state, hash }: ReplicaHashResponse): HashResult {
   if (state === State.DONE) return { type: 'done', hash: hash.slice() };
   return { type: state === State.PENDING ? 'pending' : 'unknown' };
 }

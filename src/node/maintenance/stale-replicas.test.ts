@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { AddressBook } from '../cluster/address-book.ts';
 import { descriptorOf, type Group, TestCluster } from '../routing/testing/test-cluster.ts';
 import { StaleReplicas } from './stale-replicas.ts';
@@ -21,7 +21,7 @@ function sleptThrough(): { cluster: TestCluster; group: Group; stale: StaleRepli
   addressBook.learn([1, 2, 3, 4].map(descriptorOf));
   const stale = new StaleReplicas({
     clock: cluster.clock,
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     localStore: () => cluster.store(3),
     transport: { call: (address, request, options) => cluster.call(address, request, options) },
     addressBook,

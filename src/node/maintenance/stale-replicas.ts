@@ -28,7 +28,7 @@ type Suspect = Pick<QuarantinedShard, 'meta' | 'replicaId'>;
 
 /** A group without leader for longer than any election takes. */
 const LEADERLESS_MS = 5000;
-const PATROL_MS = 5000;
+const CONSISTENCY_CHECK_MS = 5000;
 const CALL_TIMEOUT_MS = 1000;
 /** Shards that wait to be asked about; beyond, the next patrol finds them again. */
 const WAITING_MAX = 1000;
@@ -44,7 +44,7 @@ export class StaleReplicas {
   }
 
   start(): void {
-    this.#patrol ??= every(this.#options.clock, PATROL_MS, () => this.#look());
+    this.#patrol ??= every(this.#options.clock, CONSISTENCY_CHECK_MS, () => this.#look());
   }
 
   close(): void {

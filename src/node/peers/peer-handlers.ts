@@ -21,11 +21,11 @@ import {
   fromSession,
   fromWriteRequest,
 } from '../../wire/protobuf/kv-codec.ts';
-import type { PeerAnswer } from '../../wire/protobuf/peer-messages.ts';
+import type { PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import { KEY_BYTES_CEILING, toShard } from '../../wire/protobuf/shard-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
-import { answerProphetCall, type ProphetService } from '../cluster/prophet-calls.ts';
-import { answerReplicaHash } from '../maintenance/hash-calls.ts';
+import { handleProphetCall, type ProphetService } from '../cluster/prophet-calls.ts';
+import { handleReplicaHash } from '../maintenance/hash-calls.ts';
 import { transferLocally } from '../routing/leader-transfer.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { LocalStore } from '../store/local-store.ts';
@@ -59,7 +59,7 @@ async function answer(
   { request }: PeerRequest,
   options: PeerHandlersOptions,
   call: IncomingCall,
-): Promise<PeerAnswer> {
+): Promise<PeerResponseBody> {
   switch (request.case) {
     case 'shard':
       return {
@@ -71,11 +71,11 @@ async function answer(
     case 'transferLeader':
       return transferLeader(request.value, requireStore(options));
     case 'replicaHash':
-      return answerReplicaHash(request.value, options.hashes);
+      return handleReplicaHash(request.value, options.hashes);
     case undefined:
       throw new MatrixError('UNSUPPORTED', 'The call asks nothing that is known here');
     default:
-      return answerProphetCall(request, { prophet: options.prophet(), deadline: call.deadline });
+      return handleProphetCall(request, { prophet: options.prophet(), deadline: call.deadline });
   }
 }
 
@@ -83,13 +83,16 @@ async function answer(
  * Only the replica itself speaks here, or what it left behind when it was removed, and never
  * Prophet's view: its word may end another (lesson 9).
  */
-function probeReplica(request: ProbeReplicaRequest, store: LocalStore | undefined): PeerAnswer {
+function probeReplica(
+  request: ProbeReplicaRequest,
+  store: LocalStore | undefined,
+): PeerResponseBody {
   const members = store?.membersOf(request.shardId);
   const value = members === undefined ? {} : { shard: toShard(members) };
   return { case: 'probeReplica', value };
 }
 
-function transferLeader(request: TransferLeaderRequest, store: LocalStore): PeerAnswer {
+function transferLeader(request: TransferLeaderRequest, store: LocalStore): PeerResponseBody {
   const { shardId, toStoreId: storeId } = request;
   transferLocally(store, { shardId, storeId });
   return { case: 'transferLeader', value: {} };

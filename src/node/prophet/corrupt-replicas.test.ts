@@ -3,14 +3,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SILENT } from '../../kernel/observer.ts';
-import { describeDamage } from './corrupt-replicas.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { describeCorruption } from './corrupt-replicas.ts';
 import { Operators } from './operators/operators.ts';
 import { LIMITS } from './prophet-config.ts';
 import { planned, type World, worldOf } from './testing/scheduler-world.ts';
 
-function reasons(world: World, isBraked = false): readonly string[] {
-  return describeDamage(world.view(), isBraked).map(({ blockedBy }) => blockedBy);
+function reasons(world: World, isCircuitOpen = false): readonly string[] {
+  return describeCorruption(world.view(), isCircuitOpen).map(({ blockedBy }) => blockedBy);
 }
 
 test('lesson 23: a damaged replica is replaced at once, on another store that has room', () => {
@@ -164,7 +164,7 @@ test('lesson 23: a store that lost all its replicas gets them back, a few at a t
     world.round();
     assert.ok(addedBefore() - before <= LIMITS.copyBytesPerStore / world.sizeBytes);
     // Half of the way another leader of Prophet takes over.
-    if (round === 600) world.operators = new Operators(SILENT.log);
+    if (round === 600) world.operators = new Operators(NOOP_OBSERVER.log);
     assert.ok(round < 2_500, `Only ${addedBefore()} of ${count} after ${round} rounds`);
   }
   world.settle();

@@ -15,19 +15,25 @@ const DESCRIBED_MAX = 100;
  * The damaged replicas on this store that are not replaced yet, or not deleted. What a store that
  * is gone said last is over with the replacement.
  */
-export function damagedOn(cluster: ClusterInfo, store: StoreInfo): readonly DamagedReplica[] {
+export function corruptReplicasOn(
+  cluster: ClusterInfo,
+  store: StoreInfo,
+): readonly DamagedReplica[] {
   const isGone = store.state === 'removed' || store.isReplaced || store.liveness === 'down';
   return [...store.damaged]
     .map(([shardId, replicaId]) => ({ shardId, replicaId }))
     .filter((damaged) => !isGone || isMember(cluster, damaged));
 }
 
-export function describeDamage(cluster: ClusterInfo, isBraked: boolean): readonly ReplicaDamage[] {
+export function describeCorruption(
+  cluster: ClusterInfo,
+  isCircuitOpen: boolean,
+): readonly ReplicaDamage[] {
   const all = [...cluster.stores.values()].flatMap((store) =>
-    damagedOn(cluster, store).map((damaged) => ({ damaged, store })),
+    corruptReplicasOn(cluster, store).map((damaged) => ({ damaged, store })),
   );
   return all.slice(0, DESCRIBED_MAX).map(({ damaged, store }) => {
-    const blockedBy = blockedByOf(damaged, { store, cluster, isBraked });
+    const blockedBy = blockedByOf(damaged, { store, cluster, isCircuitOpen });
     return { ...damaged, storeId: store.id, blockedBy };
   });
 }
@@ -39,10 +45,10 @@ function isMember({ shards }: ClusterInfo, { shardId, replicaId }: DamagedReplic
 
 function blockedByOf(
   damaged: DamagedReplica,
-  at: { readonly store: StoreInfo; readonly cluster: ClusterInfo; readonly isBraked: boolean },
+  at: { readonly store: StoreInfo; readonly cluster: ClusterInfo; readonly isCircuitOpen: boolean },
 ): string {
   const { shardId } = damaged;
-  const { store, cluster, isBraked } = at;
+  const { store, cluster, isCircuitOpen } = at;
   if (shardId === PROPHET_SHARD) return 'it is a member of Prophet: see `mkv prophet replace`';
   const shard = cluster.shards.get(shardId);
   // Its group has removed it already: what is left of it is being deleted.
@@ -50,7 +56,7 @@ function blockedByOf(
   if (shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard))) {
     return 'no majority of its shard is left';
   }
-  if (isBraked) return 'many stores are down';
+  if (isCircuitOpen) return 'many stores are down';
   const hasPlace =
     isServing(store) || [...cluster.stores.values()].some((other) => mayHold(other, shard));
   return hasPlace ? '' : 'no store has room for another';

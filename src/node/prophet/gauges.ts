@@ -2,7 +2,7 @@
 // before shows zeros again, so that sums over all members are right.
 
 import type { Metrics } from '../../kernel/observer.ts';
-import { damagedOn } from './corrupt-replicas.ts';
+import { corruptReplicasOn } from './corrupt-replicas.ts';
 import type { ClusterInfo } from './view/cluster-view.ts';
 import { isWhole } from './view/quorum.ts';
 
@@ -35,7 +35,9 @@ export function showWork(
   metrics: Metrics,
   { cluster, operators }: { readonly cluster: ClusterInfo; readonly operators: number },
 ): void {
-  const damaged = [...cluster.stores.values()].flatMap((store) => damagedOn(cluster, store));
+  const damaged = [...cluster.stores.values()].flatMap((store) =>
+    corruptReplicasOn(cluster, store),
+  );
   metrics.gauge('matrixkv_prophet_operators', operators);
   metrics.gauge('matrixkv_prophet_damaged_replicas', damaged.length);
 }

@@ -10,8 +10,8 @@ import { showBrake, showShards, showStores, showWork } from './gauges.ts';
 import { MemberManager, type MemberManagerOptions } from './members/member-manager.ts';
 import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
-import type { BrakeState } from './policies/circuit-breaker.ts';
-import { isBraked, RELEASED, watchForMassFailure } from './policies/circuit-breaker.ts';
+import type { CircuitBreakerState } from './policies/circuit-breaker.ts';
+import { isCircuitOpen, RELEASED, watchForMassFailure } from './policies/circuit-breaker.ts';
 import { schedule } from './policies/scheduler.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
@@ -51,7 +51,7 @@ export class Leadership {
   /** Ids for new replicas, from `next` up to and without `end`. */
   #pool = { next: 0, end: 0 };
   #isShortOfIds = false;
-  #brake: BrakeState = RELEASED;
+  #brake: CircuitBreakerState = RELEASED;
   #shardsShownAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeadershipOptions) {
@@ -125,8 +125,8 @@ export class Leadership {
   }
 
   /** A mass failure holds back everything that would be made up for. */
-  isBraked(now: number): boolean {
-    return isBraked(this.#brake, { now, brakeMs: this.#config.brakeMs });
+  isCircuitOpen(now: number): boolean {
+    return isCircuitOpen(this.#brake, { now, brakeMs: this.#config.brakeMs });
   }
 
   /** Why nothing can be promised about the cluster now, in words; empty when it can. */
@@ -136,7 +136,7 @@ export class Leadership {
     if (!this.heartbeats.isPrepared(now) || !this.heartbeats.isComplete()) {
       return 'Prophet has a new leader that waits for reports';
     }
-    return this.isBraked(now) ? 'many stores are down' : '';
+    return this.isCircuitOpen(now) ? 'many stores are down' : '';
   }
 
   stepsFor(storeId: StoreId): readonly ShardStep[] {
@@ -216,7 +216,7 @@ export class Leadership {
       addBytesPerStore: this.#operators.addBytesPerStore(now),
       addBytesMax: this.#config.copyBytesPerSecond * MINUTE_SECONDS,
     };
-    for (const plan of schedule(cluster, { running, isBraked: this.isBraked(now) })) {
+    for (const plan of schedule(cluster, { running, isCircuitOpen: this.isCircuitOpen(now) })) {
       const shard = cluster.shards.get(plan.shardId);
       const freshId = addedTo(plan) === undefined ? NO_ID : this.#freshIdFor(plan.shardId);
       // Without an id the plan is made again in the next round, when the window was refilled.

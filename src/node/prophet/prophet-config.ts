@@ -14,7 +14,7 @@ export interface ProphetConfig {
   /** A new leader moves nothing before 80 % of the shards reported, or so much time passed. */
   readonly prepareMs: number;
   /** Between two rounds of looking at everything. */
-  readonly patrolMs: number;
+  readonly consistencyCheckMs: number;
   /** How long a mass failure holds back re-replication (lesson 13). */
   readonly brakeMs: number;
   /**
@@ -34,7 +34,7 @@ export const DEFAULT_PROPHET_CONFIG: ProphetConfig = {
   storeDisconnectedMs: 10_000,
   storeDownMs: 300_000,
   prepareMs: 300_000,
-  patrolMs: 500,
+  consistencyCheckMs: 500,
   brakeMs: 1_800_000,
   copyBytesPerSecond: 128 * MIB,
 };

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { Prophet } from './prophet.ts';
 import { DEFAULT_PROPHET_CONFIG } from './prophet-config.ts';
@@ -220,7 +220,7 @@ describe('identity', () => {
     const setting = await Setting.running(3);
     const prophet = new Prophet({
       clock: setting.clock,
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
       group: setting.group,
       machine: setting.machine,
       config: DEFAULT_PROPHET_CONFIG,
@@ -315,7 +315,7 @@ describe('leadership', () => {
     await setting.register('n1');
     setting.prophet.start();
     for (let round = 0; round < 3; round += 1) {
-      setting.clock.pass(DEFAULT_PROPHET_CONFIG.patrolMs);
+      setting.clock.pass(DEFAULT_PROPHET_CONFIG.consistencyCheckMs);
       await settled();
     }
     assert.equal(setting.machine.state.cluster.isBootstrapped, true);
@@ -496,7 +496,7 @@ test('after a recovery nothing is answered before the group has learned of it', 
   };
   const prophet = new Prophet({
     ...{ clock, machine, group, clusterId, recovery },
-    ...{ observer: SILENT, config: DEFAULT_PROPHET_CONFIG, local: LOCAL },
+    ...{ observer: NOOP_OBSERVER, config: DEFAULT_PROPHET_CONFIG, local: LOCAL },
   });
   await assert.rejects(prophet.allocateIds({ count: 1 }, LATER), refusedWith('UNAVAILABLE'));
   prophet.tick();
@@ -515,7 +515,7 @@ test('a member that was left behind before it knew its cluster learns of the rec
   const store = { id: 9, name: 'n9', nonce: utf8('disk of n9') };
   const prophet = new Prophet({
     ...{ clock, machine, group, clusterId, local: LOCAL },
-    ...{ observer: SILENT, config: DEFAULT_PROPHET_CONFIG },
+    ...{ observer: NOOP_OBSERVER, config: DEFAULT_PROPHET_CONFIG },
     recovery: {
       ...{ clusterId, nextId: 5_000, lostStoreIds: [], goneShardIds: [] },
       ...{ storesLeft: [store], prophetMembers: [] },

@@ -9,7 +9,7 @@ import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
 import { reportedVersion } from '../../kernel/cluster-version.ts';
-import { refusesData } from '../../kernel/disk-level.ts';
+import { rejectsWrites } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
@@ -71,7 +71,7 @@ export class Prophet {
 
   start(): void {
     const { clock, config } = this.#options;
-    this.#timer ??= every(clock, config.patrolMs, () => this.tick());
+    this.#timer ??= every(clock, config.consistencyCheckMs, () => this.tick());
   }
 
   /** Ends the patrol. Proposals that are on their way end by their own deadline. */
@@ -151,7 +151,7 @@ export class Prophet {
         .filter((other) => other.state !== 'removed' && other.address !== '')
         .map((other) => ({ ...descriptorOf(other), incarnation: other.incarnation })),
       fullStoreIds: [...stores.keys()].filter((id) =>
-        refusesData(leadership.heartbeats.numbers(id).diskLevel),
+        rejectsWrites(leadership.heartbeats.numbers(id).diskLevel),
       ),
       isDraining: store.state === 'draining',
     };

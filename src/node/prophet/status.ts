@@ -1,7 +1,7 @@
 // Prophet's knowledge for people and tools: one line for each store, and the cluster in numbers.
 
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
-import { damagedOn, describeDamage } from './corrupt-replicas.ts';
+import { corruptReplicasOn, describeCorruption } from './corrupt-replicas.ts';
 import type { Leadership } from './leadership.ts';
 import { describeBlockedDrain } from './policies/evict.ts';
 import type { ClusterResponse, MemberHealth, StoreDescriptor, StoreStatus } from './protocol.ts';
@@ -48,7 +48,7 @@ export function describeStores(
       capacityBytes: info.capacityBytes,
       freeBytes: info.freeBytes,
       diskLevel: info.diskLevel,
-      damagedReplicas: damagedOn(cluster, info).length,
+      damagedReplicas: corruptReplicasOn(cluster, info).length,
       incarnation: store.incarnation,
     });
   }
@@ -81,7 +81,7 @@ export function describeCluster(
     shardsUnderReplicated: thin.length,
     underReplicatedShardIds: thin.slice(0, THIN_NAMED_MAX).map(({ meta }) => meta.id),
     shardsWithoutLeader: shards.filter((shard) => shard.leader === undefined).length,
-    damagedReplicas: describeDamage(cluster, leadership.isBraked(at.now)),
+    damagedReplicas: describeCorruption(cluster, leadership.isCircuitOpen(at.now)),
     clusterVersion: state.clusterVersion,
     clusterVersionBlockedBy: at.versionBlockedBy,
     prophetMembers: at.members,

@@ -1,7 +1,7 @@
 // The gate between the disk and the core: what was durable must not contradict itself, or the
 // replica would vote and answer from a history that never was.
 
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import type { EntryId, LogIndex } from '../../kernel/ids.ts';
 import type { ConfState, Entry, HardState } from './messages.ts';
 
@@ -18,7 +18,7 @@ export interface RaftState {
 }
 
 /** The disk holds something that no correct replica can have written. */
-export class RaftStateError extends DamageError {
+export class RaftStateError extends CorruptionError {
   override readonly name = 'RaftStateError';
 }
 

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { KeyWrite, Place } from '../../kernel/kv-types.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { AddressBook } from '../cluster/address-book.ts';
 import { Admission } from '../server/admission.ts';
 import { descriptorOf, TestCluster } from './testing/test-cluster.ts';
@@ -180,7 +180,7 @@ describe('Router', () => {
     await cluster.settle(router.put(WRITE, { deadline: 5000 }));
     for (const storeId of [1, 2, 3]) cluster.silent.add(storeId);
     const limits = { requestsInFlightMax: 1000, bodyBytesInFlightMax: 20 * 2 ** 20 };
-    const admission = new Admission(limits, { clock: cluster.clock, observer: SILENT });
+    const admission = new Admission(limits, { clock: cluster.clock, observer: NOOP_OBSERVER });
     const account = admission.openClient(() => {});
     const deadline = cluster.clock.now() + 10_000;
     const reads = Array.from({ length: 20 }, () =>

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { type Account, Admission } from './admission.ts';
 import { assertLimits, serverLimits } from './limits.ts';
 import { ManualClock } from './testing/memory-services.ts';
@@ -68,7 +68,7 @@ function budget(): { admission: Admission; clock: ManualClock } {
     bodyBytesInFlightMax: MIB,
     responseBytesInFlightMax: 10 * MIB,
   };
-  return { admission: new Admission(limits, { clock, observer: SILENT }), clock };
+  return { admission: new Admission(limits, { clock, observer: NOOP_OBSERVER }), clock };
 }
 
 /** Reads a result of this size and queues it, as a server does. Resolves with `ok` or the code. */

@@ -10,7 +10,7 @@ import { assert } from '../../kernel/assert.ts';
 import type { Admitted, ConnectionBudget } from '../../kernel/budget.ts';
 import { type Clock, SystemClock, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { type Observer, SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER, type Observer } from '../../kernel/observer.ts';
 import { Reservation, type ReservationHost } from './budget/reservation.ts';
 import { ResponsePool, Share } from './budget/response-pool.ts';
 import { Transfer } from './budget/transfer.ts';
@@ -59,7 +59,7 @@ export class Admission {
 
   constructor(
     limits: AdmissionLimits,
-    { clock, observer }: AdmissionPorts = { clock: new SystemClock(), observer: SILENT },
+    { clock, observer }: AdmissionPorts = { clock: new SystemClock(), observer: NOOP_OBSERVER },
   ) {
     this.clock = clock;
     this.#observer = observer;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import type { Entry, EntryKind } from '../raft/messages.ts';
 import { applyStateKey, hardStateKey, logKey, logRange } from '../storage/keys.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
@@ -71,7 +71,7 @@ class LogRig {
       () => undefined,
       (reason: unknown) => reason,
     );
-    assert.ok(error instanceof DamageError, String(error));
+    assert.ok(error instanceof CorruptionError, String(error));
     return error.message;
   }
 }
@@ -202,9 +202,9 @@ test('a log whose every entry was cut away stands at its last one', async () => 
 test('an entry of an unknown kind is refused', async () => {
   const rig = new LogRig();
   await rig.put([{ term: 1, index: 1, kind: 'normal', data: EMPTY }]);
-  const { sealRecord } = await import('../storage/checksum.ts');
+  const { checksummedRecord } = await import('../storage/checksum.ts');
   const key = logKey(SHARD, 1);
-  const value = sealRecord(1, key, Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1, 7));
+  const value = checksummedRecord(1, key, Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1, 7));
   await rig.engine.write([{ type: 'put', key, value }]);
   await rig.state({ commit: 1 });
   assert.match(await rig.refusal(), /unknown kind/);

@@ -2,11 +2,11 @@
 // of guessing: every entry is sealed; the log has no gap; commit and applied lie inside it.
 
 import { ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import { type EntryId, type LogIndex, NO_ID, type ShardId } from '../../kernel/ids.ts';
 import { checkDurableState } from '../raft/durable-state.ts';
 import type { Entry, EntryKind, HardState } from '../raft/messages.ts';
-import { readRecord, recordWriter, sealWritten } from '../storage/checksum.ts';
+import { finishRecord, readRecord, recordWriter } from '../storage/checksum.ts';
 import type { Engine } from '../storage/engine.ts';
 import { applyStateKey, hardStateKey, logKey, logRange } from '../storage/keys.ts';
 import { readPages } from '../storage/read-pages.ts';
@@ -22,8 +22,8 @@ export interface StoredLog {
 }
 
 /** The durable state of one replica contradicts itself: it must neither vote nor serve. */
-export class DamagedReplicaError extends DamageError {
-  override readonly name = 'DamagedReplicaError';
+export class CorruptReplicaError extends CorruptionError {
+  override readonly name = 'CorruptReplicaError';
 }
 
 const RECORD_VERSION = 1;
@@ -44,7 +44,7 @@ export function putEntries(
   for (const entry of log.entries) {
     const key = logKey(shardId, entry.index);
     const writer = recordWriter(RECORD_VERSION, 9 + entry.data.length).u64(entry.term);
-    const record = sealWritten(key, writer.u8(KINDS.indexOf(entry.kind)).raw(entry.data));
+    const record = finishRecord(key, writer.u8(KINDS.indexOf(entry.kind)).raw(entry.data));
     batch.put(key, record, true);
     // Log and storage keep the same memory, and nobody the frame in which the entry came.
     entry.data = record.subarray(record.length - entry.data.length);
@@ -70,8 +70,8 @@ export function forgetEntries(
 }
 
 /**
- * Reads everything that a Raft core starts from. Throws DamageError; an error of the disk itself
- * says nothing about the records and passes unchanged.
+ * Reads everything that a Raft core starts from. Throws CorruptionError; an error of the disk
+ * itself says nothing about the records and passes unchanged.
  */
 export async function readLog(engine: Engine, shardId: ShardId): Promise<StoredLog> {
   const log = await readUnchecked(engine, shardId);
@@ -118,7 +118,7 @@ function decodeEntry(key: Uint8Array, value: Uint8Array, index: LogIndex): Entry
     return { term, index, kind, data: reader.rest() };
   });
   if (!Buffer.from(key).equals(logKeyTail(key, index))) {
-    throw new DamagedReplicaError(`Log has a gap: entry ${index} is missing`);
+    throw new CorruptReplicaError(`Log has a gap: entry ${index} is missing`);
   }
   return entry;
 }
@@ -136,7 +136,7 @@ function checkLog(log: StoredLog): void {
   checkDurableState({ ...log, applied: applied.index, conf: { voters: [], learners: [] } });
   const atApplied = entries[applied.index - truncated.index - 1];
   if (atApplied !== undefined && atApplied.term !== applied.term) {
-    throw new DamagedReplicaError(
+    throw new CorruptReplicaError(
       `Entry ${atApplied.index} is of term ${atApplied.term}, but was applied in term ${applied.term}`,
     );
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
 import { utf8 } from '../../kernel/bytes.ts';
-import { CorruptRecordError, sealRecord } from '../storage/checksum.ts';
+import { CorruptRecordError, checksummedRecord } from '../storage/checksum.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaKey } from '../storage/keys.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
 import { MemoryEngine } from '../storage/testing/memory-engine.ts';
@@ -59,7 +59,7 @@ test('the record of a replica comes back as it was written, in each of its state
 test('a state that this program does not know is no tombstone', () => {
   const key = metaKey(META.id);
   const payload = encodeShardMeta(new ByteWriter().u8(3).u64(1).u64(1), META).bool(false).finish();
-  assert.throws(() => decodeMeta(key, sealRecord(1, key, payload)), CorruptRecordError);
+  assert.throws(() => decodeMeta(key, checksummedRecord(1, key, payload)), CorruptRecordError);
 });
 
 test('hard state and apply state come back as they were written', () => {

@@ -2,10 +2,10 @@
 // in what state, and how far it has applied. All sealed, all versioned.
 
 import { type ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import { type EntryId, NO_ID, type ReplicaId, type ShardId } from '../../kernel/ids.ts';
 import type { HardState } from '../raft/messages.ts';
-import { CorruptRecordError, readRecord, sealRecord } from '../storage/checksum.ts';
+import { CorruptRecordError, checksummedRecord, readRecord } from '../storage/checksum.ts';
 import { applyStateKey, garbageKey, hardStateKey, metaCopyKey, metaKey } from '../storage/keys.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from './model/shard-meta-codec.ts';
@@ -52,12 +52,13 @@ export function putMeta(batch: ApplyBatch, record: MetaRecord): void {
   if (record.replaced !== undefined) encodeShardMeta(writer, record.replaced);
   const payload = writer.finish();
   for (const key of [metaKey(id), metaCopyKey(id)]) {
-    batch.put(key, sealRecord(RECORD_VERSION, key, payload));
+    batch.put(key, checksummedRecord(RECORD_VERSION, key, payload));
   }
 }
 
 /**
- * Undefined when the disk has never heard of the shard. Throws DamageError when both are damaged.
+ * Undefined when the disk has never heard of the shard. Throws CorruptionError when both are
+ * damaged.
  */
 export function readMeta(reader: RecordReader, shardId: ShardId): MetaRecord | undefined {
   const key = metaKey(shardId);
@@ -66,7 +67,7 @@ export function readMeta(reader: RecordReader, shardId: ShardId): MetaRecord | u
   try {
     return decodeMeta(key, bytes);
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     const copyKey = metaCopyKey(shardId);
     const copy = reader.get(copyKey);
     if (copy === undefined) throw error;
@@ -75,14 +76,17 @@ export function readMeta(reader: RecordReader, shardId: ShardId): MetaRecord | u
 }
 
 /** What is wrong with the record or with its copy, if anything is. */
-export function metaDamage(reader: RecordReader, shardId: ShardId): DamageError | undefined {
+export function metaCorruption(
+  reader: RecordReader,
+  shardId: ShardId,
+): CorruptionError | undefined {
   for (const key of [metaKey(shardId), metaCopyKey(shardId)]) {
     const bytes = reader.get(key);
     if (bytes === undefined) return new CorruptRecordError(key, 'it is missing');
     try {
       decodeMeta(key, bytes);
     } catch (error) {
-      if (error instanceof DamageError) return error;
+      if (error instanceof CorruptionError) return error;
       throw error;
     }
   }
@@ -112,12 +116,12 @@ export function readTombstone(reader: RecordReader, shardId: ShardId): ShardMeta
     const record = readMeta(reader, shardId);
     return record?.state === 'tombstone' ? record.meta : undefined;
   } catch (error) {
-    if (error instanceof DamageError) return undefined;
+    if (error instanceof CorruptionError) return undefined;
     throw error;
   }
 }
 
-/** Replicas of this shard with a lower id never come back to this store. Throws DamageError. */
+/** Replicas of this shard with a lower id never come back to this store. Throws CorruptionError. */
 export function minReplicaId(reader: RecordReader, shardId: ShardId): ReplicaId {
   return readMeta(reader, shardId)?.minReplicaId ?? NO_ID;
 }
@@ -131,7 +135,7 @@ export function putHardState(
 ): void {
   const key = hardStateKey(shardId);
   const writer = new ByteWriter(24).u64(state.term).u64(state.vote).u64(state.commit);
-  batch.put(key, sealRecord(RECORD_VERSION, key, writer.finish()), inLog);
+  batch.put(key, checksummedRecord(RECORD_VERSION, key, writer.finish()), inLog);
 }
 
 /** Throws CorruptRecordError. */
@@ -147,7 +151,7 @@ export function putApplyState(batch: ApplyBatch, shardId: ShardId, state: ApplyS
   const key = applyStateKey(shardId);
   const writer = new ByteWriter(32).u64(state.applied.term).u64(state.applied.index);
   writer.u64(state.truncated.term).u64(state.truncated.index);
-  batch.put(key, sealRecord(RECORD_VERSION, key, writer.finish()));
+  batch.put(key, checksummedRecord(RECORD_VERSION, key, writer.finish()));
 }
 
 /** Throws CorruptRecordError. */
@@ -178,14 +182,18 @@ function knownMinReplicaId(reader: RecordReader, shardId: ShardId): ReplicaId {
   try {
     return minReplicaId(reader, shardId);
   } catch (error) {
-    if (error instanceof DamageError) return NO_ID;
+    if (error instanceof CorruptionError) return NO_ID;
     throw error;
   }
 }
 
 function encodeGarbage(meta: ShardMeta): Uint8Array {
   const key = garbageKey(meta.id);
-  return sealRecord(RECORD_VERSION, key, encodeShardMeta(new ByteWriter(128), meta).finish());
+  return checksummedRecord(
+    RECORD_VERSION,
+    key,
+    encodeShardMeta(new ByteWriter(128), meta).finish(),
+  );
 }
 
 /** The removed replica whose state is still to be deleted. Throws CorruptRecordError. */

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
-import { CorruptRecordError, sealRecord } from '../storage/checksum.ts';
+import { CorruptRecordError, checksummedRecord } from '../storage/checksum.ts';
 import { decodeHeader, decodePart, encodeHeader, encodePart } from './snapshot-codec.ts';
 import { WHOLE_SHARD } from './testing/machine-harness.ts';
 
@@ -62,17 +62,20 @@ test('a header is no part and a part is no header', () => {
 
 test('a sealed header or part that says nonsense is refused', () => {
   const chunk = utf8('snapshot chunk');
-  assert.throws(() => decodePart(sealRecord(1, chunk, Uint8Array.of(9, 0, 0, 0, 0))), DecodeError);
+  assert.throws(
+    () => decodePart(checksummedRecord(1, chunk, Uint8Array.of(9, 0, 0, 0, 0))),
+    DecodeError,
+  );
   const tooMany = Uint8Array.of(1, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0);
-  assert.throws(() => decodePart(sealRecord(1, chunk, tooMany)), DecodeError);
+  assert.throws(() => decodePart(checksummedRecord(1, chunk, tooMany)), DecodeError);
   const header = utf8('snapshot header');
-  assert.throws(() => decodeHeader(sealRecord(2, header, EMPTY)), DecodeError);
-  assert.throws(() => decodeHeader(sealRecord(1, header, EMPTY)), DecodeError);
+  assert.throws(() => decodeHeader(checksummedRecord(2, header, EMPTY)), DecodeError);
+  assert.throws(() => decodeHeader(checksummedRecord(1, header, EMPTY)), DecodeError);
 });
 
 test('a part of a version that this program does not know is refused', () => {
   const payload = Uint8Array.of(2, 0, 0, 0, 0, 0, 0, 0, 0);
   const chunk = utf8('snapshot chunk');
-  assert.equal(decodePart(sealRecord(1, chunk, payload)).type, 'end');
-  assert.throws(() => decodePart(sealRecord(2, chunk, payload)), DecodeError);
+  assert.equal(decodePart(checksummedRecord(1, chunk, payload)).type, 'end');
+  assert.throws(() => decodePart(checksummedRecord(2, chunk, payload)), DecodeError);
 });

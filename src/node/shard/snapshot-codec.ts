@@ -4,7 +4,7 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { utf8 } from '../../kernel/bytes.ts';
 import type { EntryId, ReplicaId } from '../../kernel/ids.ts';
-import { openRecord, recordWriter, sealRecord, sealWritten } from '../storage/checksum.ts';
+import { checksummedRecord, finishRecord, openRecord, recordWriter } from '../storage/checksum.ts';
 import type { EngineEntry } from '../storage/engine.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from './model/shard-meta-codec.ts';
@@ -38,7 +38,7 @@ export function encodeHeader(header: SnapshotHeader): Uint8Array {
   writer.u64(header.last.term).u64(header.last.index);
   writer.u64(header.from).u64(header.to).u64(header.term);
   if (header.sizeBytes !== undefined) writer.u64(header.sizeBytes);
-  return sealRecord(FORMAT_VERSION, HEADER_NAME, writer.finish());
+  return checksummedRecord(FORMAT_VERSION, HEADER_NAME, writer.finish());
 }
 
 /** Throws CorruptRecordError or DecodeError. */
@@ -61,7 +61,7 @@ export function encodePart(part: SnapshotPart): Uint8Array {
     writer.u32(part.entries.length);
     for (const entry of part.entries) writer.bytes(entry.key).bytes(entry.value);
   }
-  return sealWritten(CHUNK_NAME, writer);
+  return finishRecord(CHUNK_NAME, writer);
 }
 
 /**

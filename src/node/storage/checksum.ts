@@ -7,13 +7,13 @@
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { toHex, view } from '../../kernel/bytes.ts';
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 
 const VERSION_AT = 4;
 const PAYLOAD_AT = 5;
 
 /** A record that is not what was written under its key. The owner quarantines the replica. */
-export class CorruptRecordError extends DamageError {
+export class CorruptRecordError extends CorruptionError {
   override readonly name = 'CorruptRecordError';
   /** A copy: the record may be gone by the time somebody asks. */
   readonly key: Uint8Array;
@@ -36,8 +36,12 @@ export function checksum(bytes: Uint8Array): number {
 }
 
 /** The bytes to store under `key`. The payload is copied, once. */
-export function sealRecord(version: number, key: Uint8Array, payload: Uint8Array): Uint8Array {
-  return sealWritten(key, recordWriter(version, payload.length).raw(payload));
+export function checksummedRecord(
+  version: number,
+  key: Uint8Array,
+  payload: Uint8Array,
+): Uint8Array {
+  return finishRecord(key, recordWriter(version, payload.length).raw(payload));
 }
 
 /** Takes the payload of a record where it is to lie: spares the copy to whoever writes many. */
@@ -46,13 +50,13 @@ export function recordWriter(version: number, payloadBytes: number): ByteWriter 
 }
 
 /** The record that was written into a `recordWriter`. */
-export function sealWritten(key: Uint8Array, writer: ByteWriter): Uint8Array {
+export function finishRecord(key: Uint8Array, writer: ByteWriter): Uint8Array {
   const record = view(writer.finish());
   record.writeUInt32BE(recordChecksum(key, record), 0);
   return record;
 }
 
-/** Reads back what `sealRecord` made for the same key. Throws CorruptRecordError. */
+/** Reads back what `checksummedRecord` made for the same key. Throws CorruptRecordError. */
 export function openRecord(key: Uint8Array, bytes: Uint8Array): OpenedRecord {
   const record = soundRecord(key, bytes);
   return { version: record.readUInt8(VERSION_AT), payload: record.subarray(PAYLOAD_AT) };
@@ -75,8 +79,8 @@ function soundRecord(key: Uint8Array, bytes: Uint8Array): Buffer {
 }
 
 /**
- * Decodes what `sealRecord` sealed for this key. A payload that `decode` cannot read is damage,
- * too: nobody seals what cannot be read. Throws CorruptRecordError.
+ * Decodes what `checksummedRecord` sealed for this key. A payload that `decode` cannot read is
+ * damage, too: nobody seals what cannot be read. Throws CorruptRecordError.
  */
 export function readRecord<Value>(
   key: Uint8Array,

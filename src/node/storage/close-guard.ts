@@ -9,7 +9,7 @@ import { readFailure, writeFailure } from './engine-errors.ts';
  * Invariants: at most one write runs; once a write has failed no other starts; nothing starts after
  * `close`, and what is freed then is used by nobody.
  */
-export class EngineGate {
+export class CloseGuard {
   readonly #name: string;
   readonly #running = new Set<Promise<unknown>>();
   #isWriting = false;

@@ -3,7 +3,7 @@
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 
@@ -17,7 +17,7 @@ export function openFailure(directory: string, cause: unknown): MatrixError {
   }
   if (
     root instanceof DecodeError ||
-    root instanceof DamageError ||
+    root instanceof CorruptionError ||
     codeOf(root) === 'LEVEL_CORRUPTION'
   ) {
     return damaged(directory, root);

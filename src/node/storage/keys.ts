@@ -69,7 +69,7 @@ export function identKey(): Uint8Array {
   return Buffer.concat([Uint8Array.of(NODE), utf8('ident')]);
 }
 
-export function tallyKey(): Uint8Array {
+export function writeCounterKey(): Uint8Array {
   return Buffer.concat([Uint8Array.of(NODE), utf8('tally')]);
 }
 

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { EMPTY, type KeyRange, utf8 } from '../../kernel/bytes.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
-import { type Logger, SILENT } from '../../kernel/observer.ts';
-import { drawBytes, SeededRandom } from '../../kernel/random.ts';
-import { CorruptRecordError, openRecord, sealRecord } from './checksum.ts';
+import { type Logger, NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../kernel/random.ts';
+import { CorruptRecordError, checksummedRecord, openRecord } from './checksum.ts';
 import { LevelEngine, tuningFor } from './level-engine.ts';
 import { engineSuite } from './testing/engine-suite.ts';
 
@@ -18,7 +18,7 @@ function makeDirectory(): Promise<string> {
 }
 
 function openAt(directory: string): Promise<LevelEngine> {
-  return LevelEngine.open({ directory, observer: SILENT });
+  return LevelEngine.open({ directory, observer: NOOP_OBSERVER });
 }
 
 engineSuite('LevelEngine', async () => {
@@ -61,7 +61,7 @@ async function fileIn(directory: string, pattern: RegExp): Promise<string> {
   return join(directory, name);
 }
 
-function isRefusal(code: ErrorCode, ...words: readonly string[]): (error: unknown) => boolean {
+function isRejection(code: ErrorCode, ...words: readonly string[]): (error: unknown) => boolean {
   return (error) =>
     error instanceof MatrixError &&
     error.code === code &&
@@ -78,7 +78,7 @@ test('open() makes the directory and all above it', async (context) => {
 test('open() refuses a directory that is in use, and takes it once it is free', async (context) => {
   const directory = await ownDirectory(context);
   const first = await openAt(directory);
-  await assert.rejects(openAt(directory), isRefusal('UNAVAILABLE', directory, 'another process'));
+  await assert.rejects(openAt(directory), isRejection('UNAVAILABLE', directory, 'another process'));
   await first.write([{ type: 'put', key: utf8('a'), value: utf8('1') }]);
   await first.close();
   const second = await openAt(directory);
@@ -89,8 +89,8 @@ test('open() refuses a directory that is in use, and takes it once it is free', 
 test('open() refuses a place where no directory can be made', async (context) => {
   const file = join(await ownDirectory(context), 'file');
   await writeFile(file, '');
-  await assert.rejects(openAt(file), isRefusal('UNAVAILABLE', file));
-  await assert.rejects(openAt(join(file, 'below')), isRefusal('UNAVAILABLE', file));
+  await assert.rejects(openAt(file), isRejection('UNAVAILABLE', file));
+  await assert.rejects(openAt(join(file, 'below')), isRejection('UNAVAILABLE', file));
 });
 
 test('open() refuses a damaged database instead of starting with less', async (context) => {
@@ -105,7 +105,7 @@ test('open() refuses a damaged database instead of starting with less', async (c
     await context.test(name, async (inner) => {
       const directory = await filledDirectory(inner);
       await damage(directory);
-      await assert.rejects(openAt(directory), isRefusal('INTERNAL', directory, 'damaged'));
+      await assert.rejects(openAt(directory), isRejection('INTERNAL', directory, 'damaged'));
     });
   }
 });
@@ -125,23 +125,27 @@ test('the log of the last run is LOG.old after the next start', async (context) 
   assert.equal(await readFile(join(directory, 'LOG.old'), 'utf8'), last);
   // Whoever is refused changes nothing: neither a second node nor the start of a damaged one.
   const logs = await logsIn(directory);
-  await assert.rejects(openAt(directory), isRefusal('UNAVAILABLE', directory));
+  await assert.rejects(openAt(directory), isRejection('UNAVAILABLE', directory));
   assert.deepEqual(await logsIn(directory), logs);
   await engine.close();
   await rm(join(directory, 'CURRENT'));
   const closed = await logsIn(directory);
-  await assert.rejects(openAt(directory), isRefusal('INTERNAL', directory));
+  await assert.rejects(openAt(directory), isRejection('INTERNAL', directory));
   assert.deepEqual(await logsIn(directory), closed);
 });
 
 test('a table that cannot be read is an error, never an empty answer', async (context) => {
   const directory = await ownDirectory(context);
   // The start reads the first table, so the key goes to a second one.
-  const first = await LevelEngine.open({ directory, observer: SILENT, tuning: tuningFor(1) });
+  const first = await LevelEngine.open({
+    directory,
+    observer: NOOP_OBSERVER,
+    tuning: tuningFor(1),
+  });
   await first.write([{ type: 'put', key: utf8('a'), value: utf8('0') }]);
   await first.compact(ALL);
   await first.write([
-    { type: 'put', key: utf8('0'), value: drawBytes(new SeededRandom(1), 1_500_000) },
+    { type: 'put', key: utf8('0'), value: generateBytes(new SeededRandom(1), 1_500_000) },
     { type: 'put', key: utf8('a'), value: utf8('1') },
   ]);
   await first.compact(ALL);
@@ -152,10 +156,10 @@ test('a table that cannot be read is an error, never an empty answer', async (co
   assert.equal(tables.length, 2);
   await truncate(join(directory, tables[1] ?? ''), 3);
   context.after(() => engine.close());
-  assert.throws(() => engine.get(utf8('a')), isRefusal('INTERNAL', directory));
+  assert.throws(() => engine.get(utf8('a')), isRejection('INTERNAL', directory));
   await assert.rejects(
     engine.scan({ ...ALL, limit: 10, bytesMax: 1000 }),
-    isRefusal('INTERNAL', directory),
+    isRejection('INTERNAL', directory),
   );
 });
 
@@ -163,7 +167,7 @@ test('a flipped byte in a table, which LevelDB does not notice, is found by the 
   const directory = await ownDirectory(context);
   const key = utf8('key');
   const engine = await openAt(directory);
-  await engine.write([{ type: 'put', key, value: sealRecord(1, key, utf8('a payload')) }]);
+  await engine.write([{ type: 'put', key, value: checksummedRecord(1, key, utf8('a payload')) }]);
   await engine.compact(ALL);
   await engine.close();
 
@@ -187,7 +191,7 @@ test('compact() gives space back, and scans leave nothing behind that holds it',
   context.after(() => engine.close());
   // Three megabytes that do not compress, as LevelDB tells sizes of files in megabytes.
   const key = utf8('a');
-  const value = drawBytes(new SeededRandom(1), 3_000_000);
+  const value = generateBytes(new SeededRandom(1), 3_000_000);
   await engine.write([{ type: 'put', key, value }]);
   assert.ok(engine.stats().bytes >= value.length);
   await engine.compact(ALL);
@@ -208,10 +212,13 @@ test('compact() gives space back, and scans leave nothing behind that holds it',
 test('open() takes its tuning and says what it opened', async (context) => {
   const directory = await ownDirectory(context);
   const said: unknown[] = [];
-  const log: Logger = { ...SILENT.log, info: (fields, message) => said.push([message, fields]) };
+  const log: Logger = {
+    ...NOOP_OBSERVER.log,
+    info: (fields, message) => said.push([message, fields]),
+  };
   const engine = await LevelEngine.open({
     directory,
-    observer: { ...SILENT, log },
+    observer: { ...NOOP_OBSERVER, log },
     tuning: {
       cacheBytes: 1 << 20,
       writeBufferBytes: 1 << 20,

@@ -3,7 +3,7 @@
 
 import { assert } from '../../kernel/assert.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
-import { EngineGate } from './close-guard.ts';
+import { CloseGuard } from './close-guard.ts';
 import type {
   Engine,
   EngineSnapshot,
@@ -22,7 +22,7 @@ import {
 import { LevelSnapshots } from './level-db/level-snapshots.ts';
 import { type OpenOptions, openDatabase } from './level-db/open-database.ts';
 import { scanAt } from './scan-at.ts';
-import { SnapshotGate } from './snapshot-guard.ts';
+import { SnapshotGuard } from './snapshot-guard.ts';
 
 export interface LevelEngineOptions extends OpenOptions {
   readonly tuning?: LevelTuning;
@@ -61,13 +61,13 @@ export class LevelEngine implements Engine {
   readonly #database: LevelDatabase;
   readonly #snapshots: LevelSnapshots;
   readonly #directory: string;
-  readonly #gate: EngineGate;
+  readonly #gate: CloseGuard;
 
   private constructor(directory: string, database: LevelDatabase, snapshots: LevelSnapshots) {
     this.#database = database;
     this.#snapshots = snapshots;
     this.#directory = directory;
-    this.#gate = new EngineGate(directory);
+    this.#gate = new CloseGuard(directory);
   }
 
   /**
@@ -104,13 +104,13 @@ export class LevelEngine implements Engine {
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
     this.#gate.requireOpen();
-    return new SnapshotGate(this.#snapshots.open(ranges));
+    return new SnapshotGuard(this.#snapshots.open(ranges));
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#gate.run(() =>
       scanAt(this, options, (snapshot) => {
-        assert(snapshot instanceof SnapshotGate, 'The snapshot of another engine');
+        assert(snapshot instanceof SnapshotGuard, 'The snapshot of another engine');
         return snapshot.read((inner) => inner.scan(options));
       }),
     );

@@ -4,7 +4,7 @@
 
 import { ByteWriter } from '../../kernel/byte-codec.ts';
 import type { ReplicaId } from '../../kernel/ids.ts';
-import { readRecord, sealRecord } from './checksum.ts';
+import { checksummedRecord, readRecord } from './checksum.ts';
 import type { Engine, WriteOperation } from './engine.ts';
 import { lossKey } from './keys.ts';
 
@@ -20,7 +20,7 @@ const RECORD_VERSION = 1;
 export function lossRecord({ reason, before }: Loss): WriteOperation {
   const key = lossKey();
   const payload = new ByteWriter(128).u64(before).text(reason).finish();
-  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, payload) };
+  return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, payload) };
 }
 
 /** Undefined on a disk that kept everything. Throws CorruptRecordError. */

@@ -6,8 +6,8 @@ import { type TestContext, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { SystemClock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { SILENT } from '../../kernel/observer.ts';
-import { sealRecord } from './checksum.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { checksummedRecord } from './checksum.ts';
 import type { Engine } from './engine.ts';
 import { identKey } from './keys.ts';
 import { readLoss } from './loss-record.ts';
@@ -22,7 +22,7 @@ async function ownDirectory(context: TestContext): Promise<string> {
 }
 
 function openAt(directory: string): Promise<Engine> {
-  return openStorage({ directory, clock, observer: SILENT });
+  return openStorage({ directory, clock, observer: NOOP_OBSERVER });
 }
 
 /** Opens, writes `values` one after the other, and closes. */
@@ -46,7 +46,7 @@ async function lossIn(directory: string): Promise<string | undefined> {
 async function identified(context: TestContext): Promise<string> {
   const directory = await ownDirectory(context);
   const engine = await openAt(directory);
-  const value = sealRecord(1, identKey(), utf8('who this is'));
+  const value = checksummedRecord(1, identKey(), utf8('who this is'));
   await engine.write([{ type: 'put', key: identKey(), value }]);
   await engine.close();
   return directory;
@@ -85,15 +85,15 @@ test('a loss that was found before the process died is known to the next one', a
   assert.equal(await lossIn(directory), 'a log was broken');
 });
 
-function isRefusal(error: unknown): boolean {
+function isRejection(error: unknown): boolean {
   return error instanceof MatrixError && /is damaged \(.*\): move the/.test(error.text);
 }
 
 test('a node that lost its identity with its last writes is refused, at every start', async (context) => {
   const directory = await ownDirectory(context);
   await undo(directory, () => fill(directory, 'a'));
-  await assert.rejects(openAt(directory), isRefusal);
-  await assert.rejects(openAt(directory), isRefusal);
+  await assert.rejects(openAt(directory), isRejection);
+  await assert.rejects(openAt(directory), isRejection);
 });
 
 test('a node with a damaged identity is told what to do', async (context) => {
@@ -101,7 +101,7 @@ test('a node with a damaged identity is told what to do', async (context) => {
   const engine = await openAt(directory);
   await engine.write([{ type: 'put', key: identKey(), value: utf8('somebody else') }]);
   await engine.close();
-  await assert.rejects(openAt(directory), isRefusal);
+  await assert.rejects(openAt(directory), isRejection);
 });
 
 test('a tally that is missing, torn or older than the database is no damage', async (context) => {

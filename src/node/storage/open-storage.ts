@@ -4,7 +4,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '../../kernel/clock.ts';
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import { SystemRandom } from '../../kernel/random.ts';
@@ -22,7 +22,7 @@ import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
 import { openLogFiles } from './segment-log/log-files.ts';
 import { trimLogFiles } from './segment-log/trim-log-files.ts';
-import { TallyFile } from './write-counter.ts';
+import { WriteCounterFile } from './write-counter.ts';
 
 /**
  * A text beside the database that says which synced writes are missing, from the moment when that
@@ -75,7 +75,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
       limits: blobLimitsFor(capacityBytes),
     });
     opened.unshift(database);
-    const tally = await TallyFile.open(directory, clock);
+    const tally = await WriteCounterFile.open(directory, clock);
     opened.unshift(tally);
     const files = await openLogFiles(directory);
     opened.unshift(files);
@@ -134,7 +134,7 @@ function requireIdentity(engine: Engine, loss: string | undefined): void {
   const ident = engine.get(identKey());
   if (ident !== undefined) openRecord(identKey(), ident);
   else if (loss !== undefined)
-    throw new DamageError(`${loss}, the identity of the node among them`);
+    throw new CorruptionError(`${loss}, the identity of the node among them`);
 }
 
 async function admitLoss(

@@ -1,7 +1,7 @@
 // Records of user keys that were read lately: a visit to LevelDB takes ten times as long as a look
 // here. What is written is followed only where somebody reads it, as most replicas answer no reads.
 
-import { RecentMap } from '../../collections/two-generation-lru.ts';
+import { TwoGenerationLru } from '../../collections/two-generation-lru.ts';
 import type { Engine, WriteOperation } from './engine.ts';
 import { isDataKey } from './keys.ts';
 
@@ -17,7 +17,7 @@ const RECORD_BYTES_MAX = 4096;
  * resolved, or before that where the cache holds nothing.
  */
 export function cachedEngine(engine: Engine, bytesMax = BYTES_MAX): Engine {
-  const cache = new RecentMap(bytesMax);
+  const cache = new TwoGenerationLru(bytesMax);
   const keep = (key: Uint8Array, record: Uint8Array): void => {
     if (record.length > RECORD_BYTES_MAX) cache.delete(key);
     else cache.set(key, record);

@@ -10,7 +10,7 @@ export function assertCovered(ranges: readonly KeyRange[], scan: KeyRange): void
   assert(isCovered, 'A snapshot was read outside its ranges');
 }
 
-export class SnapshotGate<Inner extends EngineSnapshot> implements EngineSnapshot {
+export class SnapshotGuard<Inner extends EngineSnapshot> implements EngineSnapshot {
   readonly #inner: Inner;
   readonly #onClosed: (() => void) | undefined;
   readonly #reading = new Set<Promise<ScanPage>>();

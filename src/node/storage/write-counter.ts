@@ -7,8 +7,8 @@ import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ByteWriter } from '../../kernel/byte-codec.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { DamageError } from '../../kernel/corruption.ts';
-import { readRecord, sealRecord } from './checksum.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
+import { checksummedRecord, readRecord } from './checksum.ts';
 
 const NAME = 'TALLY-2';
 /**
@@ -33,7 +33,7 @@ const PAUSE_MS = 5;
  * It lies in the directory of the database, where LevelDB ignores it, and goes wherever that goes.
  * Two places are written in turn: a number that is torn in the middle leaves the one before it.
  */
-export class TallyFile {
+export class WriteCounterFile {
   readonly #clock: Clock;
   readonly #handle: FileHandle;
   #wanted: number;
@@ -52,11 +52,11 @@ export class TallyFile {
   }
 
   /** A file that was not there goes on from that of format 1, or counts from 0. */
-  static async open(directory: string, clock: Clock): Promise<TallyFile> {
+  static async open(directory: string, clock: Clock): Promise<WriteCounterFile> {
     const handle = await openPlaces(join(directory, NAME));
     const places = [await readPlace(handle, 0), await readPlace(handle, 1)] as const;
-    if (Math.max(...places) > 0) return new TallyFile(clock, handle, places);
-    return new TallyFile(clock, handle, [await countOfFormat1(directory), 0]);
+    if (Math.max(...places) > 0) return new WriteCounterFile(clock, handle, places);
+    return new WriteCounterFile(clock, handle, [await countOfFormat1(directory), 0]);
   }
 
   /** What was noted last. */
@@ -114,7 +114,7 @@ async function writePlace(
   handle: FileHandle,
   { place, count }: { readonly place: 0 | 1; readonly count: number },
 ): Promise<void> {
-  const record = sealRecord(RECORD_VERSION, KEY, new ByteWriter(8).u64(count).finish());
+  const record = checksummedRecord(RECORD_VERSION, KEY, new ByteWriter(8).u64(count).finish());
   await handle.write(record, 0, RECORD_BYTES, place * PLACE_BYTES);
 }
 
@@ -124,7 +124,7 @@ async function readPlace(handle: FileHandle, place: 0 | 1): Promise<number> {
   try {
     return readRecord(KEY, record, (reader) => reader.u64());
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     return 0;
   }
 }

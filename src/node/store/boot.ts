@@ -2,10 +2,10 @@
 // themselves is quarantined (lesson 23). A disk that cannot be read is another matter: it says
 // nothing about any replica, and ends the start.
 
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import { PROPHET_SHARD, type ShardId } from '../../kernel/ids.ts';
 import { readLog } from '../shard/log-store.ts';
-import { type MetaRecord, metaDamage, putMeta, readMeta } from '../shard/shard-records.ts';
+import { type MetaRecord, metaCorruption, putMeta, readMeta } from '../shard/shard-records.ts';
 import {
   metasRange,
   shardIdOfMetaKey,
@@ -47,7 +47,7 @@ async function openOrQuarantine(options: BootOptions, shardId: ShardId): Promise
   try {
     await openOne(options, shardId);
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     quarantine.add(storedReplica(engine, shardId, error.message));
   }
 }
@@ -77,7 +77,7 @@ async function wholeMeta(
   shardId: ShardId,
 ): Promise<MetaRecord | undefined> {
   const record = readMeta(engine, shardId);
-  const damage = metaDamage(engine, shardId);
+  const damage = metaCorruption(engine, shardId);
   if (record === undefined || damage === undefined) return record;
   const fields = { shard: shardId, reason: damage.message };
   observer.log.error(fields, 'Record of a replica was damaged and is written anew from its copy');
@@ -112,7 +112,7 @@ function isLeftOfReplica(
   try {
     return readMeta(engine, shardId)?.state === 'applying';
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     return true;
   }
 }

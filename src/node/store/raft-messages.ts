@@ -4,7 +4,7 @@
 // knows of the shard, so that a receiver that does not know it can judge.
 
 import { forgetOldest } from '../../collections/forget-oldest.ts';
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../../kernel/ids.ts';
 import type { SentMessage } from '../raft/messages.ts';
@@ -162,7 +162,7 @@ export class RaftMessages {
       if (this.#uninitialised.size > UNINITIALISED_MAX) this.#forgetUninitialised();
       return replica;
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error;
+      if (!(error instanceof CorruptionError)) throw error;
       this.#refuseDamaged(envelope, error);
       return undefined;
     }
@@ -178,7 +178,7 @@ export class RaftMessages {
   }
 
   /** What the disk remembers of this shard, a vote or a tombstone, is damaged: nobody may vote. */
-  #refuseDamaged({ shardId, from, to, shard }: Envelope, error: DamageError): void {
+  #refuseDamaged({ shardId, from, to, shard }: Envelope, error: CorruptionError): void {
     const meta = { id: shardId, ...NOWHERE, epoch: shard.epoch, replicas: [from, to] };
     this.#options.quarantine.add({ meta, replicaId: to.replicaId, reason: error.message });
   }

@@ -3,7 +3,7 @@
 
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import type { DamageError } from '../../kernel/corruption.ts';
+import type { CorruptionError } from '../../kernel/corruption.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { SentMessage } from '../raft/messages.ts';
@@ -45,7 +45,7 @@ export interface StoreContext {
   /** The replica of this shard takes part in nothing any more. */
   replicaDropped(shardId: ShardId): void;
   /** This replica has met damage, and the shard is what it was `before`: it goes out of service. */
-  replicaDamaged(replica: Replica, found: FoundDamage): void;
+  replicaDamaged(replica: Replica, found: FoundCorruption): void;
   /** A record that was read beside the turn does not fit its checksum. */
   recordDamaged(shardId: ShardId, error: CorruptRecordError): void;
   /** So many bytes of keys and values were deleted from the range. */
@@ -54,7 +54,7 @@ export interface StoreContext {
   failed(error: unknown): void;
 }
 
-export interface FoundDamage {
+export interface FoundCorruption {
   readonly before: ShardMeta;
-  readonly error: DamageError;
+  readonly error: CorruptionError;
 }

@@ -9,7 +9,7 @@
 // each other goes through one `StoreContext`, which is at the end of the class.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
-import { type DiskLevel, refusesData, type SpaceAccount } from '../../kernel/disk-level.ts';
+import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../kernel/disk-level.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -294,7 +294,7 @@ export class Store implements LocalStore {
   /** How full the disk of this store is from now on. */
   diskIsAt(level: DiskLevel): void {
     this.#admission.ownDisk(level);
-    this.#reclaimer.spaceIsShort(refusesData(level));
+    this.#reclaimer.spaceIsShort(rejectsWrites(level));
   }
 
   /**

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rangeContains } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { encodeCommand } from '../shard/kv/commands.ts';
 import { putOf, stampOf } from '../shard/testing/machine-harness.ts';
 import { LONE_SHARD, ReplicaRig } from '../shard/testing/replica-harness.ts';
@@ -40,7 +40,7 @@ function loopOn(clock: Clock, engine: MemoryEngine, limits = STORE_LIMITS): Turn
     engine,
     stored: engine,
     clock,
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     send: () => {},
     reserve: () => {},
     perform: () => {},

@@ -7,7 +7,7 @@
 // While a batch is on its way to the disk, work gathers for the next turn: batching and
 // back-pressure are one.
 
-import { DamageError } from '../../kernel/corruption.ts';
+import { CorruptionError } from '../../kernel/corruption.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { Effect, Turn } from '../shard/turn.ts';
@@ -263,7 +263,7 @@ export class TurnLoop {
       effects.push(...own);
       return takesPart;
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error;
+      if (!(error instanceof CorruptionError)) throw error;
       batch.rollBack();
       replicaDamaged(replica, { before, error });
       return false;

@@ -10,7 +10,7 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { dialGrpc, dialTcpOn } from '../../client/ports.ts';
 import { SystemClock } from '../../kernel/clock.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { KV } from '../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toMethodDefinition } from '../../wire/grpc/grpc.ts';
 import type { Method } from '../../wire/protobuf/service.ts';
@@ -28,7 +28,7 @@ const clock = new SystemClock();
 /** The addresses of a node that ends each stream in order at its first frame. */
 async function start(): Promise<{ nodes: string; users: string }> {
   const services = { kv: new MemoryKv(clock), admin: new MemoryAdmin() };
-  const options = { ...services, clock, observer: SILENT, limits: DEFAULT_SERVER_LIMITS };
+  const options = { ...services, clock, observer: NOOP_OBSERVER, limits: DEFAULT_SERVER_LIMITS };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
     clock,

@@ -37,7 +37,7 @@ import type { OutgoingSnapshot } from './snapshot-upload.ts';
 import { SnapshotUpload } from './snapshot-upload.ts';
 import type { CallOptions, Envelope, Transport, TransportHandlers } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
-import { countDropped, RefusalLog } from './transport-context.ts';
+import { countDropped, RejectionLog } from './transport-context.ts';
 import type { Lane, Wire } from './wire-port.ts';
 
 const BULK_KEPT_MS = 1000;
@@ -93,7 +93,7 @@ export class NodeTransport implements Transport {
         onFacts: (facts) => this.#handlers?.onFacts?.(facts),
         newestStartOf: (storeId) => this.#handlers?.newestStartOf?.(storeId),
       }),
-      refusals: new RefusalLog({ clock, observer }),
+      refusals: new RejectionLog({ clock, observer }),
       leftBehind: onLeftBehind,
     };
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { NEVER_STARTED } from '../../kernel/incarnation.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { NodeTransport } from './node-transport.ts';
 import { MemoryNetwork } from './testing/memory-wire.ts';
@@ -27,7 +27,7 @@ test('a release without cluster versions receives nothing after the version is r
     onOperations: () => assert.fail(),
   });
   const transport = new NodeTransport({
-    ...{ wire: network.wire('new'), clock, random: new SeededRandom(1), observer: SILENT },
+    ...{ wire: network.wire('new'), clock, random: new SeededRandom(1), observer: NOOP_OBSERVER },
     ...{ clusterId: 'c', listenAddress: 'new', address: 'new' },
   });
   transport.send('old', append(0, 10));

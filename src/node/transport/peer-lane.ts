@@ -27,7 +27,7 @@ import type { Peer } from './handshake.ts';
 import { HeartbeatColumns } from './heartbeat-columns.ts';
 import type { CallOptions, Envelope } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
-import { countDropped, refusalIn } from './transport-context.ts';
+import { countDropped, rejectionIn } from './transport-context.ts';
 import type { Lane } from './wire-port.ts';
 
 type Phase =
@@ -279,7 +279,7 @@ export class PeerLane {
     this.#queue.hold();
     const envelopes = this.#queue.clear().filter((item) => item.type === 'envelope');
     countDropped(observer, 'unreachable', envelopes.length);
-    const refusal = this.#hasSaidMore ? undefined : refusalIn(error);
+    const refusal = this.#hasSaidMore ? undefined : rejectionIn(error);
     if (refusal?.code === 'LEFT_BEHIND') this.#context.leftBehind(refusal);
     if (refusal !== undefined) this.#context.refusals.report(this.#address, refusal);
     else if (this.#failures === 1) this.#logLoss(error);

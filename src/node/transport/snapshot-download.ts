@@ -14,7 +14,7 @@ import { ChunkQueue } from './chunk-queue.ts';
 import { type Peer, strangerAt } from './handshake.ts';
 import type { SnapshotHandler } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
-import { refusalIn } from './transport-context.ts';
+import { rejectionIn } from './transport-context.ts';
 
 export interface SnapshotDownloadOptions {
   readonly context: TransportContext;
@@ -102,7 +102,7 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
   }
 
   #refuse(error: MatrixError): void {
-    const refusal = refusalIn(error);
+    const refusal = rejectionIn(error);
     if (refusal !== undefined) this.#context.refusals.report(this.#peer?.address ?? '', refusal);
     this.#stall.cancel();
     this.#chunks.fail(error);

@@ -15,7 +15,7 @@ export interface TransportContext {
   readonly observer: Observer;
   readonly limits: TransportLimits;
   readonly handshake: Handshake;
-  readonly refusals: RefusalLog;
+  readonly refusals: RejectionLog;
   /** The cluster was recovered without this node (ADR 0017). */
   leftBehind(error: MatrixError): void;
 }
@@ -29,9 +29,9 @@ export function countDropped(observer: Observer, reason: DropReason, count: numb
 const REFUSALS: readonly ErrorCode[] = ['STORE_MISMATCH', 'LEFT_BEHIND', 'UNSUPPORTED'];
 
 /** The error, if it refuses the conversation as such: then nothing of it was looked at. */
-export function refusalIn(error: MatrixError | undefined): MatrixError | undefined {
-  const isRefusal = error !== undefined && REFUSALS.includes(error.code);
-  return isRefusal ? error : undefined;
+export function rejectionIn(error: MatrixError | undefined): MatrixError | undefined {
+  const isRejection = error !== undefined && REFUSALS.includes(error.code);
+  return isRejection ? error : undefined;
 }
 
 const LOG_INTERVAL_MS = 60_000;
@@ -44,7 +44,7 @@ const ADDRESSES_MAX = 1024;
  * Logs hellos that were refused, by us or by the peer: once a minute for each address, as they
  * repeat with every attempt to connect.
  */
-export class RefusalLog {
+export class RejectionLog {
   readonly #clock: Clock;
   readonly #observer: Observer;
   readonly #loggedAt = new Map<string, number>();

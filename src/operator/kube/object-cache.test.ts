@@ -4,7 +4,7 @@ import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
 import { until } from '../../../test/process/until.ts';
 import { SystemClock } from '../../kernel/clock.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { connectApiServer } from './api-server.ts';
 import { KINDS, type Prune } from './kube-client.ts';
@@ -254,7 +254,7 @@ class World {
       prune,
       clock: this.clock,
       random: new SeededRandom(1),
-      observer: { log: SILENT.log, metrics: { ...SILENT.metrics, count } },
+      observer: { log: NOOP_OBSERVER.log, metrics: { ...NOOP_OBSERVER.metrics, count } },
     });
     this.cache.onChange((pod, change) => {
       this.heard.push(`${change} ${pod.metadata.name}`);

@@ -4,7 +4,7 @@ import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
 import { until } from '../../../test/process/until.ts';
 import { SystemClock } from '../../kernel/clock.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { connectApiServer } from '../kube/api-server.ts';
 import { KINDS } from '../kube/kube-client.ts';
@@ -103,7 +103,7 @@ class World {
       api: connectApiServer({ clock: new SystemClock(), timeoutMs: 10_000, credentials }),
       clock: this.clock,
       random: new SeededRandom(1),
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
       identity: 'operator-1',
     });
   }

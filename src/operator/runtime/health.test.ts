@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { KINDS } from '../kube/kube-client.ts';
 import { Health, startHealthServer } from './health.ts';
 
@@ -73,6 +73,11 @@ function make() {
     clusters: { kind: KINDS.cluster, isSynced: false, isRefused: false, heardAt: 0 },
   };
   const lease = { isLost: false };
-  const health = new Health({ clock, observer: SILENT, caches: Object.values(caches), lease });
+  const health = new Health({
+    clock,
+    observer: NOOP_OBSERVER,
+    caches: Object.values(caches),
+    lease,
+  });
   return { clock, caches, lease, health };
 }

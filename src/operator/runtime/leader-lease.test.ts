@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
 import { SystemClock } from '../../kernel/clock.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { type ApiServer, connectApiServer } from '../kube/api-server.ts';
 import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
@@ -182,7 +182,7 @@ class World {
       },
       clock: this.clock,
       random: new SeededRandom(this.members.length),
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
       lease: KEY,
       identity: name,
       onLost: (why) => losses.push(why.replace(/_\w+/, '')),

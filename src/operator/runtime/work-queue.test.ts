@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
-import { SILENT } from '../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { KubeError } from '../kube/kube-client.ts';
 import { WorkQueue } from './work-queue.ts';
@@ -113,7 +113,7 @@ class Work {
     this.queue = new WorkQueue({
       clock: this.clock,
       random: new SeededRandom(1),
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
       work: (key) => {
         this.begun.push(key);
         assert.ok(!this.#runs.has(key), `${key} runs twice at the same time`);

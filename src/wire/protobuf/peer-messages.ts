@@ -6,4 +6,4 @@ import type { PeerRequestInit, PeerResponseInit } from '../gen/matrixkv/v1/peer_
 export type PeerQuestion = NonNullable<PeerRequestInit['request']>;
 
 /** One of the answers of `PeerResponse`, by its case. */
-export type PeerAnswer = NonNullable<PeerResponseInit['response']>;
+export type PeerResponseBody = NonNullable<PeerResponseInit['response']>;

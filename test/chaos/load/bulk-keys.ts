@@ -3,7 +3,7 @@
 // checker: it must return the last acknowledged write, or one whose outcome is unknown.
 
 import { must } from '../../../src/kernel/assert.ts';
-import { drawBytes, type Random } from '../../../src/kernel/random.ts';
+import { generateBytes, type Random } from '../../../src/kernel/random.ts';
 import { type Call, CallFailure, call, type Reply } from '../../process/http-calls.ts';
 
 export interface BulkKeysOptions {
@@ -41,7 +41,7 @@ export class BulkKeys {
 
   constructor(options: BulkKeysOptions) {
     this.#options = options;
-    this.#noise = Buffer.from(drawBytes(options.random, NOISE_BYTES)).toString('base64');
+    this.#noise = Buffer.from(generateBytes(options.random, NOISE_BYTES)).toString('base64');
     this.#groups = Array.from({ length: options.keys / options.groupKeys }, () => {
       return { acknowledged: 0, unknown: [], isBusy: false };
     });

@@ -25,7 +25,7 @@ import {
   encodeHeader,
   encodePart,
 } from '../../../src/node/shard/snapshot-codec.ts';
-import { openRecord, sealRecord } from '../../../src/node/storage/checksum.ts';
+import { checksummedRecord, openRecord } from '../../../src/node/storage/checksum.ts';
 import * as keys from '../../../src/node/storage/keys.ts';
 import { bytesDecoder, isDamage, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
@@ -42,7 +42,7 @@ interface SealedRecord<Value> {
   readonly samples: readonly Uint8Array[];
   readonly decode: (key: Uint8Array, record: Uint8Array) => Value;
   readonly encode?: (value: Value) => Uint8Array;
-  readonly isRefusal?: (error: unknown) => boolean;
+  readonly isRejection?: (error: unknown) => boolean;
 }
 
 function sealed<Value>(name: string, record: SealedRecord<Value>): Target {
@@ -52,9 +52,9 @@ function sealed<Value>(name: string, record: SealedRecord<Value>): Target {
   const version = Math.max(...record.samples.map((bytes) => openRecord(key, bytes).version));
   return bytesDecoder(name, {
     samples: record.samples.map(payloadOf),
-    decode: (payload) => decode(key, sealRecord(version, key, payload)),
+    decode: (payload) => decode(key, checksummedRecord(version, key, payload)),
     ...(encode === undefined ? {} : { encode: (value: Value) => payloadOf(encode(value)) }),
-    isRefusal: record.isRefusal ?? isDamage,
+    isRejection: record.isRejection ?? isDamage,
   });
 }
 
@@ -85,10 +85,10 @@ const memberDisk = keys.memberDiskKey(member.name);
 
 export const DISK_RECORDS: readonly Target[] = [
   bytesDecoder('record', {
-    samples: [sealRecord(VERSION, dataKey, utf8('payload'))],
+    samples: [checksummedRecord(VERSION, dataKey, utf8('payload'))],
     decode: (bytes) => openRecord(dataKey, bytes),
-    encode: ({ version, payload }) => sealRecord(version, dataKey, payload),
-    isRefusal: isDamage,
+    encode: ({ version, payload }) => checksummedRecord(version, dataKey, payload),
+    isRejection: isDamage,
   }),
   identity('identity', { clusterVersion: 2, membership: MEMBERSHIP }),
   identity('identity-format-3', NO_FACTS),
@@ -150,7 +150,7 @@ export const DISK_RECORDS: readonly Target[] = [
     samples: [encodeHeader({ meta: META, last: { term: 3, index: 9 }, from: 8, to: 9, term: 3 })],
     decode: (_key, record) => decodeHeader(record),
     encode: encodeHeader,
-    isRefusal: isSnapshotRefusal,
+    isRejection: isSnapshotRefusal,
   }),
   sealed('snapshot-part', {
     key: CHUNK_NAME,
@@ -159,7 +159,7 @@ export const DISK_RECORDS: readonly Target[] = [
       encodePart({ type: 'end', entries: 1 }),
     ],
     decode: (_key, record) => decodePart(record),
-    isRefusal: isSnapshotRefusal,
+    isRejection: isSnapshotRefusal,
   }),
   sealed('prophet-cluster', {
     key: prophet.CLUSTER_KEY,
@@ -226,6 +226,6 @@ function KEYS(): Target[] {
     },
   ];
   return kinds.map(({ name, ...kind }) =>
-    bytesDecoder(name, { ...kind, isRefusal: isDecodeError }),
+    bytesDecoder(name, { ...kind, isRejection: isDecodeError }),
   );
 }

@@ -29,7 +29,7 @@ export const FRAMES_OF_STRANGERS: readonly Target[] = [
       return frames;
     },
     encode: (frames) => Buffer.concat(frames.map(({ kind, body }) => smallFrame(kind, body))),
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
 ];
 

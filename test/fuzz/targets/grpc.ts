@@ -6,7 +6,7 @@ import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import fc from 'fast-check';
 import { SystemClock } from '../../../src/kernel/clock.ts';
 import type { ErrorCode } from '../../../src/kernel/errors.ts';
-import { SILENT } from '../../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../src/kernel/observer.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
 import { addKvService } from '../../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
@@ -135,7 +135,7 @@ function peerStreams(
 /** Resolves with what closes it. */
 async function startServer(): Promise<() => Promise<void>> {
   const clock = new SystemClock();
-  const observer = SILENT;
+  const observer = NOOP_OBSERVER;
   const wire = new GrpcWire({
     addServices: (server) => {
       const services = { kv: new MemoryKv(clock), admin: new MemoryAdmin() };

@@ -91,7 +91,7 @@ export const LOG_ENTRIES: readonly Target[] = [
     samples: [...WRITES, SPLIT].map(encodeCommand),
     decode: decodeCommand,
     encode: encodeCommand,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
   bytesDecoder('entry-batch', {
     samples: [
@@ -100,13 +100,13 @@ export const LOG_ENTRIES: readonly Target[] = [
     ],
     decode: decodeEntryBatch,
     encode: encodeEntryBatch,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
   bytesDecoder('membership-change', {
     samples: CHANGES.map(encodeConfChange),
     decode: decodeConfChange,
     encode: encodeConfChange,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
   bytesDecoder('hash-command', {
     samples: [
@@ -115,36 +115,36 @@ export const LOG_ENTRIES: readonly Target[] = [
     ],
     decode: decodeHashCommand,
     encode: encodeHashCommand,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
   bytesDecoder('hash-result', {
     samples: [encodeHashResult(9)],
     decode: decodeHashResult,
     encode: encodeHashResult,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
   bytesDecoder('command-result', {
     samples: RESULTS.map(encodeResult),
     decode: decodeResult,
     encode: encodeResult,
     // Never read from a peer: made by this process or sealed by it, so that nonsense is a bug.
-    isRefusal: (error) => isDecodeError(error) || error instanceof AssertionError,
+    isRejection: (error) => isDecodeError(error) || error instanceof AssertionError,
   }),
   bytesDecoder('prophet-command', {
     samples: PROPHET.map(prophet.encodeCommand),
     decode: prophet.decodeCommand,
     encode: prophet.encodeCommand,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
   bytesDecoder('applied-command', {
     samples: WRITES.map(encodeCommand),
     decode: applierOf(() => new KvMachine(META.id, () => META), WRITES.map(encodeCommand)),
-    isRefusal: () => false,
+    isRejection: () => false,
   }),
   bytesDecoder('applied-prophet-command', {
     samples: PROPHET.map(prophet.encodeCommand),
     decode: applierOf(() => new ProphetMachine(), PROPHET.map(prophet.encodeCommand)),
-    isRefusal: () => false,
+    isRejection: () => false,
   }),
 ];
 

@@ -7,7 +7,7 @@ import {
   decodeUsage,
   encodePointer,
 } from '../../../src/node/storage/blob-engine/blob-records.ts';
-import { sealRecord } from '../../../src/node/storage/checksum.ts';
+import { checksummedRecord } from '../../../src/node/storage/checksum.ts';
 import { blobUsageKey, hardStateKey, logKey } from '../../../src/node/storage/keys.ts';
 import {
   decodeWrite,
@@ -67,25 +67,25 @@ export const LOG_FILES: readonly Target[] = [
   bytesDecoder('blob-pointer', {
     samples: [encodePointer({ key: utf8('key'), file: 3, offset: 4096, length: 2048 })],
     decode: (bytes) => ({ extent: decodePointer(utf8('key'), bytes) }),
-    isRefusal: () => false,
+    isRejection: () => false,
   }),
   bytesDecoder('blob-usage', {
     samples: [new Uint8Array(17)],
     decode: (payload) => {
       const key = blobUsageKey(3);
-      return decodeUsage(3, { key, value: sealRecord(1, key, payload) });
+      return decodeUsage(3, { key, value: checksummedRecord(1, key, payload) });
     },
-    isRefusal: isDamage,
+    isRejection: isDamage,
   }),
   bytesDecoder('logged-write', {
     samples: [encodeWhole(write)],
     decode: decodeWrite,
     encode: encodeWhole,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
   bytesDecoder('log-segment', {
     samples: [segment()],
     decode: readSegment,
-    isRefusal: isDecodeError,
+    isRejection: isDecodeError,
   }),
 ];

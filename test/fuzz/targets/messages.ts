@@ -31,7 +31,7 @@ import * as kv from '../../../src/wire/protobuf/kv-codec.ts';
 import { fromMembership } from '../../../src/wire/protobuf/membership-codec.ts';
 import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
 import { decodeOperationSlice } from '../../../src/wire/protobuf/operation-slices.ts';
-import type { PeerAnswer, PeerQuestion } from '../../../src/wire/protobuf/peer-messages.ts';
+import type { PeerQuestion, PeerResponseBody } from '../../../src/wire/protobuf/peer-messages.ts';
 import * as grpcStatus from '../../../src/wire/protobuf/status.ts';
 import { bytesDecoder, refusesWith } from '../decoder.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
@@ -116,7 +116,7 @@ export const MESSAGES: readonly Target[] = [
       }),
     ],
     decode: decodeOperationSlice,
-    isRefusal: isInvalid,
+    isRejection: isInvalid,
   }),
   bytesDecoder('error', {
     samples: ERRORS.map(encodeError),
@@ -124,7 +124,7 @@ export const MESSAGES: readonly Target[] = [
       const error = decodeError(bytes);
       return error && { code: error.code, text: error.text, hint: error.hint };
     },
-    isRefusal: () => false,
+    isRejection: () => false,
   }),
   bytesDecoder('status', {
     samples: ERRORS.map(encodeError),
@@ -133,7 +133,7 @@ export const MESSAGES: readonly Target[] = [
       // As gRPC writes it into a header.
       return encodeURI(grpcStatus.toStatus(error).details);
     },
-    isRefusal: () => false,
+    isRejection: () => false,
   }),
 ];
 
@@ -153,7 +153,7 @@ function messages<Init, Frame extends Init & object>(
     input: mutatedFrames(codec, samples),
     decode: (bytes) => codec.decode(codec.encode(again(codec.decode(bytes)))),
     encode: (frame) => codec.encode(frame),
-    isRefusal: isInvalid,
+    isRejection: isInvalid,
   });
 }
 
@@ -197,12 +197,18 @@ function operationAgain({ operation }: ShardRequest): ShardOperation {
   }
 }
 
-function answerAgain({ case: kind, value }: PeerResponse['response']): PeerAnswer | undefined {
+function answerAgain({
+  case: kind,
+  value,
+}: PeerResponse['response']): PeerResponseBody | undefined {
   switch (kind) {
     case 'registerStore':
       return { case: kind, value: prophet.toRegistered(prophet.fromRegistered(value)) };
     case 'storeHeartbeat':
-      return { case: kind, value: prophet.toHeartbeatAnswer(prophet.fromHeartbeatAnswer(value)) };
+      return {
+        case: kind,
+        value: prophet.encodeHeartbeatResponse(prophet.decodeHeartbeatResponse(value)),
+      };
     case 'routes':
       return {
         case: kind,

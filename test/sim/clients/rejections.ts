@@ -5,6 +5,6 @@
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { tellsOfDisk } from '../world/disk-faults.ts';
 
-export function isRefusal(error: unknown): error is MatrixError {
+export function isRejection(error: unknown): error is MatrixError {
   return error instanceof MatrixError && (error.code !== 'INTERNAL' || tellsOfDisk(error));
 }

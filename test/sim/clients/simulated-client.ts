@@ -15,7 +15,7 @@ import type { Endpoint } from '../world/targets.ts';
 import { drawBatch, endingsOfBatch, isApart } from './batch-calls.ts';
 import { boundsOfCount } from './count-bounds.ts';
 import type { Load } from './load.ts';
-import { isRefusal } from './rejections.ts';
+import { isRejection } from './rejections.ts';
 import { drawScan, type Endings, endingsOfScan } from './scan-endings.ts';
 
 export interface ClientOptions {
@@ -158,7 +158,7 @@ export class SimulatedClient {
         const writes = batch.map(({ write }) => write);
         return endingsOfBatch(await endpoint.kv.batch(writes, context));
       } catch (error) {
-        isParted = isRefusal(error) && isApart(error);
+        isParted = isRejection(error) && isApart(error);
         throw error;
       }
     });
@@ -209,7 +209,7 @@ export class SimulatedClient {
         },
         (error: unknown) => {
           timer.cancel();
-          if (isRefusal(error)) resolve(endingOf(error));
+          if (isRejection(error)) resolve(endingOf(error));
           else reject(error);
         },
       );

@@ -7,7 +7,7 @@ import { sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { AdminService, CallContext } from '../../../src/node/routing/services.ts';
-import { isRefusal } from '../clients/rejections.ts';
+import { isRejection } from '../clients/rejections.ts';
 import type { Target } from '../world/targets.ts';
 
 /** What an administrator does in a run. */
@@ -102,7 +102,7 @@ export class Administrator {
     const answer = work(endpoint.admin, context, random).then(
       () => 'done',
       (error: unknown) => {
-        if (isRefusal(error)) return error.text;
+        if (isRejection(error)) return error.text;
         throw error;
       },
     );

@@ -1,7 +1,7 @@
 // What is damaged on a disk, noticed or not, judged by what lies there, and whom it belongs to.
 
 import { type KeyRange, rangeContains } from '../../../src/kernel/bytes.ts';
-import { DamageError } from '../../../src/kernel/corruption.ts';
+import { CorruptionError } from '../../../src/kernel/corruption.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
 import { decodeMeta } from '../../../src/node/shard/shard-records.ts';
 import { openRecord } from '../../../src/node/storage/checksum.ts';
@@ -56,7 +56,7 @@ function isSound(key: Uint8Array, value: Uint8Array): boolean {
     openRecord(key, value);
     return true;
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     return false;
   }
 }

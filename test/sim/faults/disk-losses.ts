@@ -3,7 +3,7 @@
 // replica there is whole, and while enough stores are left to make the replica anew. The same holds
 // for parts of it.
 
-import { DamageError } from '../../../src/kernel/corruption.ts';
+import { CorruptionError } from '../../../src/kernel/corruption.ts';
 import { PROPHET_SHARD, type ShardId, type StoreId } from '../../../src/kernel/ids.ts';
 import { readLog } from '../../../src/node/shard/log-store.ts';
 import { replicaById, type ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
@@ -168,6 +168,6 @@ function readable<Value>(read: () => Value): Value | undefined {
 }
 
 function undefinedIfDamaged(error: unknown): undefined {
-  if (!(error instanceof DamageError)) throw error;
+  if (!(error instanceof CorruptionError)) throw error;
   return undefined;
 }

@@ -11,7 +11,7 @@ import type {
   MemberChange,
   MemberView,
 } from '../../../src/node/routing/services.ts';
-import { isRefusal } from '../clients/rejections.ts';
+import { isRejection } from '../clients/rejections.ts';
 import type { Deployment } from '../world/deployment.ts';
 import type { World } from '../world/world.ts';
 
@@ -148,7 +148,7 @@ export class MemberAdministrator {
         const response = call(endpoint.admin, { deadline: endpoint.clock.now() + CALL_MS }).then(
           (result) => ({ result }),
           (error: unknown) => {
-            if (!isRefusal(error)) throw error;
+            if (!isRejection(error)) throw error;
           },
         );
         const outcome = await Promise.race([response, sleep(clock, CALL_MS + RETRY_MS)]);

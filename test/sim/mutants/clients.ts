@@ -13,7 +13,7 @@ export const CLIENTS: readonly Mutant[] = [
         by: 'session: this.#tried.size === 0 ? this.#session : undefined }',
       },
     ],
-    ambush: 'programs',
+    scenario: 'programs',
     runsMax: 10,
   },
   {
@@ -26,7 +26,7 @@ export const CLIENTS: readonly Mutant[] = [
         by: 'this.isWrite = false;',
       },
     ],
-    ambush: 'programs',
+    scenario: 'programs',
     runsMax: 10,
   },
   {
@@ -39,7 +39,7 @@ export const CLIENTS: readonly Mutant[] = [
         by: 'answers.forEach((answer, at) => this.#settle({ ...answer, id: answers.at(-1 - at)?.id ?? 0 }));',
       },
     ],
-    ambush: 'programs',
+    scenario: 'programs',
     runsMax: 10,
   },
 ];

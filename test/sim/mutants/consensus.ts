@@ -9,7 +9,7 @@ export const CONSENSUS: readonly Mutant[] = [
     edits: [
       { file: 'node/raft/outbox.ts', replace: "message.type === 'append-response' ||", by: '' },
     ],
-    ambush: 'elections',
+    scenario: 'elections',
     runsMax: 4,
   },
   {
@@ -18,7 +18,7 @@ export const CONSENSUS: readonly Mutant[] = [
     edits: [
       { file: 'node/raft/outbox.ts', replace: "message.type === 'vote-response' ||", by: '' },
     ],
-    ambush: 'elections',
+    scenario: 'elections',
     runsMax: 4,
   },
   {
@@ -34,7 +34,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: "const isLater = this.#role.role === 'leader' && (this.isOdd = !this.isOdd);\nconst entries = isLater ? [] : log.takeUnstable();",
       },
     ],
-    ambush: 'bare-majorities',
+    scenario: 'bare-majorities',
     runsMax: 12,
   },
   {
@@ -47,7 +47,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: 'this.#vote = NO_ID;',
       },
     ],
-    ambush: 'elections',
+    scenario: 'elections',
     runsMax: 20,
   },
   {
@@ -60,7 +60,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: 'return true;',
       },
     ],
-    ambush: 'losses',
+    scenario: 'losses',
     runsMax: 25,
   },
   {
@@ -73,14 +73,14 @@ export const CONSENSUS: readonly Mutant[] = [
         by: '= true;',
       },
     ],
-    ambush: 'laggards',
+    scenario: 'laggards',
     runsMax: 25,
   },
   {
     name: 'old-term-committed',
     text: 'A leader commits entries of older terms by counting',
     edits: [{ file: 'node/raft/leader.ts', replace: ' || log.term(stored) !== term', by: '' }],
-    ambush: 'elections',
+    scenario: 'elections',
     runsMax: 25,
   },
   {
@@ -93,7 +93,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: 'reachedByMajority(this.#core.peers().concat(this.#core.id), (id) => this.#stored(id))',
       },
     ],
-    ambush: 'replacements',
+    scenario: 'replacements',
     runsMax: 15,
   },
   {
@@ -106,7 +106,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: 'Math.ceil(count / 2)',
       },
     ],
-    ambush: 'moves',
+    scenario: 'moves',
     runsMax: 30,
   },
   {
@@ -119,7 +119,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: '',
       },
     ],
-    ambush: 'moves',
+    scenario: 'moves',
     runsMax: 40,
   },
   {
@@ -132,7 +132,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: 'this.#sequence',
       },
     ],
-    ambush: 'old-leaders',
+    scenario: 'old-leaders',
     runsMax: 12,
   },
   {
@@ -141,7 +141,7 @@ export const CONSENSUS: readonly Mutant[] = [
     edits: [
       { file: 'node/raft/reads.ts', replace: 'this.#sequence += 1;', by: 'this.#sequence = 1;' },
     ],
-    ambush: 'old-leaders',
+    scenario: 'old-leaders',
     runsMax: 12,
   },
   {
@@ -154,7 +154,7 @@ export const CONSENSUS: readonly Mutant[] = [
         by: 'return this.#reads.join();',
       },
     ],
-    ambush: 'new-leaders',
+    scenario: 'new-leaders',
     runsMax: 40,
   },
 ];

@@ -13,7 +13,7 @@ export const DISKS: readonly Mutant[] = [
         by: 'void this.#gate.write(() => this.#write(content, sequence)).catch(() => {});',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 10,
   },
   {
@@ -26,7 +26,7 @@ export const DISKS: readonly Mutant[] = [
         by: '[]',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 10,
   },
   {
@@ -39,7 +39,7 @@ export const DISKS: readonly Mutant[] = [
         by: 'isInState: true',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 10,
   },
   {
@@ -52,7 +52,7 @@ export const DISKS: readonly Mutant[] = [
         by: '',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 10,
   },
   {
@@ -65,7 +65,7 @@ export const DISKS: readonly Mutant[] = [
         by: 'void batch.appendTo(files).catch(() => {});',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 10,
   },
   {
@@ -78,7 +78,7 @@ export const DISKS: readonly Mutant[] = [
         by: 'for (const { usage } of emptied) await files.remove(usage.file); await batch.appendTo(files);',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 30,
   },
   {
@@ -91,7 +91,7 @@ export const DISKS: readonly Mutant[] = [
         by: '[...given, ...moved]',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 10,
   },
   {
@@ -104,7 +104,7 @@ export const DISKS: readonly Mutant[] = [
         by: 'pointer?.file === file',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 10,
   },
 ];

@@ -13,7 +13,7 @@ export const MEMBERS: readonly Mutant[] = [
         by: '[1, 2, 3, 4, 5, 6, 7, 8].find((id) => !members.some((m) => m.replicaId === id))',
       },
     ],
-    ambush: 'member-changes',
+    scenario: 'member-changes',
     runsMax: 15,
   },
   {
@@ -26,7 +26,7 @@ export const MEMBERS: readonly Mutant[] = [
         by: '',
       },
     ],
-    ambush: 'member-changes',
+    scenario: 'member-changes',
     runsMax: 30,
   },
   {
@@ -44,7 +44,7 @@ export const MEMBERS: readonly Mutant[] = [
         by: 'return true ||',
       },
     ],
-    ambush: 'member-changes',
+    scenario: 'member-changes',
     runsMax: 15,
   },
   {
@@ -57,7 +57,7 @@ export const MEMBERS: readonly Mutant[] = [
         by: 'if (own?.isLeaving) await group.leave(); else if (own) await run(own, options);',
       },
     ],
-    ambush: 'member-changes',
+    scenario: 'member-changes',
     runsMax: 15,
   },
   {
@@ -70,7 +70,7 @@ export const MEMBERS: readonly Mutant[] = [
         by: 'if (false) {',
       },
     ],
-    ambush: 'reverted-upgrades',
+    scenario: 'reverted-upgrades',
     runsMax: 3,
   },
 ];

@@ -2,7 +2,7 @@
 // switch for it: a mutant is a piece of source and what takes its place while a process loads the
 // module.
 
-import type { AmbushName } from './targeted-scenarios.ts';
+import type { ScenarioName } from './targeted-scenarios.ts';
 
 export interface Edit {
   /** Below `src`. */
@@ -18,7 +18,7 @@ export interface Mutant {
   readonly text: string;
   readonly edits: readonly Edit[];
   /** The runs in which it is looked for: whatever a seed draws when left out. */
-  readonly ambush?: AmbushName;
+  readonly scenario?: ScenarioName;
   /** It is found within so many runs: about three times as many as it took. */
   readonly runsMax: number;
 }

@@ -9,7 +9,7 @@ import { describe, test } from 'node:test';
 import { hunt } from './hunt.ts';
 import { MUTANTS } from './mutants.ts';
 import { edited, SOURCE } from './planting.ts';
-import { AMBUSH_NAMES, runAmbush } from './targeted-scenarios.ts';
+import { runTargetedScenario, SCENARIO_NAMES } from './targeted-scenarios.ts';
 
 /** Runs of each ambush without a bug. */
 const HEALTHY_RUNS = 3;
@@ -49,9 +49,9 @@ describe('the simulator notices that', { concurrency: 2 }, () => {
 });
 
 describe('without a bug', () => {
-  for (const name of AMBUSH_NAMES) {
+  for (const name of SCENARIO_NAMES) {
     test(`all is well in ${name}`, async () => {
-      for (let seed = 1; seed <= HEALTHY_RUNS; seed += 1) await runAmbush(name, seed);
+      for (let seed = 1; seed <= HEALTHY_RUNS; seed += 1) await runTargetedScenario(name, seed);
     });
   }
 });

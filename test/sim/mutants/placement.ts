@@ -14,7 +14,7 @@ export const PLACEMENT: readonly Mutant[] = [
         by: 'if (store.id === NO_ID) {',
       },
     ],
-    ambush: 'new-disks',
+    scenario: 'new-disks',
     runsMax: 6,
   },
   {
@@ -27,7 +27,7 @@ export const PLACEMENT: readonly Mutant[] = [
         by: 'liveness: ',
       },
     ],
-    ambush: 'new-disks',
+    scenario: 'new-disks',
     runsMax: 6,
   },
   {
@@ -41,7 +41,7 @@ export const PLACEMENT: readonly Mutant[] = [
         by: 'zone: 0 * ',
       },
     ],
-    ambush: 'zones',
+    scenario: 'zones',
     runsMax: 10,
   },
   {
@@ -54,7 +54,7 @@ export const PLACEMENT: readonly Mutant[] = [
         by: 'left > 0',
       },
     ],
-    ambush: 'restarts-asked-for',
+    scenario: 'restarts-asked-for',
     runsMax: 6,
   },
 ];

@@ -13,7 +13,7 @@ export const SHARDS: readonly Mutant[] = [
         by: '{\nconst due = this.#hardStateDue;\nconst isNew = due.term !== this.termWritten;\nputHardState(batch, this.#shardId, isNew ? { ...due, vote: NO_ID } : due, true);\nthis.termWritten = due.term;\n}',
       },
     ],
-    ambush: 'elections',
+    scenario: 'elections',
     runsMax: 4,
   },
   {
@@ -26,7 +26,7 @@ export const SHARDS: readonly Mutant[] = [
         by: 'applied: log.truncated.index }',
       },
     ],
-    ambush: 'restarts',
+    scenario: 'restarts',
     runsMax: 6,
   },
   {
@@ -39,14 +39,14 @@ export const SHARDS: readonly Mutant[] = [
         by: '{ applied: this.#flushed,',
       },
     ],
-    ambush: 'snapshots',
+    scenario: 'snapshots',
     runsMax: 4,
   },
   {
     name: 'log-cut-above-durable',
     text: 'The log is cut above what is applied',
     edits: [{ file: 'node/shard/log-compaction.ts', replace: '    status.applied,\n', by: '' }],
-    ambush: 'snapshots',
+    scenario: 'snapshots',
     runsMax: 4,
   },
   {
@@ -59,7 +59,7 @@ export const SHARDS: readonly Mutant[] = [
         by: 'if (!isCompacted) this.#applier.flush(turn.batch);',
       },
     ],
-    ambush: 'snapshots',
+    scenario: 'snapshots',
     runsMax: 4,
   },
   {
@@ -72,7 +72,7 @@ export const SHARDS: readonly Mutant[] = [
         by: '    turn.checkpoint();',
       },
     ],
-    ambush: 'blackouts',
+    scenario: 'blackouts',
     runsMax: 12,
   },
   {
@@ -85,7 +85,7 @@ export const SHARDS: readonly Mutant[] = [
         by: '',
       },
     ],
-    ambush: 'restarts',
+    scenario: 'restarts',
     runsMax: 4,
   },
   {
@@ -98,7 +98,7 @@ export const SHARDS: readonly Mutant[] = [
         by: 'session === undefined',
       },
     ],
-    ambush: 'retries',
+    scenario: 'retries',
     runsMax: 6,
   },
   {
@@ -111,7 +111,7 @@ export const SHARDS: readonly Mutant[] = [
         by: 'false',
       },
     ],
-    ambush: 'late-splits',
+    scenario: 'late-splits',
     runsMax: 30,
   },
   {
@@ -124,7 +124,7 @@ export const SHARDS: readonly Mutant[] = [
         by: 'true }',
       },
     ],
-    ambush: 'retries',
+    scenario: 'retries',
     runsMax: 6,
   },
   {
@@ -133,14 +133,14 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       { file: 'node/shard/kv/sessions.ts', replace: 'if (result !== undefined)', by: 'if (false)' },
     ],
-    ambush: 'retries',
+    scenario: 'retries',
     runsMax: 6,
   },
   {
     name: 'heads-outlive-state',
     text: 'What is known by heart of values is not forgotten when a snapshot replaces them',
     edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'this.#heads.clear();', by: '' }],
-    ambush: 'moves',
+    scenario: 'moves',
     runsMax: 12,
   },
   {
@@ -153,14 +153,14 @@ export const SHARDS: readonly Mutant[] = [
         by: 'if (applied && (found.length === 1 || one !== found[0])) this.#write(one);',
       },
     ],
-    ambush: 'batches',
+    scenario: 'batches',
     runsMax: 4,
   },
   {
     name: 'batch-despite-conditions',
     text: 'A batch is carried out when only some of its preconditions hold',
     edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'found.every((', by: 'found.some((' }],
-    ambush: 'batches',
+    scenario: 'batches',
     runsMax: 4,
   },
   {
@@ -173,7 +173,7 @@ export const SHARDS: readonly Mutant[] = [
         by: "if (command.type !== 'batch') this.#sessions.record(",
       },
     ],
-    ambush: 'batches',
+    scenario: 'batches',
     runsMax: 6,
   },
   {
@@ -186,7 +186,7 @@ export const SHARDS: readonly Mutant[] = [
         by: '',
       },
     ],
-    ambush: 'splits',
+    scenario: 'splits',
     runsMax: 4,
   },
   {
@@ -199,7 +199,7 @@ export const SHARDS: readonly Mutant[] = [
         by: '{ lastVersion: 0, sizeBytes',
       },
     ],
-    ambush: 'splits',
+    scenario: 'splits',
     runsMax: 12,
   },
   {
@@ -219,21 +219,21 @@ export const SHARDS: readonly Mutant[] = [
         by: 'EARLY_ELECTION_TICKS = 1',
       },
     ],
-    ambush: 'beginnings',
+    scenario: 'beginnings',
     runsMax: 100,
   },
   {
     name: 'removed-id-returns',
     text: 'The id of a removed replica may come back',
     edits: [{ file: 'node/shard/shard-records.ts', replace: 'replicaId + 1);', by: '0);' }],
-    ambush: 'moves',
+    scenario: 'moves',
     runsMax: 20,
   },
   {
     name: 'split-unreserved',
     text: 'The range of a new shard is not claimed until it is opened',
     edits: [{ file: 'node/shard/split-apply.ts', replace: 'turn.reserve(meta);', by: '' }],
-    ambush: 'splits',
+    scenario: 'splits',
     runsMax: 12,
   },
 ];

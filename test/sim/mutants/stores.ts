@@ -13,14 +13,14 @@ export const STORES: readonly Mutant[] = [
         by: 'await engine.write(operations).catch(() => {});',
       },
     ],
-    ambush: 'failed-writes',
+    scenario: 'failed-writes',
     runsMax: 6,
   },
   {
     name: 'stale-scans',
     text: 'A scan that is answered from memory misses what was written since',
     edits: [{ file: 'node/store/turn-loop.ts', replace: 'written(operations);', by: '' }],
-    ambush: 'splits',
+    scenario: 'splits',
     runsMax: 10,
   },
   {
@@ -33,7 +33,7 @@ export const STORES: readonly Mutant[] = [
         by: '[log]',
       },
     ],
-    ambush: 'snapshots',
+    scenario: 'snapshots',
     runsMax: 10,
   },
   {
@@ -54,8 +54,8 @@ export const STORES: readonly Mutant[] = [
       },
       {
         file: 'node/maintenance/stale-replicas.ts',
-        replace: 'PATROL_MS = 5000',
-        by: 'PATROL_MS = 50',
+        replace: 'CONSISTENCY_CHECK_MS = 5000',
+        by: 'CONSISTENCY_CHECK_MS = 50',
       },
       {
         file: 'node/store/replicas/lifecycle.ts',
@@ -63,7 +63,7 @@ export const STORES: readonly Mutant[] = [
         by: '',
       },
     ],
-    ambush: 'moves',
+    scenario: 'moves',
     runsMax: 25,
   },
   {
@@ -81,7 +81,7 @@ export const STORES: readonly Mutant[] = [
         by: "return 'remembered';",
       },
     ],
-    ambush: 'wiped-members',
+    scenario: 'wiped-members',
     runsMax: 10,
   },
   {
@@ -94,7 +94,7 @@ export const STORES: readonly Mutant[] = [
         by: "return 'remembered';",
       },
     ],
-    ambush: 'early-wipes',
+    scenario: 'early-wipes',
     runsMax: 300,
   },
   {
@@ -107,7 +107,7 @@ export const STORES: readonly Mutant[] = [
         by: 'return true;',
       },
     ],
-    ambush: 'older-copies',
+    scenario: 'older-copies',
     runsMax: 10,
   },
   {
@@ -120,7 +120,7 @@ export const STORES: readonly Mutant[] = [
         by: '',
       },
     ],
-    ambush: 'splits',
+    scenario: 'splits',
     runsMax: 40,
   },
   {
@@ -133,7 +133,7 @@ export const STORES: readonly Mutant[] = [
         by: '    const due = (timer.due ?? clock.now()) + intervalMs;\ntimer = Object.assign(clock.after(Math.max(0, due - clock.now()), run), { due });',
       },
     ],
-    ambush: 'sleepers',
+    scenario: 'sleepers',
     runsMax: 6,
   },
   {
@@ -153,7 +153,7 @@ export const STORES: readonly Mutant[] = [
         by: 'SPLIT_GRACE_MS = 0',
       },
     ],
-    ambush: 'late-splits',
+    scenario: 'late-splits',
     runsMax: 40,
   },
   {
@@ -166,14 +166,14 @@ export const STORES: readonly Mutant[] = [
         by: 'return undefined;',
       },
     ],
-    ambush: 'splits',
+    scenario: 'splits',
     runsMax: 40,
   },
   {
     name: 'count-of-one-shard',
     text: 'A count forgets all shards but the last',
     edits: [{ file: 'node/routing/range-requests.ts', replace: 'count += ', by: 'count = ' }],
-    ambush: 'splits',
+    scenario: 'splits',
     runsMax: 40,
   },
   {
@@ -186,7 +186,7 @@ export const STORES: readonly Mutant[] = [
         by: 'this.isWrite = false;',
       },
     ],
-    ambush: 'elections',
+    scenario: 'elections',
     runsMax: 20,
   },
 ];

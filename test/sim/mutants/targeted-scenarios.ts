@@ -287,19 +287,25 @@ const AMBUSHES = {
   },
 } satisfies Readonly<Record<string, Ambush>>;
 
-export type AmbushName = keyof typeof AMBUSHES | 'member-changes';
+export type ScenarioName = keyof typeof AMBUSHES | 'member-changes';
 
-export const AMBUSH_NAMES = [...Object.keys(AMBUSHES), 'member-changes'] as readonly AmbushName[];
+export const SCENARIO_NAMES = [
+  ...Object.keys(AMBUSHES),
+  'member-changes',
+] as readonly ScenarioName[];
 
-/** The ambush as this seed lays it, or all that the seed draws. Throws SimulationFailure. */
-export function runAmbush(name: AmbushName | undefined, seed: number): Promise<SimulationReport> {
+/** The scenario as this seed lays it, or all that the seed draws. Throws SimulationFailure. */
+export function runTargetedScenario(
+  name: ScenarioName | undefined,
+  seed: number,
+): Promise<SimulationReport> {
   if (name === undefined) return runCluster(seed);
   if (name === 'member-changes') return runMemberChanges(seed);
-  const ambush: Ambush = AMBUSHES[name];
+  const scenario: Ambush = AMBUSHES[name];
   return simulateScene({
-    ...ambush.scene,
+    ...scenario.scene,
     seed,
-    faults: drawFaults(new SeededRandom(seed), ambush),
+    faults: drawFaults(new SeededRandom(seed), scenario),
   });
 }
 

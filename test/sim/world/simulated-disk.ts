@@ -12,7 +12,7 @@ import { between, chance, fork, type Random } from '../../../src/kernel/random.t
 import { BlobEngine } from '../../../src/node/storage/blob-engine/blob-engine.ts';
 import { decodePointer } from '../../../src/node/storage/blob-engine/blob-records.ts';
 import type { Engine, EngineEntry, WriteOperation } from '../../../src/node/storage/engine.ts';
-import { tallyKey } from '../../../src/node/storage/keys.ts';
+import { writeCounterKey } from '../../../src/node/storage/keys.ts';
 import { readPosition } from '../../../src/node/storage/logged-engine/log-position.ts';
 import { LoggedEngine } from '../../../src/node/storage/logged-engine/logged-engine.ts';
 import { readPages } from '../../../src/node/storage/read-pages.ts';
@@ -107,7 +107,7 @@ export class SimulatedDisk {
   #unfinished: Unfinished[] = [];
   #isDamaged = false;
   /** What is to happen in the middle of the next write. */
-  #ambush: (() => void) | undefined;
+  #duringWrite: (() => void) | undefined;
 
   constructor(options: SimulatedDiskOptions) {
     this.#options = options;
@@ -207,7 +207,7 @@ export class SimulatedDisk {
     { content, unfinished }: { readonly content: DiskContent; readonly unfinished: Unfinished[] },
     operations: readonly WriteOperation[],
   ): void {
-    const key = tallyKey();
+    const key = writeCounterKey();
     const position = operations.findLast((operation) => equalBytes(operation.key, key));
     if (position?.type !== 'put') return;
     const { writes } = readPosition({ get: () => position.value });
@@ -316,7 +316,7 @@ export class SimulatedDisk {
 
   /** Once, in the middle of the next write. */
   duringNextWrite(action: () => void): void {
-    this.#ambush = action;
+    this.#duringWrite = action;
   }
 
   /** Never resolves once the process is dead: its clock drops the timer. */
@@ -334,9 +334,9 @@ export class SimulatedDisk {
         this.#settle({ apply: write.apply, resolve, reject });
       };
       const durationMs = this.#drawMs();
-      const ambush = this.#ambush;
-      this.#ambush = undefined;
-      if (ambush !== undefined) clock.afterGlobal(durationMs / 2, ambush);
+      const action = this.#duringWrite;
+      this.#duringWrite = undefined;
+      if (action !== undefined) clock.afterGlobal(durationMs / 2, action);
       clock.afterGlobal(durationMs, finish);
     });
   }

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import { must } from '../../../src/kernel/assert.ts';
 import { every } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
-import { SILENT } from '../../../src/kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../src/kernel/observer.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
 import type { KvService } from '../../../src/node/routing/services.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
@@ -101,7 +101,7 @@ async function beat(
     wire,
     clock,
     random,
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     clusterId: 'test',
     listenAddress: name,
     address: name,

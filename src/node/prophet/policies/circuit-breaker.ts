@@ -5,22 +5,25 @@
 import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo } from '../view/cluster-view.ts';
 
-export interface BrakeState {
+export interface CircuitBreakerState {
   /** When the mass failure began; undefined while there is none. */
   readonly since: number | undefined;
 }
 
-export const RELEASED: BrakeState = { since: undefined };
+export const RELEASED: CircuitBreakerState = { since: undefined };
 
 /** What the brake remembers after this look at the cluster. */
-export function watchForMassFailure(cluster: ClusterInfo, before: BrakeState): BrakeState {
+export function watchForMassFailure(
+  cluster: ClusterInfo,
+  before: CircuitBreakerState,
+): CircuitBreakerState {
   if (!isMassFailure(cluster)) return RELEASED;
   return { since: before.since ?? cluster.now };
 }
 
 /** Holds for a while only: what has not come back by then is really gone. */
-export function isBraked(
-  brake: BrakeState,
+export function isCircuitOpen(
+  brake: CircuitBreakerState,
   at: { readonly now: number; readonly brakeMs: number },
 ): boolean {
   return brake.since !== undefined && at.now - brake.since < at.brakeMs;

@@ -3,7 +3,7 @@
 // and frees the users of the store; then their replicas move, one by one, to stores with room.
 // Where no store has any, nothing is done, and people have to act.
 
-import { refusesData } from '../../../kernel/disk-level.ts';
+import { rejectsWrites } from '../../../kernel/disk-level.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
 import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
 import { describeTooFew } from '../state/command-checks.ts';
@@ -19,9 +19,9 @@ export const DRAIN_CHAIN: readonly Policy[] = vacate({
 });
 
 export const RELIEF_CHAIN: readonly Policy[] = vacate({
-  isLeft: (store) => refusesData(store.diskLevel),
+  isLeft: (store) => rejectsWrites(store.diskLevel),
   // One that is crowded may lead: a leader takes no more space than a follower.
-  mayLead: (store) => isServing(store) && !refusesData(store.diskLevel),
+  mayLead: (store) => isServing(store) && !rejectsWrites(store.diskLevel),
   reason: (storeId) => `Disk of store ${storeId} is full`,
 });
 
@@ -65,9 +65,9 @@ function moveReplica(
   surroundings: Surroundings,
   { isLeft, reason }: Vacating,
 ): Verdict {
-  const { cluster, isBraked } = surroundings;
+  const { cluster, isCircuitOpen } = surroundings;
   const leaving = votersOf(shard).find((voter) => isOn(cluster, voter, isLeft));
-  if (leaving === undefined || shard.leader === undefined || isBraked) return undefined;
+  if (leaving === undefined || shard.leader === undefined || isCircuitOpen) return undefined;
   if (!hasQuorum(cluster, shard, votersOf(shard))) return undefined;
   const store = chooseStore(shard, surroundings, leaving.replicaId);
   if (store === undefined) return undefined;

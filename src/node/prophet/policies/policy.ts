@@ -9,7 +9,7 @@ export interface Surroundings {
   readonly cluster: ClusterInfo;
   readonly ledger: Ledger;
   /** A mass failure: no replica is made up for one that is missing (lesson 13). */
-  readonly isBraked: boolean;
+  readonly isCircuitOpen: boolean;
 }
 
 /** `leave`: nothing may be done with this shard now. Undefined: the next policy may decide. */

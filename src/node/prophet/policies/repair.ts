@@ -93,7 +93,7 @@ function removeExtraVoter(shard: ShardInfo, surroundings: Surroundings): Verdict
 
 function addMissingVoter(shard: ShardInfo, surroundings: Surroundings): Verdict {
   const missing = surroundings.cluster.maxReplicas - votersOf(shard).length;
-  if (missing <= 0 || surroundings.isBraked) return undefined;
+  if (missing <= 0 || surroundings.isCircuitOpen) return undefined;
   const store = chooseStore(shard, surroundings);
   if (store === undefined) return undefined;
   return {
@@ -106,9 +106,9 @@ function addMissingVoter(shard: ShardInfo, surroundings: Surroundings): Verdict 
 }
 
 function replaceDeadVoter(shard: ShardInfo, surroundings: Surroundings): Verdict {
-  const { cluster, isBraked } = surroundings;
+  const { cluster, isCircuitOpen } = surroundings;
   const dead = votersOf(shard).find((voter) => isDead(cluster, shard, voter));
-  if (dead === undefined || isBraked) return undefined;
+  if (dead === undefined || isCircuitOpen) return undefined;
   const store = chooseStore(shard, surroundings, dead.replicaId);
   if (store === undefined) return undefined;
   return {
@@ -125,9 +125,9 @@ function replaceDeadVoter(shard: ShardInfo, surroundings: Surroundings): Verdict
  * Where as many stores as replicas are there, a damaged one has to go before its successor can
  * come: the others are no fewer for it, as it takes part in nothing.
  */
-function removeDamagedVoter(shard: ShardInfo, { cluster, isBraked }: Surroundings): Verdict {
+function removeDamagedVoter(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings): Verdict {
   const damaged = votersOf(shard).find((voter) => isDamaged(cluster, shard, voter));
-  if (damaged === undefined || isBraked) return undefined;
+  if (damaged === undefined || isCircuitOpen) return undefined;
   const home = cluster.stores.get(damaged.storeId);
   if (home === undefined || !isServing(home)) return undefined;
   // Another store has room, and is only busy at the moment.
@@ -143,7 +143,7 @@ function removeDamagedVoter(shard: ShardInfo, { cluster, isBraked }: Surrounding
  * keeps all others away. A learner there gives the remains its own name, and takes them along when
  * it is removed.
  */
-function nameRemains(shard: ShardInfo, { cluster, isBraked }: Surroundings): Verdict {
+function nameRemains(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings): Verdict {
   const { id } = shard.meta;
   const home = [...cluster.stores.values()].find(
     (store) =>
@@ -151,7 +151,7 @@ function nameRemains(shard: ShardInfo, { cluster, isBraked }: Surroundings): Ver
       store.damaged.get(id) === NO_ID &&
       replicaOn(shard.meta, store.id) === undefined,
   );
-  if (home === undefined || isBraked) return undefined;
+  if (home === undefined || isCircuitOpen) return undefined;
   const reason = `Store ${home.id} cannot say which replica it keeps the remains of`;
   return { type: 'add', shardId: id, storeId: home.id, reason, isBalance: false };
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { Random } from '../../../kernel/random.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import { Operators } from '../operators/operators.ts';
@@ -42,7 +42,7 @@ describe('repair', () => {
     assert.ok(shard);
     const deaf = { ...cluster, shards: new Map([[1, { ...shard, health: new Map() }]]) };
     const running = { operators: [], addBytesPerStore: new Map(), addBytesMax: 1 };
-    assert.deepEqual(schedule(deaf, { running, isBraked: false }), []);
+    assert.deepEqual(schedule(deaf, { running, isCircuitOpen: false }), []);
   });
 
   test('one of three stores is down: there is nowhere to go', () => {
@@ -93,7 +93,7 @@ describe('repair', () => {
       const world = worldOf(4, [[1, 2, 3]]);
       world.setStore(3, { liveness: 'down' });
       for (let round = 0; round < rounds; round += 1) world.round();
-      world.operators = new Operators(SILENT.log);
+      world.operators = new Operators(NOOP_OBSERVER.log);
       world.settle();
       assert.deepEqual(world.storesOf(1), [1, 2, 4]);
       assert.equal(world.log.filter((entry) => entry === 'add-learner').length, 1);

@@ -22,10 +22,10 @@ const BALANCERS = [spreadReplicas, balanceReplicas, balanceLeaders];
 
 export function schedule(
   cluster: ClusterInfo,
-  under: { readonly running: Running; readonly isBraked: boolean },
+  under: { readonly running: Running; readonly isCircuitOpen: boolean },
 ): readonly Plan[] {
-  const { running, isBraked } = under;
-  const surroundings = { cluster, ledger: new Ledger(cluster, running), isBraked };
+  const { running, isCircuitOpen } = under;
+  const surroundings = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen };
   const room = LIMITS.operatorsMax - running.operators.length;
   const busy = new Set(running.operators.map((operator) => operator.plan.shardId));
   const round = new Round(surroundings, { busy, room });
@@ -39,7 +39,7 @@ export function schedule(
     }
   }
   // During a mass failure the survivors are left in peace.
-  if (!isBraked) balance(round, surroundings);
+  if (!isCircuitOpen) balance(round, surroundings);
   return round.plans;
 }
 

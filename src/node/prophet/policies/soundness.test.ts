@@ -18,7 +18,7 @@ test('no policy has a plan for a shard that is passed over', () => {
   for (let seed = 1; seed <= 500; seed += 1) {
     const cluster = randomWorld(new SeededRandom(seed)).view();
     const running = { operators: [], addBytesPerStore: new Map(), addBytesMax: 2 ** 40 };
-    const surroundings = { cluster, ledger: new Ledger(cluster, running), isBraked: false };
+    const surroundings = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen: false };
     const unsound = new Set(unsoundShards(cluster));
     for (const shard of cluster.shards.values()) {
       const chains = [REPAIR_CHAIN, DRAIN_CHAIN, RELIEF_CHAIN];

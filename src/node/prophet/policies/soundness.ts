@@ -1,7 +1,7 @@
 // Which shards may need something: the others are passed over, as looking at each of thousands
 // twice a second with every policy would keep a core busy for nothing.
 
-import { refusesData } from '../../../kernel/disk-level.ts';
+import { rejectsWrites } from '../../../kernel/disk-level.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
 
@@ -30,5 +30,5 @@ export function unsoundShards(cluster: ClusterInfo): readonly ShardInfo[] {
 }
 
 function isSound({ state, liveness, diskLevel }: StoreInfo): boolean {
-  return state === 'serving' && liveness === 'up' && !refusesData(diskLevel);
+  return state === 'serving' && liveness === 'up' && !rejectsWrites(diskLevel);
 }

@@ -8,7 +8,7 @@ import { concatBytes, utf8 } from '../../../kernel/bytes.ts';
 import type { Membership } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
-import { readRecord, sealRecord } from '../../storage/checksum.ts';
+import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import type { StoreDescriptor } from '../protocol.ts';
 
 /** `draining`: its replicas are being moved off. `removed`: empty, and never to come back. */
@@ -202,7 +202,7 @@ export function copyOf(bytes: Uint8Array): Uint8Array {
 }
 
 function seal(key: Uint8Array, writer: ByteWriter): Uint8Array {
-  return sealRecord(RECORD_VERSION, key, writer.finish());
+  return checksummedRecord(RECORD_VERSION, key, writer.finish());
 }
 
 function open<Value>(

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { EMPTY, toMapKey, utf8 } from '../../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { ApplyBatch, GroupStatus } from '../../shard/model/state-machine.ts';
 import type { LocalMember, MemberGroup } from '../members/local-member.ts';
@@ -130,9 +130,9 @@ export class Setting {
     this.prophet = new Prophet({
       clock: this.clock,
       observer: {
-        ...SILENT,
+        ...NOOP_OBSERVER,
         metrics: {
-          ...SILENT.metrics,
+          ...NOOP_OBSERVER.metrics,
           gauge: (name, value, labels = {}) => {
             this.gauges.set([name, ...Object.values(labels)].join(' '), value);
           },

@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
 import { Operators } from '../operators/operators.ts';
 import type { Plan } from '../operators/plan.ts';
 import { addedTo } from '../operators/plan.ts';
-import { isBraked, RELEASED, watchForMassFailure } from '../policies/circuit-breaker.ts';
+import { isCircuitOpen, RELEASED, watchForMassFailure } from '../policies/circuit-breaker.ts';
 import { schedule } from '../policies/scheduler.ts';
 import type { ShardStep } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
@@ -31,7 +31,7 @@ export class World {
   readonly pending = new Set<number>();
   readonly log: string[] = [];
   readonly #usedIds = new Set<number>();
-  operators = new Operators(SILENT.log);
+  operators = new Operators(NOOP_OBSERVER.log);
   #brake = RELEASED;
   #nextId = 100_000;
 
@@ -118,8 +118,8 @@ export class World {
       addBytesPerStore: this.operators.addBytesPerStore(this.now),
       addBytesMax: ADD_BYTES_MAX,
     };
-    const braked = isBraked(this.#brake, { now: this.now, brakeMs: BRAKE_MS });
-    return schedule(cluster, { running, isBraked: braked });
+    const braked = isCircuitOpen(this.#brake, { now: this.now, brakeMs: BRAKE_MS });
+    return schedule(cluster, { running, isCircuitOpen: braked });
   }
 
   /** One patrol, and then every leader does its step. Returns how much was begun or done. */

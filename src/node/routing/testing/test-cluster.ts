@@ -22,7 +22,7 @@ import type {
   ScanResult,
   WriteResult,
 } from '../../../kernel/kv-types.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { ExchangeRequest, ExchangeResponse } from '../../../wire/gen/matrixkv/v1/transport_pb.ts';
@@ -140,7 +140,7 @@ export class TestCluster {
     return new Router({
       clock: this.clock,
       random: this.random,
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
       localStore: () => local,
       transport: { call: (address, request, call) => this.call(address, request, call) },
       addressBook,

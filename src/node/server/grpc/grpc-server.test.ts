@@ -18,7 +18,7 @@ import { service as healthService } from 'grpc-health-check';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toClientConstructor } from '../../../wire/grpc/grpc.ts';
 import { interceptCalls } from '../../../wire/grpc/server-ports.ts';
@@ -73,7 +73,7 @@ async function start(
       addService: (service, methods) => server.addService(service, methods),
       interceptCalls: (intercept) => interceptCalls(server, intercept),
     },
-    { kv, admin, clock, observer: SILENT, limits },
+    { kv, admin, clock, observer: NOOP_OBSERVER, limits },
   );
   const address = `127.0.0.1:${port}`;
   const insecure = credentials.createInsecure();

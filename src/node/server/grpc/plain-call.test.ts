@@ -9,7 +9,7 @@ import { deflateSync, gzipSync } from 'node:zlib';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { type Clock, SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { STREAM_OPTIONS } from '../../../wire/grpc/grpc-streams.ts';
 import { interceptCalls } from '../../../wire/grpc/server-ports.ts';
@@ -48,7 +48,7 @@ async function serve(isIntercepted: boolean, clock: Clock = new SystemClock()): 
   const limits = DEFAULT_SERVER_LIMITS;
   // The deadlines of grpc-js are in real time.
   clock.wallNow = Date.now;
-  const options = { kv, admin: new MemoryAdmin(), clock, observer: SILENT, limits };
+  const options = { kv, admin: new MemoryAdmin(), clock, observer: NOOP_OBSERVER, limits };
   const handle = addKvService(isIntercepted ? counting : server, options);
   const session = connect(`http://127.0.0.1:${port}`);
   await once(session, 'remoteSettings');

@@ -5,7 +5,7 @@ import { AssertionError } from '../../../kernel/assert.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
 import { startHttpServer } from './http-server.ts';
@@ -239,8 +239,8 @@ test('the work of a client that goes away is aborted', async () => {
 test('an unexpected failure is 500 and logged, with an outcome that nobody knows', async () => {
   const logged: string[] = [];
   const observer: Observer = {
-    ...SILENT,
-    log: { ...SILENT.log, error: (fields) => logged.push(String(fields['route'])) },
+    ...NOOP_OBSERVER,
+    log: { ...NOOP_OBSERVER.log, error: (fields) => logged.push(String(fields['route'])) },
   };
   const { fetch, kv } = await startTestServer({ observer });
   kv.failure = new TypeError('x is undefined');
@@ -299,7 +299,7 @@ test('an occupied port is one clear sentence', async () => {
     kv,
     admin,
     clock: new SystemClock(),
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     limits: DEFAULT_SERVER_LIMITS,
     metricsText: async () => ({ contentType: 'text/plain', body: '' }),
   });

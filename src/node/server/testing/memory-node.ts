@@ -4,7 +4,7 @@
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { DEAF } from '../../../wire/streams/link.ts';
 import type { KvService } from '../../routing/services.ts';
 import { TcpWire } from '../../transport/tcp-wire.ts';
@@ -38,8 +38,11 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
   const { admin = new MemoryAdmin(), before = (kv) => kv } = changes;
   const kv = new MemoryKv(clock);
-  const admission = new Admission(limits, { clock: changes.httpClock ?? clock, observer: SILENT });
-  const services = { kv: before(kv), admin, admission, clock, observer: SILENT, limits };
+  const admission = new Admission(limits, {
+    clock: changes.httpClock ?? clock,
+    observer: NOOP_OBSERVER,
+  });
+  const services = { kv: before(kv), admin, admission, clock, observer: NOOP_OBSERVER, limits };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
     clock,
@@ -49,7 +52,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     },
   });
   const streams = {
-    ...{ clusterId: 'c-1', clock, observer: SILENT, limits, admission },
+    ...{ clusterId: 'c-1', clock, observer: NOOP_OBSERVER, limits, admission },
     kv: new GrpcKv(services),
     // One shard, whose leader nobody knows.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },

@@ -23,7 +23,7 @@ import type {
   ScanResult,
   WriteResult,
 } from '../../../kernel/kv-types.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type {
   AdminService,
   CallContext,
@@ -369,7 +369,7 @@ export async function startTestServer(
     kv,
     admin,
     clock,
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     limits: DEFAULT_SERVER_LIMITS,
     metricsText: async () => ({ contentType: 'text/plain; version=0.0.4', body: 'up 1\n' }),
     ...changes,

@@ -13,7 +13,7 @@ import { type KeyRange, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
-import { readRecord, sealRecord } from '../../storage/checksum.ts';
+import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import { dataKey, machineStateKey, sessionRange } from '../../storage/keys.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
@@ -29,8 +29,8 @@ import { type PlainPut, readPlainPut } from './fast-put.ts';
 import { decodeValue } from './record.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions.ts';
-import { type FreshValue, FreshValues } from './unflushed-values.ts';
-import { type ValueHead, ValueHeads } from './value-metadata-cache.ts';
+import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
+import { type ValueMetadata, ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** Replicated counters of a shard. A split gives both halves the version counter. */
 export interface KvCounters {
@@ -43,7 +43,7 @@ export interface KvCounters {
 
 interface FoundKey {
   readonly write: KeyWrite;
-  readonly current: ValueHead | undefined;
+  readonly current: ValueMetadata | undefined;
   readonly conditionHeld: boolean;
 }
 
@@ -57,9 +57,9 @@ export class KvMachine implements StateMachine {
   readonly #shardId: ShardId;
   readonly #meta: () => ShardMeta;
   readonly #sessions: SessionTable;
-  readonly #heads: ValueHeads;
+  readonly #heads: ValueMetadataCache;
   /** By the user's keys. */
-  readonly #fresh = new FreshValues();
+  readonly #fresh = new UnflushedValues();
   #lastVersion = 0;
   #sizeBytes = 0;
   #keys = 0;
@@ -70,7 +70,7 @@ export class KvMachine implements StateMachine {
    * `meta` gives the shard's range and epoch as of the entry being applied; `heads` are those of
    * the store.
    */
-  constructor(shardId: ShardId, meta: () => ShardMeta, heads = new ValueHeads()) {
+  constructor(shardId: ShardId, meta: () => ShardMeta, heads = new ValueMetadataCache()) {
     this.#shardId = shardId;
     this.#meta = meta;
     this.#sessions = new SessionTable(shardId);
@@ -87,7 +87,7 @@ export class KvMachine implements StateMachine {
   }
 
   /** What the engine does not have yet. */
-  fresh(key: Uint8Array): FreshValue | undefined {
+  fresh(key: Uint8Array): UnflushedValue | undefined {
     return this.#fresh.get(key);
   }
 
@@ -225,7 +225,7 @@ export class KvMachine implements StateMachine {
     return { applied, results };
   }
 
-  #headOf(key: Uint8Array, batch: ApplyBatch): ValueHead | undefined {
+  #headOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
     const fresh = this.#fresh.get(key);
     if (fresh === undefined) return this.#heads.get(key) ?? headIn(dataKey(key), batch);
     const { version, value } = fresh;
@@ -244,7 +244,7 @@ export class KvMachine implements StateMachine {
     }
   }
 
-  #put(key: Uint8Array, value: Uint8Array, current: ValueHead | undefined): void {
+  #put(key: Uint8Array, value: Uint8Array, current: ValueMetadata | undefined): void {
     if (current !== undefined) this.#count(-1, key.length + current.valueBytes);
     this.#count(1, key.length + value.length);
     this.#fresh.set(key, { version: this.#lastVersion, value });
@@ -262,7 +262,7 @@ export class KvMachine implements StateMachine {
     const key = machineStateKey(shardId);
     const writer = new ByteWriter().u64(counters.lastVersion).u64(counters.sizeBytes);
     writer.u64(counters.keys).bytes(this.#sessions.floor);
-    batch.put(key, sealRecord(RECORD_VERSION, key, writer.finish()));
+    batch.put(key, checksummedRecord(RECORD_VERSION, key, writer.finish()));
   }
 }
 
@@ -273,7 +273,10 @@ function resultOf({ type }: WriteCommand | BatchCommand, result: BatchResult): C
 }
 
 /** Whether a write under this precondition may go ahead. */
-function holds(precondition: Precondition | undefined, current: ValueHead | undefined): boolean {
+function holds(
+  precondition: Precondition | undefined,
+  current: ValueMetadata | undefined,
+): boolean {
   switch (precondition?.type) {
     case undefined:
       return true;
@@ -286,7 +289,7 @@ function holds(precondition: Precondition | undefined, current: ValueHead | unde
   }
 }
 
-function headIn(key: Uint8Array, batch: ApplyBatch): ValueHead | undefined {
+function headIn(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
   const record = batch.get(key);
   if (record === undefined) return undefined;
   const { version, value } = decodeValue(key, record);

@@ -2,7 +2,7 @@
 // key too, so that a damaged or misplaced record is noticed when it is read (lesson 23).
 
 import type { ByteReader } from '../../../kernel/byte-codec.ts';
-import { readRecord, recordWriter, sealWritten } from '../../storage/checksum.ts';
+import { finishRecord, readRecord, recordWriter } from '../../storage/checksum.ts';
 
 export interface StoredValue {
   readonly version: number;
@@ -16,7 +16,7 @@ const HEAD_BYTES = 9;
 
 export function encodeValue(dataKey: Uint8Array, stored: StoredValue): Uint8Array {
   const writer = recordWriter(RECORD_VERSION, HEAD_BYTES + stored.value.length);
-  return sealWritten(dataKey, writer.u8(NO_FLAGS).u64(stored.version).raw(stored.value));
+  return finishRecord(dataKey, writer.u8(NO_FLAGS).u64(stored.version).raw(stored.value));
 }
 
 /** Throws CorruptRecordError when the bytes are not what was written under this key. */

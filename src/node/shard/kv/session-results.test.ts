@@ -3,24 +3,24 @@ import { test } from 'node:test';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import { utf8 } from '../../../kernel/bytes.ts';
 import { chance, SeededRandom } from '../../../kernel/random.ts';
-import { SESSION_BYTES_MAX, SESSION_WINDOW_MAX, SessionAnswers } from './session-results.ts';
+import { SESSION_BYTES_MAX, SESSION_WINDOW_MAX, SessionResults } from './session-results.ts';
 
-function recordOf(answers: SessionAnswers): Uint8Array {
+function recordOf(answers: SessionResults): Uint8Array {
   const writer = new ByteWriter(answers.recordBytes);
   answers.write(writer);
   return writer.finish();
 }
 
-function readFrom(record: Uint8Array): SessionAnswers {
+function readFrom(record: Uint8Array): SessionResults {
   const reader = new ByteReader(record);
-  return SessionAnswers.read(reader, reader.u64());
+  return SessionResults.read(reader, reader.u64());
 }
 
-test('SessionAnswers knows what is not acknowledged, and its record does not tell when it was read', () => {
+test('SessionResults knows what is not acknowledged, and its record does not tell when it was read', () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const random = new SeededRandom(seed);
-    const answers = new SessionAnswers();
-    let restarted = new SessionAnswers();
+    const answers = new SessionResults();
+    let restarted = new SessionResults();
     const expected = new Map<number, string>();
     let below = 0;
     for (let step = 0; step < 500; step += 1) {
@@ -45,8 +45,8 @@ test('SessionAnswers knows what is not acknowledged, and its record does not tel
   }
 });
 
-test('SessionAnswers forgets what is acknowledged: a record does not grow with the calls of a client', () => {
-  const answers = new SessionAnswers();
+test('SessionResults forgets what is acknowledged: a record does not grow with the calls of a client', () => {
+  const answers = new SessionResults();
   for (let sequence = 0; sequence < 10 * SESSION_WINDOW_MAX; sequence += 1) {
     assert.ok(!answers.isFull(sequence));
     answers.add(sequence, utf8('answer'));
@@ -55,14 +55,14 @@ test('SessionAnswers forgets what is acknowledged: a record does not grow with t
   assert.ok(answers.recordBytes < 3_000, `${answers.recordBytes} bytes`);
 });
 
-test('SessionAnswers refuses a record with two answers to one call', () => {
+test('SessionResults refuses a record with two answers to one call', () => {
   const twice = new ByteWriter().u64(0).u32(2);
   for (const text of ['one', 'two']) twice.u64(7).bytes(utf8(text));
   assert.throws(() => readFrom(twice.finish()), DecodeError);
 });
 
 test('a call with a high number that is never acknowledged does not keep all later answers', () => {
-  const answers = new SessionAnswers();
+  const answers = new SessionResults();
   answers.add(1e12, utf8('answer'));
   let taken = 0;
   for (let sequence = 1; sequence < 3 * SESSION_WINDOW_MAX; sequence += 1) {
@@ -78,7 +78,7 @@ test('a call with a high number that is never acknowledged does not keep all lat
 });
 
 test('what was acknowledged by later calls does not fill a session for an earlier one', () => {
-  const answers = new SessionAnswers();
+  const answers = new SessionResults();
   answers.add(69, utf8('answer'));
   for (let sequence = 1; sequence < 60; sequence += 1) {
     assert.ok(!answers.isFull(sequence));

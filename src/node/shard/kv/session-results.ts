@@ -30,7 +30,7 @@ const HEAD_BYTES = 8 + 4;
 const RECORD_HEAD_BYTES = 8 + 4;
 
 /** Invariant: `#lines` holds from `#start` to `#end` what `#positions` names, in the same order. */
-export class SessionAnswers {
+export class SessionResults {
   /** Where the line of each call begins, counted from the first line that there ever was. */
   readonly #positions = new Map<number, number>();
   #lines = Buffer.allocUnsafeSlow(FIRST_CAPACITY);
@@ -103,8 +103,8 @@ export class SessionAnswers {
   }
 
   /** What `write` wrote. Keeps none of the bytes that are read. Throws DecodeError. */
-  static read(reader: ByteReader, acknowledgedBelow: number): SessionAnswers {
-    const answers = new SessionAnswers();
+  static read(reader: ByteReader, acknowledgedBelow: number): SessionResults {
+    const answers = new SessionResults();
     answers.#acknowledgedBelow = acknowledgedBelow;
     const count = reader.u32();
     for (let read = 0; read < count; read += 1) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import { CorruptRecordError, sealRecord } from '../../storage/checksum.ts';
+import { CorruptRecordError, checksummedRecord } from '../../storage/checksum.ts';
 import { sessionKey, sessionRange } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
@@ -154,7 +154,7 @@ test('load() reads what was written when sessions still recorded their last use'
     .bytes(result);
   const table = new SessionTable(1);
   const engine = new MemoryEngine();
-  const value = sealRecord(1, key, payload.finish());
+  const value = checksummedRecord(1, key, payload.finish());
   await engine.write([{ type: 'put', key, value }]);
   table.load([{ key, value }], NO_FLOOR);
   assert.equal(describe({ table, engine }, 7, 4), 'answer');

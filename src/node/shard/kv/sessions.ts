@@ -16,13 +16,13 @@ import type { ShardId } from '../../../kernel/ids.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
 import {
   CorruptRecordError,
+  finishRecord,
   readRecord,
   recordWriter,
-  sealWritten,
 } from '../../storage/checksum.ts';
 import { sessionKey } from '../../storage/keys.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
-import { SessionAnswers } from './session-results.ts';
+import { SessionResults } from './session-results.ts';
 
 /** Sessions that a shard remembers; the one that was created first is forgotten first. */
 export const SESSIONS_MAX = 256;
@@ -37,12 +37,12 @@ export type SessionCheck =
 interface Session {
   readonly clientId: Uint8Array;
   /** Undefined until somebody asks for one: the record has them. */
-  answers: SessionAnswers | undefined;
+  answers: SessionResults | undefined;
 }
 
 export interface LoadedSession {
   readonly session: Session;
-  readonly answers: SessionAnswers;
+  readonly answers: SessionResults;
 }
 
 interface Table {
@@ -184,7 +184,7 @@ export class SessionTable {
     const known = sessions.get(clientId);
     if (known !== undefined) return known;
     if (sessions.size >= SESSIONS_MAX) this.#forgetLowest();
-    const session: Session = { clientId: Uint8Array.from(clientId), answers: new SessionAnswers() };
+    const session: Session = { clientId: Uint8Array.from(clientId), answers: new SessionResults() };
     sessions.set(session.clientId, session);
     return session;
   }
@@ -204,7 +204,7 @@ export class SessionTable {
     if (compareBytes(lowest.clientId, this.#floor) > 0) this.#floor = lowest.clientId;
   }
 
-  #answersOf(session: Session, records: Records): SessionAnswers {
+  #answersOf(session: Session, records: Records): SessionResults {
     if (session.answers !== undefined) return session.answers;
     const key = sessionKey(this.#shardId, session.clientId);
     const record = records.get(key);
@@ -220,7 +220,7 @@ export class SessionTable {
     const key = sessionKey(shardId, clientId);
     const writer = recordWriter(RECORD_VERSION, CLIENT_ID_BYTES + answers.recordBytes);
     answers.write(writer.raw(clientId));
-    batch.put(key, sealWritten(key, writer));
+    batch.put(key, finishRecord(key, writer));
   }
 }
 
@@ -228,7 +228,7 @@ type Records = Pick<ApplyBatch, 'get'>;
 
 interface StoredSession {
   readonly clientId: Uint8Array;
-  readonly answers: SessionAnswers;
+  readonly answers: SessionResults;
 }
 
 function decodeSession(key: Uint8Array, record: Uint8Array): StoredSession {
@@ -239,5 +239,5 @@ function readSession(reader: ByteReader, version: number): StoredSession {
   const clientId = Uint8Array.from(reader.raw(CLIENT_ID_BYTES));
   const acknowledgedBelow = reader.u64();
   if (version === 1) reader.u64();
-  return { clientId, answers: SessionAnswers.read(reader, acknowledgedBelow) };
+  return { clientId, answers: SessionResults.read(reader, acknowledgedBelow) };
 }

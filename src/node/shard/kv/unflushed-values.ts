@@ -6,22 +6,22 @@ import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { dataKey } from '../../storage/keys.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import { encodeValue } from './record.ts';
-import type { ValueHeads } from './value-metadata-cache.ts';
+import type { ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** `value` is undefined once the key was deleted. */
-export interface FreshValue {
+export interface UnflushedValue {
   readonly version: number;
   readonly value: Uint8Array | undefined;
 }
 
-interface Entry extends FreshValue {
+interface Entry extends UnflushedValue {
   readonly key: Uint8Array;
 }
 
 /** What an entry takes beside its bytes, roughly. */
 const ENTRY_BYTES = 150;
 
-export class FreshValues {
+export class UnflushedValues {
   readonly #entries = new BytesMap<Entry>();
   #bytes = 0;
 
@@ -30,11 +30,11 @@ export class FreshValues {
     return this.#bytes;
   }
 
-  get(key: Uint8Array): FreshValue | undefined {
+  get(key: Uint8Array): UnflushedValue | undefined {
     return this.#entries.get(key);
   }
 
-  set(key: Uint8Array, { version, value }: FreshValue): void {
+  set(key: Uint8Array, { version, value }: UnflushedValue): void {
     this.#bytes += ENTRY_BYTES + key.length + (value?.length ?? 0);
     this.#entries.set(key, { key, version, value });
   }
@@ -45,7 +45,7 @@ export class FreshValues {
   }
 
   /** A key that was written many times goes to the batch once. */
-  flush(batch: ApplyBatch, heads: ValueHeads): void {
+  flush(batch: ApplyBatch, heads: ValueMetadataCache): void {
     for (const { key, version, value } of this.#entries.values()) {
       const place = dataKey(key);
       if (value === undefined) {

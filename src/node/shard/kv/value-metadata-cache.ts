@@ -6,10 +6,10 @@
 // here, as they write. Whatever else changes the state, such as a snapshot, ends with a machine
 // that is loaded: then all is forgotten.
 
-import { RecentMap } from '../../../collections/two-generation-lru.ts';
+import { TwoGenerationLru } from '../../../collections/two-generation-lru.ts';
 import { readU64, writeU64 } from '../../../kernel/byte-codec.ts';
 
-export interface ValueHead {
+export interface ValueMetadata {
   readonly version: number;
   readonly valueBytes: number;
 }
@@ -18,18 +18,18 @@ export interface ValueHead {
 const BYTES_MAX = 2 * 1024 * 1024;
 const LENGTH_AT = 8;
 
-export class ValueHeads {
-  readonly #heads = new RecentMap(BYTES_MAX);
+export class ValueMetadataCache {
+  readonly #heads = new TwoGenerationLru(BYTES_MAX);
   readonly #scratch = Buffer.alloc(LENGTH_AT + 4);
 
   /** Undefined when nothing is known of this key: it may have a value all the same. */
-  get(key: Uint8Array): ValueHead | undefined {
+  get(key: Uint8Array): ValueMetadata | undefined {
     const head = this.#heads.get(key);
     return head && { version: readU64(head, 0), valueBytes: head.readUInt32BE(LENGTH_AT) };
   }
 
   /** This value is written now. */
-  put(key: Uint8Array, head: ValueHead): void {
+  put(key: Uint8Array, head: ValueMetadata): void {
     writeU64(this.#scratch, head.version, 0);
     this.#scratch.writeUInt32BE(head.valueBytes, LENGTH_AT);
     this.#heads.set(key, this.#scratch);

@@ -3,7 +3,7 @@
 
 import type { Clock } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import type { Message } from '../../raft/messages.ts';
 import { applyStateKey, metaKey } from '../../storage/keys.ts';
@@ -110,7 +110,7 @@ export class ReplicaRig {
       limits: this.#limits,
       clock,
       random: new SeededRandom(1),
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
     });
     await replica.machine.machine.load(engineReader(this.engine));
     this.#replica = replica;

@@ -12,7 +12,7 @@ import { EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
-import { EngineGate } from '../close-guard.ts';
+import { CloseGuard } from '../close-guard.ts';
 import type {
   Compaction,
   Engine,
@@ -25,7 +25,7 @@ import type {
 import { readFailure, writeFailure } from '../engine-errors.ts';
 import { dataRange, isDataKey } from '../keys.ts';
 import { scanAt } from '../scan-at.ts';
-import { SnapshotGate } from '../snapshot-guard.ts';
+import { SnapshotGuard } from '../snapshot-guard.ts';
 import { BlobBatch } from './blob-batch.ts';
 import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
 import { decodePointer } from './blob-records.ts';
@@ -77,7 +77,7 @@ export function blobLimitsFor(capacityBytes: number): BlobLimits {
 export class BlobEngine implements Engine {
   readonly #options: BlobEngineOptions;
   readonly #database: Engine;
-  readonly #gate: EngineGate;
+  readonly #gate: CloseGuard;
   readonly #table: BlobTable;
   readonly #collector: BlobCollector;
   readonly #snapshots: BlobSnapshots;
@@ -92,7 +92,7 @@ export class BlobEngine implements Engine {
   private constructor(options: BlobEngineOptions, table: BlobTable) {
     this.#options = options;
     this.#database = options.database;
-    this.#gate = new EngineGate(options.name);
+    this.#gate = new CloseGuard(options.name);
     this.#table = table;
     this.#collector = new BlobCollector(options, table);
     this.#snapshots = new BlobSnapshots(
@@ -144,7 +144,7 @@ export class BlobEngine implements Engine {
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#gate.run(() =>
       scanAt(this, options, (moment) => {
-        assert(moment instanceof SnapshotGate, 'The snapshot of another engine');
+        assert(moment instanceof SnapshotGuard, 'The snapshot of another engine');
         return moment.read((snapshot) => scanWithBlobs(this.#options, { ...options, snapshot }));
       }),
     );

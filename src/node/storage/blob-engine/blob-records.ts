@@ -10,7 +10,7 @@
 
 import { ByteWriter, readU64, writeU64 } from '../../../kernel/byte-codec.ts';
 import { view } from '../../../kernel/bytes.ts';
-import { CorruptRecordError, readRecord, recordChecksum, sealRecord } from '../checksum.ts';
+import { CorruptRecordError, checksummedRecord, readRecord, recordChecksum } from '../checksum.ts';
 import type { Engine, EngineEntry, WriteOperation } from '../engine.ts';
 import { blobListKey, blobUsageKey } from '../keys.ts';
 import type { Extent } from './blob-files.ts';
@@ -65,7 +65,7 @@ function pointerChecksum(key: Uint8Array, pointer: Buffer): number {
 export function putUsage({ file, bytes, liveBytes, isCut }: FileUsage): WriteOperation {
   const key = blobUsageKey(file);
   const payload = new ByteWriter().u64(bytes).u64(liveBytes).bool(isCut).finish();
-  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, payload) };
+  return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, payload) };
 }
 
 /** Throws CorruptRecordError. */
@@ -82,7 +82,7 @@ export function putKeyList(place: Place, values: readonly ListedValue[]): WriteO
   const key = blobListKey(place);
   const writer = new ByteWriter();
   for (const value of values) writer.bytes(value.key).u32(value.length);
-  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, writer.finish()) };
+  return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, writer.finish()) };
 }
 
 /** The next list begins where the last of these ends. Throws CorruptRecordError. */

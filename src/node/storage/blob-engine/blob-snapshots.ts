@@ -2,7 +2,7 @@
 // until every snapshot that is older than their collection is closed.
 
 import type { EngineSnapshot } from '../engine.ts';
-import { SnapshotGate } from '../snapshot-guard.ts';
+import { SnapshotGuard } from '../snapshot-guard.ts';
 import type { BlobFiles } from './blob-files.ts';
 
 export class BlobSnapshots {
@@ -31,7 +31,7 @@ export class BlobSnapshots {
   }
 
   open(database: EngineSnapshot, highestFile: number): EngineSnapshot {
-    const snapshot: EngineSnapshot = new SnapshotGate(database, () => this.#closed(snapshot));
+    const snapshot: EngineSnapshot = new SnapshotGuard(database, () => this.#closed(snapshot));
     this.#open.set(snapshot, highestFile);
     return snapshot;
   }

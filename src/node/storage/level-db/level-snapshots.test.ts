@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { until } from '../../../../test/process/until.ts';
 import { EMPTY, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { WriteOperation } from '../engine.ts';
 import { beforeImagesRange } from '../keys.ts';
 import { LevelDatabase } from './level-database.ts';
@@ -23,7 +23,7 @@ const IMAGES_IN_MEMORY_MAX = MEMORY_BYTES / 256;
 async function setUp(context: TestContext, hasSpace = true) {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-snapshots-'));
   const database = await LevelDatabase.open({ directory, clock: new SystemClock() });
-  const options = { database, observer: SILENT, memoryBytesMax: MEMORY_BYTES };
+  const options = { database, observer: NOOP_OBSERVER, memoryBytesMax: MEMORY_BYTES };
   const reopen = () => LevelSnapshots.open({ ...options, maySpill: async () => hasSpace });
   const snapshots = await reopen();
   context.after(async () => {

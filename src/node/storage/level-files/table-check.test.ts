@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import { SILENT } from '../../../kernel/observer.ts';
-import { drawBytes, SeededRandom } from '../../../kernel/random.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
+import { generateBytes, SeededRandom } from '../../../kernel/random.ts';
 import { LevelEngine } from '../level-engine.ts';
 import { checkTable } from './table-check.ts';
 import { PIECE_BYTES, type TableFile } from './table-format.ts';
@@ -33,10 +33,10 @@ describe('tables of several pieces', () => {
   let table: Buffer;
   before(async () => {
     directory = await mkdtemp(join(tmpdir(), 'matrixkv-table-'));
-    const engine = await LevelEngine.open({ directory, observer: SILENT });
+    const engine = await LevelEngine.open({ directory, observer: NOOP_OBSERVER });
     const random = new SeededRandom(1);
     const operations = VALUE_BYTES.map((length, index) => {
-      return { type: 'put', key: utf8(`${index}`), value: drawBytes(random, length) } as const;
+      return { type: 'put', key: utf8(`${index}`), value: generateBytes(random, length) } as const;
     });
     await engine.write(operations);
     await engine.compact({ start: EMPTY, end: EMPTY });

@@ -1,9 +1,9 @@
 // How far log and database have come, as the database says it: written with every checkpoint.
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
-import { readRecord, sealRecord } from '../checksum.ts';
+import { checksummedRecord, readRecord } from '../checksum.ts';
 import type { Engine, WriteOperation } from '../engine.ts';
-import { tallyKey } from '../keys.ts';
+import { writeCounterKey } from '../keys.ts';
 
 export interface LogPosition {
   /** So many writes the database has seen, in whole. */
@@ -28,7 +28,7 @@ const RECORD_VERSION = 2;
 
 /** Throws CorruptRecordError. */
 export function readPosition(database: Pick<Engine, 'get'>): LogPosition {
-  const key = tallyKey();
+  const key = writeCounterKey();
   const record = database.get(key);
   if (record === undefined) return { writes: 0, from: 1, last: 0, lost: [] };
   return readRecord(key, record, (reader, version) => {
@@ -43,10 +43,10 @@ export function readPosition(database: Pick<Engine, 'get'>): LogPosition {
 }
 
 export function putPosition({ writes, from, last, lost }: LogPosition): WriteOperation {
-  const key = tallyKey();
+  const key = writeCounterKey();
   const writer = new ByteWriter(64).u64(writes).u64(from).u64(last).u32(lost.length);
   for (const range of lost) writer.u64(range.first).u64(range.last);
-  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, writer.finish()) };
+  return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, writer.finish()) };
 }
 
 /** True when the database has the state that was written with this record. */

@@ -15,7 +15,7 @@ import { assert } from '../../../kernel/assert.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
-import { EngineGate } from '../close-guard.ts';
+import { CloseGuard } from '../close-guard.ts';
 import type {
   Compaction,
   Engine,
@@ -27,7 +27,7 @@ import type {
   WriteOperation,
 } from '../engine.ts';
 import { writeFailure } from '../engine-errors.ts';
-import { isRaftKey, mayHoldRaft, tallyKey } from '../keys.ts';
+import { isRaftKey, mayHoldRaft, writeCounterKey } from '../keys.ts';
 import { DELETED, scanMerged } from '../merged-scan.ts';
 import { scanAt } from '../scan-at.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
@@ -53,12 +53,12 @@ const CHECKPOINT_BYTES = 4 * MIB;
 const CHECKPOINT_MS = 1_000;
 /** The size limit of the log in segments. It leaves a checkpoint time to release the oldest. */
 const LOG_SEGMENTS_MAX = SEGMENTS_MAX + 4;
-const HIDDEN = { start: tallyKey(), end: keyAfter(tallyKey()) };
+const HIDDEN = { start: writeCounterKey(), end: keyAfter(writeCounterKey()) };
 
 export class LoggedEngine implements Engine {
   readonly #options: LoggedEngineOptions;
   readonly #database: Engine;
-  readonly #gate: EngineGate;
+  readonly #gate: CloseGuard;
   readonly #log: SegmentLog;
   readonly #raft: RaftLayers;
   readonly #timer: Timer;
@@ -78,7 +78,7 @@ export class LoggedEngine implements Engine {
   private constructor(options: LoggedEngineOptions, recovered: Recovered) {
     this.#options = options;
     this.#database = options.database;
-    this.#gate = new EngineGate(options.name);
+    this.#gate = new CloseGuard(options.name);
     this.#log = recovered.log;
     this.#raft = recovered.raft;
     this.#position = recovered.position;

@@ -11,7 +11,7 @@
 
 import { assert } from '../../../kernel/assert.ts';
 import type { Random } from '../../../kernel/random.ts';
-import { EngineGate } from '../close-guard.ts';
+import { CloseGuard } from '../close-guard.ts';
 import type { LogFile, LogFiles } from './log-files.ts';
 import {
   decodeHeader,
@@ -64,7 +64,7 @@ const SALTS = 2 ** 32;
 export class SegmentLog {
   readonly segmentBytes: number;
   readonly #options: SegmentLogOptions;
-  readonly #gate: EngineGate;
+  readonly #gate: CloseGuard;
   /** Oldest first; the last one is written. */
   readonly #segments: Segment[] = [];
   /** Smallest first. */
@@ -80,7 +80,7 @@ export class SegmentLog {
   private constructor(options: SegmentLogOptions) {
     this.segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#options = options;
-    this.#gate = new EngineGate(options.name);
+    this.#gate = new CloseGuard(options.name);
     this.#last = options.from - 1;
   }
 

@@ -5,7 +5,7 @@
 
 import { assert } from '../../../kernel/assert.ts';
 import { EMPTY, type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
-import { EngineGate } from '../close-guard.ts';
+import { CloseGuard } from '../close-guard.ts';
 import type {
   Engine,
   EngineEntry,
@@ -68,7 +68,7 @@ export class MemoryState {
 }
 
 export class MemoryEngine implements Engine {
-  readonly #gate = new EngineGate('in memory');
+  readonly #gate = new CloseGuard('in memory');
   readonly #state: MemoryState;
   readonly #entries: SortedMap;
   readonly #commit: Commit;

@@ -2,7 +2,7 @@
 // what the replica here came to, and ends a replica that a majority contradicts.
 
 import { equalBytes } from '../../../kernel/bytes.ts';
-import { DamageError } from '../../../kernel/corruption.ts';
+import { CorruptionError } from '../../../kernel/corruption.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { LogIndex, ReplicaId, ShardId } from '../../../kernel/ids.ts';
 import {
@@ -12,7 +12,7 @@ import {
 } from '../../shard/kv/hash-commands.ts';
 import type { Effect } from '../../shard/turn.ts';
 import type { StoreContext } from '../store-context.ts';
-import { type HashAnswer, StateHashes, type StateHashesOptions } from './state-hashes.ts';
+import { type HashResult, StateHashes, type StateHashesOptions } from './state-hashes.ts';
 
 /** What the rest of the node may ask about the hashes of the replicas here. */
 export interface ReplicaHashes {
@@ -22,7 +22,7 @@ export interface ReplicaHashes {
    */
   compute(shardId: ShardId, deadline: number): Promise<LogIndex>;
   /** `pending` also while the replica here has not applied the entry yet. */
-  at(request: ReplicaAtIndex): HashAnswer;
+  at(request: ReplicaAtIndex): HashResult;
   /** A majority came to this hash: every replica compares, and whoever differs is taken out. */
   verify(claim: HashClaim, deadline: number): Promise<void>;
 }
@@ -56,7 +56,7 @@ export class HashChecks implements ReplicaHashes {
     return decodeHashResult(await this.#propose(shardId, { type: 'compute-hash' }, deadline));
   }
 
-  at({ shardId, replicaId, index }: ReplicaAtIndex): HashAnswer {
+  at({ shardId, replicaId, index }: ReplicaAtIndex): HashResult {
     const replica = this.#options.host.get(shardId);
     if (replica?.replicaId !== replicaId) return { type: 'unknown' };
     if (replica.flushed.index < index) return { type: 'pending' };
@@ -78,7 +78,10 @@ export class HashChecks implements ReplicaHashes {
     const replica = this.#options.host.get(shardId);
     if (own.type !== 'done' || equalBytes(own.hash, hash) || replica === undefined) return;
     const text = `State at index ${index} differs from that of a majority of the replicas`;
-    this.#options.replicaDamaged(replica, { before: replica.meta, error: new DamageError(text) });
+    this.#options.replicaDamaged(replica, {
+      before: replica.meta,
+      error: new CorruptionError(text),
+    });
   }
 
   forget(shardId: ShardId): void {

@@ -19,7 +19,7 @@ import { readPages } from '../../storage/read-pages.ts';
 import type { StoreContext } from '../store-context.ts';
 
 /** What a store answers when it is asked for the hash of a replica at an index. */
-export type HashAnswer =
+export type HashResult =
   /** Never asked for, forgotten, or there was no room. */
   | { readonly type: 'unknown' }
   | { readonly type: 'pending' }
@@ -36,11 +36,11 @@ const PAGE_KEYS = 1000;
 const PAGE_BYTES = 256 * 1024;
 /** Between two pages, so that clients notice nothing: at most 12 MiB a second. */
 const PAGE_EVERY_MS = 20;
-const UNKNOWN: HashAnswer = { type: 'unknown' };
+const UNKNOWN: HashResult = { type: 'unknown' };
 
 interface Computation {
   readonly index: LogIndex;
-  answer: HashAnswer;
+  answer: HashResult;
 }
 
 export class StateHashes {
@@ -67,7 +67,7 @@ export class StateHashes {
   }
 
   /** Of the replica here, as of exactly this index. */
-  at(shardId: ShardId, index: LogIndex): HashAnswer {
+  at(shardId: ShardId, index: LogIndex): HashResult {
     const computation = this.#newest.get(shardId);
     return computation?.index === index ? computation.answer : UNKNOWN;
   }

@@ -4,7 +4,7 @@
 // everything is as if nothing had been.
 
 import { every, type Timer } from '../../../kernel/clock.ts';
-import { DamageError } from '../../../kernel/corruption.ts';
+import { CorruptionError } from '../../../kernel/corruption.ts';
 import { NO_ID, type ReplicaId } from '../../../kernel/ids.ts';
 import type { Engine } from '../../storage/engine.ts';
 import { lossRecord, readLoss } from '../../storage/loss-record.ts';
@@ -14,11 +14,11 @@ export type LineOptions = Pick<StoreContext, 'clock' | 'engine' | 'submit' | 'al
 
 const ASK_MS = 500;
 
-/** Throws DamageError when this replica may have been here before the disk lost writes. */
+/** Throws CorruptionError when this replica may have been here before the disk lost writes. */
 export function requireRemembered(engine: Pick<Engine, 'get'>, replicaId: ReplicaId): void {
   const loss = readLoss(engine);
   if (loss === undefined || (loss.before !== NO_ID && replicaId >= loss.before)) return;
-  throw new DamageError(`The disk has lost synced writes: ${loss.reason}`);
+  throw new CorruptionError(`The disk has lost synced writes: ${loss.reason}`);
 }
 
 /**

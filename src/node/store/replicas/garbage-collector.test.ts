@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { emptyMeta } from '../../shard/model/shard-meta.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
 import { GarbageCollector } from './garbage-collector.ts';
@@ -21,7 +21,7 @@ test('a replica is deleted, however shortly after the last one it is removed', a
       engine,
       submit: (operations) => engine.write(operations),
       host,
-      observer: SILENT,
+      observer: NOOP_OBSERVER,
       quarantine: {
         release: (shardId) => {
           deleted.push(shardId);

@@ -1,7 +1,7 @@
 // Deletes what is left of removed replicas, one after the other, in the background. The marker that
 // says so lies on disk since the removal, so a crash in between only makes it start again.
 
-import { DamageError } from '../../../kernel/corruption.ts';
+import { CorruptionError } from '../../../kernel/corruption.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../shard/model/state-ranges.ts';
@@ -55,7 +55,7 @@ export class GarbageCollector {
     try {
       return decodeGarbage(key, value);
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error;
+      if (!(error instanceof CorruptionError)) throw error;
       const tombstone = readMeta(this.#options.engine, shardIdOfGarbageKey(key));
       if (tombstone?.state !== 'tombstone') throw error;
       return tombstone.meta;

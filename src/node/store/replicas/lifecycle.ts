@@ -4,7 +4,7 @@
 // the first await.
 
 import { assert } from '../../../kernel/assert.ts';
-import { DamageError } from '../../../kernel/corruption.ts';
+import { CorruptionError } from '../../../kernel/corruption.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import {
   NO_ID,
@@ -27,7 +27,7 @@ import { writeFirstState } from '../../shard/split-apply.ts';
 import { type CorruptRecordError, openRecord } from '../../storage/checksum.ts';
 import { isDataKey, metaKey, userKeyOf } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
-import type { FoundDamage, StoreContext } from '../store-context.ts';
+import type { FoundCorruption, StoreContext } from '../store-context.ts';
 import { requireRemembered } from './forgotten-replicas.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
 import { type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
@@ -163,7 +163,7 @@ export class Lifecycle {
    * votes for nobody and serves nobody. Whoever leads asks its best follower for an election
    * before, so that clients need not wait for a time-out; that promises nothing.
    */
-  quarantine(replica: Replica, found: FoundDamage): void {
+  quarantine(replica: Replica, found: FoundCorruption): void {
     const { quarantine, send } = this.#options;
     const { shardId, replicaId, term } = replica;
     const to = replica.isLeader ? bestFollower(replica) : undefined;
@@ -184,7 +184,7 @@ export class Lifecycle {
     try {
       openRecord(key, record);
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error;
+      if (!(error instanceof CorruptionError)) throw error;
       this.quarantine(replica, { before: replica.meta, error });
     }
   }
@@ -267,7 +267,7 @@ export class Lifecycle {
 
   /** What a split or the bootstrap has written here cannot be read back. */
   #openFailed(meta: ShardMeta, replicaId: ReplicaId, error: unknown): void {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     this.#options.quarantine.add({ meta, replicaId, reason: error.message });
   }
 
@@ -297,7 +297,7 @@ export class Lifecycle {
       });
       shardChanged(shardId);
     } catch (error) {
-      if (error instanceof DamageError) this.#installFailed(replica, error);
+      if (error instanceof CorruptionError) this.#installFailed(replica, error);
       else failed(error);
     } finally {
       this.#installs.delete(shardId);
@@ -305,7 +305,7 @@ export class Lifecycle {
   }
 
   /** The old state is gone and the new one is not whole. */
-  #installFailed(replica: Replica, error: DamageError): void {
+  #installFailed(replica: Replica, error: CorruptionError): void {
     const { engine, failed } = this.#options;
     const { meta } = storedReplica(engine, replica.shardId, error.message);
     this.quarantine(replica, { before: meta, error });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isEmptyRange, type KeyRange, utf8 } from '../../../kernel/bytes.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { putMeta } from '../../shard/shard-records.ts';
 import { WHOLE_SHARD } from '../../shard/testing/machine-harness.ts';
@@ -28,7 +28,7 @@ function quarantineOn(engine: MemoryEngine): { quarantine: Quarantine; host: Rep
   const quarantine = new Quarantine({
     engine,
     host,
-    observer: SILENT,
+    observer: NOOP_OBSERVER,
     submit: (operations: readonly WriteOperation[]) => engine.write(operations),
     shardChanged: () => {},
     failed: (error) => assert.fail(String(error)),

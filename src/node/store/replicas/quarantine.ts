@@ -6,12 +6,12 @@
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
-import { DamageError } from '../../../kernel/corruption.ts';
+import { CorruptionError } from '../../../kernel/corruption.ts';
 import { NO_ID, type ReplicaId, type ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
 import { type MetaRecord, readMeta } from '../../shard/shard-records.ts';
-import { readRecord, sealRecord } from '../../storage/checksum.ts';
+import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../../storage/engine.ts';
 import { quarantineKey, quarantinesRange, shardIdOfQuarantineKey } from '../../storage/keys.ts';
 import { readPages } from '../../storage/read-pages.ts';
@@ -152,7 +152,7 @@ export function storedReplica(
     const record = readMeta(engine, shardId);
     if (record !== undefined) return { meta: heldBy(record), replicaId: record.replicaId, reason };
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
   }
   return { meta, replicaId: NO_ID, reason };
 }
@@ -161,7 +161,7 @@ function recordOf({ meta, replicaId, reason }: QuarantinedReplica): WriteOperati
   const key = quarantineKey(meta.id);
   const writer = encodeShardMeta(new ByteWriter(256), meta).u64(replicaId);
   writer.text(reason.slice(0, REASON_CHARACTERS_MAX));
-  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, writer.finish()) };
+  return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, writer.finish()) };
 }
 
 /** A record that is damaged itself still says which shard it is about. */
@@ -177,7 +177,7 @@ function quarantinedAs(
       reason: reader.text(),
     }));
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     return storedReplica(engine, shardIdOfQuarantineKey(key), error.message);
   }
 }

@@ -7,7 +7,7 @@ import { fork, type Random } from '../../../kernel/random.ts';
 import type { HardState } from '../../raft/messages.ts';
 import type { ReplicaMachine } from '../../shard/applier.ts';
 import { KvMachine } from '../../shard/kv/kv-machine.ts';
-import { ValueHeads } from '../../shard/kv/value-metadata-cache.ts';
+import { ValueMetadataCache } from '../../shard/kv/value-metadata-cache.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { StoredLog } from '../../shard/log-store.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
@@ -33,7 +33,7 @@ const NOTHING = { term: 0, index: 0 };
 
 export class ReplicaFactory {
   readonly #options: ReplicaFactoryOptions;
-  readonly #heads = new ValueHeads();
+  readonly #heads = new ValueMetadataCache();
 
   constructor(options: ReplicaFactoryOptions) {
     this.#options = options;

@@ -6,7 +6,7 @@
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { EntryId, ReplicaId, ShardId } from '../../../kernel/ids.ts';
-import { DamagedReplicaError } from '../../shard/log-store.ts';
+import { CorruptReplicaError } from '../../shard/log-store.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { stateRangesOf } from '../../shard/model/state-ranges.ts';
 import { putApplyState, putMeta, readMeta } from '../../shard/shard-records.ts';
@@ -32,7 +32,7 @@ export async function installStaged(
   const { shardId, replicaId } = replica;
   const staging = readStaging(engine, shardId);
   if (staging === undefined) {
-    throw new DamagedReplicaError(
+    throw new CorruptReplicaError(
       `The snapshot that shard ${shardId} is to be filled from is gone`,
     );
   }

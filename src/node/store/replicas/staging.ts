@@ -3,12 +3,12 @@
 // new, in the place where they will be served (ADR 0007).
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
-import { DamageError } from '../../../kernel/corruption.ts';
+import { CorruptionError } from '../../../kernel/corruption.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
 import { stateRangesOf } from '../../shard/model/state-ranges.ts';
-import { readRecord, sealRecord } from '../../storage/checksum.ts';
+import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import type { Engine, WriteOperation } from '../../storage/engine.ts';
 import { stagingHeaderKey, stagingKey, stagingRange } from '../../storage/keys.ts';
 import { type SweepOptions, sweepRanges } from './range-sweep.ts';
@@ -63,7 +63,7 @@ function fillingOf(engine: Pick<Engine, 'get'>, shardId: ShardId): ShardMeta | u
       const staging = read(engine, key);
       if (staging?.isInPlace === true) return staging.meta;
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error;
+      if (!(error instanceof CorruptionError)) throw error;
     }
   }
   return undefined;
@@ -76,7 +76,7 @@ function copiesOf(shardId: ShardId): readonly [Uint8Array, Uint8Array] {
 function put(key: Uint8Array, { meta, last, chunks, isInPlace = false }: Staging): WriteOperation {
   const writer = encodeShardMeta(new ByteWriter(256), meta);
   writer.u64(last.term).u64(last.index).u32(chunks).bool(isInPlace);
-  return { type: 'put', key, value: sealRecord(RECORD_VERSION, key, writer.finish()) };
+  return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, writer.finish()) };
 }
 
 function read(engine: Pick<Engine, 'get'>, key: Uint8Array): Staging | undefined {

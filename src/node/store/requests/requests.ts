@@ -36,7 +36,7 @@ import {
 } from '../../shard/kv/commands.ts';
 import { decodeValue, type StoredValue } from '../../shard/kv/record.ts';
 import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
-import type { FreshValue } from '../../shard/kv/unflushed-values.ts';
+import type { UnflushedValue } from '../../shard/kv/unflushed-values.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { Waiter } from '../../shard/proposals.ts';
@@ -326,7 +326,7 @@ function settleInTurn<Answer>(
   }
 }
 
-function foundOf({ version, value }: FreshValue): GetResult {
+function foundOf({ version, value }: UnflushedValue): GetResult {
   return value === undefined ? { found: false } : { found: true, value, version };
 }
 

@@ -4,7 +4,7 @@
 // means that nothing has happened.
 
 import { bytesOf } from '../../../kernel/batches.ts';
-import { type DiskLevel, refusesData, type SpaceAccount } from '../../../kernel/disk-level.ts';
+import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../../kernel/disk-level.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
 import { type BatchCommand, type WriteCommand, writesOf } from '../../shard/kv/commands.ts';
@@ -56,7 +56,7 @@ export class WriteAdmission {
 
   /** The disk of this store takes no new data. */
   get isDiskFull(): boolean {
-    return refusesData(this.#ownDisk);
+    return rejectsWrites(this.#ownDisk);
   }
 
   /** All stores of the cluster that take no new data. */

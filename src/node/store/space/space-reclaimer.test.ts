@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { logRange } from '../../storage/keys.ts';
 import { SpaceReclaimer } from './space-reclaimer.ts';
 
@@ -29,7 +29,7 @@ const rangeOf = (shardId: number): KeyRange => logRange(shardId, 0, Number.MAX_S
 
 test('a range is compacted once enough of it was deleted, one range at a time', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: SILENT, worthBytes: 100 });
+  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 100 });
   reclaimer.deleted(rangeOf(1), 60);
   reclaimer.deleted(rangeOf(2), 60);
   assert.deepEqual(engine.ranges, []);
@@ -45,7 +45,7 @@ test('a range is compacted once enough of it was deleted, one range at a time', 
 
 test('where space is short, less is worth a compaction, also what was deleted before', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: SILENT, worthBytes: 640 });
+  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 640 });
   reclaimer.deleted(rangeOf(1), 10);
   reclaimer.deleted(rangeOf(2), 9);
   reclaimer.spaceIsShort(true);
@@ -62,7 +62,7 @@ test('where space is short, less is worth a compaction, also what was deleted be
 
 test('a compaction that fails is no reason to stop', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: SILENT, worthBytes: 1 });
+  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 1 });
   reclaimer.deleted(rangeOf(1), 1);
   await engine.finish(new Error('Disk is busy'));
   reclaimer.deleted(rangeOf(2), 1);
@@ -71,7 +71,7 @@ test('a compaction that fails is no reason to stop', async () => {
 
 test('a full disk is swept once for uncounted deletes, and counted ones go first', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, observer: SILENT, worthBytes: 1 });
+  const reclaimer = new SpaceReclaimer({ engine, observer: NOOP_OBSERVER, worthBytes: 1 });
   const border = Uint8Array.of(7);
   reclaimer.sweep(() => [border]);
   assert.equal(engine.ranges.length, 0);

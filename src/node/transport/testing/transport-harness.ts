@@ -7,7 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import { SILENT } from '../../../kernel/observer.ts';
+import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { DEAF } from '../../../wire/streams/link.ts';
@@ -128,9 +128,9 @@ function handlersOf(
 
 function recordingObserver(counts: Map<string, number>, warnings: string[]): Observer {
   return {
-    log: { ...SILENT.log, warn: (_fields, message) => warnings.push(message) },
+    log: { ...NOOP_OBSERVER.log, warn: (_fields, message) => warnings.push(message) },
     metrics: {
-      ...SILENT.metrics,
+      ...NOOP_OBSERVER.metrics,
       count: (name, by = 1, labels = {}) => {
         const key = `${name} ${Object.values(labels).join(',')}`;
         counts.set(key, (counts.get(key) ?? 0) + by);

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SystemClock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { type Fields, SILENT } from '../../kernel/observer.ts';
-import { RefusalLog } from './transport-context.ts';
+import { type Fields, NOOP_OBSERVER } from '../../kernel/observer.ts';
+import { RejectionLog } from './transport-context.ts';
 
-function loggedBy(report: (log: RefusalLog) => void): readonly Fields[] {
+function loggedBy(report: (log: RejectionLog) => void): readonly Fields[] {
   const lines: Fields[] = [];
-  const log = { ...SILENT.log, warn: (fields: Fields) => lines.push(fields) };
-  report(new RefusalLog({ clock: new SystemClock(), observer: { ...SILENT, log } }));
+  const log = { ...NOOP_OBSERVER.log, warn: (fields: Fields) => lines.push(fields) };
+  report(new RejectionLog({ clock: new SystemClock(), observer: { ...NOOP_OBSERVER, log } }));
   return lines;
 }
 
