@@ -11,7 +11,7 @@ import { Semaphore } from '../kernel/semaphore.ts';
 import { type SessionStamp, WriteSession } from '../kernel/write-session.ts';
 import type { Attempt } from '../retry/attempt.ts';
 import { Retry, type RetryPolicy } from '../retry/retry.ts';
-import { MESSAGE_BYTES_MAX } from '../wire/tcp/frame-reader.ts';
+import { MESSAGE_BYTES_MAX } from '../wire/streams/frame-reader.ts';
 import { type CallOptions, toNumber } from './item.ts';
 import type { ClientLimits } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';

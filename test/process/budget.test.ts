@@ -9,7 +9,7 @@ import { readPeakBytes, readResidentBytes, resetPeakBytes } from '../../bench/pr
 import { must } from '../../src/kernel/assert.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { KV } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
-import { FRAME_KINDS } from '../../src/wire/tcp/frame-reader.ts';
+import { FRAME_KINDS } from '../../src/wire/streams/frame-reader.ts';
 import { leaderNameOf } from './cluster-views.ts';
 import { HeavyClients, OPERATE_PATH, prefixed, resultOf, times } from './heavy-clients.ts';
 import { call } from './http-calls.ts';

@@ -16,8 +16,8 @@ import { SystemClock } from '../../src/kernel/clock.ts';
 import { SystemRandom } from '../../src/kernel/random.ts';
 import { KV } from '../../src/wire/gen/matrixkv/v1/kv_pb.ts';
 import { OperateRequest } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
+import { FRAME_KINDS, smallFrame } from '../../src/wire/streams/frame-reader.ts';
 import { FRAMES_PREFACE } from '../../src/wire/tcp/first-bytes.ts';
-import { FRAME_KINDS, smallFrame } from '../../src/wire/tcp/frame-reader.ts';
 
 export const OPERATE_PATH = '/matrixkv.v1.Operations/Operate';
 const TIMEOUT_MS = 100_000;

@@ -5,8 +5,8 @@ import type { EventEmitter } from 'node:events';
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import type { Intake } from '../streams/link.ts';
+import { MessageLimiter } from '../streams/message-limiter.ts';
 import { InflationCheck } from './inflation-check.ts';
-import { MessageLimiter } from './message-limiter.ts';
 
 const UNCOMPRESSED = 0;
 const NO_MEMORY: Intake = { reserve: () => false, onProgress() {}, onDiscarded() {} };

@@ -3,8 +3,8 @@
 
 import { unzipSync } from 'node:zlib';
 import { DecodeError } from '../../kernel/byte-codec.ts';
-import { HEAD_BYTES } from '../tcp/frame-reader.ts';
-import { SMALL_BYTES } from './message-limiter.ts';
+import { HEAD_BYTES } from '../streams/frame-reader.ts';
+import { SMALL_BYTES } from '../streams/message-limiter.ts';
 
 const COMPRESSED = 1;
 

@@ -10,15 +10,15 @@ import { DecodeError } from '../../kernel/byte-codec.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
-import { MessageLimiter } from '../grpc/message-limiter.ts';
-import type { Intake } from '../streams/link.ts';
 import {
   FRAME_KINDS,
   type Frame,
   FrameReader,
   MESSAGE_BYTES_MAX,
   smallFrame,
-} from './frame-reader.ts';
+} from '../streams/frame-reader.ts';
+import type { Intake } from '../streams/link.ts';
+import { MessageLimiter } from '../streams/message-limiter.ts';
 
 export interface FrameSocketEvents {
   /** A larger frame breaks the connection. */

@@ -6,8 +6,6 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { decodeError } from '../protobuf/error-codec.ts';
 import type { MessageCodec } from '../protobuf/message-codec.ts';
 import { toTrailer } from '../protobuf/status.ts';
-import type { Intake, Link, LinkEvents } from '../streams/link.ts';
-import { OneClose } from '../streams/one-close.ts';
 import {
   FRAME_KINDS,
   type Frame,
@@ -15,7 +13,9 @@ import {
   MESSAGE_BYTES_MAX,
   smallFrame,
   writeHead,
-} from './frame-reader.ts';
+} from '../streams/frame-reader.ts';
+import type { Intake, Link, LinkEvents } from '../streams/link.ts';
+import { OneClose } from '../streams/one-close.ts';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.ts';
 
 export interface TcpLinkOptions<Sent, Received> {

@@ -13,9 +13,9 @@ import {
   Operations,
 } from '../gen/matrixkv/v1/operations_pb.ts';
 import { toTrailer } from '../protobuf/status.ts';
+import { FRAME_KINDS, smallFrame } from '../streams/frame-reader.ts';
 import type { Link, LinkEvents } from '../streams/link.ts';
 import { FRAMES_PREFACE } from './first-bytes.ts';
-import { FRAME_KINDS, smallFrame } from './frame-reader.ts';
 import { acceptTcp, dialTcp, served, toStreamMethod } from './tcp-streams.ts';
 
 const STREAM = toStreamMethod<OperateRequest, OperateResponse>(

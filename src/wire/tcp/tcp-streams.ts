@@ -12,10 +12,10 @@ import { parseHostPort } from '../../kernel/quantity.ts';
 import type { MessageCodec } from '../protobuf/message-codec.ts';
 import type { Method, Service } from '../protobuf/service.ts';
 import { toTrailer } from '../protobuf/status.ts';
+import { FRAME_KINDS, smallFrame } from '../streams/frame-reader.ts';
 import { LateLink } from '../streams/late-link.ts';
 import type { Link, LinkEvents } from '../streams/link.ts';
 import { detectProtocol, FRAMES_PREFACE, type Protocol } from './first-bytes.ts';
-import { FRAME_KINDS, smallFrame } from './frame-reader.ts';
 import { FrameSocket } from './frame-socket.ts';
 import { TcpLink } from './tcp-link.ts';
 

@@ -8,7 +8,7 @@ import {
   type Frame,
   FrameReader,
   smallFrame,
-} from '../../../src/wire/tcp/frame-reader.ts';
+} from '../../../src/wire/streams/frame-reader.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

@@ -4,7 +4,7 @@
 import { createGunzip, createInflate } from 'node:zlib';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Status } from '../../../wire/protobuf/status.ts';
-import { MESSAGE_BYTES_MAX } from '../../../wire/tcp/frame-reader.ts';
+import { MESSAGE_BYTES_MAX } from '../../../wire/streams/frame-reader.ts';
 import type { Ticket } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 import { Pieces } from '../pieces.ts';

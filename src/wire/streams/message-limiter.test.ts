@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { OperateRequest } from '../gen/matrixkv/v1/operations_pb.ts';
-import { FRAME_KINDS, FrameReader, smallFrame } from '../tcp/frame-reader.ts';
+import { FRAME_KINDS, FrameReader, smallFrame } from './frame-reader.ts';
 import { MessageLimiter } from './message-limiter.ts';
 
 const BYTES_MAX = 20_000;

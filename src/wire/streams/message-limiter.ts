@@ -6,8 +6,8 @@
 // arrives, so it fails alone and the stream continues.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
-import type { Intake } from '../streams/link.ts';
-import { HEAD_BYTES, MESSAGE_BYTES_MAX } from '../tcp/frame-reader.ts';
+import { HEAD_BYTES, MESSAGE_BYTES_MAX } from './frame-reader.ts';
+import type { Intake } from './link.ts';
 
 /** Smaller messages pass without asking. */
 export const SMALL_BYTES = 8 * 1024;
