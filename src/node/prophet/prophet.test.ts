@@ -41,6 +41,15 @@ function namesOf(answer: StoreHeartbeatResponse): readonly string[] {
 }
 
 describe('bootstrap', () => {
+  test('the cluster id is reported before the first leader has replicated it', async () => {
+    const setting = new Setting();
+    const { clusterId, maxReplicas } = await setting.prophet.cluster({}, LATER);
+    await setting.tick();
+    const { cluster } = setting.machine.state;
+    assert.notEqual(cluster.clusterId, '');
+    assert.deepEqual([clusterId, maxReplicas], [cluster.clusterId, cluster.maxReplicas]);
+  });
+
   test('the first shard is made once enough stores are there, with all replicas', async () => {
     const setting = new Setting();
     await setting.register('n1');

@@ -203,12 +203,15 @@ export class Prophet {
 
   async cluster(_: protocol.Nothing, deadline: number): Promise<protocol.ClusterResponse> {
     const leadership = await this.#leadUpToDate(deadline);
-    const { machine, clock, group } = this.#options;
+    const { machine, clock, group, clusterId, config } = this.#options;
     const { leader } = group.status();
     const members = leadership.members.health();
     const versionBlockedBy = leadership.members.upgrade.blockedBy;
     const at = { now: clock.now(), leader, members, versionBlockedBy };
-    return describeCluster(machine.state, leadership, at);
+    const status = describeCluster(machine.state, leadership, at);
+    // The first leader serves requests before it has replicated its configuration.
+    if (status.clusterId === '') return { ...status, clusterId, maxReplicas: config.maxReplicas };
+    return status;
   }
 
   /** Whether the cluster can do without a store, for a while or for good. */
