@@ -1,5 +1,5 @@
 // The examples against the schema of MatrixKVCluster, read as strictly as `kubectl apply` reads it.
-// The rules in the schema need an API server: definition.test.ts has one.
+// The rules in the schema need an API server: definition.long.test.ts has one.
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';

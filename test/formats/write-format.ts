@@ -1,4 +1,4 @@
-// Writes the data that formats.test.ts opens: a local cluster of the release that introduced a
+// Writes the data that formats.long.test.ts opens: a local cluster of the release that introduced a
 // format, with every kind of record on its disks. Needs a checkout of that release with its
 // packages (docs/compatibility.md names the commit):
 //

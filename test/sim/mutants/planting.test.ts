@@ -1,18 +1,13 @@
-// The simulator must be able to fail: each planted bug is noticed within its number of runs, and
-// nothing is noticed in the same runs without a bug.
+// Planted bugs are text replacements, so an unrelated edit of the source can break them. These
+// checks run no simulation; mutants.long.test.ts checks that the simulator finds each bug.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { hunt } from './hunt.ts';
 import { MUTANTS } from './mutants.ts';
 import { edited, SOURCE } from './planting.ts';
-import { runTargetedScenario, SCENARIO_NAMES } from './targeted-scenarios.ts';
-
-/** Runs of each ambush without a bug. */
-const HEALTHY_RUNS = 3;
 
 describe('a planted bug', () => {
   test('still fits the source, which can be read with it', () => {
@@ -37,21 +32,4 @@ test('docs/internals/simulation.md has the table of all planted bugs', () => {
   const [, table = ''] = page.split('|---|---|\n').slice(-2);
   const wanted = MUTANTS.map(({ name, text }) => `| \`${name}\` | ${text} |\n`);
   assert.equal(table, wanted.join(''));
-});
-
-describe('the simulator notices that', { concurrency: 2 }, () => {
-  for (const mutant of MUTANTS) {
-    test(`${mutant.text} (${mutant.name})`, async ({ signal }) => {
-      const { failure, runs } = await hunt(mutant, { from: 1, signal });
-      assert.ok(failure !== undefined, `Nobody noticed in ${runs} runs`);
-    });
-  }
-});
-
-describe('without a bug', () => {
-  for (const name of SCENARIO_NAMES) {
-    test(`all is well in ${name}`, async () => {
-      for (let seed = 1; seed <= HEALTHY_RUNS; seed += 1) await runTargetedScenario(name, seed);
-    });
-  }
 });

@@ -1,0 +1,28 @@
+// The simulator must be able to fail: each planted bug is noticed within its number of runs, and
+// nothing is noticed in the same runs without a bug.
+
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { hunt } from './hunt.ts';
+import { MUTANTS } from './mutants.ts';
+import { runTargetedScenario, SCENARIO_NAMES } from './targeted-scenarios.ts';
+
+/** Runs of each ambush without a bug. */
+const HEALTHY_RUNS = 3;
+
+describe('the simulator notices that', { concurrency: 2 }, () => {
+  for (const mutant of MUTANTS) {
+    test(`${mutant.text} (${mutant.name})`, async ({ signal }) => {
+      const { failure, runs } = await hunt(mutant, { from: 1, signal });
+      assert.ok(failure !== undefined, `Nobody noticed in ${runs} runs`);
+    });
+  }
+});
+
+describe('without a bug', () => {
+  for (const name of SCENARIO_NAMES) {
+    test(`all is well in ${name}`, async () => {
+      for (let seed = 1; seed <= HEALTHY_RUNS; seed += 1) await runTargetedScenario(name, seed);
+    });
+  }
+});
