@@ -1,5 +1,6 @@
-// Carries a plan out on one data directory: everything in one synced batch, so that a crash leaves
-// the directory as it was or done. Done twice is done once: the new name of the cluster tells.
+// Applies a plan to one data directory. All changes go into one fsynced batch, so a crash leaves
+// the directory either unchanged or fully recovered. Applying is idempotent: the new cluster id
+// marks a directory as done.
 
 import { equalBytes } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -20,7 +21,8 @@ import type { Draft } from './settle.ts';
 import { type EmptyShard, firstReplicaOf, type Restart } from './shard-plan.ts';
 
 /**
- * Throws INVALID_ARGUMENT or PRECONDITION_FAILED, before anything is written, when they do not fit.
+ * Throws INVALID_ARGUMENT or PRECONDITION_FAILED, before any write, if the plan does not match the
+ * directory.
  */
 export async function applyPlan(
   engine: Draft['engine'],
@@ -31,7 +33,7 @@ export async function applyPlan(
   const owner = checkOwner(plan, ident);
   const draft = { engine, batch: new OverlayBatch(engine) };
   const isOnDisk = ({ shardId }: Restart): boolean => engine.get(metaKey(shardId)) !== undefined;
-  // A shard that only the rest of a log makes is there once the group of that log was restarted.
+  // A shard that an unapplied split creates exists only after its parent has been restarted.
   const [stored, unborn] = [
     plan.restarts.filter(isOnDisk),
     plan.restarts.filter((r) => !isOnDisk(r)),
@@ -42,16 +44,16 @@ export async function applyPlan(
     if (empty.node === owner.name) beginEmpty(draft, { empty, plan, owner });
   }
   const operations = [
-    // All of it in the database: the log beside it takes what is its own before that.
+    // Clear `inLog` to keep the batch atomic: the engine makes such operations durable first.
     ...draft.batch.operations().map((operation) => ({ ...operation, inLog: false })),
     {
       type: 'put',
       key: identKey(),
-      // Also a directory that is older than what others remember of its store goes on from here.
+      // Skip ahead, so that the node can start even if peers remember a later incarnation.
       value: encodeIdent({
         ...{ ...owner, ...startAfterLoss(owner) },
         clusterId: plan.decision.clusterId,
-        // A group that is founded again consists of the configured members.
+        // A recreated Prophet group consists of the configured members.
         facts: plan.prophet === undefined ? owner.facts : { ...owner.facts, membership: undefined },
       }),
     },

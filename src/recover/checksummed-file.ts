@@ -1,6 +1,5 @@
-// Reports and plans as files: JSON that people can read, with a checksum that keeps them from
-// changing it. A plan decides which data lives on, and an edited one would have been checked by
-// nobody.
+// The file format of reports and plans: readable JSON with a checksum that detects edits. A plan
+// decides which data survives, and an edited plan would bypass the planner's validation.
 //
 // `sortedChecksum` does not depend on the order of keys, which tools such as `jq -S` change.
 // `checksum` does, and is the only one that older versions write and read.
@@ -24,7 +23,7 @@ interface Contents {
 }
 
 const FORMAT = 1;
-/** The only field of an object that stands for bytes. */
+/** Bytes are encoded as an object with this single field. */
 const BYTES = 'hex';
 
 export function sealFile<Kind extends keyof Contents>(kind: Kind, content: Contents[Kind]): string {
@@ -33,7 +32,7 @@ export function sealFile<Kind extends keyof Contents>(kind: Kind, content: Conte
   return `${JSON.stringify({ matrixkv: kind, format: FORMAT, ...checksums, content: plain }, undefined, 2)}\n`;
 }
 
-/** Throws INVALID_ARGUMENT for anything that `sealFile` has not written as this kind. */
+/** Throws INVALID_ARGUMENT unless `encodeFile` wrote the file with this kind. */
 export function openFile<Kind extends keyof Contents>(
   kind: Kind,
   file: { readonly name: string; readonly text: string },
@@ -44,7 +43,7 @@ export function openFile<Kind extends keyof Contents>(
     const format = numberIn(json, 'format');
     if (format !== FORMAT) throw new Error(`its format is ${format}, this program knows ${FORMAT}`);
     verifyChecksum(json);
-    // The checksum says that `sealFile` wrote this, as this kind and format.
+    // The cast is safe because the checksum shows that `encodeFile` wrote this content.
     return fromJson(json['content']) as Contents[Kind];
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);

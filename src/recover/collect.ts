@@ -1,6 +1,5 @@
-// Makes the report of a data directory whose node does not run. Reads only, but for one thing that
-// every start of the node does first: a snapshot whose installation was interrupted is installed to
-// its end.
+// Builds the report of a stopped node's data directory. It only reads, with one exception: it
+// completes an interrupted snapshot installation, as every start of the node does.
 
 import { CorruptionError } from '../kernel/corruption.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -25,7 +24,7 @@ import { type Draft, draftReader, type SettledReplica, settle } from './settle.t
 
 const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024, keysOnly: true };
 
-/** Throws INVALID_ARGUMENT when no node has ever used the directory. */
+/** Throws INVALID_ARGUMENT if no node has ever used the directory. */
 export async function collectReport(engine: Engine): Promise<NodeReport> {
   const ident = readIdent(engine);
   if (ident === undefined) {
@@ -70,7 +69,7 @@ interface SettledReport {
   readonly draft: Draft;
 }
 
-/** Undefined for a replica that its group has removed. */
+/** Undefined for a replica that was removed from its group. */
 async function settledReplica(
   engine: Engine,
   shardId: ShardId,
@@ -83,8 +82,7 @@ async function settledReplica(
   }
   if (record === undefined || record.state === 'tombstone') return undefined;
   const loss = readLoss(engine);
-  // The node will not trust these replicas either: they may have forgotten votes and entries (ADR
-  // 0016).
+  // The node would quarantine these replicas too: they may have lost votes and entries (ADR 0016).
   if (loss !== undefined && (loss.before === NO_ID || record.replicaId < loss.before)) {
     throw new CorruptionError(`Its disk has lost synced writes: ${loss.reason}`);
   }

@@ -1,4 +1,4 @@
-// A plan in words and tables: what a person agrees to, and what is kept on every disk.
+// Formats a plan as text. The administrator confirms this text, and every data directory stores it.
 
 import { formatTable } from '../cli/output/table.ts';
 import { describeStore } from './inventory.ts';

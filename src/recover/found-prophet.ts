@@ -1,5 +1,5 @@
-// Prophet's group on one data directory, when the plan founds it anew: whatever was there goes, and
-// each member gets the same first state, as if all had installed the same snapshot.
+// Recreates Prophet's group in one data directory, if the plan requires it. The old state is
+// deleted, and every member gets the same initial state, as if all had installed the same snapshot.
 
 import { NO_ID, PROPHET_SHARD } from '../kernel/ids.ts';
 import { putApplyState, putHardState, putMeta } from '../node/shard/shard-records.ts';
@@ -36,7 +36,7 @@ export async function foundProphet(draft: Draft, plan: Plan, node: string): Prom
   putApplyState(batch, PROPHET_SHARD, { applied: first, truncated: first });
 }
 
-/** No tombstone stays: it would claim the keys of all shards. */
+/** Leaves no tombstone, because its range would cover the keys of all shards. */
 async function forget({ engine, batch }: Draft): Promise<void> {
   const log = logRange(PROPHET_SHARD, 0, Number.MAX_SAFE_INTEGER);
   for (const range of [log, prophetRange()]) {

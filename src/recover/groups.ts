@@ -1,5 +1,5 @@
-// What is left of each group: whether it can still elect a leader, and otherwise who goes on alone
-// (ADR 0017). Pure: a function of the reports.
+// Determines for each Raft group whether it can still elect a leader, and otherwise which replica
+// becomes its only voter (ADR 0017). A pure function of the reports.
 
 import { must } from '../kernel/assert.ts';
 import { rangesOverlap } from '../kernel/bytes.ts';
@@ -19,24 +19,26 @@ export interface Survivor {
 
 export interface Group {
   readonly shardId: ShardId;
-  /** It needs no help: its members know best. */
+  /** True if the group can elect a leader, and so needs no recovery. */
   readonly canElect: boolean;
-  /** With the newest end of log: it holds every committed entry that any survivor holds. */
+  /**
+   * The survivor with the most up-to-date log. It has every committed entry that any survivor has.
+   */
   readonly newest: Survivor;
-  /** The shard as the survivor has it that applied most: what it says was committed. */
+  /** The newest applied metadata among the survivors. It reflects only committed entries. */
   readonly applied: ShardMeta;
   readonly voters: number;
   readonly votersLeft: number;
 }
 
-/** Every group of which there is a sound replica, or of which a split is still to make one. */
+/** Assesses every group that has an intact replica, or that an unapplied split will create. */
 export function judgeGroups(
   reports: readonly NodeReport[],
   { areCopies = false }: { readonly areCopies?: boolean } = {},
 ): ReadonlyMap<ShardId, Group> {
   const survivors = survivorsByShard(reports);
   let groups = new Map<ShardId, Group>();
-  // Whether a split is still to come depends on whether the group that is to be split goes on.
+  // Iterate to a fixed point: a pending split happens only if the parent group can elect a leader.
   for (let electable = -1; ; ) {
     const before = groups;
     groups = new Map();
@@ -72,8 +74,8 @@ interface Surroundings {
   readonly reports: readonly NodeReport[];
   readonly groups: ReadonlyMap<ShardId, Group>;
   /**
-   * Of one moment each: what a majority had confirmed by the last of them, the others may have
-   * forgotten. Then no group may elect.
+   * True if the directories are copies. They were taken at different times, so the earlier ones may
+   * lack what a majority acknowledged later. No group then counts as able to elect a leader.
    */
   readonly areCopies: boolean;
 }
@@ -84,7 +86,7 @@ function judge(shardId: ShardId, around: Surroundings): Group {
   const voters = votersOf(replica.meta);
   const votersLeft = voters.filter((voter) => votes(voter, replica.last, around));
   const candidate = newestOf(around.members.filter(isVoter))?.replica;
-  // A change of members in the rest of the log takes effect with the election.
+  // An unapplied configuration change takes effect after the election, so check both voter sets.
   const canElect =
     !around.areCopies &&
     candidate !== undefined &&
@@ -96,7 +98,7 @@ function judge(shardId: ShardId, around: Surroundings): Group {
   return { shardId, newest, applied, canElect, ...counts };
 }
 
-/** Of several with the same end of log the first one reported. */
+/** Ties go to the survivor that was reported first. */
 function newestOf(members: readonly Survivor[]): Survivor | undefined {
   const [first, ...others] = members;
   if (first === undefined) return undefined;
@@ -119,14 +121,14 @@ function wins(meta: ShardMeta, last: EntryId, around: Surroundings): boolean {
   return voters.filter((voter) => votes(voter, last, around)).length > voters.length / 2;
 }
 
-/** Whether this voter lives, and would elect somebody whose log ends like this (Raft 5.4.1). */
+/** True if the voter survived and would vote for a log that ends at `last` (Raft 5.4.1). */
 function votes(voter: ReplicaDescriptor, last: EntryId, around: Surroundings): boolean {
   const member = around.members.find(({ replica }) => replica.replicaId === voter.replicaId);
   if (member !== undefined) return isUpToDate(last, member.replica.last);
   return isStillToBeMade(voter, around);
 }
 
-/** Its store has yet to apply the split that makes this replica, and will. */
+/** True if the voter's store will create the replica when it applies a pending split. */
 function isStillToBeMade(voter: ReplicaDescriptor, around: Surroundings): boolean {
   const store = around.reports.find(({ storeId }) => storeId === voter.storeId);
   const shard = around.members[0]?.replica.meta;
@@ -141,8 +143,8 @@ function isStillToBeMade(voter: ReplicaDescriptor, around: Surroundings): boolea
 }
 
 /**
- * Shards that exist only in the rest of a log that will be carried out as a whole. Of a group that
- * can elect a leader nobody knows yet whether that part of the log will be committed.
+ * The shards that splits in the unapplied log create, when the recovery applies that entire log. If
+ * the group can elect a leader, it is not known yet whether those entries will be committed.
  */
 function unbornOf({ newest, canElect, voters, votersLeft }: Group): readonly Group[] {
   const { report, replica } = newest;
@@ -151,7 +153,7 @@ function unbornOf({ newest, canElect, voters, votersLeft }: Group): readonly Gro
     const local = meta.replicas.find(({ storeId }) => storeId === report.storeId);
     const child: ReplicaReport = {
       replicaId: local?.replicaId ?? 0,
-      // As old as what was applied: against a shard that exists, a mere intention counts nothing.
+      // Use the parent's applied epoch, so that an unapplied split loses to an existing shard.
       meta: { ...meta, epoch: replica.meta.epoch },
       last: FIRST_ENTRY,
       settled: meta,

@@ -1,6 +1,6 @@
-// Whether the reports belong together, and account for every store and member of Prophet that is
-// known: each is either reported or declared lost, by a person and by name. A forgotten node would
-// be left behind.
+// Checks that the reports belong to one cluster and account for every known store and Prophet
+// member. Each must either have a report or be explicitly declared lost, because a forgotten node
+// would be locked out of the recovered cluster.
 
 import { equalBytes } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -8,7 +8,7 @@ import { NO_ID, type StoreId } from '../kernel/ids.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 
 export interface LostStore {
-  /** NO_ID for a node that only was a member of Prophet. */
+  /** NO_ID for a Prophet-only node. */
   readonly id: StoreId;
   readonly name: string;
 }
@@ -18,7 +18,7 @@ export interface Inventory {
   readonly lost: readonly LostStore[];
 }
 
-/** Throws INVALID_ARGUMENT with what does not fit. */
+/** Throws INVALID_ARGUMENT if the reports are inconsistent or incomplete. */
 export function checkReports(
   reports: readonly NodeReport[],
   { prophet, lost }: { readonly prophet: ProphetReport; readonly lost: readonly string[] },
@@ -57,14 +57,14 @@ export function checkReports(
   return { clusterId, lost: missing };
 }
 
-/** Known to Prophet, or to the members of a shard, but not reported. */
+/** The nodes without a report that Prophet or a shard's configuration refers to. */
 function missingOnes(reports: readonly NodeReport[], prophet: ProphetReport): readonly LostStore[] {
   const known = new Map<StoreId, LostStore>();
   for (const id of storeIdsIn(reports)) known.set(id, { id, name: `store-${id}` });
   for (const id of prophet.removedStoreIds) known.delete(id);
   for (const { id, name } of prophet.stores) known.set(id, { id, name });
   for (const { storeId } of reports) known.delete(storeId);
-  // A data directory may not have heard yet which id its store got.
+  // Also match by nonce, because a data directory may not have stored its store id yet.
   for (const { id, nonce } of prophet.stores) {
     if (reports.some((report) => equalBytes(report.nonce, nonce))) known.delete(id);
   }
@@ -74,7 +74,7 @@ function missingOnes(reports: readonly NodeReport[], prophet: ProphetReport): re
   return [...missing, ...members.map((name) => ({ id: NO_ID, name }))];
 }
 
-/** A surviving member of Prophet may have missed that a store came. */
+/** Reads store ids from the shards, because a surviving Prophet member may have missed a store. */
 function storeIdsIn(reports: readonly NodeReport[]): readonly StoreId[] {
   const metas = reports.flatMap(({ replicas }) => replicas.map(({ meta }) => meta));
   const ids = metas.flatMap(({ replicas }) => replicas.map(({ storeId }) => storeId));

@@ -1,5 +1,5 @@
-// What one surviving data directory knows: the input of a plan. Taken while its node does not run,
-// so that nothing of it can change unnoticed.
+// The report of one surviving data directory, which is the input of a plan. It is collected while
+// the node is stopped, so the state cannot change unnoticed.
 
 import type { EntryId, ReplicaId, ShardId, StoreId } from '../kernel/ids.ts';
 import type { KnownStore } from '../node/prophet/protocol.ts';
@@ -9,14 +9,14 @@ import type { EngineEntry } from '../node/storage/engine.ts';
 export interface NodeReport {
   readonly clusterId: string;
   readonly node: string;
-  /** NO_ID for a node that only is a member of Prophet. */
+  /** NO_ID for a Prophet-only node. */
   readonly storeId: StoreId;
   readonly nonce: Uint8Array;
-  /** The number of the node's last start: a later start makes the report worthless. */
+  /** The node's last incarnation. Starting the node again invalidates the report. */
   readonly incarnation: number;
   readonly replicas: readonly ReplicaReport[];
   readonly damaged: readonly DamagedReport[];
-  /** Of a member of Prophet. */
+  /** Present if the node is a Prophet member. */
   readonly prophet?: ProphetReport;
 }
 
@@ -24,28 +24,28 @@ export interface ReplicaReport {
   readonly replicaId: ReplicaId;
   /** The shard as of the last applied entry. */
   readonly meta: ShardMeta;
-  /** The end of the log. */
+  /** The last entry of the log. */
   readonly last: EntryId;
-  /** The shard as it will be when the whole log is applied. */
+  /** The shard after the entire log is applied. */
   readonly settled: ShardMeta;
-  /** The shards that splits in the rest of the log will make on this store. */
+  /** The shards that unapplied splits will create on this store. */
   readonly created: readonly ShardMeta[];
 }
 
-/** Out of service: it neither votes nor can it be taken. */
+/** A corrupt replica. It cannot vote, and the recovery cannot use it. */
 export interface DamagedReport {
   readonly shardId: ShardId;
   readonly reason: string;
 }
 
-/** Prophet's knowledge when the whole log of this member is applied. */
+/** Prophet's state after this member's entire log is applied. */
 export interface ProphetReport {
   readonly nextId: number;
-  /** Those that were not removed. */
+  /** The stores that are not removed. */
   readonly stores: readonly KnownStore[];
   readonly removedStoreIds: readonly StoreId[];
   readonly memberNames: readonly string[];
   readonly shards: readonly ShardMeta[];
-  /** All of it, as it lies on disk. */
+  /** All of Prophet's records in their on-disk encoding. */
   readonly records: readonly EngineEntry[];
 }

@@ -1,5 +1,6 @@
-// The plan of a recovery: made of all reports and of what a person declares lost, checked against
-// everything that the reports know, and then the same for every data directory (ADR 0017). Pure.
+// Computes a recovery plan from all reports and the nodes that the administrator declares lost. The
+// plan is validated against the reports, and the same plan is applied to every data directory (ADR
+// 0017). Pure.
 
 import { copiedClusterId, recoveredClusterId } from '../kernel/cluster-lineage.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -14,35 +15,35 @@ import { describeRange, planShards, type ShardPlan } from './shard-plan.ts';
 import { firstVersionOf, UnusedNumbers } from './unused-numbers.ts';
 
 export interface Plan extends ShardPlan {
-  /** What the cluster was called until now. */
+  /** The cluster id before the recovery. */
   readonly before: string;
-  /** For Prophet, and for the record on every disk. */
+  /** Stored in every data directory, and later proposed to Prophet's group. */
   readonly decision: RecoveryDecision;
   readonly survivors: readonly Pick<NodeReport, 'node' | 'nonce' | 'incarnation'>[];
   readonly lost: readonly LostStore[];
-  /** Undefined when its group is left alone. */
+  /** Undefined if Prophet's group is unchanged. */
   readonly prophet: ProphetPlan | undefined;
-  /** Of all groups that are restarted: later than all that was seen. */
+  /** The epoch of all restarted groups. It is higher than any reported epoch. */
   readonly epoch: Epoch;
-  /** Above those of all lost writes: no value gets a version that another one had. */
+  /** Higher than the version of any lost write, so that no version is reused. */
   readonly firstVersion: number;
 }
 
 export interface PlanWish {
-  /** Names of nodes, or ids of stores. */
+  /** Node names or store ids. */
   readonly lost: readonly string[];
-  /** Keys of which nothing is left may begin empty. */
+  /** Allows key ranges without a surviving replica to be recreated empty. */
   readonly acceptsEmpty: boolean;
-  /** Names of nodes that are to be Prophet's members; chosen when left out. */
+  /** The node names of Prophet's new members. Chosen automatically if omitted. */
   readonly prophets?: readonly string[];
   /**
-   * The disks are copies and become a cluster of their own, marked by these eight hexadecimal
-   * digits.
+   * Set if the directories are copies that become a separate cluster. These eight hexadecimal
+   * digits are part of the new cluster id.
    */
   readonly copyMark?: string | undefined;
 }
 
-/** Throws INVALID_ARGUMENT or PRECONDITION_FAILED with what is missing or contradicts itself. */
+/** Throws INVALID_ARGUMENT or PRECONDITION_FAILED if the input is incomplete or inconsistent. */
 export function makePlan(reports: readonly NodeReport[], wish: PlanWish): Plan {
   const groups = judgeGroups(reports, { areCopies: wish.copyMark !== undefined });
   const group = groups.get(PROPHET_SHARD);

@@ -1,5 +1,5 @@
-// `mkv recover` as the command line sees it. It works on the data directories of nodes that do not
-// run.
+// The command-line interface of `mkv recover`, which works on the data directories of stopped
+// nodes.
 
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -24,11 +24,13 @@ import { makePlan } from './plan.ts';
 
 export interface RecoverContext {
   readonly terminal: Pick<Output, 'out' | 'note' | 'flush'>;
-  /** One line of a person; undefined when nobody is there to ask. */
+  /** Prompts for one line of input. Undefined if the session is not interactive. */
   readonly ask: (question: string) => Promise<string | undefined>;
 }
 
-/** Of a copy's name: `kernel/cluster-lineage.ts` knows eight digits. */
+/**
+ * The random suffix of a copy's cluster id. `kernel/cluster-lineage.ts` expects eight hex digits.
+ */
 const MARK_BYTES = 4;
 
 const HELP = `
@@ -46,7 +48,7 @@ left, \`mkv prophet replace\` replaces a lost one without stopping the cluster.
 The lost nodes can join again with empty data directories. Their old disks are refused for ever.
 The whole story: docs/operate/recovery.md`;
 
-/** `argv` without the names of the program. Never throws and never ends the process. */
+/** `argv` excludes the program name. Never throws and never exits the process. */
 export async function runRecover(
   argv: readonly string[],
   context: RecoverContext,
@@ -205,7 +207,7 @@ async function show(directory: string, terminal: RecoverContext['terminal']): Pr
   terminal.out(record?.summary ?? 'The cluster of this data directory was never recovered\n');
 }
 
-/** LevelDB lets one process in: while the node runs this fails, and says so. */
+/** LevelDB locks its directory, so this fails with a clear error while the node is running. */
 async function withEngine<Result>(
   directory: string,
   work: (engine: Engine) => Promise<Result>,

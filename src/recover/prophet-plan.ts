@@ -1,6 +1,6 @@
-// Prophet's own group after a recovery. It is not brought back from one member as a shard is, but
-// founded anew: all members that the plan names begin with the same knowledge at the same position
-// of the log, so that it has a majority to lose again at once, and nobody needs to be added later.
+// Plans Prophet's group after a recovery. Unlike a shard, it is not restarted from a single replica
+// but recreated: all members in the plan start with the same state at the same log position. The
+// group is therefore replicated immediately, and no member has to be added later.
 
 import { EMPTY, toMapKey } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -17,20 +17,19 @@ import type { NodeReport, ProphetReport } from './node-report.ts';
 
 export interface ProphetPlan {
   /**
-   * Names of nodes in the order of their replica ids, which every node derives from its
-   * configuration.
+   * Node names in the order of their replica ids, which every node derives from its configuration.
    */
   readonly members: readonly string[];
-  /** Whose knowledge it is; undefined when no member is left, and all is learned anew. */
+  /** The node whose state is used. Undefined if no member survived and the state is rebuilt. */
   readonly from: string | undefined;
   readonly voters: number;
   readonly votersLeft: number;
-  /** Where the log of every member begins. */
+  /** The position at which every member's log starts. */
   readonly first: EntryId;
   readonly records: readonly EngineEntry[];
 }
 
-/** What is known of a cluster whose members of Prophet are all lost. */
+/** The state to assume if all Prophet members are lost. */
 export const NO_PROPHET: ProphetReport = {
   nextId: 1,
   stores: [],
@@ -43,15 +42,15 @@ export const NO_PROPHET: ProphetReport = {
 const MEMBERS_MAX = 3;
 
 export interface ProphetWish {
-  /** What is left of Prophet's group. */
+  /** The survivors of Prophet's group. */
   readonly group: Group | undefined;
-  /** All shards, as they are after the recovery. */
+  /** All shards after the recovery. */
   readonly living: readonly ShardMeta[];
-  /** Names of nodes; nobody when they are to be chosen. */
+  /** The node names of the new members, or empty to choose them automatically. */
   readonly wanted: readonly string[];
 }
 
-/** Undefined when the group can elect a leader and nobody wishes other members. */
+/** Undefined if the group can elect a leader and no other members were requested. */
 export function planProphet(
   reports: readonly NodeReport[],
   { group, living, wanted }: ProphetWish,
@@ -80,8 +79,8 @@ export function prophetGroupOf({ members }: ProphetPlan, epoch: Epoch): ShardMet
 }
 
 /**
- * An odd number: one more would only be one more to lose. Those who were members first, and last
- * those whose disk is damaged.
+ * Picks an odd number, because an even one adds no fault tolerance. Prefers former members, and
+ * picks nodes with corrupt replicas last.
  */
 function chooseMembers(reports: readonly NodeReport[]): readonly string[] {
   const rank = ({ prophet, damaged }: NodeReport): number => {
@@ -124,7 +123,7 @@ function withShards(
 }
 
 /**
- * Only whose cluster it is: the decision of the recovery and the reports of the stores tell the
+ * A state with only the cluster id. The recovery decision and the stores' heartbeats supply the
  * rest.
  */
 function recordsOfNothing(clusterId: string): readonly EngineEntry[] {

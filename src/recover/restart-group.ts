@@ -1,5 +1,5 @@
-// Makes one replica the whole group: what a leader would have made of it that was elected by a
-// majority, had every entry of its log committed, and then removed everybody else.
+// Makes one replica the only member of its group. The result is the same as if the replica had been
+// elected, had committed its entire log, and had then removed all other members.
 
 import { must } from '../kernel/assert.ts';
 import { EMPTY } from '../kernel/bytes.ts';
@@ -25,7 +25,9 @@ import { firstReplicaOf, type Part, type Restart } from './shard-plan.ts';
 
 const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024 };
 
-/** `record` is that of the replica. Everything goes into the batch. Throws CorruptionError. */
+/**
+ * Restarts the replica that `record` describes. Writes only to the batch. Throws CorruptionError.
+ */
 export async function restartGroup(
   draft: Draft,
   record: MetaRecord,
@@ -47,7 +49,9 @@ export async function restartGroup(
   if (parts.at(-1)?.isKept === false) putTombstone(draft.batch, { replicaId, meta: applier.meta });
 }
 
-/** Ordinary splits; what is not kept is removed like any replica, and its keys with it. */
+/**
+ * Applies ordinary splits, and removes each discarded part with its keys like any other replica.
+ */
 async function cutOff(
   { engine, batch }: Draft,
   { applier, last, turn }: SettledReplica,
@@ -66,7 +70,7 @@ async function cutOff(
   }
 }
 
-/** What the keys weigh; writes in the rest of the log are counted to the shard that is left. */
+/** Measures a range on disk. Writes in the unapplied log count towards the remaining shard. */
 async function measure(
   engine: Engine,
   range: { readonly start: Uint8Array; readonly end: Uint8Array },
@@ -82,7 +86,7 @@ async function measure(
   return { sizeBytes, keys };
 }
 
-/** A new term with its first entry, committed and applied: older logs can win no vote any more. */
+/** Starts a new term with one committed and applied entry, so that no older log can win a vote. */
 function elect(
   { batch }: Draft,
   { log, last }: SettledReplica,

@@ -1,6 +1,6 @@
-// Carries out the rest of a replica's log, as the node itself would: splits, members and writes.
-// Whoever is to go on alone takes its whole log for committed, as nobody can tell any more what
-// was.
+// Applies the unapplied part of a replica's log as the node would: splits, configuration changes
+// and writes. A sole survivor treats its entire log as committed, because the real commit index can
+// no longer be determined.
 
 import { DecodeError } from '../kernel/byte-codec.ts';
 import { compareBytes, rangeContains, toMapKey } from '../kernel/bytes.ts';
@@ -25,20 +25,20 @@ import { stateReader } from '../node/store/replicas/state-reader.ts';
 export interface SettledReplica {
   readonly applier: Applier;
   readonly log: StoredLog;
-  /** The end of the log. */
+  /** The last entry of the log. */
   readonly last: EntryId;
-  /** What splits have made on this store. */
+  /** The shards that splits created on this store. */
   readonly created: readonly ShardMeta[];
   readonly turn: Turn;
 }
 
-/** A disk, and the batch of what is to be written to it. */
+/** A storage engine, and the batch of pending writes to it. */
 export interface Draft {
   readonly engine: Engine;
   readonly batch: OverlayBatch;
 }
 
-/** Everything goes into the batch; the disk stays as it is. Throws CorruptionError. */
+/** Writes only to the batch and leaves the disk unchanged. Throws CorruptionError. */
 export async function settle(draft: Draft, record: MetaRecord): Promise<SettledReplica> {
   const { id } = record.meta;
   const { batch } = draft;
@@ -76,7 +76,7 @@ function machineOf(shardId: number, meta: () => ShardMeta): ReplicaMachine {
   return { type: 'data', machine: new KvMachine(shardId, meta) };
 }
 
-/** Its own removal is void: it may be all that is left. */
+/** The replica's own removal is skipped, because it may be the only survivor. */
 function removes({ kind, data }: Entry, replicaId: ReplicaId): boolean {
   if (kind !== 'conf') return false;
   try {
@@ -88,7 +88,7 @@ function removes({ kind, data }: Entry, replicaId: ReplicaId): boolean {
   }
 }
 
-/** A shard that a split in this very batch has made has no entries yet. */
+/** A shard that a split created in this batch has no log entries yet. */
 async function logOf({ engine, batch }: Draft, { id }: ShardMeta): Promise<StoredLog> {
   if (engine.get(metaKey(id)) !== undefined) return readLog(engine, id);
   const key = hardStateKey(id);
@@ -96,7 +96,7 @@ async function logOf({ engine, batch }: Draft, { id }: ShardMeta): Promise<Store
   return { hardState, applied: FIRST_ENTRY, truncated: FIRST_ENTRY, entries: [] };
 }
 
-/** The state as it will be when the batch is written. */
+/** Reads the state as it will be after the batch is written. */
 export function draftReader({ engine, batch }: Draft): StateReader {
   const disk = stateReader(engine);
   return {

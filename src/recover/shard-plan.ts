@@ -1,5 +1,5 @@
-// What becomes of each shard: left alone, restarted from one replica, or begun empty. Together they
-// hold every key once.
+// Plans the outcome for each shard: unchanged, restarted from one replica, or recreated empty. The
+// resulting shards cover every key exactly once.
 
 import { compareBytes, describeBytes, type KeyRange, rangesOverlap } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -11,20 +11,21 @@ import { shareOut } from './shares.ts';
 import type { UnusedNumbers } from './unused-numbers.ts';
 
 export interface ShardPlan {
-  /** How many can elect a leader, and are left alone. */
+  /** The number of shards that can elect a leader and stay unchanged. */
   readonly untouched: number;
-  /** In the order of keys. */
+  /** In key order. */
   readonly restarts: readonly Restart[];
-  /** Keys of which nothing is left. */
+  /** The key ranges without a surviving replica. */
   readonly empties: readonly EmptyShard[];
 }
 
 export interface Restart {
   readonly shardId: ShardId;
-  /** Whose replica goes on. All other survivors of the group are removed. */
+  /** The node whose replica is kept. All other survivors of the group are removed. */
   readonly node: string;
   /**
-   * The whole range of the replica, cut where its share ends. The last part is the shard itself.
+   * The replica's entire range, split at the boundaries of its share. The last part keeps the
+   * shard's id.
    */
   readonly parts: readonly Part[];
   readonly voters: number;
@@ -33,7 +34,7 @@ export interface Restart {
 
 export interface Part extends KeyRange {
   readonly shardId: ShardId;
-  /** False: the keys are newer elsewhere. */
+  /** False if another shard has newer data for these keys. */
   readonly isKept: boolean;
 }
 
@@ -48,8 +49,8 @@ interface Surroundings {
 }
 
 /**
- * Also tells the shards as they will be: Prophet would otherwise learn of some only from their
- * leaders, and take their keys for nobody's until then.
+ * Also returns the resulting shards. Otherwise Prophet would have no route for some keys until the
+ * leaders of their shards report.
  */
 export function planShards(
   groups: Iterable<Group>,
@@ -79,7 +80,7 @@ export function planShards(
   return { plan: { untouched, restarts, empties }, living };
 }
 
-/** Ids of new shards are taken in pairs. */
+/** A new shard and its first replica get consecutive ids. */
 export function firstReplicaOf({ shardId }: Pick<Part, 'shardId'>): ReplicaId {
   return shardId + 1;
 }
@@ -113,7 +114,7 @@ function restartOf(
   return { shardId, node: newest.report.node, parts, voters, votersLeft };
 }
 
-/** The whole range as parts in key order: those of the share, and what lies between them. */
+/** Splits the range into parts in key order: the ranges of the share, and the gaps between them. */
 function cutOut(whole: KeyRange, share: readonly KeyRange[]): readonly Omit<Part, 'shardId'>[] {
   const parts: Omit<Part, 'shardId'>[] = [];
   let from: Uint8Array | undefined = whole.start;
@@ -130,7 +131,7 @@ function cutOut(whole: KeyRange, share: readonly KeyRange[]): readonly Omit<Part
   return parts;
 }
 
-/** One that has nothing else in this range, not even something damaged. */
+/** Finds a store that has no replica in this range and no corrupt replica. */
 function freeStore(hole: KeyRange, { reports }: Surroundings): NodeReport {
   const free = reports.find(
     ({ storeId, damaged, replicas }) =>

@@ -1,6 +1,6 @@
-// Who holds which keys from now on: every key once (ADR 0017). The later generation owns a key, as
-// splits that were applied anywhere were committed. A group that can elect a leader has such a
-// split in its log, and carries it out by itself; from others the keys are cut off.
+// Assigns every key to exactly one shard (ADR 0017). The highest generation owns a key, because a
+// split that any replica applied was committed. A group that can elect a leader has that split in
+// its log and applies it itself. For other groups, the recovery cuts off the outdated ranges.
 
 import { compareBytes, EMPTY, type KeyRange } from '../kernel/bytes.ts';
 import type { ShardId } from '../kernel/ids.ts';
@@ -9,9 +9,9 @@ import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { Group } from './groups.ts';
 
 export interface Shares {
-  /** In key order; nothing for a group whose keys are all newer elsewhere. */
+  /** Each shard's ranges in key order. No entry if newer shards own all its keys. */
   readonly byShard: ReadonlyMap<ShardId, readonly KeyRange[]>;
-  /** Keys of which nothing is left. */
+  /** The key ranges without a surviving replica. */
   readonly holes: readonly KeyRange[];
 }
 
@@ -29,15 +29,15 @@ export function shareOut(groups: readonly Group[]): Shares {
 }
 
 /**
- * The rest of a log decides about the range of a group that carries it out as a whole, but proves
- * nothing against other shards.
+ * The unapplied log determines the range of a restarted group. It does not raise the epoch of the
+ * claim, because it may be uncommitted.
  */
 function claimOf({ newest, applied, canElect }: Group): ShardMeta {
   if (canElect) return applied;
   return { ...newest.replica.settled, epoch: newest.replica.meta.epoch };
 }
 
-/** The gaps in pieces that are in key order. */
+/** The gaps between the pieces, which must be in key order. */
 function holesBetween(pieces: readonly KeyRange[]): readonly KeyRange[] {
   const holes: KeyRange[] = [];
   let from: Uint8Array | undefined = EMPTY;

@@ -1,18 +1,16 @@
-// Numbers that nobody in the cluster has used, not even those who are lost: ids, epochs, versions.
+// Chooses ids, epochs and versions that no node has used, including the lost nodes.
 
 import { plansBehind } from '../kernel/cluster-lineage.ts';
 import type { Epoch, ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 
-/**
- * Ids that lost members of Prophet may have handed out without any survivor having heard of them.
- */
+/** Skips the ids that lost Prophet members may have allocated without any survivor's knowledge. */
 const ID_JUMP = 10_000;
-/** More writes than a shard can have seen between two recoveries; there is room for 255 of them. */
+/** More writes than a shard can receive between two recoveries. Allows for 255 recoveries. */
 const VERSIONS_PER_RECOVERY = 2 ** 45;
 
 export class UnusedNumbers {
-  /** Later than all that were seen. */
+  /** Higher than any reported epoch. */
   readonly epoch: Epoch;
   #nextId: number;
 
@@ -34,7 +32,7 @@ export class UnusedNumbers {
     return this.#nextId;
   }
 
-  /** The first of `count` ids in a row. */
+  /** Allocates `count` consecutive ids and returns the first. */
   takeIds(count: number): number {
     const first = this.#nextId;
     this.#nextId += count;
@@ -42,7 +40,7 @@ export class UnusedNumbers {
   }
 }
 
-/** Where the versions of values go on in a cluster of this name. */
+/** The first value version of the recovered cluster with this id. */
 export function firstVersionOf(clusterId: string): number {
   return plansBehind(clusterId) * VERSIONS_PER_RECOVERY;
 }

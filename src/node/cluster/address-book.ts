@@ -1,6 +1,7 @@
-// Where everybody is. Prophet's members are configured, and follow the membership once that has
-// changed; the addresses of stores come with the responses to heartbeats. An address is only an
-// attribute: every call checks who really responds there (lesson 12).
+// The addresses of Prophet's members and of all stores. Member addresses come from the
+// configuration until the first membership change, and from the replicated membership after it.
+// Store addresses arrive in heartbeat responses. An address is not an identity, so every call
+// checks which node responds (lesson 12).
 
 import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -16,7 +17,7 @@ import {
 } from '../../kernel/membership.ts';
 import type { StoreDescriptor } from '../prophet/protocol.ts';
 
-/** As many as Prophet can know. */
+/** The maximum number of stores that Prophet can register. */
 const STORES_MAX = 10_000;
 
 export class AddressBook {
@@ -25,7 +26,7 @@ export class AddressBook {
   #membership: Membership | undefined;
   #members: readonly Member[];
   #stores: ReadonlyMap<StoreId, StoreDescriptor> = new Map();
-  /** Stores that spoke to us before Prophet told of them. */
+  /** Addresses of stores that contacted this node before Prophet listed them. */
   readonly #heard = new Map<StoreId, string>();
 
   constructor(configured: readonly MemberAddress[]) {
@@ -37,7 +38,7 @@ export class AddressBook {
     return this.#members;
   }
 
-  /** The newest one that this node has heard of, which may not be on its disk yet. */
+  /** The newest membership that this node has received. It may not be persisted yet. */
   get membership(): Membership | undefined {
     return this.#membership;
   }
@@ -59,8 +60,8 @@ export class AddressBook {
   }
 
   /**
-   * Where users reach the store: its own port for them takes gRPC, too (ADR 0023), and peers may be
-   * cut off from users.
+   * The address for clients. Prefers the client port, which also serves gRPC (ADR 0023), because
+   * clients may be unable to reach the peer port.
    */
   userAddressOf(storeId: StoreId): string | undefined {
     return this.#stores.get(storeId)?.httpAddress || this.addressOf(storeId);
@@ -79,7 +80,8 @@ export class AddressBook {
   }
 
   /**
-   * The whole list as Prophet knows it. An empty one says nothing: whoever asks is a store itself.
+   * Replaces the store list with Prophet's. An empty list is ignored, because a valid one includes
+   * at least the requesting store.
    */
   learn(stores: readonly StoreDescriptor[]): void {
     if (stores.length === 0) return;
@@ -88,8 +90,8 @@ export class AddressBook {
   }
 
   /**
-   * A store spoke to us from this address. Counts only until Prophet says otherwise: so a node that
-   * restarts while Prophet is away finds its peers (lesson 21).
+   * Records the address of a store that contacted this node, until Prophet's list replaces it. This
+   * lets a node that restarts during a Prophet outage find its peers (lesson 21).
    */
   hear(storeId: StoreId, address: string): void {
     if (storeId === NO_ID || address === '' || this.#stores.has(storeId)) return;
@@ -97,7 +99,7 @@ export class AddressBook {
     this.#heard.set(storeId, address);
   }
 
-  /** As `addressOf`, for whoever cannot go on without. */
+  /** Like `addressOf`, but throws UNAVAILABLE if the address is unknown. */
   requireAddress(storeId: StoreId): string {
     const address = this.addressOf(storeId);
     if (address !== undefined) return address;

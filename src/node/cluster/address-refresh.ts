@@ -1,7 +1,6 @@
-// Where the stores are, for a node that has none itself. A store learns the addresses of all others
-// with every heartbeat; a member of Prophet without a store sends none and would reach nobody, but
-// it has to answer requests on keys like any other node. So it asks Prophet now and
-// then.
+// Polls Prophet for store addresses on a node that has no store. Stores receive the addresses in
+// heartbeat responses. A Prophet-only node sends no heartbeats, but it still needs the addresses to
+// route key-value requests.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -31,7 +30,7 @@ export class AddressRefresh {
     this.#options = options;
   }
 
-  /** Begins to ask. Harmless when it was begun before. */
+  /** Starts polling. Idempotent. */
   start(): void {
     if (this.#timer !== undefined || this.#isClosed) return;
     this.#timer = every(this.#options.clock, REFRESH_MS, () => void this.#ask());
@@ -54,7 +53,7 @@ export class AddressRefresh {
       addressBook.learn(present);
       transport.learn(present);
     } catch (error) {
-      // What was learned before still holds; Prophet is asked again.
+      // Keep the previous addresses until the next poll.
       if (!(error instanceof MatrixError)) throw error;
       observer.log.debug({ error }, 'Prophet was asked in vain for the addresses of stores');
     } finally {

@@ -1,6 +1,6 @@
-// The calls of Prophet: `Calls` says what is asked and answered, `WIRE` how that is written on the
-// wire. The client and the member that answers both work from these two, so a new call is a line in
-// each, and the method of `Prophet` that has its name.
+// Prophet's RPCs. `Calls` defines the request and response types, and `WIRE` their wire encoding.
+// Both the client and the server derive from these two tables, so a new RPC needs one entry in each
+// and a `Prophet` method of the same name.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import type { PeerRequest, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
@@ -30,11 +30,12 @@ interface Call<Request, Response> {
 type CallName = keyof Calls;
 
 /**
- * Prophet as the rest of the node sees it: the member here while it leads, or the client that finds
- * the leader wherever it is. Every call may be repeated, and has an absolute deadline.
+ * The interface through which the node calls Prophet. It is implemented by the local member while
+ * that member leads, and by the client that finds the leader. Every call is safe to retry and has
+ * an absolute deadline.
  *
- * Errors: NOT_LEADER with a hint, UNAVAILABLE, TIMEOUT; STORE_MISMATCH with the advice `no`, or
- * STORE_REMOVED, for a store that must not go on; PRECONDITION_FAILED with the reason.
+ * Errors: NOT_LEADER with a hint, UNAVAILABLE, TIMEOUT; STORE_MISMATCH with retry advice `no`, or
+ * STORE_REMOVED, for a store that must stop; PRECONDITION_FAILED with the reason.
  */
 export type ProphetService = {
   readonly [Name in CallName]: (
@@ -48,11 +49,11 @@ interface WireForm<Name extends CallName> {
   readonly fromRequest: (message: Requests[Name]) => Calls[Name]['request'];
   readonly toResponse: (response: Calls[Name]['response']) => Messages<PeerResponseBody>[Name];
   readonly fromResponse: (message: Responses[Name]) => Calls[Name]['response'];
-  /** The term of the leader that answered, where the answer says it. */
+  /** The term of the responding leader, for responses that carry one. */
   readonly termOf?: (response: Calls[Name]['response']) => number;
 }
 
-/** Of one of the choices on the wire, the messages by name. */
+/** Maps each case of a protobuf oneof to its message type. */
 type Messages<Choice extends { readonly case: string | undefined; readonly value?: unknown }> = {
   [Part in Choice as Part['case'] & string]: Part['value'];
 };
@@ -95,21 +96,21 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
   changeMember: { ...SAME, fromRequest: codec.fromMemberChange },
 };
 
-/** One question, for whoever finds a member that answers it. */
+/** One request, independent of the member that it is sent to. */
 export interface ProphetCall<Response> {
   readonly question: PeerQuestion;
-  /** Throws on what makes no sense, or answers something else. */
+  /** Decodes the response. Throws if it is malformed or belongs to another RPC. */
   read(response: PeerResponse['response']): Response;
-  /** Asks the member on this node. */
+  /** Calls the member on this node. */
   askLocally(prophet: ProphetService, deadline: number): Promise<Response>;
   termOf(response: Response): number | undefined;
 }
 
-/** The service whose calls are all carried to a member by `ask`. */
+/** Builds a service that sends every call through the given function. */
 export function serviceThrough(
   ask: <Response>(call: ProphetCall<Response>, deadline: number) => Promise<Response>,
 ): ProphetService {
-  // The compiler has seen to it that the table has a row for each call, and no other.
+  // The type of `WIRE` guarantees exactly one entry per call.
   const names = Object.keys(WIRE) as CallName[];
   const methods = names.map((name) => [
     name,
@@ -125,7 +126,7 @@ function createCall<Name extends CallName>(
 ): ProphetCall<Calls[Name]['response']> {
   const { toRequest, fromResponse, termOf } = WIRE[name];
   return {
-    // Here and below: what stands beside the name of a call is of that call.
+    // This cast and those below are safe because a value always belongs to the call in `case`.
     question: { case: name, value: toRequest(request) } as PeerQuestion,
     read: ({ case: answered, value }) => {
       if (answered === name) return fromResponse(value as Responses[Name]);
@@ -136,7 +137,7 @@ function createCall<Name extends CallName>(
   };
 }
 
-/** What the member of Prophet here says. It refuses with NOT_LEADER when it does not lead. */
+/** Runs a call on the local Prophet member. Rejects with NOT_LEADER if it is not the leader. */
 export async function handleProphetCall(
   { case: name, value }: PeerRequest['request'],
   context: { readonly prophet: ProphetService | undefined; readonly deadline: number },

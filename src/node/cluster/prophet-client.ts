@@ -1,8 +1,9 @@
-// Finds the leader of Prophet and asks it: remembers who answered last, follows hints, and tries
-// all members in turn until the deadline. When this node's own member leads, it is asked directly.
+// Finds Prophet's leader and sends it requests. The client remembers the last leader, follows
+// leader hints, and tries each member in turn until the deadline. It calls the local member
+// directly, without the network.
 //
-// Invariant: the terms of the answers handed out never fall. What an older leader says, who does
-// not know yet that it was replaced, is dropped.
+// Invariant: the terms of the returned responses never decrease. Responses from a stale leader are
+// dropped.
 
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -20,7 +21,7 @@ export interface ProphetClientOptions {
   readonly random: Random;
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
-  /** Prophet on this node, if it has that role. */
+  /** The local Prophet member, if this node has that role. */
   readonly local?: { readonly name: string; readonly prophet: ProphetService };
 }
 
@@ -36,7 +37,7 @@ interface Target {
   readonly attempt: Attempt;
 }
 
-/** Prophet's calls, answered by its leader wherever that is. */
+/** Returns a service that sends each call to Prophet's current leader. */
 export function createProphetClient(options: ProphetClientOptions): ProphetService {
   const search = new MemberSearch(options);
   return serviceThrough((call, deadline) => search.ask(call, deadline));
@@ -44,7 +45,7 @@ export function createProphetClient(options: ProphetClientOptions): ProphetServi
 
 class MemberSearch {
   readonly #options: ProphetClientOptions;
-  /** Who answered last, or was named by somebody. */
+  /** The member that responded last, or that the last hint named. */
   #leader: ReplicaId = NO_ID;
   #term = 0;
 
@@ -59,7 +60,7 @@ class MemberSearch {
       { clock, random, limits: LIMITS },
       {
         request: { deadline },
-        // Each question may be asked twice: no refusal need say that an earlier one was heard.
+        // Every call is safe to retry, so an error need not report an earlier attempt's outcome.
         isWrite: false,
         choose: () => this.#choose(tried),
         attempt: (member, attempt) => this.#attempt(call, { member, attempt }),
@@ -118,7 +119,7 @@ class MemberSearch {
     return call.read(response);
   }
 
-  /** Who did not answer is not the leader; it may know who is. */
+  /** Forgets the failed member as leader, and follows its leader hint if there is one. */
   #learn({ code, hint }: MatrixError, member: ReplicaId): void {
     if (this.#leader === member) this.#leader = NO_ID;
     const leader = code === 'NOT_LEADER' ? hint?.leader : undefined;

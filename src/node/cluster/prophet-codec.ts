@@ -1,5 +1,5 @@
-// What Prophet is asked and what it answers, between protobuf and its own words. Fields that are
-// the same in both pass by themselves: only those that differ are named here.
+// Converts Prophet's requests and responses between protobuf messages and internal types. Identical
+// fields pass through unchanged, so only the fields that differ appear here.
 
 import { reportedVersion } from '../../kernel/cluster-version.ts';
 import type { DiskLevel } from '../../kernel/disk-level.ts';
@@ -53,7 +53,7 @@ import type {
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 
 const UINT32_MAX = 2 ** 32 - 1;
-/** Long enough for every name and nonce that the configuration admits. */
+/** Long enough for every name and nonce that the configuration allows. */
 const MEMBER_BYTES_MAX = 256;
 const MEMBER_ACTIONS: readonly ChangeMemberRequest['action'][] = ['add', 'remove', 'replace'];
 const STATES: readonly StoreStatusState[] = ['up', 'disconnected', 'down', 'draining', 'removed'];
@@ -182,7 +182,7 @@ export function fromCluster({ membership: wire, ...response }: WireCluster): Clu
   return { ...response, clusterVersion, ...(membership && { membership }) };
 }
 
-/** A shard that is kept for longer than the frame it came in. */
+/** Decodes a shard and copies its keys, because the result outlives the frame's buffer. */
 export function readShard(shard: Shard | undefined): ShardMeta {
   if (shard === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field shard is missing');
   const meta = fromShard(shard);
@@ -237,7 +237,7 @@ function toStepKind(step: Step): ShardStepInit['step'] {
   }
 }
 
-/** None for a kind of step that only a newer release knows: Prophet gives up on it in time. */
+/** Skips a step type from a newer release. Prophet's operator eventually times out. */
 function fromStep({ shardId, epoch, step: wire }: WireStep): ShardStep[] {
   const step = fromStepKind(wire);
   return step === undefined ? [] : [{ shardId, epoch: fromEpoch(epoch), step }];
@@ -263,7 +263,7 @@ function fromStepKind(step: WireStep['step']): Step | undefined {
   }
 }
 
-/** Nothing is known of a store that says nothing, or a level that only a newer release has. */
+/** Treats a missing level, or one from a newer release, as `roomy`. */
 function fromDiskLevel(wire: WireLevel): DiskLevel {
   switch (wire) {
     case WireLevel.CROWDED:

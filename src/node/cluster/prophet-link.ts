@@ -1,10 +1,10 @@
-// The tie between this node's store and Prophet. The store registers once per start, then says
-// every second how it is and what it leads, and carries out what the answers ask for. It keeps no
-// promise that its disk cannot keep: a heartbeat leaves only after a fresh write reached the disk
-// (lesson 15).
+// Connects this node's store to Prophet. The store registers once per start. It then sends a
+// heartbeat every second with its statistics and the shards that it leads, and executes the steps
+// in each response. Every heartbeat follows a durable write, so a store with a failed disk never
+// looks healthy (lesson 15).
 //
-// Losing this tie costs no read and no write (lesson 21); being told that the store is not what it
-// believes to be ends the process (ADR 0008).
+// Reads and writes continue while Prophet is unreachable (lesson 21). If Prophet rejects the
+// store's identity, the process exits (ADR 0008).
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
@@ -28,7 +28,7 @@ import type { AddressBook } from './address-book.ts';
 import type { ProphetService } from './prophet-calls.ts';
 import { type ReportBatch, ShardReports } from './shard-reports.ts';
 
-/** What the store says about itself besides its shards. */
+/** The store-level statistics in a heartbeat. */
 export interface StoreMeasures {
   readonly capacityBytes: number;
   readonly freeBytes: number;
@@ -37,16 +37,16 @@ export interface StoreMeasures {
   readonly snapshotsReceiving: number;
 }
 
-/** What Prophet says of the stores, with each answer. */
+/** The state of the stores, which Prophet includes in every heartbeat response. */
 export type StoreNews = Pick<StoreHeartbeatResponse, 'stores' | 'fullStoreIds' | 'isDraining'>;
 
-/** Under which number and from which disk the store speaks: see identity/own-identity.ts. */
+/** The incarnation and the disk that identify the store. See identity/own-identity.ts. */
 export interface LinkIdentity {
-  /** The number changes now and then. */
+  /** The incarnation can change while the process runs. */
   readonly start: Start;
-  /** Kept in the data directory from its creation on. */
+  /** Generated when the data directory is created, and stored in it. */
   readonly nonce: Uint8Array;
-  /** Resolves when something new was written durably, rejects when the disk fails. */
+  /** Resolves once a new write is durable. Rejects if the disk fails. */
   probeDisk(): Promise<void>;
 }
 
@@ -56,30 +56,30 @@ export interface ProphetLinkOptions {
   readonly observer: Observer;
   readonly prophet: ProphetService;
   readonly addressBook: AddressBook;
-  /** Who this store is; its id is NO_ID before it has one. */
+  /** Describes this store. Its id is NO_ID until Prophet assigns one. */
   readonly descriptor: StoreDescriptor;
   readonly identity: LinkIdentity;
   /** The highest cluster version that this node supports. */
   readonly supportedVersion: number;
   readonly measure: () => Promise<StoreMeasures>;
   readonly onNews: (news: StoreNews) => void;
-  /** The store must not go on: the process ends. */
+  /** Called when the store must stop. The process exits. */
   readonly onFatal: (error: unknown) => void;
   readonly heartbeatMs?: number;
 }
 
 const HEARTBEAT_MS = 1000;
-/** News of so long go into one heartbeat. */
+/** Changes within this delay are coalesced into one heartbeat. */
 const NEWS_MS = 50;
 /**
- * Replicas are moved in series, and each step comes with the answer to a heartbeat: after one was
- * taken heartbeats follow each other faster, for so long.
+ * Moving a replica takes several steps, and each arrives in a heartbeat response. After it accepts
+ * a step, the store therefore uses this shorter interval for `BUSY_MS`.
  */
 const BUSY_HEARTBEAT_MS = 150;
 const BUSY_MS = 2000;
 const COMPLETE_EVERY_MS = 10_000;
 const CALL_TIMEOUT_MS = 3000;
-/** What one heartbeat says of damaged replicas; the others come forward as these are replaced. */
+/** The most corrupt replicas in one heartbeat. The rest are reported as these are replaced. */
 const DAMAGED_MAX = 4096;
 const FENCED: readonly ErrorCode[] = ['STORE_MISMATCH', 'STORE_REMOVED', 'LEFT_BEHIND'];
 const REGISTER_PAUSE_MS = 100;
@@ -94,12 +94,12 @@ export class ProphetLink {
   #busy: Timer | undefined;
   #busyUntil = Number.NEGATIVE_INFINITY;
   #isBeating = false;
-  /** Something changed while a heartbeat was on its way. */
+  /** True if something changed while a heartbeat was in flight. */
   #hasNews = false;
   #isCutOff = false;
   #isClosed = false;
   #prophetTerm = 0;
-  /** The number of the process that Prophet has registered. */
+  /** The incarnation that Prophet has registered. */
   #registered: number | undefined;
 
   constructor(options: ProphetLinkOptions) {
@@ -107,8 +107,9 @@ export class ProphetLink {
   }
 
   /**
-   * Asks until Prophet answers. Repeatable: the same disk gets the same id. Rejects STORE_MISMATCH
-   * or STORE_REMOVED when the store must not run, UNAVAILABLE when the link is closed first.
+   * Registers the store, and retries until Prophet responds. Idempotent: the same disk gets the
+   * same id. Rejects with STORE_MISMATCH or STORE_REMOVED if the store must not run, and with
+   * UNAVAILABLE if the link closes first.
    */
   async register(): Promise<RegisterStoreResponse> {
     const { clock, random, observer } = this.#options;
@@ -137,9 +138,9 @@ export class ProphetLink {
   }
 
   /**
-   * Between two heartbeats, as one with the old number would be refused once the new one is
-   * registered. When Prophet does not answer, the heartbeats speak for the new one, and it is
-   * registered later.
+   * Registers a new incarnation. This runs between two heartbeats, because Prophet rejects a
+   * heartbeat with the old incarnation once the new one is registered. If Prophet does not respond,
+   * heartbeats carry the new incarnation and the registration is retried later.
    */
   async #registerNumber(store: LocalStore, start: Start): Promise<void> {
     if (this.#registered === start.incarnation) return;
@@ -150,7 +151,7 @@ export class ProphetLink {
     }
   }
 
-  /** Begins to report the store, which is registered under its id. */
+  /** Starts sending heartbeats for a registered store. */
   start(store: LocalStore): void {
     this.#store = store;
     const { clock, heartbeatMs = HEARTBEAT_MS } = this.#options;
@@ -158,7 +159,7 @@ export class ProphetLink {
     this.onShardChanged();
   }
 
-  /** Something that Prophet should know soon. */
+  /** Schedules an early heartbeat to report a change. */
   onShardChanged(_shardId?: ShardId): void {
     const store = this.#store;
     if (store === undefined || this.#soon !== undefined || this.#isClosed) return;
@@ -168,7 +169,7 @@ export class ProphetLink {
     });
   }
 
-  /** The first of consecutive ids. Rejects when Prophet does not answer. */
+  /** Allocates consecutive ids and returns the first. Rejects if Prophet does not respond. */
   async allocateIds(count: number): Promise<number> {
     const { prophet, clock } = this.#options;
     const { first } = await prophet.allocateIds({ count }, clock.now() + CALL_TIMEOUT_MS);
@@ -182,7 +183,7 @@ export class ProphetLink {
     this.#busy?.cancel();
   }
 
-  /** One heartbeat at a time; never rejects. A disk that hangs holds back all later ones. */
+  /** Sends one heartbeat at a time and never rejects. A hung disk blocks all later heartbeats. */
   async #beat(store: LocalStore): Promise<void> {
     if (this.#isBeating || this.#isClosed) {
       this.#hasNews = true;
@@ -236,7 +237,8 @@ export class ProphetLink {
   }
 
   /**
-   * A disk that fails or is full silences the store; ending the process is for the engine to say.
+   * A failed or full disk only suppresses the heartbeat. The storage engine decides whether the
+   * process exits.
    */
   async #proveDisk(): Promise<StoreMeasures> {
     try {
@@ -283,7 +285,7 @@ export class ProphetLink {
     this.#options.observer.log.debug(fields, 'A step of Prophet was refused');
   }
 
-  /** Prophet being away is no trouble of ours; being fenced, or a bug, is the end. */
+  /** An unreachable Prophet is only logged. Being fenced, or an unexpected exception, is fatal. */
   #takeFailure(error: unknown): void {
     const { onFatal, observer } = this.#options;
     if (!(error instanceof MatrixError)) {
@@ -304,7 +306,10 @@ function corruptReplicasOn(store: LocalStore): readonly DamagedReplica[] {
   return damaged.map(({ meta, replicaId }) => ({ shardId: meta.id, replicaId }));
 }
 
-/** Prophet itself said so: an address that leads to a strange node is told with another advice. */
+/**
+ * True if Prophet itself rejected the store. Reaching the wrong node at an address yields different
+ * retry advice.
+ */
 function isFenced(error: MatrixError): boolean {
   return FENCED.includes(error.code) && error.retry === 'no';
 }

@@ -1,8 +1,9 @@
-// What Prophet is told about the shards that this store leads: those that changed since Prophet
-// last took a report of them, and now and then all of them, so that nothing stays wrong for long.
+// Selects the shard reports for a heartbeat. Of the shards that this store leads, a heartbeat
+// includes those that changed since Prophet last acknowledged them. It periodically includes all of
+// them, so that stale information does not persist.
 //
-// Invariant: a shard counts as told only once an answer to its report has arrived, and no longer
-// than the Prophet leader that took it leads.
+// Invariant: a shard counts as reported only after Prophet has acknowledged the report, and only
+// until Prophet's leader changes.
 
 import type { ShardId } from '../../kernel/ids.ts';
 import type { ShardReport } from '../prophet/protocol.ts';
@@ -11,15 +12,18 @@ import type { LocalShard, ReplicaHealth } from '../store/local-store.ts';
 
 export interface ReportBatch {
   readonly reports: readonly ShardReport[];
-  /** True when every led shard is in it. */
+  /** True if the batch includes every shard that this store leads. */
   readonly isComplete: boolean;
-  /** What counts as told when the batch has arrived. */
+  /** The shard states to record as reported once Prophet acknowledges the batch. */
   readonly shards: readonly LocalShard[];
 }
 
 export class ShardReports {
   readonly #completeEveryMs: number;
-  /** As they were told last. Those that are led no longer stay until the next complete batch. */
+  /**
+   * The last acknowledged state of each shard. Shards that this store no longer leads remain until
+   * the next complete batch.
+   */
   readonly #told = new Map<ShardId, LocalShard>();
   #completedAt = Number.NEGATIVE_INFINITY;
 
@@ -30,12 +34,12 @@ export class ShardReports {
   next(shards: readonly LocalShard[], now: number): ReportBatch {
     const isComplete = now - this.#completedAt >= this.#completeEveryMs;
     const due = shards.filter((shard) => shard.isLeader && (isComplete || this.#isNews(shard)));
-    // Until Prophet answers nobody can say what it has heard last.
+    // Until Prophet responds, it is unknown which report it received last.
     for (const { meta } of due) this.#told.delete(meta.id);
     return { reports: due.map(reportOf), isComplete, shards: due };
   }
 
-  /** Prophet answered. */
+  /** Records that Prophet acknowledged the batch. */
   taken({ shards, isComplete }: ReportBatch, now: number): void {
     if (isComplete) {
       this.#told.clear();
@@ -44,18 +48,18 @@ export class ShardReports {
     for (const shard of shards) this.#told.set(shard.meta.id, shard);
   }
 
-  /** Another Prophet leader, who knows nothing yet: everything must be told again. */
+  /** Reports all shards again. Called when Prophet has a new leader, which has no reports yet. */
   forget(): void {
     this.#told.clear();
     this.#completedAt = Number.NEGATIVE_INFINITY;
   }
 
-  /** Sizes are left to the complete reports. */
+  /** Size changes do not count: only complete batches report them. */
   #isNews(shard: LocalShard): boolean {
-    // Trouble is told each time: how long it has lasted counts.
+    // Unhealthy replicas are reported every time, because their downtime matters.
     if (isTroubled(shard)) return true;
     const told = this.#told.get(shard.meta.id);
-    // What sleeps is the same object each time.
+    // A hibernating shard is the same object on every call.
     if (told === undefined || told === shard) return told === undefined;
     const isSame = told.term === shard.term && sameEpoch(told.meta.epoch, shard.meta.epoch);
     return !isSame || isTroubled(told);
@@ -75,10 +79,10 @@ function reportOf(shard: LocalShard): ShardReport {
     shard: shard.meta,
     term: shard.term,
     leaderReplicaId: shard.replicaId,
-    // Whoever is not listed answers and is caught up.
+    // Replicas that are not listed are responsive and caught up.
     health: shard.health.filter(isAmiss).map(({ replicaId, downMs, isPending }) => ({
       replicaId,
-      // Rounded up: a replica that is silent at all must not look healthy.
+      // Round up, so that a replica with any downtime does not look healthy.
       downSeconds: Math.ceil(downMs / 1000),
       isPending,
     })),

@@ -1,6 +1,6 @@
-// Compares the replicas of the shards that this store leads, one shard after the other, again and
-// again in the background (lesson 23, ADR 0014). A replica that differs from a majority is taken
-// out by a command in its own log; this patrol only proposes it.
+// The background consistency check: periodically compares the replicas of each shard that this
+// store leads, one shard at a time (lesson 23, ADR 0014). If a replica differs from the majority,
+// the checker proposes a command, and the replica quarantines itself when it applies that command.
 
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -21,28 +21,28 @@ export interface ConsistencyCheckerOptions {
   readonly localStore: () => LocalStore | undefined;
   readonly hashes: ReplicaHashes;
   readonly caller: HashCaller;
-  /** Each shard is compared so often; never when 0. */
+  /** The time between two checks of a shard. 0 disables the checks. */
   readonly intervalMs: number;
-  /** The replicas may differ (ADR 0036), so each shard is compared soon, not within an interval. */
+  /** The replicas may have diverged (ADR 0036), so check every shard soon after the start. */
   readonly isUrgent?: boolean | undefined;
 }
 
 const LOOK_MS = 1000;
 const PROPOSE_MS = 10_000;
-/** Between two questions to those that still compute. */
+/** The polling interval for replicas that are still computing their hash. */
 const ASK_MS = 1000;
-/** A shard of twice its usual size takes about twenty seconds; a follower may be behind. */
+/** Hashing a shard of twice the usual size takes about 20 seconds, and a follower may lag. */
 const COMPUTE_MS_MAX = 5 * 60_000;
-/** Questions in a row that nobody answers, before a replica is not waited for any more. */
+/** The checker stops waiting for a replica after this many consecutive failed polls. */
 const SILENCES_MAX = 10;
-/** Replicas differ, and too few were heard to say which one is wrong. */
+/** The retry delay when replicas differ and no majority identifies the wrong one. */
 const RECHECK_MS = 60_000;
 /** Urgent checks are spread over this time. */
 const URGENT_MS = 10 * 60_000;
 
 export class ConsistencyChecker {
   readonly #options: ConsistencyCheckerOptions;
-  /** When each led shard is due; a shard that is new here waits a random part of the interval. */
+  /** When each shard's next check is due. The first is at a random point within the interval. */
   readonly #dueAt = new Map<ShardId, number>();
   /** Shards whose replicas were found equal during the urgent period. */
   readonly #verified = new Set<ShardId>();
@@ -75,7 +75,7 @@ export class ConsistencyChecker {
     this.#dueAt.set(meta.id, clock.now() + this.#intervalOf(meta.id));
     this.#check(meta)
       .catch((error: unknown) => {
-        // Leadership moves, stores go away: the next round finds the shard again.
+        // Leadership changes and store failures are expected. A later round retries the shard.
         if (!(error instanceof MatrixError)) throw error;
         this.#count('incomplete');
         observer.log.debug({ shard: meta.id, error }, 'Replicas could not be compared');
@@ -139,7 +139,7 @@ export class ConsistencyChecker {
     await hashes.verify({ shardId, index, hash: verdict.majority }, clock.now() + PROPOSE_MS);
   }
 
-  /** What each replica came to; undefined for one that never tells. */
+  /** Collects each replica's hash, which is undefined if the replica never reports one. */
   async #collect(meta: ShardMeta, index: LogIndex): Promise<readonly ReplicaHash[]> {
     const { clock } = this.#options;
     const found = new Map<ReplicaId, Uint8Array>();
@@ -167,7 +167,7 @@ export class ConsistencyChecker {
     }));
   }
 
-  /** Undefined when nobody answered. */
+  /** Undefined if the store did not respond. */
   async #ask(
     shardId: ShardId,
     { replicaId, storeId }: ReplicaDescriptor,

@@ -1,4 +1,4 @@
-// Asking another store what its replica's hash is, and answering that question.
+// The client and the handler of the RPC that fetches a replica's hash from another store.
 
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -15,7 +15,7 @@ import type { ReplicaAtIndex, ReplicaHashes } from '../store/hashes/hash-checks.
 import type { HashResult } from '../store/hashes/state-hashes.ts';
 import type { Transport } from '../transport/transport.ts';
 
-/** Rejects with a MatrixError when the store cannot be asked. */
+/** Rejects with a MatrixError if the call to the store fails. */
 export type HashCaller = (storeId: StoreId, request: ReplicaAtIndex) => Promise<HashResult>;
 
 export interface HashCallerOptions {

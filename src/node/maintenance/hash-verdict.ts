@@ -1,5 +1,5 @@
-// What the hashes of all replicas of a shard say together. Only a majority of the voters convicts a
-// replica: if it differs from them, it is wrong, however it came to that.
+// Compares the hashes of a shard's replicas. A replica counts as wrong only if it differs from a
+// majority of the voters, whatever the cause.
 
 import { toHex } from '../../kernel/bytes.ts';
 import type { ReplicaId } from '../../kernel/ids.ts';
@@ -7,19 +7,19 @@ import type { ReplicaId } from '../../kernel/ids.ts';
 export interface ReplicaHash {
   readonly replicaId: ReplicaId;
   readonly isVoter: boolean;
-  /** Undefined when the replica was not heard. */
+  /** Undefined if the replica reported no hash. */
   readonly hash: Uint8Array | undefined;
 }
 
 export type HashVerdict =
   | { readonly type: 'equal' }
-  /** All that were heard agree, but not all were heard. */
+  /** The reported hashes match, but some replicas did not report. */
   | { readonly type: 'incomplete' }
   | {
       readonly type: 'different';
-      /** For people: replica and hash. */
+      /** Each replica's hash in hexadecimal, for the log. */
       readonly hashes: Readonly<Record<ReplicaId, string>>;
-      /** What most voters have; undefined when no majority agrees. */
+      /** The hash of a majority of the voters, or undefined if no majority agrees. */
       readonly majority: Uint8Array | undefined;
     };
 

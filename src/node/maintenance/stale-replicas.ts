@@ -1,7 +1,8 @@
-// A replica that slept through its own removal hears from nobody, and a damaged one takes no part
-// in its own. It asks the members of its group, and only a member's own list of members may end it.
-// Prophet is asked for one thing only: whom to ask; its knowledge, or its ignorance, destroys
-// nothing (lesson 9).
+// Finds local replicas that their Raft group has removed. A replica that was offline during its
+// removal receives no further messages, and a quarantined replica does not apply its own removal.
+// The store therefore queries the group's members, and destroys the replica only if a member's own
+// configuration proves the removal. Prophet only supplies the stores to query: its view never
+// causes a deletion (lesson 9).
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -26,11 +27,11 @@ export interface StaleReplicasOptions {
 
 type Suspect = Pick<QuarantinedShard, 'meta' | 'replicaId'>;
 
-/** A group without leader for longer than any election takes. */
+/** Longer than any election takes. */
 const LEADERLESS_MS = 5000;
 const CONSISTENCY_CHECK_MS = 5000;
 const CALL_TIMEOUT_MS = 1000;
-/** Shards that wait to be asked about; beyond, the next patrol finds them again. */
+/** The most shards that can be queued. A shard that does not fit is found by the next scan. */
 const WAITING_MAX = 1000;
 
 export class StaleReplicas {
@@ -52,7 +53,7 @@ export class StaleReplicas {
     this.#waiting.clear();
   }
 
-  /** There is reason to doubt that the replica here is still a member. */
+  /** Queues a check of whether the local replica is still a member of its group. */
   suspect(shardId: ShardId): void {
     if (this.#waiting.size >= WAITING_MAX) return;
     this.#waiting.add(shardId);
@@ -65,12 +66,12 @@ export class StaleReplicas {
       if (leaderlessMs > LEADERLESS_MS) this.suspect(meta.id);
     }
     for (const { meta } of store?.quarantined() ?? []) {
-      // A member of Prophet learns of its removal from the membership.
+      // A Prophet member learns of its removal from the membership.
       if (meta.id !== PROPHET_SHARD) this.suspect(meta.id);
     }
   }
 
-  /** One shard after the other: there is no hurry, and a whole cluster may be without leaders. */
+  /** Checks one shard at a time, because this is not urgent and every shard may be leaderless. */
   async #askAll(): Promise<void> {
     if (this.#isAsking) return;
     this.#isAsking = true;
@@ -97,7 +98,7 @@ export class StaleReplicas {
     const { prophet, clock } = this.#options;
     const stores = new Set(meta.replicas.map(({ storeId }) => storeId));
     try {
-      // All of them: of a range that was split since, the shard itself is the last route.
+      // Fetch all routes, because after a split the original shard is the last in its old range.
       const request = { start: meta.start, end: meta.end, limit: 0 };
       const { routes } = await prophet.routes(request, clock.now() + CALL_TIMEOUT_MS);
       for (const { shard } of routes) {
@@ -131,7 +132,7 @@ export class StaleReplicas {
     }
   }
 
-  /** Nobody answering is what this is about; it is asked again with the next patrol. */
+  /** Failed calls are expected here. The next scan retries. */
   #tell(error: unknown, message: string): void {
     if (!(error instanceof MatrixError)) throw error;
     this.#options.observer.log.debug({ error }, message);

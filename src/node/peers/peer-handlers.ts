@@ -1,7 +1,7 @@
-// What this node answers to other nodes' calls: operations on the shards here, Prophet's calls if a
-// member of Prophet is here, and questions about single replicas. An operation is executed or
-// refused, and never forwarded: the asking node follows the hints itself. Every failure becomes an
-// answer; only a bug of ours ends the process, and its caller still gets a word.
+// Handles RPCs from other nodes: operations on local shards, Prophet's calls if this node is a
+// member, and queries about single replicas. An operation is executed or rejected, but never
+// forwarded, because the calling node follows the hints itself. Every failure becomes an error
+// response. A failed assertion also terminates the process.
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -33,16 +33,16 @@ import type { IncomingCall, TransportHandlers } from '../transport/transport.ts'
 
 export interface PeerHandlersOptions {
   readonly localStore: () => LocalStore | undefined;
-  /** The member of Prophet on this node; undefined on other nodes. */
+  /** The local Prophet member, or undefined if this node has none. */
   readonly prophet: () => ProphetService | undefined;
   readonly addressBook: AddressBook;
-  /** Absent where no replica is compared. */
+  /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
-  /** A broken invariant was met: the process must end. */
+  /** Called when an invariant is violated. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** The `onCall` of the transport. Never rejects. */
+/** Creates the transport's `onCall` handler, which never rejects. */
 export function createCallHandler(options: PeerHandlersOptions): TransportHandlers['onCall'] {
   return async (request, from, call): Promise<PeerResponseInit> => {
     options.addressBook.hear(from.storeId, from.address);
@@ -80,8 +80,8 @@ async function answer(
 }
 
 /**
- * Only the replica itself speaks here, or what it left behind when it was removed, and never
- * Prophet's view: its word may end another (lesson 9).
+ * Responds from the local replica or its tombstone, and never from Prophet's view, because the
+ * response can cause the caller to destroy its replica (lesson 9).
  */
 function probeReplica(
   request: ProbeReplicaRequest,
@@ -104,7 +104,7 @@ function requireStore({ localStore }: PeerHandlersOptions): LocalStore {
   throw new MatrixError('SHARD_NOT_FOUND', 'This node holds no shards yet');
 }
 
-/** Errors: those of LocalStore, and INVALID_ARGUMENT for what makes no sense. */
+/** Errors: those of LocalStore, and INVALID_ARGUMENT for a malformed request. */
 async function execute(
   request: ShardRequest,
   store: LocalStore,

@@ -1,5 +1,5 @@
-// The damaged replicas of the cluster for people: where they are, and why one is not being
-// replaced.
+// Lists the cluster's corrupt replicas for the status API: where each one is, and what blocks its
+// replacement.
 
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import { replicaById } from '../shard/model/shard-meta.ts';
@@ -8,12 +8,12 @@ import type { DamagedReplica, ReplicaDamage } from './protocol.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
 import { hasQuorum, votersOf } from './view/quorum.ts';
 
-/** More than anybody reads. */
+/** Limits the size of the status response. */
 const DESCRIBED_MAX = 100;
 
 /**
- * The damaged replicas on this store that are not replaced yet, or not deleted. What a store that
- * is gone said last is over with the replacement.
+ * The corrupt replicas on a store that are not yet both replaced and deleted. A store that is gone
+ * cannot report the deletion, so its entries expire when the replica is replaced.
  */
 export function corruptReplicasOn(
   cluster: ClusterInfo,
@@ -51,7 +51,7 @@ function blockedByOf(
   const { store, cluster, isCircuitOpen } = at;
   if (shardId === PROPHET_SHARD) return 'it is a member of Prophet: see `mkv prophet replace`';
   const shard = cluster.shards.get(shardId);
-  // Its group has removed it already: what is left of it is being deleted.
+  // The group has already removed the replica, and its data is being deleted.
   if (shard === undefined || !isMember(cluster, damaged)) return '';
   if (shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard))) {
     return 'no majority of its shard is left';

@@ -1,5 +1,5 @@
-// What Prophet's leader shows of the cluster on dashboards. Only the leader knows it: whoever led
-// before shows zeros again, so that sums over all members are right.
+// Publishes the cluster-wide gauges. Only Prophet's leader has the values. A former leader resets
+// them to zero, so that a sum over all members is correct.
 
 import type { Metrics } from '../../kernel/observer.ts';
 import { corruptReplicasOn } from './corrupt-replicas.ts';
@@ -18,7 +18,7 @@ export function showStores(metrics: Metrics, { stores }: ClusterInfo): void {
   }
 }
 
-/** Looks at every shard: not for each patrol. */
+/** Visits every shard, which is too expensive to do in every scheduling round. */
 export function showShards(metrics: Metrics, cluster: ClusterInfo): void {
   let thin = 0;
   let leaderless = 0;

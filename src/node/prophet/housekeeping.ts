@@ -1,6 +1,7 @@
-// What Prophet's leader writes of its own accord: the configuration, the first shards, a window of
-// ids, changed shards, and the end of a drain. Each duty looks whether it is due, proposes at most
-// one command at a time, and is looked at again in the next round: failures need no further care.
+// The commands that Prophet's leader proposes without a request: it stores the configuration,
+// bootstraps the first shards, reserves ids, persists changed shards and completes drains. Each
+// task checks in every round whether it is due and has at most one proposal in flight, so a failed
+// proposal needs no retry logic.
 
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -31,7 +32,7 @@ export interface HousekeepingOptions {
 
 export class Housekeeping {
   readonly #options: HousekeepingOptions;
-  /** Kinds of commands that are being proposed right now. */
+  /** The command types that have a proposal in flight. */
   readonly #pending = new Set<Command['type']>();
   #shardsWrittenAt = Number.NEGATIVE_INFINITY;
 
@@ -39,13 +40,13 @@ export class Housekeeping {
     this.#options = options;
   }
 
-  /** Tells the group what was decided while none of its members ran (ADR 0017). */
+  /** Proposes the decision of an offline recovery to Prophet's group (ADR 0017). */
   recover(): void {
     const { recovery } = this.#options;
     if (recovery !== undefined) this.#propose({ type: 'recover', ...recovery });
   }
 
-  /** Begins whatever is due. */
+  /** Starts every task that is due. */
   run(leadership: Leadership): void {
     this.#keepConfig();
     this.#bootstrap(leadership);
@@ -55,7 +56,7 @@ export class Housekeeping {
     this.#endDrains(leadership);
   }
 
-  /** The leader's configuration wins over what earlier leaders wrote. */
+  /** The current leader's configuration overrides that of earlier leaders. */
   #keepConfig(): void {
     const { machine, config, clusterId } = this.#options;
     const { maxReplicas } = config;
@@ -64,8 +65,8 @@ export class Housekeeping {
   }
 
   /**
-   * Waits for enough stores, then makes the first shards on as many as are wanted, in as
-   * many zones and on as many hosts as these stores are.
+   * Waits for enough stores, then creates the first shards on `maxReplicas` of them, spread over as
+   * many zones and hosts as possible.
    */
   #bootstrap(leadership: Leadership): void {
     const { machine, config } = this.#options;
@@ -74,16 +75,16 @@ export class Housekeeping {
     const candidates = this.#firstStores(leadership);
     if (candidates.length < config.bootstrapExpect) return;
     const chosen = farApart(candidates, cluster.maxReplicas);
-    // A shard that cannot elect cannot be moved to stores that come later, either.
+    // Require a live majority: a shard without a leader could not move to other stores later.
     if (2 * chosen.filter(isServing).length <= chosen.length) return;
     const storeIds = chosen.map((store) => store.id).sort((a, b) => a - b);
     this.#propose({ type: 'bootstrap', storeIds, splitKeys: config.initialSplitKeys });
   }
 
   /**
-   * Those that are up and, if they are too few, behind them those that registered and are silent.
-   * Their nodes have said that they are ready: to wait for one that has died since would let a
-   * minority keep the cluster from ever serving.
+   * The stores that are up, followed by registered but unreachable stores if too few are up. The
+   * nodes of those stores have already reported ready. Waiting for one that has since crashed would
+   * let a minority block the bootstrap indefinitely.
    */
   #firstStores(leadership: Leadership): readonly StoreInfo[] {
     const { config, clock } = this.#options;
@@ -110,9 +111,8 @@ export class Housekeeping {
   }
 
   /**
-   * A store whose name has come back with another disk is removed once its replicas are made up
-   * for, by the same two commands as any other: drained, as there is nothing left there, and
-   * removed.
+   * Starts draining a store whose node came back with another disk, once its replicas have been
+   * re-replicated. The store is already empty, and is then removed like any other drained store.
    */
   #giveUpReplaced(leadership: Leadership): void {
     const { state } = this.#options.machine;
@@ -128,9 +128,10 @@ export class Housekeeping {
   }
 
   /**
-   * A drained store is removed only on first-hand knowledge that no shard has a replica there, and
-   * only while enough others live: one that died since the drain began may need the place. A disk
-   * that was replaced has no place to give.
+   * Removes a drained store only after every shard has reported and none has a replica on it.
+   * Enough other stores must also be alive, because the drained store may be needed if another one
+   * failed during the drain. That condition does not apply to a replaced disk, which can hold no
+   * replicas.
    */
   #endDrains(leadership: Leadership): void {
     const { machine, clock } = this.#options;

@@ -1,5 +1,5 @@
-// One term of leading Prophet: everything volatile that a leader gathers and decides, thrown away
-// as a whole when the term ends. So nothing from an older leadership can leak into a newer one.
+// The volatile state of Prophet's leader for one term. The whole object is discarded when the term
+// ends, so no state leaks from one term into the next.
 
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
@@ -25,7 +25,7 @@ import { ClusterView } from './view/cluster-view.ts';
 import { Heartbeats } from './view/heartbeats.ts';
 import { RouteTable } from './view/route-table.ts';
 
-/** What a store is given counts for so long. */
+/** The window of the rate limit for new replicas. */
 const MINUTE_SECONDS = 60;
 
 export interface LeadershipOptions extends Omit<MemberManagerOptions, 'heartbeats'> {
@@ -40,15 +40,15 @@ export class Leadership {
   readonly members: MemberManager;
   readonly #view: ClusterView;
   #routes: RouteTable;
-  /** True once the table was built from a bootstrapped cluster. */
+  /** True once the route table was built from a bootstrapped cluster. */
   #isRouted: boolean;
   readonly #machine: ProphetMachine;
   readonly #config: ProphetConfig;
   readonly #observer: Observer;
   readonly #operators: Operators;
-  /** Shards that reported an epoch which is not written yet. */
+  /** Shards whose reported epoch is not persisted yet. */
   readonly #unwritten = new Set<ShardId>();
-  /** Ids for new replicas, from `next` up to and without `end`. */
+  /** The ids reserved for new replicas: the half-open range [next, end). */
   #pool = { next: 0, end: 0 };
   #isShortOfIds = false;
   #brake: CircuitBreakerState = RELEASED;
@@ -69,9 +69,7 @@ export class Leadership {
     this.#operators = new Operators(observer.log);
   }
 
-  /**
-   * Which shard serves which key. Built anew when the cluster was bootstrapped in this very term.
-   */
+  /** The route table. It is rebuilt once if the cluster was bootstrapped during this term. */
   routes(): RouteTable {
     const { cluster, shards } = this.#machine.state;
     if (cluster.isBootstrapped && !this.#isRouted) {
@@ -85,7 +83,7 @@ export class Leadership {
     return this.#view.at(now);
   }
 
-  /** Takes in what a store says. False: a newer process speaks for this store. */
+  /** Processes a heartbeat. Returns false if a newer incarnation of the store has reported. */
   takeHeartbeat(request: StoreHeartbeatRequest, now: number): boolean {
     if (!this.heartbeats.takeStore(request, now)) return false;
     let concernsOperators = false;
@@ -109,13 +107,15 @@ export class Leadership {
     return true;
   }
 
-  /** What was known of a shard was wrong, and may have covered the ranges of others. */
+  /**
+   * Rebuilds the route table, because a wrong shard record may have hidden other shards' ranges.
+   */
   #correctRoutes(now: number): void {
     const shards = [...this.cluster(now).shards.values()];
     this.#routes = new RouteTable(shards.map(({ meta }) => meta));
   }
 
-  /** Why too few stores would live without this one; empty when there are enough (lesson 11). */
+  /** Why too few live stores would remain without this one, or '' if enough would (lesson 11). */
   objectionToDrain(storeId: StoreId, now: number): string {
     const { state } = this.#machine;
     const others = storesLeft(state, storeId).filter(
@@ -124,12 +124,12 @@ export class Leadership {
     return describeTooFew(storeId, state.cluster.maxReplicas, others.length);
   }
 
-  /** A mass failure holds back everything that would be made up for. */
+  /** True while a mass failure pauses re-replication. */
   isCircuitOpen(now: number): boolean {
     return isCircuitOpen(this.#brake, { now, brakeMs: this.#config.brakeMs });
   }
 
-  /** Why nothing can be promised about the cluster now, in words; empty when it can. */
+  /** Why the safety check cannot be evaluated now, or '' if it can. */
   doubt(now: number): string {
     const { cluster } = this.#machine.state;
     if (!cluster.isBootstrapped) return 'the cluster has no shards yet';
@@ -144,7 +144,8 @@ export class Leadership {
   }
 
   /**
-   * Shards of the bootstrap that this store should hold, as long as their leader misses it there.
+   * The bootstrap shards that this store must create: those that have not reported yet, and those
+   * whose leader reports the store's replica as down.
    */
   initialShardsFor(storeId: StoreId): readonly ShardMeta[] {
     const initial: ShardMeta[] = [];
@@ -163,7 +164,7 @@ export class Leadership {
     return downSeconds > 0 && isInitial(status.meta);
   }
 
-  /** Looks at everything and begins what is due. */
+  /** Runs one scheduling round: advances the operators, starts new ones and updates the gauges. */
   patrol(now: number): void {
     const cluster = this.cluster(now);
     this.#operators.advance(cluster);
@@ -183,19 +184,19 @@ export class Leadership {
     showShards(metrics, cluster);
   }
 
-  /** True when a plan waits for an id, or soon would. A quiet cluster fetches none. */
+  /** True if a plan is waiting for an id or the pool is low. An idle cluster reserves no ids. */
   needsIds(): boolean {
     const left = this.#pool.end - this.#pool.next;
     return this.#isShortOfIds || (this.#pool.end > 0 && left < LIMITS.idPoolLow);
   }
 
-  /** What is left of the old window is given up: ids are plenty. */
+  /** Replaces the pool. The unused ids of the old pool are discarded, because ids are plentiful. */
   takeIds(first: number, count: number): void {
     this.#pool = { next: first, end: first + count };
     this.#isShortOfIds = false;
   }
 
-  /** Shards whose newest epoch is not written yet, a bounded number of them. */
+  /** A bounded batch of the shards whose newest epoch is not persisted yet. */
   unwrittenShards(): readonly ShardMeta[] {
     const shards: ShardMeta[] = [];
     for (const id of this.#unwritten) {
@@ -219,7 +220,7 @@ export class Leadership {
     for (const plan of schedule(cluster, { running, isCircuitOpen: this.isCircuitOpen(now) })) {
       const shard = cluster.shards.get(plan.shardId);
       const freshId = addedTo(plan) === undefined ? NO_ID : this.#freshIdFor(plan.shardId);
-      // Without an id the plan is made again in the next round, when the window was refilled.
+      // Without an id, the plan is recomputed in the next round, after the pool is refilled.
       if (shard === undefined || freshId === undefined) continue;
       this.#operators.start(plan, { freshId, shard, now });
     }
@@ -227,9 +228,9 @@ export class Leadership {
   }
 
   /**
-   * Stores take a replica with a lower id for an older one, dead and gone. A split draws its ids
-   * past the pool, for the shard and then for its replicas: a pool from before the shard is of no
-   * use to it.
+   * Stores treat a replica with a lower id as an older one that was removed. A split allocates its
+   * ids outside the pool, first for the shard and then for its replicas, so a pool that is older
+   * than the shard cannot be used for it.
    */
   #freshIdFor(shardId: ShardId): ReplicaId | undefined {
     const { next, end } = this.#pool;

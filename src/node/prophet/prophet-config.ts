@@ -1,26 +1,25 @@
-// What can be set about Prophet, and the limits that nobody needs to set.
+// Prophet's configurable settings and fixed limits.
 
 export interface ProphetConfig {
-  /** Voters wanted for every shard. */
+  /** The number of voters per shard. */
   readonly maxReplicas: number;
-  /** Stores to wait for before the first shards are made. */
+  /** The number of stores to wait for before creating the first shards. */
   readonly bootstrapExpect: number;
-  /** Where the first range is cut into several shards. Ascending; empty for one shard. */
+  /** The boundaries of the first shards, in ascending order. Empty for a single shard. */
   readonly initialSplitKeys: readonly Uint8Array[];
-  /** A store that is silent for so long gets nothing new. */
+  /** A store without a heartbeat for this long receives no new replicas or leaders. */
   readonly storeDisconnectedMs: number;
-  /** A store that is silent for so long has its replicas made up elsewhere. */
+  /** A store without a heartbeat for this long has its replicas re-replicated. */
   readonly storeDownMs: number;
-  /** A new leader moves nothing before 80 % of the shards reported, or so much time passed. */
+  /** A new leader schedules nothing until 80% of the shards have reported or this time passes. */
   readonly prepareMs: number;
-  /** Between two rounds of looking at everything. */
+  /** The time between two scheduling rounds. */
   readonly consistencyCheckMs: number;
-  /** How long a mass failure holds back re-replication (lesson 13). */
+  /** How long a mass failure pauses re-replication (lesson 13). */
   readonly brakeMs: number;
   /**
-   * What one store is given of new replicas, on average over a minute. A store that takes so much
-   * in serves its clients more slowly, and one that takes less is longer without its share of
-   * safety.
+   * The rate limit for new replicas per store, averaged over a minute. A higher rate slows the
+   * store's client requests, and a lower rate leaves shards under-replicated for longer.
    */
   readonly copyBytesPerSecond: number;
 }
@@ -40,50 +39,53 @@ export const DEFAULT_PROPHET_CONFIG: ProphetConfig = {
 };
 
 export const LIMITS = {
-  /** Share of the known shards that must have reported, in percent. */
+  /** The percentage of known shards that must report before a new leader schedules. */
   preparedPercent: 80,
-  /** More stores down than this share, and at least `brakeStoresMin`, is a mass failure. */
+  /**
+   * A mass failure: more than this percentage of stores, and at least `massFailureStoresMin`, are
+   * down.
+   */
   brakePercent: 30,
   brakeStoresMin: 2,
   /**
-   * What copying a shard counts at least. Copies are limited by their bytes, as these are what
-   * burdens disks and links: by number alone, a store with hundreds of small shards would be made
-   * up for in tens of minutes, and its data stand on two legs for so long.
+   * The minimum size that a shard copy counts against the limits. Copies are limited by bytes,
+   * because bytes determine the disk and network load. With a limit on their number, re-replicating
+   * a store with hundreds of small shards would take tens of minutes.
    */
   copyBytesMin: 4 * MIB,
-  /** Received by one store, and sent by one store, at a time: 2 shards of 64 MiB (lesson 20). */
+  /** Snapshot bytes in flight per store and direction: two shards of 64 MiB (lesson 20). */
   copyBytesPerStore: 2 * 64 * MIB,
-  /** Operators in flight; further plans wait for the next round. */
+  /** The most concurrent operators. Further plans wait for a later round. */
   operatorsMax: 128,
-  /** Of these for the sake of balance only. */
+  /** The most concurrent operators for rebalancing. */
   balanceOperatorsMax: 8,
   /**
-   * A store that misses two heartbeats may be gone: nobody is told that another can be done
-   * without.
+   * A store that misses two heartbeats may be down, so the safety check no longer allows stopping
+   * another one.
    */
   safetySilenceMs: 3_000,
-  /** Some patrols: a member of Prophet that has not answered for so long is away. */
+  /** A Prophet member that has not responded for this long (a few rounds) counts as down. */
   memberSilenceMs: 2_000,
-  /** Steps that take one round of Raft. */
+  /** The timeout of steps that need one Raft round trip. */
   fastStepMs: 10_000,
-  /** Steps that may move a whole snapshot. */
+  /** The timeout of steps that may transfer a snapshot. */
   slowStepMs: 600_000,
-  /** A leader that says for so long that its shard is older than known is believed. */
+  /** Prophet accepts an older epoch or term once a shard's leader has reported it for this long. */
   contradictionMs: 60_000,
-  /** Known shards and shards of one proposal. */
+  /** The most shards in the cluster, and in one proposal. */
   shardsMax: 100_000,
   shardsPerProposal: 256,
-  /** Stores that ever registered, removed ones included. */
+  /** The most stores that can ever register, including removed ones. */
   storesMax: 10_000,
-  /** Ids that one call may ask for. */
+  /** The most ids that one call can allocate. */
   idsPerCallMax: 100_000,
-  /** Replica ids kept ready for operators: refilled when fewer than the low mark are left. */
+  /** The pool of replica ids for operators is refilled when fewer than `idPoolLow` remain. */
   idPoolLow: 8,
   idPoolRefill: 64,
-  /** How often the shards are counted for dashboards. */
+  /** How often the shard gauges are updated. */
   shardGaugesMs: 5_000,
-  /** How often changed shards are written. */
+  /** How often changed shards are persisted. */
   shardFlushMs: 1_000,
-  /** How long a proposal of Prophet's own may take. */
+  /** The timeout of the proposals that Prophet makes on its own. */
   proposalMs: 5_000,
 } as const;

@@ -1,9 +1,10 @@
-// Prophet's service on one member: answers the other nodes' requests while this member leads the
-// group, and refuses with NOT_LEADER otherwise. Knowledge is in the machine (replicated),
-// leadership is volatile, decisions are in the scheduler (pure); this file joins them.
+// The Prophet service on one member. It serves requests from other nodes while the member leads the
+// Raft group, and rejects them with NOT_LEADER otherwise. This file connects the replicated state
+// machine, the leader's volatile state and the pure scheduler.
 //
-// A leader that was deposed without noticing must not mislead: ids and registrations are proposals,
-// reads wait for a barrier, and the steps in a heartbeat's answer are void once the epoch moved.
+// A stale leader must do no harm. Id allocations and registrations are therefore Raft proposals,
+// reads wait for a read barrier, and the steps in a heartbeat response are invalid once the shard's
+// epoch has changed.
 
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { every } from '../../kernel/clock.ts';
@@ -30,7 +31,7 @@ import type { ProphetMachine } from './state/prophet-machine.ts';
 import { checkSuccession } from './state/succession.ts';
 import { describeCluster, describeStores, descriptorOf } from './status.ts';
 
-/** A store that lives is heard of once a second. */
+/** A store counts as alive for this long after a heartbeat. It sends one every second. */
 const ALIVE_MS = 3_000;
 
 export interface ProphetOptions {
@@ -42,14 +43,14 @@ export interface ProphetOptions {
   readonly config: ProphetConfig;
   readonly clusterId: string;
   readonly local: LocalMember;
-  /** From the disk of a node that took part in the recovery of its cluster. */
+  /** The decision of an offline recovery, read from the disk of a node that took part in it. */
   readonly recovery?: RecoveryDecision | undefined;
 }
 
 export class Prophet {
   readonly #options: ProphetOptions;
   readonly #housekeeping: Housekeeping;
-  /** Volatile knowledge of the term in which this member leads, or last led. */
+  /** The volatile state of the term in which this member leads, or last led. */
   #leadership: Leadership | undefined;
   #timer: Timer | undefined;
 
@@ -74,7 +75,7 @@ export class Prophet {
     this.#timer ??= every(clock, config.consistencyCheckMs, () => this.tick());
   }
 
-  /** Ends the patrol. Proposals that are on their way end by their own deadline. */
+  /** Stops scheduling. Proposals in flight end at their own deadlines. */
   stop(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -82,7 +83,7 @@ export class Prophet {
     showNothing(this.#options.observer.metrics);
   }
 
-  /** One round of looking at everything; does nothing on a member that does not lead. */
+  /** Runs one round of background work. Does nothing unless this member is the leader. */
   tick(): void {
     const leadership = this.#currentLeadership();
     if (leadership === undefined || this.#isForeign()) return;
@@ -95,7 +96,7 @@ export class Prophet {
     leadership.patrol(this.#options.clock.now());
   }
 
-  /** Gives a new store its id, and takes note of a known one's restart. Repeatable. */
+  /** Assigns an id to a new store, or records the restart of a known one. Idempotent. */
   async registerStore(
     request: protocol.RegisterStoreRequest,
     deadline: number,
@@ -114,19 +115,23 @@ export class Prophet {
   }
 
   /**
-   * Cancels the drain of a replaced store, also one that is still in the log. This comes before the
-   * registration, as nothing tells that drain from one that a person asked for afterwards.
+   * Cancels the drain of a replaced store, including a drain that is not applied yet. This must
+   * precede the registration, because afterwards that drain is indistinguishable from one that an
+   * administrator requested.
    */
   async #reinstate(storeId: StoreId, deadline: number): Promise<void> {
     try {
       await this.drain({ storeId, cancel: true }, deadline);
     } catch (error) {
-      // It was removed meanwhile, which the registration will say.
+      // The store was removed in the meantime. The registration reports that.
       if (!(error instanceof MatrixError) || error.code !== 'PRECONDITION_FAILED') throw error;
     }
   }
 
-  /** Takes a store's word and answers what its leaders should do. Refused: the store must end. */
+  /**
+   * Processes a heartbeat and returns the steps for the store's leaders. A store whose identity is
+   * rejected must stop.
+   */
   async storeHeartbeat(
     request: protocol.StoreHeartbeatRequest,
   ): Promise<protocol.StoreHeartbeatResponse> {
@@ -157,7 +162,7 @@ export class Prophet {
     };
   }
 
-  /** Hands out consecutive ids: a proposal each time, so that no deposed leader can. */
+  /** Allocates consecutive ids. Each call is a proposal, so a stale leader cannot allocate any. */
   async allocateIds(
     { count }: protocol.AllocateIdsRequest,
     deadline: number,
@@ -170,7 +175,8 @@ export class Prophet {
   }
 
   /**
-   * Which shards serve a range. Answered at once by a new leader: from what is written (lesson 21).
+   * The shards that cover a range. A new leader responds immediately from the persisted shards
+   * (lesson 21).
    */
   async routes(
     request: protocol.RoutesRequest,
@@ -214,7 +220,7 @@ export class Prophet {
     return status;
   }
 
-  /** Whether the cluster can do without a store, for a while or for good. */
+  /** Checks whether a store can safely be restarted or permanently removed. */
   async safety(
     { storeId }: protocol.SafetyRequest,
     deadline: number,
@@ -235,14 +241,13 @@ export class Prophet {
     });
   }
 
-  /** As this member has written it down, whoever leads: it may be old. */
+  /** The store's incarnation in this member's local state, which may be stale. Needs no leader. */
   newestStartOf(storeId: StoreId): number | undefined {
     return this.#options.machine.state.stores.get(storeId)?.incarnation;
   }
 
   /**
-   * Begins to empty a store, or ends that. Refused at once when it could never be emptied (lesson
-   * 11).
+   * Starts or cancels a drain. Rejects a drain immediately if it could never finish (lesson 11).
    */
   async drain(
     { storeId, cancel }: protocol.DrainRequest,
@@ -265,8 +270,8 @@ export class Prophet {
   }
 
   /**
-   * Whether a member with this disk may vote (ADR 0008). The first disk of a name claims it;
-   * another disk under the same name has forgotten the votes of the first.
+   * Checks whether a member with this disk may vote (ADR 0008). The first disk claims the name. Any
+   * other disk under the same name lacks the votes that the first one cast.
    */
   async probeMember(
     request: protocol.ProbeMemberRequest,
@@ -292,7 +297,7 @@ export class Prophet {
     };
   }
 
-  /** Adds, removes or replaces a member of Prophet. */
+  /** Adds, removes or replaces a Prophet member. */
   async changeMember(
     request: protocol.ChangeMemberRequest,
     deadline: number,
@@ -306,7 +311,7 @@ export class Prophet {
     return answeredValue(await this.#options.group.propose(encodeCommand(command), deadline));
   }
 
-  /** This leadership, after everything that was committed before the call is applied here. */
+  /** Returns the leader state once every entry committed before the call is applied locally. */
   async #leadUpToDate(deadline: number): Promise<Leadership> {
     this.#lead();
     await this.#options.group.barrier(deadline);
@@ -328,22 +333,21 @@ export class Prophet {
     throw mismatch(`Cluster id is ${clusterId}, not ${this.#options.clusterId}`);
   }
 
-  /** True when the data directory belongs to another cluster than the configuration says. */
+  /** True if the data directory belongs to a different cluster than the configured one. */
   #isForeign(): boolean {
     const { clusterId } = this.#options.machine.state.cluster;
     return clusterId !== '' && clusterId !== this.#options.clusterId && !this.#isBehindRecovery();
   }
 
-  /** True until the group has applied what was decided: ids that it hands out may be taken. */
+  /** True until the group has applied the recovery decision. Until then it could reuse ids. */
   #isBehindRecovery(): boolean {
     const { clusterId, recovery, machine } = this.#options;
     const known = machine.state.cluster.clusterId;
-    // A member that was left may have been so far behind that it did not even know the cluster's
-    // name.
+    // A surviving member may have lagged so far that it never stored the cluster id.
     return known === '' ? recovery !== undefined : descendsFrom(clusterId, known);
   }
 
-  /** The leadership of the current term; begun with empty hands when the term is a new one. */
+  /** The leader state of the current term. Each new term starts with an empty one. */
   #currentLeadership(): Leadership | undefined {
     const { isReadyLeader, term } = this.#options.group.status();
     if (!isReadyLeader) {

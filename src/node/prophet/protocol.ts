@@ -1,20 +1,20 @@
-// What nodes ask Prophet, in plain words of this room: the same messages as
-// proto/matrixkv/v1/peer.proto, with numbers that were checked at the wire gate. The room knows
-// nothing about protobuf; `cluster/prophet-codec.ts` translates.
+// The internal types of Prophet's requests and responses. They mirror proto/matrixkv/v1/peer.proto,
+// with numbers already validated during decoding. This module does not depend on protobuf:
+// `cluster/prophet-codec.ts` converts the messages.
 
 import type { DiskLevel } from '../../kernel/disk-level.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
 import type { Membership } from '../../kernel/membership.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
-/** A question or an answer that says all with its name. */
+/** An empty request or response. */
 export type Nothing = object;
 
 export interface StoreDescriptor {
-  /** NO_ID for a store that asks for its id. */
+  /** NO_ID for a store that has no id yet. */
   readonly id: StoreId;
   readonly name: string;
-  /** Where other nodes reach it; empty when a newer store has taken the address over. */
+  /** The peer address. Empty once a newer store has registered the same address. */
   readonly address: string;
   readonly httpAddress: string;
   readonly version: string;
@@ -23,17 +23,17 @@ export interface StoreDescriptor {
 }
 
 export interface RegisteredStore extends StoreDescriptor {
-  /** Of the process that registered last; 0 when a Prophet of an older release does not say. */
+  /** The last registered incarnation, or 0 from a Prophet of an older release. */
   readonly incarnation: number;
 }
 
 export interface RegisterStoreRequest {
   readonly store: StoreDescriptor;
-  /** Grows with every start of the process. */
+  /** Increases with every start of the process. */
   readonly incarnation: number;
-  /** Random bytes that the data directory keeps from its creation on: the identity of the disk. */
+  /** The disk's identity: random bytes generated when the data directory is created. */
   readonly nonce: Uint8Array;
-  /** Of the starts before this one (kernel/incarnation.ts); none in what was replicated. */
+  /** The incarnations of earlier starts (kernel/incarnation.ts). Not replicated. */
   readonly earlierIncarnations?: readonly number[];
 }
 
@@ -42,12 +42,12 @@ export interface RegisterStoreResponse {
   readonly initialShards: readonly ShardMeta[];
 }
 
-/** A replica that is not listed answers its leader and is caught up. */
+/** A replica that is not listed in a report is responsive and caught up. */
 export interface ReplicaHealth {
   readonly replicaId: ReplicaId;
-  /** Silent for so long, as the leader sees it; 0 when it answers. */
+  /** How long the replica has not responded to the leader, or 0 if it is responsive. */
   readonly downSeconds: number;
-  /** Far behind, or receiving a snapshot. */
+  /** True if the replica lags far behind or is receiving a snapshot. */
   readonly isPending: boolean;
 }
 
@@ -60,10 +60,10 @@ export interface ShardReport {
   readonly keys: number;
 }
 
-/** A replica that is out of service for good, as a record of it is damaged (lesson 23). */
+/** A replica that is permanently quarantined because of a corrupt record (lesson 23). */
 export interface DamagedReplica {
   readonly shardId: ShardId;
-  /** NO_ID when even that is damaged: its group will tell the store. */
+  /** NO_ID if the id itself is corrupt. The store then learns it from the Raft group. */
   readonly replicaId: ReplicaId;
 }
 
@@ -79,12 +79,12 @@ export interface StoreHeartbeatRequest {
   readonly leaders: number;
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
-  /** On this store, a bounded number of them. */
+  /** A bounded list of the corrupt replicas on this store. */
   readonly damagedReplicas: readonly DamagedReplica[];
   readonly reports: readonly ShardReport[];
   /** True when `reports` holds every shard led by this store. */
   readonly isComplete: boolean;
-  /** The highest cluster version that the node supports; the first one if left out. */
+  /** The highest cluster version that the node supports. Defaults to the first version. */
   readonly supportedVersion?: number;
 }
 
@@ -95,7 +95,7 @@ export type Step =
   | { readonly type: 'transfer-leader'; readonly replicaId: ReplicaId }
   | { readonly type: 'split'; readonly keys: readonly Uint8Array[] };
 
-/** One thing that the leader of a shard is asked to do; void once the epoch has moved on. */
+/** A step for a shard's leader to execute. It is invalid once the shard's epoch has changed. */
 export interface ShardStep {
   readonly shardId: ShardId;
   readonly epoch: Epoch;
@@ -107,38 +107,36 @@ export interface StoreHeartbeatResponse {
   readonly steps: readonly ShardStep[];
   readonly initialShards: readonly ShardMeta[];
   /**
-   * Every store that can be reached. Small enough to send always, so a lost answer costs nothing.
+   * Every store that has an address. The list is small enough for every response, so a lost
+   * response does no harm.
    */
   readonly stores: readonly RegisteredStore[];
-  /** Stores that take no new data as their disks are full (lesson 16). */
+  /** Stores that reject new data because their disks are full (lesson 16). */
   readonly fullStoreIds: readonly StoreId[];
-  /** The asking store is being emptied. */
+  /** True if the requesting store is draining. */
   readonly isDraining: boolean;
 }
 
-/**
- * What was decided about a cluster that had lost majorities, while none of its nodes ran (ADR
- * 0017).
- */
+/** The decision of an offline recovery after a loss of quorum (ADR 0017). */
 export interface RecoveryDecision {
-  /** The new name of the cluster. */
+  /** The new cluster id. */
   readonly clusterId: string;
-  /** Every id below may have been handed out by members of Prophet that are lost. */
+  /** Lost Prophet members may have allocated any id below this one. */
   readonly nextId: number;
-  /** Declared lost: removed for good. */
+  /** The stores that were declared lost. They are permanently removed. */
   readonly lostStoreIds: readonly StoreId[];
-  /** Shards of which nothing is left, or whose range others have taken over. */
+  /** Shards that have no surviving replica, or whose range now belongs to other shards. */
   readonly goneShardIds: readonly ShardId[];
-  /** Those that go on: the members of Prophet that are left may never have heard of them. */
+  /** The surviving stores. The surviving Prophet members may have no record of them. */
   readonly storesLeft: readonly KnownStore[];
-  /** Prophet's members from now on, if its group is founded anew; otherwise nobody. */
+  /** Prophet's new members if its group is recreated, and otherwise empty. */
   readonly prophetMembers: readonly Omit<KnownStore, 'id'>[];
 }
 
 export interface KnownStore {
   readonly id: StoreId;
   readonly name: string;
-  /** Of its data directory. */
+  /** The nonce of the store's data directory. */
   readonly nonce: Uint8Array;
 }
 
@@ -154,7 +152,7 @@ export interface AllocateIdsResponse {
 export interface RoutesRequest {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
-  /** 0: all. */
+  /** 0 means no limit. */
   readonly limit: number;
 }
 
@@ -175,23 +173,23 @@ export interface RoutesResponse {
 
 export type StoreStatusState = 'up' | 'disconnected' | 'down' | 'draining' | 'removed';
 
-/** A store as people and tools are told of it. What is added here, `GET /v1/stores` shows. */
+/** A store's status. `GET /v1/stores` returns every field that is added here. */
 export interface StoreStatus extends StoreDescriptor {
   readonly state: StoreStatusState;
   readonly shards: number;
   readonly leaders: number;
   readonly sizeBytes: number;
-  /** Milliseconds since its last heartbeat, as Prophet's leader knows it. */
+  /** Milliseconds since Prophet's leader received the store's last heartbeat. */
   readonly lastHeartbeatMs: number;
-  /** Why a drain makes no progress, in words; empty otherwise. */
+  /** A human-readable reason why the drain is blocked, or '' if it is not. */
   readonly blockedBy: string;
-  /** Of the volume under its data, as it said last; 0 before that. */
+  /** The size of the data volume in the last heartbeat, or 0 before the first one. */
   readonly capacityBytes: number;
   readonly freeBytes: number;
   readonly diskLevel: DiskLevel;
-  /** How many replicas there are out of service, as they are damaged, and not replaced yet. */
+  /** The number of corrupt replicas that are quarantined and not yet replaced. */
   readonly damagedReplicas: number;
-  /** Of the process that registered last: grows with each start of its node. */
+  /** The last registered incarnation. It increases with every start of the node. */
   readonly incarnation: number;
 }
 
@@ -199,19 +197,19 @@ export interface StoresResponse {
   readonly stores: readonly StoreStatus[];
 }
 
-/** A replica that is out of service, as a record of it is damaged (lesson 23), for people. */
+/** The status of a replica that is quarantined because of a corrupt record (lesson 23). */
 export interface ReplicaDamage extends DamagedReplica {
   readonly storeId: StoreId;
-  /** Why it is not being replaced, in words; empty while it is. */
+  /** A human-readable reason why the replacement is blocked, or '' if it is not. */
   readonly blockedBy: string;
 }
 
-/** A member of Prophet as its leader sees it. */
+/** The health of a Prophet member, as seen by the leader. */
 export interface MemberHealth {
   readonly replicaId: ReplicaId;
-  /** It answers. */
+  /** True if the member responds to the leader. */
   readonly isUp: boolean;
-  /** It answers, and has all but the last entries. */
+  /** True if the member responds and lacks at most the latest entries. */
   readonly isCaughtUp: boolean;
   readonly isLearner: boolean;
 }
@@ -227,13 +225,13 @@ export interface ChangeMemberRequest {
   readonly name: string;
   /** For `add`. */
   readonly address: string;
-  /** For `remove` and `replace`: nothing happens if the name has another member by now. */
+  /** For `remove` and `replace`: the request is a no-op if the name now has a different id. */
   readonly replicaId: ReplicaId;
-  /** The founders are configured with `--join`, although they were not started so. */
+  /** Confirms that the founders are configured with `--join`, although they started without it. */
   readonly isForced: boolean;
 }
 
-/** The cluster in numbers. What is added here, `GET /v1/cluster` shows. */
+/** The cluster summary. `GET /v1/cluster` returns every field that is added here. */
 export interface ClusterStatus {
   readonly clusterId: string;
   readonly bootstrapped: boolean;
@@ -242,10 +240,10 @@ export interface ClusterStatus {
   readonly storesUp: number;
   readonly shards: number;
   readonly shardsUnderReplicated: number;
-  /** The first ten of them. */
+  /** The first 10 under-replicated shards. */
   readonly underReplicatedShardIds: readonly ShardId[];
   readonly shardsWithoutLeader: number;
-  /** The first hundred of them; the statuses of the stores count all. */
+  /** The first 100 corrupt replicas. The store statuses have the full counts. */
   readonly damagedReplicas: readonly ReplicaDamage[];
   readonly clusterVersion: number;
   /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
@@ -255,46 +253,48 @@ export interface ClusterStatus {
 export interface ClusterResponse extends ClusterStatus {
   readonly prophetLeaderReplicaId: ReplicaId;
   readonly prophetTerm: Term;
-  /** Empty when the leader cannot tell. */
+  /** Empty if the leader has no information. */
   readonly prophetMembers: readonly MemberHealth[];
   /** Absent until the first membership change. */
   readonly membership?: Membership;
 }
 
-/** Whether the cluster can do without a store at this moment: ask anew before each one. */
+/** Checks whether a store can be stopped right now. Repeat the check before each store. */
 export interface SafetyRequest {
   readonly storeId: StoreId;
 }
 
 export interface SafetyResponse {
-  /** It may be away for a while: every shard there keeps a majority, and no other store is away. */
+  /**
+   * True if every shard on the store keeps a quorum without it and no other store is unavailable.
+   */
   readonly canRestart: boolean;
-  /** Its disk may be destroyed: every shard there has a majority elsewhere. */
+  /** True if the disk can be destroyed, because every shard on it has a quorum on other stores. */
   readonly canForget: boolean;
-  /** What stands against either, in words. */
+  /** Human-readable reasons why either flag is false. */
   readonly blockers: readonly string[];
-  /** What a restart costs although nothing stands against it, in words. */
+  /** Human-readable consequences of a restart that do not block it. */
   readonly warnings: readonly string[];
 }
 
 export interface DrainRequest {
   readonly storeId: StoreId;
-  /** Ends a drain instead: the store serves again. */
+  /** Cancels the drain instead, which returns the store to service. */
   readonly cancel: boolean;
 }
 
 export interface ProbeMemberRequest {
   readonly name: string;
-  /** Identity of the member's data directory. Empty: only ask, claim nothing. */
+  /** The identity of the member's data directory. If empty, the call only queries the name. */
   readonly nonce: Uint8Array;
-  /** The member that the node claims; a founder names none. */
+  /** The member id that the node claims. A founder omits it. */
   readonly replicaId?: ReplicaId;
 }
 
 export interface ProbeMemberResponse {
   /**
-   * True when this name has taken part with another disk: the asking one forgot its votes (ADR
-   * 0008).
+   * True if this name has taken part with another disk, which means that the requesting node has
+   * lost its votes (ADR 0008).
    */
   readonly hasTakenPart: boolean;
 }

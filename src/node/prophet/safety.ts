@@ -1,7 +1,7 @@
-// Whether a store can be done without: for a while, as its node is restarted, or for good, as its
-// disk is destroyed. Pure, and of this moment: whoever acts on a yes asks anew before the next
-// store, once the last one serves again. A yes must never cost a majority, so whatever is not known
-// for sure is a no, with its reason.
+// Checks whether a store can be taken away, either temporarily for a restart or permanently by
+// destroying its disk. The check is pure and valid only for the current moment: the caller must
+// wait until the store serves again and repeat the check before the next store. A positive result
+// must never cost a quorum, so any uncertainty yields a negative result with a reason.
 
 import type { StoreId } from '../../kernel/ids.ts';
 import { replicaOn } from '../shard/model/shard-meta.ts';
@@ -11,27 +11,27 @@ import { isCaughtUp, votersOf } from './view/quorum.ts';
 
 export interface SafetyQuestion {
   readonly storeId: StoreId;
-  /** Why Prophet's leader cannot say yet; empty when it can. */
+  /** Why Prophet's leader cannot evaluate the check yet, or '' if it can. */
   readonly doubt: string;
-  /** Stores that spoke within the last few heartbeats. */
+  /** The stores that sent a heartbeat in the last few seconds. */
   readonly heard: ReadonlySet<StoreId>;
-  /** When the node is a member of Prophet as well: the others as their leader sees them. */
+  /** The other Prophet members as seen by the leader, if the store's node is also a member. */
   readonly prophet: OtherMembers | undefined;
 }
 
 export interface OtherMembers {
-  /** Voters in all, this one included. */
+  /** The total number of voters, including this member. */
   readonly total: number;
   readonly others: readonly MemberHealth[];
 }
 
-/** What stands against something, or is worth knowing although it does not. */
+/** Blockers forbid the action. Warnings only inform about it. */
 interface Findings {
   readonly blockers: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** More than anybody reads. */
+/** The most items that one list of findings names. */
 const NAMED_MAX = 10;
 const NOTHING: Findings = { blockers: [], warnings: [] };
 
@@ -58,14 +58,14 @@ export function judgeSafety(cluster: ClusterInfo, question: SafetyQuestion): Saf
 }
 
 /**
- * One at a time: who restarts a store while another is away may hit both replicas that are left of
- * a shard.
+ * Allows only one unavailable store at a time, because two of them may hold replicas of the same
+ * shard.
  */
 function findMissing(cluster: ClusterInfo, { storeId, heard }: SafetyQuestion): Findings {
   const isMissed = (store: StoreInfo): boolean => {
     if (store.id === storeId || store.state === 'removed') return false;
-    // Nobody waits for a disk that was replaced, nor for a store that is given up and empty: shards
-    // count alone.
+    // Ignore a down store that was replaced or holds no replicas. The per-shard check still
+    // applies.
     const isGivenUp =
       store.liveness === 'down' && (store.isReplaced || !holdsAny(cluster, store.id));
     return !isGivenUp && !(heard.has(store.id) && store.isReachable);
@@ -78,10 +78,7 @@ function holdsAny({ shards }: ClusterInfo, storeId: StoreId): boolean {
   return [...shards.values()].some(({ meta }) => replicaOn(meta, storeId) !== undefined);
 }
 
-/**
- * The voters of a shard are those that it has now: what is on its way to become one does not count
- * yet.
- */
+/** Counts only current voters, not learners that are about to be promoted. */
 function findThinShards(
   cluster: ClusterInfo,
   { storeId, heard }: SafetyQuestion,
@@ -105,7 +102,7 @@ function findThinShards(
   return { blockers: listed(thin, asIs), warnings: listed(alone, asIs) };
 }
 
-/** Voters elsewhere that answer, and have all but the last entries. */
+/** Counts the voters on other stores that are responsive and caught up. */
 function countSound(
   cluster: ClusterInfo,
   shard: ShardInfo,

@@ -1,4 +1,4 @@
-// Prophet's knowledge for people and tools: one line for each store, and the cluster in numbers.
+// Builds the responses of the status API: the status of each store, and the cluster summary.
 
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { corruptReplicasOn, describeCorruption } from './corrupt-replicas.ts';
@@ -10,10 +10,10 @@ import type { StoreRecord } from './state/records.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
 import { isWhole } from './view/quorum.ts';
 
-/** Where to begin to look; the list of shards has all. */
+/** The summary names only a sample. The shard list has all of them. */
 const THIN_NAMED_MAX = 10;
 
-/** The public part of a record. */
+/** The public fields of a store record. */
 export function descriptorOf(store: StoreRecord): StoreDescriptor {
   return {
     id: store.id,
@@ -103,7 +103,7 @@ interface Held {
   readonly leaders: number;
 }
 
-/** Counted from the shards, not from what stores say: a dead store says nothing. */
+/** Counts from the shards instead of the store heartbeats, because a dead store sends none. */
 function countHeld(cluster: ClusterInfo): ReadonlyMap<StoreId, Held> {
   const counts = new Map<StoreId, Held>();
   for (const shard of cluster.shards.values()) {

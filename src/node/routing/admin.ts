@@ -1,5 +1,5 @@
-// What operators and the operator program ask a node: about shards, stores and the cluster, and to
-// drain stores and move leaders. Answered by any node, from Prophet and from the replicas here.
+// The admin API for administrators and the Kubernetes operator: shard, store and cluster status,
+// drains and leader transfers. Any node serves it, using Prophet and its local replicas.
 
 import { compareBytes, EMPTY } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -34,9 +34,9 @@ export interface AdminOptions {
   readonly addressBook: AddressBook;
   readonly prophet: ProphetService;
   readonly nodeName: string;
-  /** The release of this program. */
+  /** The release of this node. */
   readonly version: string;
-  /** Looked at with every question: what makes this node live and ready. */
+  /** Returns the node's liveness and readiness checks. Called for every health request. */
   readonly health: () => Pick<Health, 'isLive' | 'checks'>;
 }
 
@@ -74,7 +74,7 @@ export class Admin implements AdminService {
     const { prophetLeaderReplicaId, prophetTerm, prophetMembers, membership, ...status } =
       await this.#ask((prophet) => prophet.cluster({}, context.deadline));
     const members = resolveMembers(membership, addressBook.configured);
-    // In the order in which people read them.
+    // Orders the JSON fields for readability.
     const { clusterId, shardsWithoutLeader, damagedReplicas, ...numbers } = status;
     return {
       clusterId,
@@ -149,7 +149,7 @@ export class Admin implements AdminService {
     }
   }
 
-  /** What the replica here knows; otherwise Prophet's word. */
+  /** Uses the local replica's leader if it knows one, and Prophet's otherwise. */
   async #leaderOf({ shardId }: LeaderTransfer, context: CallContext): Promise<StoreId> {
     const local = this.#options.localStore()?.shard(shardId);
     if (local !== undefined && local.leaderReplicaId !== NO_ID)
@@ -183,12 +183,15 @@ export class Admin implements AdminService {
     if (response.case === 'error') throw fromErrorMessage(response.value);
   }
 
-  /** For questions only: an order that nobody waits for any more might still be carried out. */
+  /**
+   * Fails early if Prophet has no quorum. Only for reads, because an abandoned write could still
+   * take effect.
+   */
   #ask<Result>(question: (prophet: ProphetService) => Promise<Result>): Promise<Result> {
     return whileMajority(question(this.#options.prophet), this.#options);
   }
 
-  /** All routes in key order, some at a time. */
+  /** Yields all routes in key order, one page at a time. */
   async *#routes({ deadline }: CallContext): AsyncGenerator<readonly Route[]> {
     let start = EMPTY;
     for (;;) {
@@ -223,7 +226,7 @@ function viewOfMember(member: Member, replicas: readonly MemberHealth[]): Member
 function stateOf(member: Member, replicas: readonly MemberHealth[]): MemberView['state'] {
   if (member.isLeaving) return 'leaving';
   const replica = replicas.find(({ replicaId }) => replicaId === member.replicaId);
-  // The leader of an older release lists no replicas, and has only voters.
+  // A leader of an older release lists no replicas, and all its members are voters.
   if (replica === undefined && replicas.length > 0)
     return isClaimed(member) ? 'learner' : 'pending';
   return replica?.isLearner === true ? 'learner' : 'voter';

@@ -1,6 +1,6 @@
-// Carries one operation to the leader of its shard, wherever that is by now: to the replica here if
-// it leads, else with one call to another store. Any refusal either teaches something (a newer
-// route, a newer leader), or sends the operation to another replica, or makes it wait (lesson 10).
+// The retry policy that delivers one operation to the current leader of its shard: directly if the
+// local replica leads, and otherwise with one RPC to another store. After a rejection it follows a
+// newer route or leader hint, tries another replica, or backs off (lesson 10).
 
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -21,7 +21,7 @@ import type { RoutingLimits } from './routing-limits.ts';
 import type { CallContext } from './services.ts';
 import type { ShardCall } from './shard-call.ts';
 
-/** What all operations of a node share. */
+/** The state that all operations on a node share. */
 export interface RoutingContext {
   readonly clock: Clock;
   readonly timers: Pick<Clock, 'after'>;
@@ -35,7 +35,7 @@ export interface RoutingContext {
   readonly suspects: SuspectStores;
 }
 
-/** Who is asked, for which shard. */
+/** The shard and the store that one attempt goes to. */
 interface Target {
   readonly meta: ShardMeta;
   readonly storeId: StoreId;
@@ -49,11 +49,13 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
   readonly #context: RoutingContext;
   readonly #call: ShardCall<Answer>;
   readonly #startedAt: number;
-  /** Stores that refused since the last news or backoff. */
+  /** The stores that rejected the request since the last routing update or backoff. */
   #tried = NOBODY;
-  /** The store that taught us of new shards most likely leads them: a split keeps its leader. */
+  /**
+   * The store that reported new shards. It probably leads them, because a split keeps the leader.
+   */
   #teacher: StoreId = NO_ID;
-  /** Since the last backoff. */
+  /** The number of attempts since the last backoff. */
   #attempts = 0;
 
   constructor(context: RoutingContext, call: ShardCall<Answer>, request: CallContext) {
@@ -66,8 +68,7 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
 
   choose(): Target | undefined {
     const { key } = this.#call;
-    // The client library sends most requests to the node that leads their shard: then there is
-    // nothing to look for.
+    // Fast path: the client library sends most requests to the node that leads their shard.
     const store = this.#context.localStore();
     if (store !== undefined && !this.#tried.has(store.storeId)) {
       const route = store.routeAt(key);
@@ -104,24 +105,24 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     this.#attempts += 1;
     if (code === 'TIMEOUT') this.request.budget?.unreserve();
     const isNews = finder.learn(meta.id, hint);
-    // Nobody answered there: others may, at once.
+    // The store is unreachable, so prefer other stores for a while.
     if (['UNAVAILABLE', 'TIMEOUT', 'STORE_MISMATCH'].includes(code)) suspects.add(storeId);
     else suspects.delete(storeId);
     if (isNews) {
       this.#tried = NOBODY;
       if ((hint?.shards ?? []).length > 0) this.#teacher = storeId;
     }
-    // With new shards the same store may be right; it was wrong about nothing but the generation.
+    // After a routing update the same store may be right, because only the generation was stale.
     const isWorthAnother = isNews && this.#teacher === storeId;
     if (!isWorthAnother && code !== 'OVERLOADED') this.#tried = new Set([...this.#tried, storeId]);
-    // The right store, at the wrong moment.
+    // This is the right store, but it is temporarily unable to serve the request.
     const isBusy =
       code === 'OVERLOADED' || (code === 'OUTCOME_UNKNOWN' && refusal.retry === 'later');
     return isBusy || this.#attempts >= limits.attemptsPerRound;
   }
 
   async wait(retry: Retry<Target, Answer>): Promise<void> {
-    // A read of an unavailable shard must not keep memory from the reads of other shards.
+    // A read of an unavailable shard must not hold memory that reads of other shards need.
     this.request.budget?.unreserve();
     if (this.#attempts === 0) {
       const trouble = await this.#findRoute();
@@ -129,10 +130,11 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
       retry.remember(trouble);
     }
     const { clock, finder, limits } = this.#context;
-    // Whoever was refused everywhere holds an old route, or nobody leads yet: Prophet may know.
+    // If every store rejected the request, the route is stale or there is no leader yet. Prophet
+    // may have a newer route.
     const { code, hint, retryAfterMs = 0 } = retry.lastError ?? {};
     const isCrowded = code === 'OVERLOADED';
-    // Prophet may be where the wrong route came from.
+    // Try the store's hint first, because the wrong route may have come from Prophet.
     const isCorrected = code === 'EPOCH_NOT_MATCH' && finder.correct(this.#call.key, hint);
     if (!isCrowded && !isCorrected) finder.refresh(this.#call.key);
     const isEager = !isCrowded && clock.now() - this.#startedAt < limits.eagerMs;
@@ -152,7 +154,9 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     );
   }
 
-  /** The leader as far as known, then whoever may know better; silent stores last. */
+  /**
+   * Picks the cached leader, then stores that may know the leader. Unreachable stores come last.
+   */
   #likelyLeader(meta: ShardMeta): Target | undefined {
     const { cache, suspects, random, localStore, addressBook } = this.#context;
     const voters = meta.replicas.filter(({ role }) => role === 'voter');
@@ -167,14 +171,14 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     ].filter(
       (storeId) =>
         !this.#tried.has(storeId) &&
-        // No attempt can succeed at a store that nobody has told the address of yet.
+        // Skip stores whose address is not known yet.
         (storeId === local || addressBook.addressOf(storeId) !== undefined),
     );
     const storeId = candidates.find((candidate) => !suspects.has(candidate)) ?? candidates[0];
     return storeId === undefined ? undefined : { meta, storeId };
   }
 
-  /** Asks Prophet if need be. Why nobody can be asked even then; undefined when somebody can. */
+  /** Fetches the route from Prophet if necessary. Returns an error if there is still no target. */
   async #findRoute(): Promise<MatrixError | undefined> {
     try {
       const meta = await this.#context.finder.find(this.#call.key, this.request.deadline);
@@ -218,12 +222,12 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
   }
 }
 
-/** Beyond, the oldest one is forgotten. */
+/** Beyond this limit, the oldest entry is evicted. */
 const SUSPECTS_MAX = 1000;
 
 /**
- * Stores that did not answer lately. They are asked last, so that one silent store costs one caller
- * one timeout and not every caller one each.
+ * Stores that recently failed to respond. They are tried last, so that an unreachable store costs
+ * one request a timeout instead of every request.
  */
 export class SuspectStores {
   readonly #clock: Clock;
@@ -241,7 +245,7 @@ export class SuspectStores {
     forgetOldest(this.#since, SUSPECTS_MAX);
   }
 
-  /** It answered, whatever it said. */
+  /** Called when the store responds, even with an error. */
   delete(storeId: StoreId): void {
     this.#since.delete(storeId);
   }

@@ -1,4 +1,4 @@
-// Making a shard's leader hand over to the replica on a given store.
+// Transfers a shard's leadership to the replica on a given store.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
@@ -7,12 +7,13 @@ import type { LocalShard, LocalStore } from '../store/local-store.ts';
 
 export interface LeaderTransfer {
   readonly shardId: ShardId;
-  /** Where the new leader is to be. */
+  /** The store of the transferee. */
   readonly storeId: StoreId;
 }
 
 /**
- * Starts the transfer if the replica here leads. Refuses with the reason, or NOT_LEADER and a hint.
+ * Starts the transfer if the local replica is the leader. Otherwise throws NOT_LEADER with a hint.
+ * Also throws if the transfer is not possible.
  */
 export function transferLocally(store: LocalStore, transfer: LeaderTransfer): void {
   const { shardId, storeId } = transfer;

@@ -1,6 +1,6 @@
-// People who ask about the cluster should hear soon that no answer can come. Without a majority of
-// its members Prophet has no leader, however long one waits: so while an answer is late, the
-// members are asked whether they are there, and those that are not are named.
+// Fails status requests early when Prophet has no quorum, because waiting for a leader is then
+// pointless. While a response is overdue, this node probes Prophet's members, and the error names
+// those that are unreachable.
 
 import { sleep } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -10,14 +10,14 @@ import { askHistory, type HistoryQuestion } from '../identity/member-history.ts'
 
 export interface MajorityWatch extends HistoryQuestion {
   readonly addressBook: AddressBook;
-  /** Of this node, which need not be asked whether it is there. */
+  /** The name of this node, which needs no probe. */
   readonly nodeName: string;
 }
 
-/** Answers take a few milliseconds, unless something is wrong. */
+/** The delay before each probe. A healthy Prophet responds within a few milliseconds. */
 const PATIENCE_MS = 500;
 
-/** The answer of Prophet, or UNAVAILABLE as soon as it is known that Prophet has no majority. */
+/** Returns Prophet's response, or rejects with UNAVAILABLE once probes show there is no quorum. */
 export async function whileMajority<Answer>(
   answer: Promise<Answer>,
   watch: MajorityWatch,
@@ -30,10 +30,10 @@ export async function whileMajority<Answer>(
   }
 }
 
-/** Rejects when a majority is missed; resolves when nobody waits for that any more. */
+/** Rejects if no majority of the members responds. Resolves once the request has settled. */
 async function missMajority(watch: MajorityWatch, settled: AbortSignal): Promise<void> {
   const { clock, addressBook, nodeName } = watch;
-  // While the membership changes, only the leader knows who votes.
+  // During a membership change, only the leader knows which members vote.
   const { members, membership } = addressBook;
   if (membership?.members.some((member) => member.isLeaving || !isClaimed(member))) return;
   for (;;) {
@@ -51,7 +51,7 @@ async function missMajority(watch: MajorityWatch, settled: AbortSignal): Promise
   }
 }
 
-/** Another node may see more of the members: this one may be the one that is cut off. */
+/** The retry advice is `elsewhere`, because this node may be the partitioned one. */
 function noMajority({
   there,
   missing,

@@ -1,6 +1,6 @@
-// Scans and counts over several shards: one part of the range after the other, each asked of the
-// shard that holds its beginning. Each part is linearizable by itself; all of them together are not
-// one snapshot.
+// Runs scans and counts across shards. The range is read in consecutive parts, each from the shard
+// that holds the part's first key. Each part is linearizable, but the parts together are not a
+// consistent snapshot.
 
 import type { ReadBudget } from '../../kernel/budget.ts';
 import {
@@ -17,20 +17,20 @@ import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { RoutingLimits } from './routing-limits.ts';
 import { countCall, type ShardCall, scanCall } from './shard-call.ts';
 
-/** How to reach the shards of a range. */
+/** The dependencies for reaching the shards of a range. */
 export interface RangeContext<Answer> {
   readonly clock: Clock;
   readonly limits: RoutingLimits;
   readonly budget?: ReadBudget | undefined;
   /** Finds the shard that holds the key. */
   readonly find: (key: Uint8Array) => Promise<ShardMeta>;
-  /** Carries the call to the leader of its shard. */
+  /** Sends the call to the leader of its shard. */
   readonly ask: (call: ShardCall<Answer>) => Promise<Answer>;
 }
 
 /**
- * One page of each shard after the other, in the order that was asked for, until the limit, a size
- * that is enough for one answer, or the end of the range.
+ * Reads page after page in the requested direction, until it reaches the item limit, the response
+ * size limit or the end of the range.
  */
 export async function scanRange(
   request: ScanRequest,
@@ -47,7 +47,7 @@ export async function scanRange(
       ask: (key, part) => context.ask(scanCall(key, part, context.budget)),
     });
     if (found instanceof MatrixError) {
-      // What was found is a whole answer as far as it goes; the next page will meet the failure.
+      // Return the items so far as a valid page. The request for the next page hits the error.
       if (items.length === 0 || found.retry === 'no') throw found;
       break;
     }
@@ -65,7 +65,7 @@ export async function scanRange(
   return { items, next: request.reverse ? rest.end : rest.start };
 }
 
-/** Until there are enough keys for one answer, or the time for one is over. */
+/** Counts until the end of the range, or until the key or time limit of one response. */
 export async function countRange(
   range: KeyRange,
   context: RangeContext<CountResult>,
@@ -82,7 +82,7 @@ export async function countRange(
       ask: (key, clipped) => context.ask(countCall(key, clipped)),
     });
     if (found instanceof MatrixError) {
-      // What was counted is a whole answer as far as it goes; the next call will meet the failure.
+      // Return the count so far as a valid partial result. The next call hits the error.
       if (part === 1 || found.retry === 'no') throw found;
       break;
     }
@@ -93,7 +93,7 @@ export async function countRange(
   return rest === undefined ? { count } : { count, next: rest.start };
 }
 
-/** Where the next page begins so that this item is the first of it. */
+/** The continuation key that makes this item the first of the next page. */
 function borderBefore(
   item: ScanItem,
   { items, request }: { readonly items: readonly ScanItem[]; readonly request: ScanRequest },
@@ -106,28 +106,28 @@ function sizeOf(item: ScanItem): number {
   return item.key.length + item.value.length;
 }
 
-/** `reverse` begins at the end. */
+/** With `reverse`, the range is read from its end. */
 export interface DirectedRange extends KeyRange {
   readonly reverse: boolean;
 }
 
 interface Part<Range, Answer> {
   readonly answer: Answer;
-  /** What of the range is left; undefined at its end. */
+  /** The remaining range, or undefined if none remains. */
   readonly rest: Range | undefined;
 }
 
 interface FirstPartOptions<Range, Answer> {
   /** Finds the shard that holds the key. */
   readonly find: (key: Uint8Array) => Promise<ShardMeta>;
-  /** Asks the shard that holds the key for this part of the range. */
+  /** Reads this part of the range from the shard that holds the key. */
   readonly ask: (key: Uint8Array, part: Range) => Promise<Answer>;
 }
 
-/** Longer than every key and every boundary of a shard. */
+/** Longer than any key or shard boundary. */
 const KEY_BYTES_CEILING = 4098;
 
-/** What the shard at the beginning of the range says, or why it says nothing. */
+/** Reads the first shard of the range. Returns a MatrixError instead of throwing it. */
 async function askFirstPart<
   Range extends DirectedRange,
   Answer extends { readonly next?: Uint8Array },
@@ -147,9 +147,8 @@ async function askFirstPart<
 }
 
 /**
- * The part of the range that lies in the shard as it is known here. Should the shard have been
- * split since, the part is answered by the shard that holds its beginning, which says how far it
- * got.
+ * Clips the range to the cached bounds of the shard. If the shard has split since, the shard that
+ * holds the start of the range responds and reports how far it read.
  */
 function clip<Range extends DirectedRange>(range: Range, shard: ShardMeta): Range {
   const start = compareBytes(range.start, shard.start) < 0 ? shard.start : range.start;
@@ -171,7 +170,7 @@ function restOf<Range extends DirectedRange>(
   return isDone ? undefined : { ...wanted, start };
 }
 
-/** The greatest key that can be below an end; an empty end lies behind all keys. */
+/** The greatest possible key below `end`. An empty `end` is above all keys. */
 function lastKeyBefore(end: Uint8Array): Uint8Array {
   const fill = (count: number): Uint8Array => new Uint8Array(Math.max(0, count)).fill(0xff);
   const last = end.at(-1);
@@ -181,7 +180,7 @@ function lastKeyBefore(end: Uint8Array): Uint8Array {
   return concatBytes(head, Uint8Array.of(last - 1), fill(KEY_BYTES_CEILING - end.length));
 }
 
-/** An empty end is the latest of all. */
+/** An empty end key sorts after all others. */
 function isEarlierEnd(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length === 0) return false;
   return b.length === 0 || compareBytes(a, b) < 0;

@@ -1,14 +1,14 @@
-// Where each key lives, as far as this node knows. Knowledge comes late, twice and in any order;
-// for every key the newest shard that was ever heard of is kept (ADR 0003): generations only grow,
-// and within one generation the version of the members decides. A newer shard takes its own range
-// from an older one and leaves it the rest: what is left of the old route still leads to a store
-// that knows better, so a split is followed without asking Prophet (lessons 10 and 21).
+// This node's cache of routes (the region cache in TiKV). Updates can be late, duplicated or
+// reordered, so the cache keeps the newest shard seen for each key (ADR 0003), ordered by
+// generation and then by `confVersion`. A newer shard replaces only its own range of an older one.
+// The rest of the old route still leads to a store that has the current route, so a split needs no
+// call to Prophet (lessons 10 and 21).
 //
-// Who leads is remembered apart, with the term in which it was so.
+// Leaders are cached separately, with their terms.
 //
-// Invariants: pieces do not overlap, are sorted by start, and lie inside their shard; for no key
-// does the generation fall while it stays covered, unless it is corrected; the term of a remembered
-// leader never falls.
+// Invariants: pieces are sorted by start key, do not overlap, and are within their shard's range;
+// the generation of a cached key never decreases, except through `correct`; the term of a cached
+// leader never decreases.
 
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import { RangeList } from '../../collections/range-list.ts';
@@ -16,7 +16,7 @@ import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../../kerne
 import { NO_ID, type ReplicaId, type ShardId, type StoreId, type Term } from '../../kernel/ids.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 
-/** The part of a shard's range for which nothing newer is known. */
+/** The part of a shard's range that no newer shard covers. */
 export interface Piece extends KeyRange {
   readonly shard: ShardMeta;
 }
@@ -31,14 +31,14 @@ export class RouteCache {
   readonly #routesMax: number;
   readonly #pieces = new RangeList<Piece>();
   readonly #leaders = new Map<ShardId, LeaderHint>();
-  /** Where the next piece is dropped when the cache is full; moves on, so that none is spared. */
+  /** The index of the next piece to evict when the cache is full. It rotates through all pieces. */
   #hand = 0;
 
   constructor(options: { readonly routesMax: number }) {
     this.#routesMax = options.routesMax;
   }
 
-  /** All that is known, in key order. */
+  /** All cached pieces, in key order. */
   pieces(): readonly Piece[] {
     return this.#pieces.all();
   }
@@ -47,7 +47,7 @@ export class RouteCache {
     return this.#pieces.at(key)?.shard;
   }
 
-  /** True when the shard was news. A range that holds nothing is none: peers may send anything. */
+  /** Returns true if the cache changed. Ignores an empty range, because peers can send anything. */
   insert(shard: ShardMeta): boolean {
     if (isEmptyRange(shard)) return false;
     const merged = merge(this.#pieces.overlapping(shard), shard);
@@ -57,9 +57,7 @@ export class RouteCache {
     return true;
   }
 
-  /**
-   * Puts an older shard in the place of one that does not exist, as those who hold the keys say.
-   */
+  /** Replaces a shard that does not exist with the older one that its stores report. */
   correct(wrong: ShardMeta, told: ShardMeta): void {
     this.#pieces.removeAll(({ shard }) => shard === wrong);
     this.insert(told);
@@ -69,7 +67,7 @@ export class RouteCache {
     return this.#leaders.get(shardId);
   }
 
-  /** Somebody said who leads. True when that was news: nobody was known, or only of older terms. */
+  /** Records a leader hint. Returns true if no leader was cached, or only one of an older term. */
   learnLeader(shardId: ShardId, leader: LeaderHint): boolean {
     if (leader.storeId === NO_ID) return false;
     const known = this.#leaders.get(shardId);
@@ -79,8 +77,8 @@ export class RouteCache {
   }
 
   /**
-   * A store answered as only a leader does. Its term was not said: it is no older than the known
-   * one.
+   * Records the store that served a request as the leader. The response carries no term, but the
+   * term is at least the cached one.
    */
   confirmLeader(shardId: ShardId, leader: { replicaId: ReplicaId; storeId: StoreId }): void {
     const known = this.#leaders.get(shardId);
@@ -103,8 +101,8 @@ export class RouteCache {
 }
 
 /**
- * The pieces that overlap the shard, with the shard wherever it is newer or nothing is known.
- * Undefined when that is nowhere.
+ * Merges the shard into the pieces that overlap it. The shard fills gaps and replaces older pieces.
+ * Returns undefined if nothing changes.
  */
 function merge(known: readonly Piece[], shard: ShardMeta): Piece[] | undefined {
   const merged: Piece[] = [];
@@ -113,7 +111,7 @@ function merge(known: readonly Piece[], shard: ShardMeta): Piece[] | undefined {
     merged.push({ start, end, shard });
     isNews = true;
   };
-  /** Up to here the shard's range is dealt with; undefined once it is to the end of all keys. */
+  /** The shard's range is merged up to this key. Undefined at the end of the key space. */
   let reached: Uint8Array | undefined = shard.start;
   for (const piece of known) {
     if (isReplacedBy(piece.shard, shard)) {
@@ -136,7 +134,7 @@ function merge(known: readonly Piece[], shard: ShardMeta): Piece[] | undefined {
   return isNews ? merged : undefined;
 }
 
-/** Equal generations of two shards cannot overlap by right; then the later word counts. */
+/** Different shards of one generation should never overlap. If they do, the later update wins. */
 function isReplacedBy(known: ShardMeta, shard: ShardMeta): boolean {
   if (known.epoch.generation !== shard.epoch.generation) {
     return known.epoch.generation < shard.epoch.generation;

@@ -1,6 +1,6 @@
-// Answers where a key lives: from the replicas on this node, from what was learnt before, and only
-// then from Prophet, one question at a time. The data path needs Prophet no more once a route is
-// known (lesson 21): refusals of stores repair it (lesson 10).
+// Finds the shard of a key, first among the local replicas and in the cache, and then through
+// Prophet, with one lookup in flight at a time. Once a route is cached, the data path does not need
+// Prophet (lesson 21), because the hints in rejections keep the route current (lesson 10).
 
 import { EMPTY, rangeContains } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -18,21 +18,21 @@ export interface RouteFinderOptions {
   readonly observer: Observer;
   readonly limits: RoutingLimits;
   readonly cache: RouteCache;
-  /** The replicas here; undefined on a node without, or before it has its id. */
+  /** Undefined on a node without a store, or before the store has an id. */
   readonly localStore: () => LocalStore | undefined;
   readonly prophet: Pick<ProphetService, 'routes'>;
 }
 
 export class RouteFinder {
   readonly #options: RouteFinderOptions;
-  /** The question to Prophet that is on its way. Never rejects. */
+  /** The Prophet lookup in flight. Never rejects. */
   #lookup: Promise<void> | undefined;
 
   constructor(options: RouteFinderOptions) {
     this.#options = options;
   }
 
-  /** What is known without asking anybody. */
+  /** Returns the route if it is available without an RPC. */
   known(key: Uint8Array): ShardMeta | undefined {
     const { cache, localStore } = this.#options;
     const local = localStore()?.routeAt(key);
@@ -43,8 +43,8 @@ export class RouteFinder {
   }
 
   /**
-   * Asks Prophet if need be. Its answer may be old; the store that is asked will set it right.
-   * Throws UNAVAILABLE or TIMEOUT.
+   * Falls back to Prophet if the route is not known. Prophet's route may be stale, in which case
+   * the target store corrects it. Throws UNAVAILABLE or TIMEOUT.
    */
   async find(key: Uint8Array, deadline: number): Promise<ShardMeta> {
     for (;;) {
@@ -58,13 +58,13 @@ export class RouteFinder {
     }
   }
 
-  /** Looks for newer knowledge in the background: somebody was refused everywhere. */
+  /** Refreshes the route in the background, after every store has rejected a request. */
   refresh(key: Uint8Array): void {
     if (this.#lookup !== undefined) return;
     this.#track(this.#fetch(key, Number.POSITIVE_INFINITY));
   }
 
-  /** Takes in what a refusal says. True when something of it was news. */
+  /** Applies the routing hint of a rejection. Returns true if the cache changed. */
   learn(shardId: ShardId, hint: RouteHint | undefined): boolean {
     if (hint === undefined) return false;
     const { cache } = this.#options;
@@ -74,10 +74,10 @@ export class RouteFinder {
   }
 
   /**
-   * A round of refusals ended with a store that holds an older shard there. A shard that is newer
-   * than what all its stores hold was made up by somebody: without this, one wrong answer would
-   * hide the keys for as long as the process lives. If they only lag behind, the next refusal
-   * teaches the newer one again. True when the route was replaced.
+   * Called when a round of attempts ends at a store that holds an older shard for the key. A cached
+   * shard that is newer than what all its stores hold is bogus. Without this correction, one wrong
+   * response would make its keys unreachable until the process restarts. If the stores only lag, a
+   * later rejection restores the newer route. Returns true if the route was replaced.
    */
   correct(key: Uint8Array, hint: RouteHint | undefined): boolean {
     const { cache } = this.#options;
@@ -120,7 +120,8 @@ export class RouteFinder {
   }
 
   /**
-   * Others wait for this question instead of asking their own. Its failure is told to the asker.
+   * Lets other requests wait for this lookup instead of starting their own. Only the request that
+   * started it receives its error.
    */
   #track(answer: Promise<void>): void {
     const forget = (): void => {
@@ -134,7 +135,7 @@ export class RouteFinder {
   }
 }
 
-/** Hints are views of the frame they came in; routes are kept for long. */
+/** Copies the keys, because a hint points into its frame's buffer and routes are long-lived. */
 function copyOf(shard: ShardMeta): ShardMeta {
   return { ...shard, start: shard.start.slice(), end: shard.end.slice() };
 }

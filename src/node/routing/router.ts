@@ -1,6 +1,6 @@
-// The data path of a node: takes every request on keys, whoever leads the shard, and carries it to
-// the leader: here if the replica on this node leads, otherwise with one call to the leader's
-// store. That store executes and never forwards again, so no request can run in circles.
+// The data path of a node. The router accepts any key-value request and delivers it to the shard's
+// leader: directly if the local replica leads, and otherwise with one RPC to the leader's store.
+// That store never forwards the request again, so forwarding loops are impossible.
 
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -44,7 +44,7 @@ export interface RouterOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
-  /** The replicas here; undefined on a node without, or before it has its store id. */
+  /** Undefined on a node without a store, or before the store has an id. */
   readonly localStore: () => LocalStore | undefined;
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
@@ -83,7 +83,7 @@ export class Router implements KvService, PlaceService {
     });
   }
 
-  /** Requests that are being worked on. */
+  /** The number of requests in progress. */
   get inFlight(): number {
     return this.#inFlight;
   }
@@ -162,7 +162,7 @@ export class Router implements KvService, PlaceService {
     callOf: (session: SessionStamp) => ShardCall<Answer>,
     context: CallContext,
   ): Promise<Answer> {
-    // A caller with a session of its own may repeat the write at another node.
+    // Use the caller's own session if it has one, because it may retry the write on another node.
     if (context.session !== undefined) {
       return this.#attempts(callOf(context.session), context).run();
     }

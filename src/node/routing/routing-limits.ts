@@ -1,34 +1,36 @@
-// Every number that bounds the routing room. Tests pass smaller ones.
+// The limits of the routing module. Tests override them with smaller values.
 
 export interface RoutingLimits {
-  /** Requests that a node works on for its users; beyond, OVERLOADED. */
+  /** The most concurrent client requests on a node. Further ones fail with OVERLOADED. */
   readonly requestsInFlight: number;
-  /** Writes of this node that wait for their answer; beyond, OVERLOADED. */
+  /** The most unacknowledged writes of this node's session. Further ones fail with OVERLOADED. */
   readonly writesOutstanding: number;
-  /** A session whose oldest open write lies so far back is replaced by a new one. */
+  /** A session is replaced when its oldest unacknowledged write is this many writes behind. */
   readonly sessionSpan: number;
-  /** Shards whose place is remembered; beyond, others are forgotten. */
+  /** The capacity of the route cache. */
   readonly routes: number;
-  /** How many routes one question to Prophet brings. */
+  /** The number of routes that one Prophet lookup fetches. */
   readonly routesPerLookup: number;
   readonly lookupTimeoutMs: number;
-  /** Without a response or progress for this long, another store is tried too. It doubles. */
+  /**
+   * After this long without a response or progress, another store is tried too. Then it doubles.
+   */
   readonly attemptTimeoutMs: number;
   readonly attemptTimeoutMsMax: number;
-  /** Attempts made at once after another before a backoff, whatever they taught. */
+  /** The most consecutive attempts before a backoff, even if each one updated the route. */
   readonly attemptsPerRound: number;
   readonly backoffMs: number;
-  /** The longest backoff while a new leader is likely to come: for this long a call is eager. */
+  /** The maximum backoff during a request's first `eagerMs`, when a new leader is likely soon. */
   readonly eagerBackoffMsMax: number;
   readonly eagerMs: number;
   readonly backoffMsMax: number;
-  /** A store that did not answer is asked last for so long. */
+  /** How long a store that failed to respond is tried last. */
   readonly suspicionMs: number;
-  /** One scan ends its page when it holds so much. */
+  /** The size at which a scan ends its page. */
   readonly scanBytes: number;
-  /** Shards that one scan visits at most. */
+  /** The most shards that one scan visits. */
   readonly scanShards: number;
-  /** One count ends its answer behind so many keys, or after so long. */
+  /** A count returns a partial result after this many keys, or after `countMs`. */
   readonly countKeys: number;
   readonly countMs: number;
 }

@@ -1,6 +1,6 @@
-// What a node offers to the world, free of HTTP and gRPC: the servers in `server/` translate to and
-// from these calls, and the `Router` carries out those on keys. Any node answers any call; every
-// call has one absolute deadline (clock.now()).
+// The node's public services, independent of HTTP and gRPC. The servers in `server/` translate
+// requests into these calls, and `Router` implements the key-value ones. Any node serves any call,
+// and every call has one absolute deadline.
 
 import type { ReadBudget } from '../../kernel/budget.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
@@ -20,18 +20,19 @@ import type { ClusterStatus, SafetyResponse, StoreStatus } from '../prophet/prot
 import type { Epoch, ReplicaDescriptor } from '../shard/model/shard-meta.ts';
 
 export interface CallContext {
-  /** Absolute, on the node's clock, in milliseconds. */
+  /** An absolute time on the node's clock, in milliseconds. */
   readonly deadline: number;
   readonly signal?: AbortSignal;
   /**
-   * Under which the caller itself may repeat a write at another node; otherwise this node's own.
+   * The caller's session, which lets it retry a write on another node. Defaults to this node's
+   * session.
    */
   readonly session?: SessionStamp;
   /** The memory for the result of a get or a scan. Without it the result is not counted. */
   readonly budget?: ReadBudget | undefined;
   /** Counts memory that the decoded request takes beyond its bytes, or throws OVERLOADED. */
   readonly ticket?: { charge(bytes: number): void } | undefined;
-  /** Another node carried the request out: whoever goes there next time spares a hop. */
+  /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
   readonly onPassedOn?: (place: Place) => void;
 }
 
@@ -39,17 +40,15 @@ export interface KvService {
   get(key: Uint8Array, context: CallContext): Promise<GetResult>;
   put(request: PutRequest, context: CallContext): Promise<WriteResult>;
   delete(request: DeleteRequest, context: CallContext): Promise<WriteResult>;
-  /** All of the writes or none: 1 to 1,024, each of another key, all keys in one shard. */
+  /** Applies 1 to 1,024 writes atomically. The keys must be distinct and in one shard. */
   batch(writes: readonly KeyWrite[], context: CallContext): Promise<BatchResult>;
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult>;
-  /**
-   * How many keys there are, as far as one answer reaches: about 100,000 keys or a second of work.
-   */
+  /** Counts the keys in a range. One call covers about 100,000 keys or one second of work. */
   count(range: KeyRange, context: CallContext): Promise<CountResult>;
 }
 
 export interface PlaceService {
-  /** In key order; the leaders as Prophet knows them. */
+  /** The shard ranges in key order, with the addresses of the leaders that Prophet knows. */
   places(
     request: KeyRange & { readonly limit: number },
     context: CallContext,
@@ -73,7 +72,7 @@ export interface ShardView {
   readonly end: Uint8Array;
   readonly epoch: Epoch;
   readonly replicas: readonly ReplicaDescriptor[];
-  /** Store of the leader, 0 when unknown. */
+  /** The leader's store, or 0 if it is unknown. */
   readonly leaderStoreId: number;
   readonly sizeBytes: number;
   readonly keys: number;
@@ -86,10 +85,10 @@ export interface SafetyView extends SafetyResponse {
 }
 
 export interface ClusterView extends ClusterStatus {
-  /** The release of the node that answers. */
+  /** The release of the responding node. */
   readonly version: string;
   readonly prophet: {
-    /** Name of the Prophet node that leads, empty when none is known. */
+    /** The node name of Prophet's leader, or '' if it is unknown. */
     readonly leader: string;
     readonly term: number;
     readonly members: readonly MemberView[];
@@ -99,38 +98,39 @@ export interface ClusterView extends ClusterStatus {
 export interface MemberView {
   readonly name: string;
   readonly address: string;
-  /** Its replica id in Prophet's group. A replacement gets a new one. */
+  /** The member's replica id in Prophet's group. A replacement gets a new one. */
   readonly id: number;
-  /** `pending`: added, and waits for its node. `leaving`: its removal is in progress. */
+  /** `pending`: added, but its node has not joined yet. `leaving`: its removal is in progress. */
   readonly state: 'voter' | 'learner' | 'pending' | 'leaving';
-  /** As the leader of Prophet sees it; absent when that cannot tell. */
+  /** True if the member responds to Prophet's leader. Absent if the leader has no information. */
   readonly isUp?: boolean;
-  /** It answers, and has all but the last entries. */
+  /** True if the member responds and lacks at most the latest entries. */
   readonly isCaughtUp?: boolean;
 }
 
 export type MemberChange = {
   readonly name: string;
-  /** The founders are configured with `--join`, although they were not started so. */
+  /** Confirms that the founders are configured with `--join`, although they started without it. */
   readonly isForced?: boolean | undefined;
 } & (
   | { readonly action: 'add'; readonly address: string }
   | {
       readonly action: 'remove' | 'replace';
-      /** Nothing happens if the name has another member by now; the current one by default. */
+      /** The change is a no-op if the name now has a different id. Defaults to the current id. */
       readonly id?: number | undefined;
     }
 );
 
 export interface Health {
   /**
-   * The event loop turns and no storage error happened: what /livez says. Never depends on others.
+   * The result of /livez: the event loop runs and no storage error has occurred. It never depends
+   * on other nodes.
    */
   readonly isLive: boolean;
   /**
-   * Replicas open, store registered and not draining, member of Prophet let into its group, disk
-   * with space for deletes, not stopping: what /readyz says. Whether Prophet has a majority is no
-   * part of it.
+   * The result of /readyz: the replicas are open, the store is registered and not draining, the
+   * Prophet member has joined its group, the disk has space for deletes, and the node is not
+   * shutting down. It does not depend on Prophet's quorum.
    */
   readonly isReady: boolean;
   readonly checks: readonly HealthCheck[];
@@ -138,16 +138,16 @@ export interface Health {
 
 export interface HealthCheck {
   readonly name: string;
-  /** Why it fails; empty when it does not. */
+  /** Why the check fails, or '' if it passes. */
   readonly problem: string;
-  /** What people should know although it does not fail. */
+  /** A problem that is worth reporting but does not fail the check. */
   readonly warning?: string;
 }
 
 export interface AdminService {
-  /** This node's store id; 0 before it has one. */
+  /** This node's store id, or 0 before it has one. */
   readonly storeId: number;
-  /** All shards as Prophet knows them, or the replicas on this node only. */
+  /** All shards that Prophet knows, or with `isLocal` only the replicas on this node. */
   shards(
     options: { readonly isLocal: boolean },
     context: CallContext,
@@ -156,12 +156,12 @@ export interface AdminService {
   cluster(context: CallContext): Promise<ClusterView>;
   health(): Health;
   safety(storeId: number, context: CallContext): Promise<SafetyView>;
-  /** Moves every replica off the store. Refused with the reason when it cannot end (lesson 11). */
+  /** Starts moving all replicas off the store. Rejects if that could never finish (lesson 11). */
   drain(storeId: number, context: CallContext): Promise<void>;
   cancelDrain(storeId: number, context: CallContext): Promise<void>;
   /** Resolves when Prophet has accepted the change; `cluster` shows its progress. */
   changeMember(change: MemberChange, context: CallContext): Promise<void>;
-  /** Makes a leader transfer: to the replica on this store. */
+  /** Transfers the shard's leadership to its replica on the given store. */
   transferLeader(
     request: { readonly shardId: number; readonly storeId: number },
     context: CallContext,

@@ -1,6 +1,5 @@
-// One operation on one shard, in the two ways in which it can be carried out: by the replica on
-// this node, or as a request to the store of another. The search for its leader needs to know no
-// more.
+// One operation on one shard, which can run on the local replica or as an RPC to another store.
+// This interface is all that the leader search knows about an operation.
 
 import { claimPage, claimValue, type ReadBudget } from '../../kernel/budget.ts';
 import { EMPTY, type KeyRange } from '../../kernel/bytes.ts';
@@ -26,23 +25,23 @@ import type { PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
 import type { LocalStore } from '../store/local-store.ts';
 
-/** The shard as the caller knows it: another generation refuses the request. */
+/** The shard as the caller knows it. A shard with a different generation rejects the request. */
 export interface ShardAddress {
   readonly shardId: ShardId;
   readonly generation: number;
 }
 
 export interface ShardCall<Answer> {
-  /** Any key that the wanted shard holds. */
+  /** Any key in the target shard. */
   readonly key: Uint8Array;
   readonly isWrite: boolean;
   runLocally(store: LocalStore, address: ShardAddress, deadline: number): Promise<Answer>;
   question(address: ShardAddress): PeerQuestion;
-  /** Undefined when the response answers something else. */
+  /** Decodes the result. Undefined if it belongs to another operation. */
   read(result: ShardResponse['result']): Answer | undefined;
 }
 
-/** A write that does not know yet which generation it will meet. */
+/** A write without its generation, which each attempt fills in. */
 export type AddressedLater<Command> = Command extends WriteCommand | BatchCommand
   ? Omit<Command, 'generation'>
   : never;
@@ -100,7 +99,7 @@ export function batchCall(batch: AddressedLater<BatchCommand>): ShardCall<BatchR
   };
 }
 
-/** `key` says which shard is meant; the range must lie inside that shard. */
+/** `key` selects the shard, and the range must be within that shard. */
 export function scanCall(
   key: Uint8Array,
   scan: ScanRequest,
@@ -119,7 +118,7 @@ export function scanCall(
   };
 }
 
-/** As of a scan. */
+/** `key` selects the shard, and the range must be within that shard. */
 export function countCall(key: Uint8Array, range: KeyRange): ShardCall<CountResult> {
   return {
     key,

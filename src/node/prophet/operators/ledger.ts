@@ -1,6 +1,6 @@
-// How loaded every store will be once everything that is under way has ended. Each decision of a
-// round is entered at once, so the next one already counts it: without that, every shard of a round
-// would choose the same emptiest store.
+// Projects each store's load after all running operators have finished (operator influence in
+// TiKV's PD). Each new plan is added immediately, so the next plan of the same round accounts for
+// it. Otherwise every shard in a round would choose the same least loaded store.
 
 import type { StoreId } from '../../../kernel/ids.ts';
 import { replicaById } from '../../shard/model/shard-meta.ts';
@@ -10,27 +10,27 @@ import type { Operator } from './operator-progress.ts';
 import type { Plan } from './plan.ts';
 import { addedTo, takenAway } from './plan.ts';
 
-/** What is under way when a round of scheduling begins. */
+/** The work in progress at the start of a scheduling round. */
 export interface Running {
   readonly operators: readonly Operator[];
   readonly addBytesPerStore: ReadonlyMap<StoreId, number>;
-  /** A store that was given so much within the last minute gets no more. */
+  /** A store that was assigned this many bytes in the last minute gets no new replicas. */
   readonly addBytesMax: number;
 }
 
-/** Of a snapshot that no operator asked for nobody knows the size: it is taken to be large. */
+/** The assumed size of a snapshot that no operator requested. Deliberately large. */
 const REPORTED_COPY_BYTES = LIMITS.copyBytesPerStore / 2;
 
 export class Ledger {
   readonly #replicas = new Map<StoreId, number>();
   readonly #leaders = new Map<StoreId, number>();
-  /** Bytes on their way to and from each store. */
+  /** Snapshot bytes in flight to and from each store. */
   readonly #receiving = new Map<StoreId, number>();
   readonly #sending = new Map<StoreId, number>();
-  /** How many copies these are. */
+  /** The number of these snapshots. */
   readonly #copiesTo = new Map<StoreId, number>();
   readonly #copiesFrom = new Map<StoreId, number>();
-  /** Bytes given within the last minute. */
+  /** Bytes assigned to each store in the last minute. */
   readonly #adds: Map<StoreId, number>;
   readonly #addBytesMax: number;
   #balancing = 0;
@@ -48,14 +48,14 @@ export class Ledger {
       const added = replicaById(shard.meta, newId);
       this.#enter(plan, shard, { isAdded: added !== undefined, isVoter: added?.role === 'voter' });
     }
-    // What the stores report covers snapshots that no operator of this leader asked for.
+    // The stores' own counts include snapshots that no operator of this leader requested.
     for (const { id, snapshotsReceiving, snapshotsSending } of cluster.stores.values()) {
       change(this.#receiving, id, unplannedBytes(snapshotsReceiving, this.#copiesTo.get(id)));
       change(this.#sending, id, unplannedBytes(snapshotsSending, this.#copiesFrom.get(id)));
     }
   }
 
-  /** Counts a new plan of this round. */
+  /** Adds a new plan of this round. */
   enter(plan: Plan, shard: ShardInfo): void {
     this.#enter(plan, shard, { isAdded: false, isVoter: false });
     const storeId = addedTo(plan);
@@ -113,7 +113,7 @@ export class Ledger {
   }
 }
 
-/** What a copy of the shard counts in limits. */
+/** The size that a copy of the shard counts against the limits. */
 export function copyBytes(shard: ShardInfo): number {
   return Math.max(shard.sizeBytes, LIMITS.copyBytesMin);
 }
@@ -122,7 +122,10 @@ function change(counts: Map<StoreId, number>, storeId: StoreId, by: number): voi
   counts.set(storeId, (counts.get(storeId) ?? 0) + by);
 }
 
-/** At least: a plan may still wait for its snapshot. Tokens of the stores are the hard bound. */
+/**
+ * A lower bound, because a planned snapshot may not have started yet. The stores' snapshot tokens
+ * enforce the hard limit.
+ */
 function unplannedBytes(reported: number, planned = 0): number {
   return Math.max(0, reported - planned) * REPORTED_COPY_BYTES;
 }

@@ -1,5 +1,6 @@
-// How far an operator has come, judged by what the shard's leader reports: the next step, a reason
-// to wait, or the end. Pure; `operators.ts` keeps the table.
+// Evaluates an operator's progress from the reports of the shard's leader. The result is the next
+// step, a reason to wait, completion or cancellation. The functions are pure: `operators.ts` holds
+// the state.
 
 import type { ReplicaId } from '../../../kernel/ids.ts';
 import type { Epoch, ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
@@ -13,14 +14,16 @@ import { addedTo } from './plan.ts';
 
 export interface Operator {
   readonly plan: Plan;
-  /** The replica that the plan adds or promotes; NO_ID when there is none. */
+  /** The replica that the plan adds or promotes, or NO_ID if there is none. */
   readonly newId: ReplicaId;
   readonly steps: readonly Step[];
-  /** So many steps were seen in reports. Never goes back: a replica id is never used twice. */
+  /**
+   * The number of steps that reports have confirmed. Never decreases: replica ids are not reused.
+   */
   readonly done: number;
-  /** What the shard's epoch is when nobody else changes it. */
+  /** The shard's expected epoch, if only this operator changes it. */
   readonly epoch: Epoch;
-  /** When the current step became the current one. */
+  /** When the current step started. */
   readonly stepSince: number;
 }
 
@@ -30,7 +33,7 @@ export type Verdict =
   | { readonly type: 'done' }
   | { readonly type: 'cancel'; readonly reason: string };
 
-/** The operator with the steps ticked off that a report shows as done. */
+/** Advances the operator past the steps that the shard's report shows as finished. */
 export function tickOff(operator: Operator, shard: ShardInfo, now: number): Operator {
   let current = operator;
   for (const step of operator.steps.slice(operator.done)) {
@@ -42,7 +45,7 @@ export function tickOff(operator: Operator, shard: ShardInfo, now: number): Oper
   return current;
 }
 
-/** What to do now with an operator that was ticked off. */
+/** Decides what an operator does next. Call `skipFinishedSteps` first. */
 export function judge(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): Verdict {
   const { meta } = shard;
   const step = operator.steps[operator.done];
@@ -72,13 +75,13 @@ function judgeRemoval(
       ? { type: 'step', step }
       : wait('Too few replicas are live');
   }
-  // A leader is never removed: it hands over first (lesson 7).
+  // A leader is never removed directly: it transfers leadership first (lesson 7).
   const next = shard.meta.replicas.find((replica) => mayLead(cluster, shard, replica));
   if (next === undefined) return wait('No other replica can lead');
   return { type: 'step', step: { type: 'transfer-leader', replicaId: next.replicaId } };
 }
 
-/** A voter other than the leader that could take over now, on a store that stays. */
+/** True for a caught-up voter, other than the leader, on a store that is not draining. */
 function mayLead(cluster: ClusterInfo, shard: ShardInfo, replica: ReplicaDescriptor): boolean {
   return (
     replica.role === 'voter' &&
@@ -88,7 +91,7 @@ function mayLead(cluster: ClusterInfo, shard: ShardInfo, replica: ReplicaDescrip
   );
 }
 
-/** Why the plan makes no sense any more; empty while it does. */
+/** Why the plan is obsolete, or '' if it is still valid. */
 function overtakenBy(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): string {
   const { plan } = operator;
   const dead = 'deadId' in plan ? replicaById(shard.meta, plan.deadId) : undefined;
@@ -97,12 +100,12 @@ function overtakenBy(operator: Operator, shard: ShardInfo, cluster: ClusterInfo)
   if (fresh !== undefined && isDamaged(cluster, shard, fresh)) return 'New replica is damaged';
   const storeId = addedTo(plan);
   if (storeId === undefined) {
-    // The learner of such a plan was there before it, and can be lost just the same.
+    // This plan promotes an existing learner, which can also be lost.
     return fresh !== undefined && isDead(cluster, shard, fresh) ? 'New replica is lost' : '';
   }
   const target = cluster.stores.get(storeId);
   const isLost = target === undefined || target.liveness === 'down';
-  // A shard that already gave up its dead replica goes on: fewer voters would be worse.
+  // Continue if the dead voter is already removed, because cancelling would leave fewer voters.
   const isLate = target?.state !== 'serving' && operator.done < 2;
   return isLost || isLate ? 'Target store is no longer available' : '';
 }
@@ -116,7 +119,7 @@ function isVisible(step: Step, shard: ShardInfo): boolean {
   return shard.leader?.replicaId === step.replicaId;
 }
 
-/** Adding and promoting wait for a whole snapshot, and removing for that of the replacement. */
+/** Adding and promoting wait for a snapshot, and removing waits for the replacement's snapshot. */
 function timeoutMs(step: Step): number {
   return step.type === 'transfer-leader' ? LIMITS.fastStepMs : LIMITS.slowStepMs;
 }

@@ -1,6 +1,7 @@
-// The operators in flight, one for a shard at most. Volatile: a new Prophet leader starts with none
-// and finds half-done work in the shards themselves (a learner too many, a voter too few), so
-// losing this table costs time only.
+// The running operators, at most one per shard. As in TiKV's PD, an operator is a sequence of steps
+// that changes one shard's placement. The table is volatile: a new Prophet leader starts with none
+// and detects unfinished work in the shards themselves, such as an extra learner or a missing
+// voter. Losing the table therefore costs only time.
 
 import { assert } from '../../../kernel/assert.ts';
 import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
@@ -25,9 +26,9 @@ interface Addition {
 export class Operators {
   readonly #log: Logger;
   readonly #operators = new Map<ShardId, Operator>();
-  /** The step that each operator wants done now, for the store that leads the shard. */
+  /** Each operator's current step, and the store of the shard leader that must execute it. */
   readonly #steps = new Map<ShardId, { readonly storeId: StoreId; readonly step: ShardStep }>();
-  /** What each store was given within the last minute. */
+  /** The replicas assigned to each store in the last minute. */
   readonly #adds = new Map<StoreId, readonly Addition[]>();
 
   constructor(log: Logger) {
@@ -46,7 +47,7 @@ export class Operators {
     return [...this.#operators.values()];
   }
 
-  /** Begins a plan. `freshId` is an id that nobody had, for plans that add a replica. */
+  /** Starts an operator. `unusedId` becomes the id of the new replica, if the plan adds one. */
   start(
     plan: Plan,
     at: { readonly freshId: ReplicaId; readonly shard: ShardInfo; readonly now: number },
@@ -76,7 +77,7 @@ export class Operators {
     );
   }
 
-  /** Looks at every operator again, ends those that are done, and works out the next steps. */
+  /** Re-evaluates every operator, removes the finished ones and computes the next steps. */
   advance(cluster: ClusterInfo): void {
     this.#steps.clear();
     for (const [shardId, operator] of this.#operators) {
@@ -93,9 +94,7 @@ export class Operators {
       .map((entry) => entry.step);
   }
 
-  /**
-   * How many bytes of replicas each store was given within the last minute, as limits count them.
-   */
+  /** The bytes of new replicas assigned to each store in the last minute, for the rate limit. */
   addBytesPerStore(now: number): ReadonlyMap<StoreId, number> {
     const sums = new Map<StoreId, number>();
     for (const storeId of this.#adds.keys()) {

@@ -1,5 +1,5 @@
-// What Prophet decides to do with one shard, and the steps that it takes. The order of the steps is
-// the safe one: a dead voter leaves before its replacement votes, a live one after.
+// A placement plan for one shard, and its steps. The step order is chosen for safety: a dead voter
+// is removed before its replacement is promoted, and a live voter after.
 
 import { unreachable } from '../../../kernel/assert.ts';
 import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
@@ -7,42 +7,42 @@ import type { Step } from '../protocol.ts';
 
 interface PlanBase {
   readonly shardId: ShardId;
-  /** For people: why this is done. */
+  /** A human-readable reason, for the log. */
   readonly reason: string;
-  /** True when nothing is broken: few of these run at a time. */
+  /** True for rebalancing, which has a lower concurrency limit than repairs. */
   readonly isBalance: boolean;
 }
 
 export type Plan =
-  /** One replica more, on this store. */
+  /** Adds a replica on the store. */
   | (PlanBase & { readonly type: 'add'; readonly storeId: StoreId })
-  /** A new replica takes the place of a dead one. */
+  /** Replaces a dead replica with a new one. */
   | (PlanBase & { readonly type: 'replace'; readonly deadId: ReplicaId; readonly storeId: StoreId })
-  /** A learner that is there already takes the place of a dead one. */
+  /** Replaces a dead replica with an existing learner. */
   | (PlanBase & {
       readonly type: 'succeed';
       readonly deadId: ReplicaId;
       readonly learnerId: ReplicaId;
     })
-  /** A live replica changes its store. */
+  /** Moves a live replica to another store. */
   | (PlanBase & { readonly type: 'move'; readonly fromId: ReplicaId; readonly storeId: StoreId })
   | (PlanBase & { readonly type: 'promote'; readonly replicaId: ReplicaId })
   | (PlanBase & { readonly type: 'remove'; readonly replicaId: ReplicaId })
   | (PlanBase & { readonly type: 'transfer-leader'; readonly replicaId: ReplicaId });
 
-/** The store that a plan adds a replica to; undefined when it adds none. */
+/** The store that the plan adds a replica to, if any. */
 export function addedTo(plan: Plan): StoreId | undefined {
   return 'storeId' in plan ? plan.storeId : undefined;
 }
 
-/** The replica that a plan takes away; undefined when it takes none. */
+/** The replica that the plan removes, if any. */
 export function takenAway(plan: Plan): ReplicaId | undefined {
   if (plan.type === 'replace' || plan.type === 'succeed') return plan.deadId;
   if (plan.type === 'move') return plan.fromId;
   return plan.type === 'remove' ? plan.replicaId : undefined;
 }
 
-/** The steps in order. `newId` names the replica that a plan adds. */
+/** The plan's steps in order. `newId` is the id of the replica that the plan adds. */
 export function stepsOf(plan: Plan, newId: ReplicaId): readonly Step[] {
   switch (plan.type) {
     case 'add':

@@ -1,6 +1,6 @@
-// Evens out the number of replicas, and of leaders, among the stores. Only calm shards move, and
-// only from a store that has at least two more than the other: each move then lowers the sum of
-// squares, so balancing ends, and nothing ever moves back.
+// Balances the numbers of replicas and leaders across stores. Only healthy shards move, and only if
+// the source store has at least two more than the target. Each move then lowers the sum of squares,
+// so balancing converges and never oscillates.
 
 import type { StoreId } from '../../../kernel/ids.ts';
 import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
@@ -12,14 +12,12 @@ import type { Surroundings } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
 const DIFFERENCE_MIN = 2;
-/** With many replicas a few per cent more or less are not worth a snapshot. */
+/** With many replicas, a difference of a few percent does not justify a snapshot. */
 const TOLERANCE_PERCENT = 5;
 
 type IsFree = (shard: ShardInfo) => boolean;
 
-/**
- * The next move of a replica between stores, of a shard that is free; undefined when it is even.
- */
+/** The next replica move among shards without an operator, or undefined if there is none. */
 export function balanceReplicas(isFree: IsFree, surroundings: Surroundings): Plan | undefined {
   const { cluster, ledger } = surroundings;
   return firstPair(
@@ -45,7 +43,7 @@ export function balanceReplicas(isFree: IsFree, surroundings: Surroundings): Pla
   );
 }
 
-/** The next handing over of a leader, of a shard that is free; undefined when it is even. */
+/** The next leader transfer among shards without an operator, or undefined if there is none. */
 export function balanceLeaders(isFree: IsFree, surroundings: Surroundings): Plan | undefined {
   const { cluster, ledger } = surroundings;
   return firstPair(
@@ -74,7 +72,7 @@ interface Pair {
   readonly to: StoreInfo;
 }
 
-/** Tries pairs of stores, the most uneven first, until one yields a plan. */
+/** Tries pairs of stores, starting with the most unbalanced, until one yields a plan. */
 function firstPair(
   { cluster, ledger }: Surroundings,
   countOf: (storeId: StoreId) => number,
@@ -96,7 +94,10 @@ function firstPair(
   return undefined;
 }
 
-/** Calm, not at home in the other store, and not worse spread over zones and hosts after. */
+/**
+ * The shard must be healthy and absent from the target, and the move must not worsen its spread
+ * over zones and hosts.
+ */
 function mayMove(
   shard: ShardInfo,
   { cluster, ledger }: Surroundings,

@@ -1,18 +1,18 @@
-// The brake against mass failure (lesson 13): when many stores fall silent together it is far more
-// likely that a network or a zone is gone for a while than that the disks are. Copying everything
-// onto the few stores that are left would then finish them too.
+// The circuit breaker for mass failures (lesson 13). When many stores become unreachable together,
+// a temporary network or zone outage is far more likely than lost disks. Re-replicating all data
+// onto the few remaining stores would overload them too.
 
 import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo } from '../view/cluster-view.ts';
 
 export interface CircuitBreakerState {
-  /** When the mass failure began; undefined while there is none. */
+  /** When the mass failure began, or undefined if there is none. */
   readonly since: number | undefined;
 }
 
 export const RELEASED: CircuitBreakerState = { since: undefined };
 
-/** What the brake remembers after this look at the cluster. */
+/** Returns the breaker's next state for the current view of the cluster. */
 export function watchForMassFailure(
   cluster: ClusterInfo,
   before: CircuitBreakerState,
@@ -21,7 +21,7 @@ export function watchForMassFailure(
   return { since: before.since ?? cluster.now };
 }
 
-/** Holds for a while only: what has not come back by then is really gone. */
+/** The breaker stays open for a limited time. Stores that are still down then count as lost. */
 export function isCircuitOpen(
   brake: CircuitBreakerState,
   at: { readonly now: number; readonly brakeMs: number },
@@ -30,8 +30,8 @@ export function isCircuitOpen(
 }
 
 /**
- * Stores that hold nothing and say nothing do not count: they were emptied and never removed. Nor
- * do those whose disk was replaced: nobody waits for them to come back.
+ * Ignores down stores that hold no replicas, which were emptied but never removed. Also ignores
+ * stores whose disk was replaced, because they are not expected to return.
  */
 function isMassFailure({ stores, shards }: ClusterInfo): boolean {
   const present = [...stores.values()].filter(

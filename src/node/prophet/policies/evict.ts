@@ -1,7 +1,7 @@
-// Takes everything off stores that are draining (lesson 11), and off those whose disk is full until
-// they have room again (lesson 16). First their leaderships are transferred, which takes a moment
-// and frees the users of the store; then their replicas move, one by one, to stores with room.
-// Where no store has any, nothing is done, and people have to act.
+// Evicts leaders and replicas from draining stores (lesson 11), and from stores with a full disk
+// until they have free space again (lesson 16). Leaders are transferred first, because that is fast
+// and moves client traffic off the store. The replicas then move one by one to stores with free
+// space. If no store has any, the eviction stalls until an administrator intervenes.
 
 import { rejectsWrites } from '../../../kernel/disk-level.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
@@ -20,17 +20,17 @@ export const DRAIN_CHAIN: readonly Policy[] = vacate({
 
 export const RELIEF_CHAIN: readonly Policy[] = vacate({
   isLeft: (store) => rejectsWrites(store.diskLevel),
-  // One that is crowded may lead: a leader takes no more space than a follower.
+  // A `crowded` store may lead, because a leader needs no more space than a follower.
   mayLead: (store) => isServing(store) && !rejectsWrites(store.diskLevel),
   reason: (storeId) => `Disk of store ${storeId} is full`,
 });
 
 interface Vacating {
-  /** Everything is to leave this store. */
+  /** True for a store that must be evicted. */
   readonly isLeft: (store: StoreInfo) => boolean;
-  /** This store may be handed a leadership. */
+  /** True for a store that may receive a leader. */
   readonly mayLead: (store: StoreInfo) => boolean;
-  /** For people. */
+  /** A human-readable reason, for the log. */
   readonly reason: (storeId: StoreId) => string;
 }
 
@@ -81,7 +81,7 @@ function moveReplica(
   };
 }
 
-/** The replica's store is known, and one of these. */
+/** True if the replica's store is known and matches the predicate. */
 function isOn(
   cluster: ClusterInfo,
   replica: ReplicaDescriptor,
@@ -91,7 +91,7 @@ function isOn(
   return store !== undefined && isOne(store);
 }
 
-/** Why a drain makes no progress, for people; empty while it does. */
+/** A human-readable reason why the drain is blocked, or '' if it is not. */
 export function describeBlockedDrain(cluster: ClusterInfo, storeId: StoreId): string {
   const held = [...cluster.shards.values()].filter(
     (shard) => replicaOn(shard.meta, storeId) !== undefined,
@@ -113,8 +113,8 @@ export function describeBlockedDrain(cluster: ClusterInfo, storeId: StoreId): st
 }
 
 /**
- * All replicas that are wanted are on other stores, or on their way there: only the old one is to
- * go.
+ * True if other stores hold or are receiving all required replicas, so that only the removal of the
+ * old one remains.
  */
 function isReplaced(cluster: ClusterInfo, { meta }: ShardInfo, storeId: StoreId): boolean {
   const others = meta.replicas.filter((replica) => {

@@ -1,6 +1,6 @@
-// Where a new replica goes: to a store that lives, has room, does not hold the shard yet and is not
-// busy with snapshots; among those into the zone with the fewest siblings, then to such a host,
-// then to the emptiest.
+// Selects the store for a new replica. A candidate is up, has free space, does not hold the shard
+// yet and is within its snapshot limits. Candidates are ranked by the fewest replicas of the shard
+// in the same zone, then on the same host, and then by the lowest load.
 
 import type { ReplicaId } from '../../../kernel/ids.ts';
 import { replicaOn } from '../../shard/model/shard-meta.ts';
@@ -9,7 +9,8 @@ import type { Surroundings } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
 /**
- * The best store for one replica more, in place of `leavingId` if given; undefined if none will do.
+ * The best store for a new replica, which replaces `leavingId` if given. Undefined if no store
+ * qualifies.
  */
 export function chooseStore(
   shard: ShardInfo,
@@ -37,20 +38,20 @@ export function chooseStore(
 }
 
 /**
- * Whether a store could take this shard at all, now or when it is less busy. Not while anything is
- * left there of a damaged replica of it.
+ * True if the store can hold the shard, regardless of snapshot limits. A store cannot while it
+ * still has data of a corrupt replica of the shard.
  */
 export function mayHold(store: StoreInfo, shard: ShardInfo): boolean {
   const isTaken = replicaOn(shard.meta, store.id) !== undefined || store.damaged.has(shard.meta.id);
   return isOpen(store) && !isTaken;
 }
 
-/** Serves, lives, can be reached and has room: it may be given something. */
+/** True if the store can be a target: it is serving, up, reachable and has free space. */
 export function isOpen(store: StoreInfo): boolean {
   return isServing(store) && store.diskLevel === 'roomy';
 }
 
-/** Serves, lives and can be reached, however full it is: something may be taken from it. */
+/** True if the store can be a source: it is serving, up and reachable, at any disk usage. */
 export function isServing(store: StoreInfo): boolean {
   return store.state === 'serving' && store.liveness === 'up' && store.isReachable;
 }

@@ -1,5 +1,5 @@
-// What a policy is: a pure function from the shard and its surroundings to a plan. Policies stand
-// in ordered chains; the first one that has something to say decides.
+// A policy is a pure function from a shard and the cluster's state to a plan. Policies form ordered
+// chains, in which the first verdict wins.
 
 import type { Ledger } from '../operators/ledger.ts';
 import type { Plan } from '../operators/plan.ts';
@@ -8,16 +8,16 @@ import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
 export interface Surroundings {
   readonly cluster: ClusterInfo;
   readonly ledger: Ledger;
-  /** A mass failure: no replica is made up for one that is missing (lesson 13). */
+  /** True during a mass failure, when missing replicas are not re-replicated (lesson 13). */
   readonly isCircuitOpen: boolean;
 }
 
-/** `leave`: nothing may be done with this shard now. Undefined: the next policy may decide. */
+/** `leave` skips the shard for the rest of the chain. Undefined defers to the next policy. */
 export type Verdict = Plan | 'leave' | undefined;
 
 export type Policy = (shard: ShardInfo, surroundings: Surroundings) => Verdict;
 
-/** The first verdict of a chain, as a plan. */
+/** Runs the chain and returns the plan of its first verdict, if any. */
 export function firstPlan(
   chain: readonly Policy[],
   shard: ShardInfo,

@@ -1,6 +1,6 @@
-// Makes a shard whole again: exactly the wanted number of voters, all alive, and no leftovers. Each
-// rule of the chain does one small thing; what it leaves behind is the next rule's work, so it does
-// not matter who began a repair or how far it came.
+// Restores a shard to the configured number of live voters, with no leftover learners (the replica
+// checker in TiKV's PD). Each rule makes one small change and leaves the rest to other rules, so
+// any Prophet leader can resume a repair at any stage.
 
 import { NO_ID } from '../../../kernel/ids.ts';
 import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
@@ -19,16 +19,16 @@ import type { Policy, Surroundings, Verdict } from './policy.ts';
 import { countSiblings, placesOf } from './siblings.ts';
 
 export const REPAIR_CHAIN: readonly Policy[] = [
-  leaveHelpless, // Without leader or majority nothing can be changed.
-  removeLostLearner, // A learner that died, or sits on a store that is being emptied.
-  finishSuccession, // A dead voter, and a learner that can take its place.
-  promoteLearner, // A voter is missing, and a learner can become one.
-  removeOrphan, // Enough voters: the learner is left over from something cancelled.
-  removeExtraVoter, // More voters than wanted, for example after wanting fewer.
-  addMissingVoter, // Fewer voters than wanted, and a store has room.
-  replaceDeadVoter, // A store is down for good or the replica damaged, and another store has room.
-  removeDamagedVoter, // No other store has room: it makes way for a sound one on its own.
-  nameRemains, // A store cannot say whose remains it keeps, and nobody else does.
+  leaveHelpless, // No change is possible without a leader and a quorum.
+  removeLostLearner, // A learner is dead or on a draining store.
+  finishSuccession, // A voter is dead, and a learner can replace it.
+  promoteLearner, // A voter is missing, and a learner can be promoted.
+  removeOrphan, // There are enough voters, and a cancelled operator left a learner behind.
+  removeExtraVoter, // There are too many voters, for example after lowering the replica count.
+  addMissingVoter, // There are too few voters, and a store has capacity.
+  replaceDeadVoter, // A voter is down or corrupt, and another store has capacity.
+  removeDamagedVoter, // No other store has capacity, so free the corrupt replica's own store.
+  nameRemains, // A store holds corrupt data of a replica whose id is unknown.
 ];
 
 function leaveHelpless(shard: ShardInfo, { cluster }: Surroundings): Verdict {
@@ -75,7 +75,7 @@ function promoteLearner(shard: ShardInfo, { cluster }: Surroundings): Verdict {
 function removeOrphan(shard: ShardInfo, { cluster }: Surroundings): Verdict {
   const orphan = learnersOf(shard)[0];
   if (orphan === undefined) return undefined;
-  // A silent learner may be all that is left of a repair: it is judged when it answers or is dead.
+  // An unresponsive learner may belong to a repair. Wait until it responds or is declared dead.
   if (votersOf(shard).length < cluster.maxReplicas) return 'leave';
   return removal(shard, orphan, 'Learner is left over');
 }
@@ -122,15 +122,16 @@ function replaceDeadVoter(shard: ShardInfo, surroundings: Surroundings): Verdict
 }
 
 /**
- * Where as many stores as replicas are there, a damaged one has to go before its successor can
- * come: the others are no fewer for it, as it takes part in nothing.
+ * If there are only as many stores as replicas, a corrupt replica must be removed before its
+ * replacement can be added. This loses no redundancy, because a quarantined replica does not take
+ * part in Raft.
  */
 function removeDamagedVoter(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings): Verdict {
   const damaged = votersOf(shard).find((voter) => isDamaged(cluster, shard, voter));
   if (damaged === undefined || isCircuitOpen) return undefined;
   const home = cluster.stores.get(damaged.storeId);
   if (home === undefined || !isServing(home)) return undefined;
-  // Another store has room, and is only busy at the moment.
+  // Another store has capacity and is only temporarily busy.
   if ([...cluster.stores.values()].some((store) => mayHold(store, shard))) return undefined;
   const { replicaId } = damaged;
   if (!keepsQuorum(cluster, shard, { type: 'remove', replicaId })) return undefined;
@@ -138,10 +139,10 @@ function removeDamagedVoter(shard: ShardInfo, { cluster, isCircuitOpen }: Surrou
 }
 
 /**
- * A replica was removed while its store was away, and by now even its name is damaged. No list of
- * members can prove to such a store that its replica is gone, and it may hold any key, so that it
- * keeps all others away. A learner there gives the remains its own name, and takes them along when
- * it is removed.
+ * Handles a replica that was removed while its store was offline, and whose id is now corrupt too.
+ * No Raft configuration can prove that removal to the store. The leftover data may cover any key,
+ * so it blocks all other replicas there. Adding a learner on the store assigns the learner's id to
+ * the data, and removing the learner deletes it.
  */
 function nameRemains(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings): Verdict {
   const { id } = shard.meta;
@@ -156,7 +157,7 @@ function nameRemains(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings)
   return { type: 'add', shardId: id, storeId: home.id, reason, isBalance: false };
 }
 
-/** A leader hands over before it is removed, so only the remaining quorum counts here. */
+/** A leader transfers leadership before its removal, so only the remaining quorum matters. */
 function isSafeToLose(
   shard: ShardInfo,
   { cluster }: Surroundings,
@@ -168,7 +169,8 @@ function isSafeToLose(
 }
 
 /**
- * The highest goes first: the dead, the silent, the draining, the crowded, the busy; leaders last.
+ * The highest rank is removed first. The criteria, in order: dead, unresponsive, draining, shares a
+ * zone, shares a host, is not the leader, and has the most loaded store.
  */
 function rankForRemoval(
   shard: ShardInfo,

@@ -1,6 +1,6 @@
-// One round of scheduling: what should be begun now, given everything that is known and everything
-// that is under way. Pure. Policies come in order of urgency: repair, drain,
-// relief, balance.
+// One scheduling round: a pure function from the cluster's state and the running operators to the
+// plans to start. Policies run in order of priority: repair, drain, eviction from full disks,
+// balance.
 
 import type { ShardId } from '../../../kernel/ids.ts';
 import type { Running } from '../operators/ledger.ts';
@@ -16,7 +16,7 @@ import { REPAIR_CHAIN } from './repair.ts';
 import { unsoundShards } from './soundness.ts';
 import { spreadReplicas } from './spread.ts';
 
-/** They have nothing to say of a sound shard. */
+/** These chains produce no plan for a shard that `suspectShards` leaves out. */
 const SHARD_CHAINS = [REPAIR_CHAIN, DRAIN_CHAIN, RELIEF_CHAIN];
 const BALANCERS = [spreadReplicas, balanceReplicas, balanceLeaders];
 
@@ -38,7 +38,7 @@ export function schedule(
       if (plan !== undefined) round.take(plan, shard);
     }
   }
-  // During a mass failure the survivors are left in peace.
+  // Do not add load to the surviving stores during a mass failure.
   if (!isCircuitOpen) balance(round, surroundings);
   return round.plans;
 }
@@ -54,7 +54,7 @@ function balance(round: Round, surroundings: Surroundings): void {
   }
 }
 
-/** The plans of one round: one for a shard at most, and no more than there is room for. */
+/** The plans of one round: at most one per shard, up to the operator limit. */
 class Round {
   readonly plans: Plan[] = [];
   readonly #surroundings: Surroundings;

@@ -1,12 +1,13 @@
-// How near to each other the replicas of a shard are. What fails together should not hold two of
-// them: a zone counts more than a host, and a place that nobody has named counts as one for itself.
+// Measures how a shard's replicas are spread over failure domains. No two should share one. Sharing
+// a zone is worse than sharing a host, and a store without a label counts as its own failure
+// domain.
 
 import type { ReplicaId } from '../../../kernel/ids.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
 
 export type Place = Pick<StoreInfo, 'zone' | 'host'>;
 
-/** How many others are in the same place. */
+/** The number of other replicas in the same zone and on the same host. */
 export interface Siblings {
   readonly zone: number;
   readonly host: number;
@@ -19,12 +20,12 @@ export function countSiblings({ zone, host }: Place, others: readonly Place[]): 
   };
 }
 
-/** Below 0 when `a` is the better place. */
+/** Negative if `a` is the better location. */
 export function compareSiblings(a: Siblings, b: Siblings): number {
   return a.zone - b.zone || a.host - b.host;
 }
 
-/** Where the replicas of the shard are, without the one that leaves. */
+/** The stores of the shard's replicas, excluding the replica `leavingId`. */
 export function placesOf(
   { stores }: Pick<ClusterInfo, 'stores'>,
   shard: ShardInfo,
@@ -36,7 +37,7 @@ export function placesOf(
   });
 }
 
-/** So many of these stores, as far from each other as they can be; among equals the first ones. */
+/** Picks `count` stores with the best isolation from each other. Ties go to the earlier store. */
 export function farApart<Store extends Place>(
   stores: readonly Store[],
   count: number,

@@ -1,14 +1,14 @@
-// Which shards may need something: the others are passed over, as looking at each of thousands
-// twice a second with every policy would keep a core busy for nothing.
+// Preselects the shards that may need repair or eviction. Running every policy on thousands of
+// shards twice a second would waste a CPU core.
 
 import { rejectsWrites } from '../../../kernel/disk-level.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
 
 /**
- * In ascending order of id. Every other shard has exactly the voters that are wanted, none of them
- * damaged, on stores that are to keep what they have: no policy for single shards has a plan for
- * it.
+ * Returns the shards in ascending order of id. Every other shard has exactly the configured number
+ * of voters, none of them corrupt, on stores that are up and not being evicted. No per-shard policy
+ * has a plan for such a shard.
  */
 export function unsoundShards(cluster: ClusterInfo): readonly ShardInfo[] {
   const soundStores = new Set<StoreId>();

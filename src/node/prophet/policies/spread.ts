@@ -1,7 +1,7 @@
-// Takes a replica away from a zone, or a host, where another one of its shard is, to one where none
-// is: labels may change, and the first shards are made before all zones are there. Only calm shards
-// move, and each move leaves fewer pairs in one place. Balancing makes no such pair, so that
-// nothing ever moves back.
+// Moves a replica out of a zone or host that it shares with another replica of its shard, to one
+// that has none. This is needed because labels can change, and because the first shards may be
+// created before all zones have joined. Only healthy shards move, and each move reduces the number
+// of co-located pairs. Balancing never creates such a pair, so replicas do not oscillate.
 
 import type { Plan } from '../operators/plan.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
@@ -10,7 +10,7 @@ import { chooseStore, isOpen } from './placement.ts';
 import type { Surroundings } from './policy.ts';
 import { compareSiblings, countSiblings, type Place, placesOf } from './siblings.ts';
 
-/** The next move of a replica, of a shard that is free; undefined when none would be better off. */
+/** The next move that improves the spread of a shard without an operator, if there is one. */
 export function spreadReplicas(
   isFree: (shard: ShardInfo) => boolean,
   surroundings: Surroundings,
@@ -33,7 +33,8 @@ export function spreadReplicas(
 }
 
 /**
- * Two are in one place, and there is a place without any. Asked for every shard, twice a second.
+ * True if two replicas share a location and another location has none. Runs for every shard twice a
+ * second.
  */
 function canSpread(places: readonly Place[], kind: keyof Place, free: readonly string[]): boolean {
   const isIn = (name: string): boolean => places.some((place) => place[kind] === name);
@@ -57,7 +58,7 @@ function planFor(shard: ShardInfo, surroundings: Surroundings): Plan | undefined
     const after = countSiblings(to, others);
     if (compareSiblings(after, before) >= 0) continue;
     const kind = after.zone < before.zone ? 'zone' : 'host';
-    // Nobody knows where a store without a name for its place is.
+    // The location of a store without this label is unknown.
     if (to[kind] === '') continue;
     return {
       type: 'move',
@@ -71,7 +72,7 @@ function planFor(shard: ShardInfo, surroundings: Surroundings): Plan | undefined
   return undefined;
 }
 
-/** The leader goes last, as it would have to hand over first. */
+/** Among equals the leader comes last, because moving it needs a leader transfer first. */
 function crowdedFirst(cluster: ClusterInfo, shard: ShardInfo) {
   return shard.meta.replicas
     .flatMap(({ replicaId, storeId }) => {

@@ -1,5 +1,5 @@
-// When a command must be refused, and in which words. Pure: asked while applying, so the same
-// knowledge gives the same answer on every replica.
+// Validates Prophet's commands. The checks run during apply and are pure, so every replica gets the
+// same result from the same state.
 
 import { compareBytes, equalBytes, isEmptyRange } from '../../../kernel/bytes.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
@@ -11,12 +11,12 @@ import { LIMITS } from '../prophet-config.ts';
 import type { Command } from './commands.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 
-/** What all replicas of Prophet know. */
+/** Prophet's replicated state. */
 export interface ProphetState extends ClusterFacts {
   readonly cluster: ClusterRecord;
   readonly stores: ReadonlyMap<StoreId, StoreRecord>;
   readonly shards: ReadonlyMap<ShardId, ShardMeta>;
-  /** Prophet's members that have taken part, with the nonce of their disk. */
+  /** The Prophet members that have taken part, by name, with the nonces of their disks. */
   readonly members: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -32,10 +32,10 @@ const NONCE_MAX = 64;
 const LABELS_MAX = 64;
 const SPLIT_KEYS_MAX = 1_024;
 const REPLICAS_MAX = 64;
-/** Far above every honest id: what a store reports beyond it was never handed out. */
+/** Far above any real id. A reported id beyond this was never allocated. */
 const REPORTED_ID_MAX = 2 ** 52;
 /**
- * Counting goes on behind a wrong id that was reported, far below where it would leave the safe
+ * Leaves space to keep allocating after a wrong reported id, and stays well within the safe
  * integers.
  */
 const ID_MAX = REPORTED_ID_MAX + 2 ** 51;
@@ -57,7 +57,7 @@ export function checkRegistration(
   return fenced === undefined ? { known } : { refusal: fenced };
 }
 
-/** Whether a process may speak for a store: the right disk, and not an older process (ADR 0008). */
+/** Checks that a process has the store's disk and is not an older incarnation (ADR 0008). */
 export function checkIdentity(
   store: StoreRecord,
   claim: { readonly nonce: Uint8Array; readonly incarnation: number },
@@ -106,16 +106,14 @@ function describeForbidden(state: ProphetState, store: StoreRecord, wanted: stri
   return held.length === 0 ? '' : `Store ${store.id} still holds ${held.length} replicas`;
 }
 
-/**
- * The stores that serve besides this one. One whose disk was replaced serves no more (lesson 12).
- */
+/** The other serving stores. A store whose disk was replaced does not count (lesson 12). */
 export function storesLeft(state: ProphetState, without: StoreId): readonly StoreRecord[] {
   return [...state.stores.values()].filter(
     (store) => store.id !== without && store.state === 'serving' && store.address !== '',
   );
 }
 
-/** Why a drain cannot end (lesson 11); empty when there are enough other stores. */
+/** Why a drain could never finish (lesson 11), or '' if there are enough other stores. */
 export function describeTooFew(storeId: StoreId, maxReplicas: number, others: number): string {
   if (maxReplicas === 0) {
     return `Cannot drain store ${storeId} as the cluster has not begun: how many replicas are wanted is not known yet`;
@@ -149,7 +147,7 @@ export function checkBootstrap(
   return { code: 'INVALID_ARGUMENT', text: 'Split keys are not ascending, or too many' };
 }
 
-/** What is wrong with a shard that a store reported; undefined when nothing is. */
+/** Describes what is invalid in a reported shard, or returns undefined if it is valid. */
 export function checkShard(shard: ShardMeta): string | undefined {
   const { replicas } = shard;
   if (shard.id === NO_ID || shard.id > ID_MAX) return `Shard id ${shard.id} is out of range`;
@@ -168,7 +166,7 @@ export function highestId(shard: ShardMeta): number {
   return Math.max(shard.id, ...shard.replicas.map((replica) => replica.replicaId));
 }
 
-/** True for ids that this cluster has not handed out, and that are too high to go on from. */
+/** True if the shard has an id that was never allocated and is too high to continue from. */
 export function hasForeignId(shard: ShardMeta, { nextId }: ClusterRecord): boolean {
   const highest = highestId(shard);
   return highest >= nextId && highest > REPORTED_ID_MAX;

@@ -1,6 +1,5 @@
-// What Prophet's leader puts into the log, and what applying it answers. Commands carry no ids that
-// were chosen by the proposer: the machine hands them out while applying, so two leaders can never
-// hand out the same one.
+// The commands in Prophet's Raft log, and their results. The proposer never chooses new ids: the
+// state machine allocates them during apply, so two leaders cannot allocate the same id.
 
 import { unreachable } from '../../../kernel/assert.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
@@ -36,11 +35,13 @@ export type Command =
   | { readonly type: 'put-config'; readonly clusterId: string; readonly maxReplicas: number }
   | { readonly type: 'claim-member'; readonly name: string; readonly nonce: Uint8Array }
   | ({ readonly type: 'recover' } & RecoveryDecision)
-  // From cluster version 2 on.
+  // These commands require cluster version 2.
   | { readonly type: 'raise-version'; readonly version: number }
   | { readonly type: 'put-membership'; readonly membership: Membership };
 
-/** The number is the store's id, the first id, a count, or 0 and 1 for false and true. */
+/**
+ * Depending on the command, `value` is a store id, the first id, a count, or a boolean as 0 or 1.
+ */
 export type Answer =
   | { readonly type: 'done'; readonly value: number }
   | { readonly type: 'refused'; readonly code: ErrorCode; readonly text: string };
@@ -177,7 +178,7 @@ export function encodeAnswer(answer: Answer): Uint8Array {
   return writer.text(answer.code).text(answer.text).finish();
 }
 
-/** The value of an answer; a refusal is thrown as the failure that it is for the waiting caller. */
+/** Decodes a command's result and returns its value. Throws a rejection as a MatrixError. */
 export function answeredValue(bytes: Uint8Array): number {
   const reader = new ByteReader(bytes);
   const format = reader.u8();

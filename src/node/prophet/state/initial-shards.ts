@@ -1,5 +1,5 @@
-// The first shards of a cluster: with all replicas at once, so that the first write is as safe as
-// the last.
+// Creates a cluster's first shards. They start with all their replicas, so even the first write is
+// fully replicated.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
@@ -8,7 +8,8 @@ import type { Epoch, ShardMeta } from '../../shard/model/shard-meta.ts';
 const FIRST_EPOCH: Epoch = { generation: 1, confVersion: 1 };
 
 /**
- * Cuts the whole range at the keys. Takes one id for each shard and each replica from `firstId` on.
+ * Splits the key space at the given keys. Uses one id per shard and per replica, starting at
+ * `firstId`.
  */
 export function initialShards(
   plan: { readonly storeIds: readonly StoreId[]; readonly splitKeys: readonly Uint8Array[] },
@@ -31,7 +32,7 @@ export function initialShards(
   });
 }
 
-/** True while neither range nor members changed since the bootstrap. */
+/** True if neither the range nor the replicas have changed since the bootstrap. */
 export function isInitial(shard: ShardMeta): boolean {
   return (
     shard.epoch.generation === FIRST_EPOCH.generation &&

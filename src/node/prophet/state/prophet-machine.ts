@@ -1,9 +1,8 @@
-// Prophet's replicated knowledge: which stores exist, which shards there are, which ids were handed
-// out. What changes by the second (heartbeats, sizes, operators) is not in here: a new leader
-// learns it anew.
+// Prophet's replicated state machine: the stores, the shards and the allocated ids. Rapidly
+// changing data (heartbeats, sizes, operators) is not replicated, and a new leader rebuilds it.
 //
-// Invariants: every record in memory is the record on disk; `nextId` never falls and is above every
-// id that is known; the epoch of a shard never falls; a removed store stays removed.
+// Invariants: every record in memory equals the record on disk; `nextId` never decreases and
+// exceeds every known id; a shard's epoch never decreases; a removed store stays removed.
 
 import { unreachable } from '../../../kernel/assert.ts';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
@@ -34,7 +33,7 @@ import { initialShards } from './initial-shards.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 import * as records from './records.ts';
 
-/** What a store says of itself when it registers, which it does before anything else. */
+/** Placeholders for the fields that a store fills in when it registers, which it does first. */
 const UNREGISTERED: Omit<StoreRecord, keyof KnownStore> = {
   address: '',
   httpAddress: '',
@@ -53,7 +52,7 @@ export class ProphetMachine implements StateMachine {
   #clusterVersion = FIRST_CLUSTER_VERSION;
   #membership: Membership | undefined;
 
-  /** What is known, for reading. The maps live on: copy what has to stay as it is. */
+  /** A read-only view of the state. The maps are live, so copy them to keep a snapshot. */
   get state(): ProphetState {
     return {
       cluster: this.#cluster,
@@ -74,7 +73,7 @@ export class ProphetMachine implements StateMachine {
   }
 
   flush(_batch: ApplyBatch): void {
-    // Every command writes its own records: nothing is left for the end of the turn.
+    // Every command writes its own records, so nothing is buffered until the end of the turn.
   }
 
   stateRanges(): readonly KeyRange[] {
@@ -116,7 +115,7 @@ export class ProphetMachine implements StateMachine {
     try {
       return this.#execute(decodeCommand(bytes), batch);
     } catch (error) {
-      // A poisoned entry would end every replica in turn: it is answered like any other refusal.
+      // Reject an undecodable entry, because throwing would crash every replica in turn.
       if (!(error instanceof DecodeError)) throw error;
       return refused({ code: 'INVALID_ARGUMENT', text: `Cannot read command: ${error.message}` });
     }
@@ -150,8 +149,8 @@ export class ProphetMachine implements StateMachine {
   }
 
   /**
-   * The disk is the identity (lesson 12): the same nonce is the same store, another nonce is a new
-   * store even if name and address are old acquaintances.
+   * The disk is the store's identity (lesson 12). The same nonce is the same store, and a different
+   * nonce is a new store even if the name and address are known.
    */
   #register(command: CommandOf<'register-store'>, batch: ApplyBatch): Answer {
     const checked = checkRegistration(this.state, command);
@@ -176,7 +175,8 @@ export class ProphetMachine implements StateMachine {
   }
 
   /**
-   * An address belongs to whoever registered it last: messages to the old store must not reach it.
+   * An address belongs to the store that registered it last. Messages for the previous owner must
+   * no longer go there.
    */
   #releaseAddresses(owner: StoreId, address: string, batch: ApplyBatch): void {
     for (const store of [...this.#stores.values()]) {
@@ -265,7 +265,7 @@ export class ProphetMachine implements StateMachine {
     return done(revision);
   }
 
-  /** Answers 1 when the name has taken part with another disk. */
+  /** Returns 1 if the name has taken part with another disk. */
   #claimMember(name: string, nonce: Uint8Array, batch: ApplyBatch): Answer {
     const known = this.#members.get(name);
     if (known !== undefined) return done(equalBytes(known, nonce) ? 0 : 1);
@@ -278,7 +278,8 @@ export class ProphetMachine implements StateMachine {
   }
 
   /**
-   * The cluster goes on under its new name, without what was lost. Answers 0 when it does already.
+   * Switches to the new cluster id and drops the lost stores and shards. Returns 0 if the recovery
+   * was already applied.
    */
   #recover(command: CommandOf<'recover'>, batch: ApplyBatch): Answer {
     const { clusterId, nextId } = this.#cluster;
@@ -304,7 +305,7 @@ export class ProphetMachine implements StateMachine {
         ...this.#cluster,
         clusterId: command.clusterId,
         nextId: Math.max(nextId, command.nextId),
-        // Every key has its shard by now: there must never be first shards again.
+        // Every key belongs to a shard after a recovery, so the bootstrap must never run.
         isBootstrapped: true,
       },
       batch,
@@ -318,7 +319,7 @@ export class ProphetMachine implements StateMachine {
     for (const { name, nonce } of members) this.#claimMember(name, nonce, batch);
   }
 
-  /** The first of `count` ids that nobody ever had. */
+  /** Allocates `count` unused ids and returns the first. */
   #allocate(count: number, batch: ApplyBatch): number {
     const first = this.#cluster.nextId;
     this.#putCluster({ ...this.#cluster, nextId: first + count }, batch);
@@ -339,7 +340,7 @@ export class ProphetMachine implements StateMachine {
     this.#shards.set(shard.id, shard);
     batch.put(records.shardKey(shard.id), records.encodeShard(shard));
     const highest = highestId(shard);
-    // Knowledge that was lost with a Prophet disk comes back in reports: never hand out such an id.
+    // Reports can contain ids whose allocation was lost with a Prophet disk. Never reuse them.
     if (highest < this.#cluster.nextId) return;
     this.#putCluster({ ...this.#cluster, nextId: highest + 1 }, batch);
   }

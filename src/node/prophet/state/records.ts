@@ -1,6 +1,6 @@
-// What Prophet keeps on disk: one record for the cluster, one for each store, shard and member,
-// under engine keys that start with 0x20. All sealed, all versioned: decoding one throws
-// CorruptRecordError when it is damaged.
+// Prophet's on-disk records, under engine keys that start with 0x20: one for the cluster, and one
+// per store, shard and member. Every record has a version and a checksum. Decoding a corrupt record
+// throws CorruptRecordError.
 
 import { type ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
@@ -11,7 +11,7 @@ import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-c
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
 import type { StoreDescriptor } from '../protocol.ts';
 
-/** `draining`: its replicas are being moved off. `removed`: empty, and never to come back. */
+/** `draining`: replicas are moving off the store. `removed`: the store is decommissioned. */
 export type StoreLifecycle = 'serving' | 'draining' | 'removed';
 
 export interface StoreRecord extends StoreDescriptor {
@@ -21,12 +21,12 @@ export interface StoreRecord extends StoreDescriptor {
 }
 
 export interface ClusterRecord {
-  /** Empty until the first leader has written it; fixed from then on. */
+  /** Empty until the first leader writes it. Only a recovery changes it afterwards. */
   readonly clusterId: string;
   readonly isBootstrapped: boolean;
-  /** Every id below was handed out. */
+  /** Every id below this one has been allocated. */
   readonly nextId: number;
-  /** 0 until the first leader has written it. */
+  /** 0 until the first leader writes it. */
   readonly maxReplicas: number;
 }
 
@@ -42,7 +42,7 @@ const RECORD_VERSION = 1;
 
 export const RECORD_KINDS = {
   ...{ cluster: 1, store: 2, shard: 3, member: 4 },
-  // From cluster version 2 on.
+  // These records require cluster version 2.
   ...{ version: 5, membership: 6 },
 } as const;
 
@@ -190,7 +190,7 @@ function readLabel(reader: ByteReader): [string, string] {
   return [reader.text(), reader.text()];
 }
 
-/** A count, then so many items. A lying count runs into the end of the record. */
+/** Reads a count and that many items. A wrong count fails at the end of the record. */
 export function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   const items: T[] = [];
   for (let left = reader.u32(); left > 0; left -= 1) items.push(read(reader));

@@ -1,10 +1,10 @@
-// A node that has lost its disk comes back under its name, as a new store, and takes the address
-// over (lesson 12). The old disk may be found again, or was only not mounted: its store comes back
-// as long as it is not removed, which happens once its replicas are made up for. While its
-// successor speaks at the same address it waits.
+// Handles replaced disks. A node that lost its disk registers as a new store under its old name and
+// takes over the address (lesson 12). The old disk may reappear, for example if it was only
+// unmounted. Its store can rejoin until it is removed, which happens once its replicas are
+// re-replicated. It must wait while its successor is alive at the same address.
 //
-// Decided by Prophet's leader before it proposes anything, and not while a command is applied:
-// members of two releases must come to the same state.
+// Prophet's leader runs these checks before it proposes a command, not during apply, because
+// members of different releases must reach the same state.
 
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -16,14 +16,14 @@ import { checkRegistration } from './command-checks.ts';
 import type { StoreRecord } from './records.ts';
 
 /**
- * The store that has the name of this one, and another disk: a newer one, or an older one that has
- * come back. Undefined while this one has its address, or when a node of another name has taken
- * that: then it may only have moved.
+ * The store that replaced this one: it has the same name and another disk, which is either newer or
+ * an older one that came back. Undefined while this store still has its address. Also undefined if
+ * a node with a different name took the address, because this store may only have moved.
  */
 export function successorOf(state: ProphetState, store: StoreRecord): StoreRecord | undefined {
   if (store.address !== '') return undefined;
   for (const other of state.stores.values()) {
-    // Given up in a recovery (ADR 0017), which may go on from the older disk.
+    // Skip a store that a recovery declared lost (ADR 0017): the older disk may be the survivor.
     const isLost = other.state === 'removed' && other.address === '';
     if (other.id === store.id || other.name !== store.name || isLost) continue;
     if (other.id > store.id || other.address !== '') return other;
@@ -32,9 +32,9 @@ export function successorOf(state: ProphetState, store: StoreRecord): StoreRecor
 }
 
 /**
- * Throws when the name of a running store has come back with another disk: LEFT_BEHIND as long as
- * its replicas may be needed, so that nobody empties the disk. The member of Prophet beside the
- * store goes on: there it is STORE_REMOVED.
+ * Throws if another disk has registered under a running store's name. The code is LEFT_BEHIND, so
+ * that the disk is not wiped while its replicas may be needed. On a node that is also a Prophet
+ * member the code is STORE_REMOVED, so that the member keeps running.
  */
 export function checkSuccession(state: ProphetState, store: StoreRecord): void {
   const successor = successorOf(state, store);
@@ -50,7 +50,7 @@ function describeSuccession({ id, name }: StoreRecord, successor: StoreRecord): 
 }
 
 /**
- * Throws LEFT_BEHIND when the process does not go on from the one that spoke for the store last
+ * Throws LEFT_BEHIND if the process does not descend from the store's last registered incarnation
  * (ADR 0008).
  */
 function checkStart(
@@ -61,8 +61,8 @@ function checkStart(
 }
 
 /**
- * Throws UNAVAILABLE while another process speaks for the store at the address where it is known
- * (ADR 0008).
+ * Throws UNAVAILABLE while another process of the store is alive at the registered address (ADR
+ * 0008).
  */
 function checkPlace(
   { id, address, incarnation }: StoreRecord,
@@ -75,9 +75,7 @@ function checkPlace(
   throw new MatrixError('UNAVAILABLE', text);
 }
 
-/**
- * Throws UNAVAILABLE while the disk that replaced this one speaks at the address that is asked for.
- */
+/** Throws UNAVAILABLE while the store's successor is alive at the requested address. */
 function checkReturn(
   state: ProphetState,
   known: StoreRecord,
@@ -94,32 +92,32 @@ function overtaken(name: string): MatrixError {
 }
 
 export interface Registrar {
-  /** Whether the process of this store was heard of a moment ago. */
+  /** True if the store sent a heartbeat recently. */
   readonly isAlive: (storeId: StoreId) => boolean;
   readonly propose: () => Promise<number>;
-  /** Undoes what was done to give this replaced store up. */
+  /** Cancels the decommissioning of a replaced store. */
   readonly reinstate?: (storeId: StoreId) => Promise<void>;
 }
 
 /**
- * Lets old disks in one by one with new ones of the same name, so that no old one gets in behind a
- * new one; and no new one while another disk speaks at its address, as what a dead process has sent
- * may arrive behind its successor.
+ * Serializes the registrations of old and new disks that share a node name, so that an old disk
+ * cannot register right behind a new one. Also rejects a new disk while another disk is alive at
+ * its address, because a request from a dead process can arrive after its successor's.
  */
 export class Registrations {
-  /** By name, the new disk that may be in the log, but is not known to be applied. */
+  /** By node name, the new disk whose registration may be in the log but is not confirmed yet. */
   readonly #newcomers = new Map<string, Uint8Array>();
-  /** By name, the disk that was let in last, whatever became of its command. */
+  /** By node name, the disk that was admitted last, regardless of its command's outcome. */
   readonly #admitted = new Map<string, Uint8Array>();
 
-  /** True for a replaced store whose disk is coming back: it must not be given up behind that. */
+  /** True for a replaced store whose disk is rejoining. It must not be decommissioned meanwhile. */
   isAdmittedLast({ name, nonce }: Pick<StoreRecord, 'name' | 'nonce'>): boolean {
     return equalBytes(this.#admitted.get(name) ?? EMPTY, nonce);
   }
 
   /**
-   * Throws LEFT_BEHIND for a copy, and UNAVAILABLE while another disk, or another process, has the
-   * place.
+   * Throws LEFT_BEHIND for a copy of a disk, and UNAVAILABLE while another disk or process holds
+   * the store's name or address.
    */
   async admit(
     state: ProphetState,
@@ -143,7 +141,7 @@ export class Registrations {
       checkPlace(checked.known, request, isAlive);
       checkReturn(state, checked.known, { address, isAlive });
       const newcomer = this.#newcomers.get(name);
-      // It is known by now: only the answer had come too late.
+      // The earlier registration was applied, and only its response timed out.
       if (newcomer !== undefined && equalBytes(newcomer, nonce)) this.#newcomers.delete(name);
       else if (newcomer !== undefined) throw overtaken(name);
       this.#admitted.set(name, nonce);

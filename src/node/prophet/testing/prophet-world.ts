@@ -1,4 +1,5 @@
-// Prophet on a group of one member that commits at once, for its tests: they play the stores.
+// Test fixture: Prophet on a single-member group that commits immediately. The tests act as the
+// stores.
 
 import assert from 'node:assert/strict';
 import { EMPTY, toMapKey, utf8 } from '../../../kernel/bytes.ts';

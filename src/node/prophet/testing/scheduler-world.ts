@@ -1,5 +1,5 @@
-// A small world for tests of the scheduler: the leaders of shards do at once what they are asked
-// to, and after every step somebody checks that nobody lost a quorum.
+// Test fixture for the scheduler: shard leaders execute steps immediately, and the fixture checks
+// after every step that no shard has lost its quorum.
 
 import assert from 'node:assert/strict';
 import { EMPTY } from '../../../kernel/bytes.ts';

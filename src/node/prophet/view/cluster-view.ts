@@ -1,6 +1,6 @@
-// Everything that a decision looks at, gathered once before deciding: stores with their liveness,
-// shards with their leader and the health of their replicas. Immutable, and the only input of the
-// scheduler, so every decision can be written down as a table.
+// An immutable snapshot of the cluster for scheduling: stores with their liveness, and shards with
+// their leader and replica health. It is the scheduler's only view of the cluster, so every
+// decision can be tested with a table of inputs.
 
 import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.ts';
@@ -13,24 +13,24 @@ import type { Heartbeats, Liveness, StoreNumbers } from './heartbeats.ts';
 export interface StoreInfo extends StoreNumbers {
   readonly id: StoreId;
   readonly state: StoreLifecycle;
-  /** One whose name has come back with another disk is down at once: nobody waits for it. */
+  /** A store whose node came back with another disk is `down` immediately. */
   readonly liveness: Liveness;
-  /** Heard since this Prophet leader leads, and reachable: may be given something. */
+  /** True if the store has an address and has contacted the current Prophet leader. */
   readonly isReachable: boolean;
-  /** Another disk has taken its place at its address: this one does not come back (lesson 12). */
+  /** True if another disk took over the address, so the store is not expected back (lesson 12). */
   readonly isReplaced: boolean;
-  /** Where it fails together with others; empty when unknown. */
+  /** The `zone` label, or '' if there is none. */
   readonly zone: string;
-  /** The machine under it; empty when unknown. */
+  /** The `host` label, or '' if there is none. */
   readonly host: string;
 }
 
 export interface ShardInfo {
   readonly meta: ShardMeta;
-  /** Undefined when none reported, or when its store is silent. */
+  /** Undefined if no leader has reported, or if the leader's store is not up. */
   readonly leader: ReplicaDescriptor | undefined;
   readonly health: ReadonlyMap<ReplicaId, ReplicaHealth>;
-  /** As its leader reported last; 0 before the first report. */
+  /** The size in the leader's last report, or 0 before the first one. */
   readonly sizeBytes: number;
 }
 
@@ -47,9 +47,8 @@ const HOST_LABEL = 'host';
 const UNREPORTED: Pick<ShardInfo, 'health' | 'sizeBytes'> = { health: new Map(), sizeBytes: 0 };
 
 /**
- * Kept from one look to the next. There may be many thousands of shards, in most of which nothing
- * happens: what is known of such a one stays the same object, and so does the whole map while all
- * do.
+ * Builds the snapshots incrementally, because most of possibly many thousands of shards are idle.
+ * An unchanged shard reuses its object, and the shard map is reused if no shard changed.
  */
 export class ClusterView {
   readonly #known: { readonly state: ProphetState };
@@ -99,14 +98,14 @@ export class ClusterView {
     return new Map(shards.map((shard) => [shard.meta.id, shard]));
   }
 
-  /** The newest of each shard that is written, or was reported. */
+  /** The newest metadata of each shard, whether persisted or only reported. */
   *#metas(): Generator<ShardMeta> {
     const { shards } = this.#known.state;
     for (const [id, written] of shards) yield this.#heartbeats.status(id)?.meta ?? written;
     for (const { meta } of this.#heartbeats.reported()) if (!shards.has(meta.id)) yield meta;
   }
 
-  /** What was known `before`, if that still holds. */
+  /** Reuses `before` if nothing changed. */
   #shardInfo(
     meta: ShardMeta,
     { before, leader }: Pick<ShardInfo, 'leader'> & { readonly before: ShardInfo | undefined },

@@ -1,9 +1,9 @@
-// What Prophet's leader has heard since it leads: the last word of every store, and the last report
-// on every shard. Nothing of it is replicated; a new leader starts with empty hands and gives every
-// store the full time before it calls it down, so that a fail-over never looks like a mass failure.
+// The last heartbeat of every store and the last report of every shard in the current term of
+// Prophet's leader. None of this is replicated. A new leader starts empty and gives every store the
+// full timeout before marking it down, so a failover never looks like a mass failure.
 //
-// Invariant: term and epoch of what is kept about a shard never fall, unless nobody stands
-// by them.
+// Invariant: a shard's recorded term and epoch never decrease, unless no live leader confirms them
+// (see `Contradictions`).
 
 import type { DiskLevel } from '../../../kernel/disk-level.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../../kernel/ids.ts';
@@ -13,27 +13,27 @@ import { LIMITS } from '../prophet-config.ts';
 import type { ReplicaHealth, ShardReport, StoreHeartbeatRequest } from '../protocol.ts';
 import { checkShard } from '../state/command-checks.ts';
 
-/** `disconnected` gets nothing new; `down` has its replicas made up elsewhere. */
+/** A `disconnected` store receives no new replicas. A `down` store's replicas are re-replicated. */
 export type Liveness = 'up' | 'disconnected' | 'down';
 
 export interface StoreNumbers {
-  /** Replicas on the store, as it counts them itself. */
+  /** The number of replicas, as counted by the store. */
   readonly shards: number;
   readonly capacityBytes: number;
   readonly freeBytes: number;
-  /** By the store's own judgement. */
+  /** The level that the store computed. */
   readonly diskLevel: DiskLevel;
   readonly sizeBytes: number;
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
-  /** The replicas on the store that are out of service for good, as they are damaged. */
+  /** The store's corrupt replicas, which are permanently quarantined. */
   readonly damaged: ReadonlyMap<ShardId, ReplicaId>;
 }
 
 export interface ShardStatus {
   readonly meta: ShardMeta;
   readonly term: Term;
-  /** Undefined after its store said that it leads this shard no longer. */
+  /** Undefined once the leader's store reports that it no longer leads the shard. */
   readonly leader: ReplicaDescriptor | undefined;
   readonly health: ReadonlyMap<ReplicaId, ReplicaHealth>;
   readonly sizeBytes: number;
@@ -42,7 +42,7 @@ export interface ShardStatus {
 
 export interface HeartbeatsOptions {
   readonly startedAt: number;
-  /** The replicated shards: what is known of those that did not report yet. */
+  /** The persisted shards, used for those that have not reported yet. */
   readonly shards: ReadonlyMap<ShardId, ShardMeta>;
   readonly config: {
     readonly storeDisconnectedMs: number;
@@ -53,7 +53,7 @@ export interface HeartbeatsOptions {
 
 const ALL_WELL: ShardStatus['health'] = new Map();
 
-/** Of a store that has not said anything yet. */
+/** The statistics of a store that has sent no heartbeat yet. */
 export const NO_NUMBERS: StoreNumbers = {
   shards: 0,
   capacityBytes: 0,
@@ -78,12 +78,12 @@ export class Heartbeats {
     this.#options = options;
   }
 
-  /** A sign of life without numbers: a store that registers is up. */
+  /** Marks a store as up when it registers, before it has sent any statistics. */
   noteStore(storeId: StoreId, now: number): void {
     this.#heardAt.set(storeId, now);
   }
 
-  /** False when a newer process spoke for this store: the older one is fenced (ADR 0008). */
+  /** Records a heartbeat. Returns false for an older incarnation, which is fenced (ADR 0008). */
   takeStore(request: StoreHeartbeatRequest, now: number): boolean {
     const newest = this.#incarnations.get(request.storeId) ?? 0;
     if (request.incarnation < newest) return false;
@@ -105,7 +105,7 @@ export class Heartbeats {
     return true;
   }
 
-  /** Keeps a report unless it is malformed, comes from a stranger, or tells of the past. */
+  /** Records a report unless it is malformed, stale, or not from the store of the named leader. */
   takeReport(storeId: StoreId, report: ShardReport): boolean {
     const { shard, term } = report;
     const leader = replicaById(shard, report.leaderReplicaId);
@@ -116,8 +116,7 @@ export class Heartbeats {
     const isStale = isOld || term < (this.#statuses.get(shard.id)?.term ?? 0);
     if (isStale && !this.#isRightAfterAll(storeId, shard.id)) return false;
     this.#contradictions.end(shard.id);
-    // Most reports repeat what is known. Who keeps the old words can tell at a glance that they are
-    // no news.
+    // Most reports are unchanged. Keeping the old object lets readers detect that by identity.
     if (repeats(report, this.#statuses.get(shard.id))) return true;
     this.#statuses.set(shard.id, {
       meta: shard,
@@ -130,7 +129,7 @@ export class Heartbeats {
     return true;
   }
 
-  /** Of a report that is older than what is known: whether what is known must have been wrong. */
+  /** For a report that looks stale: true if the recorded state must be wrong instead. */
   #isRightAfterAll(storeId: StoreId, shardId: ShardId): boolean {
     const now = this.#heardAt.get(storeId) ?? this.#options.startedAt;
     const leader = this.#statuses.get(shardId)?.leader?.storeId ?? storeId;
@@ -141,7 +140,7 @@ export class Heartbeats {
     return false;
   }
 
-  /** The newest that is known about a shard, reported or replicated. */
+  /** A shard's newest metadata, whether reported or persisted. */
   meta(shardId: ShardId): ShardMeta | undefined {
     return this.#statuses.get(shardId)?.meta ?? this.#options.shards.get(shardId);
   }
@@ -150,13 +149,13 @@ export class Heartbeats {
     return this.#statuses.get(shardId);
   }
 
-  /** Undefined also when its store is silent. */
+  /** Undefined if no leader is known or its store is not up. */
   leader(shardId: ShardId, now: number): ReplicaDescriptor | undefined {
     const leader = this.#statuses.get(shardId)?.leader;
     return leader && this.liveness(leader.storeId, now) === 'up' ? leader : undefined;
   }
 
-  /** Shards that reported since this leader leads. */
+  /** The shards that have reported in this term. */
   reported(): IterableIterator<ShardStatus> {
     return this.#statuses.values();
   }
@@ -179,12 +178,12 @@ export class Heartbeats {
     return this.#numbers.get(storeId) ?? NO_NUMBERS;
   }
 
-  /** True when the store itself has said, since this leader leads, that it holds no replica. */
+  /** True if the store has reported in this term that it holds no replicas. */
   saysItIsEmpty(storeId: StoreId): boolean {
     return this.#numbers.get(storeId)?.shards === 0;
   }
 
-  /** True once enough is known to move anything; stays true for this leadership (lesson 21). */
+  /** True once enough is known to start scheduling. Stays true for the term (lesson 21). */
   isPrepared(now: number): boolean {
     this.#isPrepared ||=
       now - this.#options.startedAt >= this.#options.config.prepareMs ||
@@ -192,9 +191,7 @@ export class Heartbeats {
     return this.#isPrepared;
   }
 
-  /**
-   * True when every replicated shard has a leader that reported: nothing is known by hearsay only.
-   */
+  /** True if every persisted shard has reported in this term. */
   isComplete(): boolean {
     return this.#countReported() === this.#options.shards.size;
   }
@@ -205,7 +202,7 @@ export class Heartbeats {
     return count;
   }
 
-  /** A complete list says also what the store leads no longer. */
+  /** A complete heartbeat also reveals which shards the store no longer leads. */
   #forgetLeadership(request: StoreHeartbeatRequest): void {
     const led = new Set(request.reports.map((report) => report.shard.id));
     for (const [id, status] of this.#statuses) {
@@ -216,17 +213,19 @@ export class Heartbeats {
 }
 
 /**
- * Epochs and terms only grow, so that a report from the past changes nothing. But then one
- * wrong word, be it by a flipped bit, would hide a shard behind an epoch that it never reaches:
- * its leader would be taken for an old one as long as the cluster lives, and its replicas never
- * be made up for. So a leader that is contradicted by nothing but such a word, and goes on
- * leading, is right in the end: whoever leads for so long has applied all that leaders before
- * it have.
+ * Recovers from a wrong epoch or term. Both only increase, so that stale reports have no effect.
+ * But one wrong report, for example after a bit flip, could then record an epoch that the shard
+ * never reaches. Its real leader would look stale permanently, and its replicas would never be
+ * re-replicated. Prophet therefore accepts the reports of a leader that keeps leading and that no
+ * live leader contradicts. A replica that leads for that long has applied everything that earlier
+ * leaders applied.
  */
 class Contradictions {
   readonly #known = new Map<ShardId, { readonly storeId: StoreId; readonly since: number }>();
 
-  /** A store contradicts what is known of a shard. True when it has done so for long. */
+  /**
+   * Notes that a store contradicts the recorded state. True once it has done so for long enough.
+   */
   isLasting(shardId: ShardId, { storeId, now }: { storeId: StoreId; now: number }): boolean {
     const known = this.#known.get(shardId);
     if (known?.storeId === storeId) return now - known.since >= LIMITS.contradictionMs;
@@ -234,7 +233,7 @@ class Contradictions {
     return false;
   }
 
-  /** Somebody stands by what is known, or it was corrected. */
+  /** Called when a leader confirms the recorded state, or the state was corrected. */
   end(shardId: ShardId): void {
     this.#known.delete(shardId);
   }

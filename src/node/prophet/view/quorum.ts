@@ -1,5 +1,6 @@
-// Who is alive in a shard, and whether a step would leave it with a quorum of live voters. The
-// leader of the shard checks the same again with fresher knowledge; this keeps Prophet from asking.
+// Determines which replicas of a shard are live, and whether a step preserves a quorum of live
+// voters. The shard's leader repeats the check with newer information. This one keeps Prophet from
+// requesting unsafe steps at all.
 
 import { unreachable } from '../../../kernel/assert.ts';
 import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
@@ -16,8 +17,8 @@ export function learnersOf(shard: ShardInfo): readonly ReplicaDescriptor[] {
 }
 
 /**
- * Its own store has put it out of service for good (lesson 23). An old word on that is as true as a
- * new one: ids of replicas are never used again, and nothing makes a damaged one whole.
+ * True if the replica's store has quarantined it (lesson 23). The report cannot become stale,
+ * because quarantine is permanent and replica ids are never reused.
  */
 export function isDamaged(
   cluster: ClusterInfo,
@@ -27,7 +28,7 @@ export function isDamaged(
   return cluster.stores.get(storeId)?.damaged.get(shard.meta.id) === replicaId;
 }
 
-/** Its store speaks to Prophet and it answers its leader. */
+/** True if the replica's store is up and the replica responds to its leader. */
 export function isLive(
   cluster: ClusterInfo,
   shard: ShardInfo,
@@ -39,7 +40,8 @@ export function isLive(
 }
 
 /**
- * Given up: it is damaged, or both Prophet and the leader have missed it for long.
+ * True if the replica must be replaced: it is corrupt, its store is unknown or removed, or its
+ * store is down and the leader cannot reach it either.
  */
 export function isDead(
   cluster: ClusterInfo,
@@ -53,7 +55,7 @@ export function isDead(
   return store.liveness === 'down' && isMissed;
 }
 
-/** Live, and no snapshot or long log still on its way. */
+/** True if the replica is live and is not waiting for a snapshot or a long log backlog. */
 export function isCaughtUp(
   cluster: ClusterInfo,
   shard: ShardInfo,
@@ -63,13 +65,13 @@ export function isCaughtUp(
   return isLive(cluster, shard, replica) && !isPending;
 }
 
-/** As many voters as are wanted are alive. */
+/** True if the shard has at least the configured number of live voters. */
 export function isWhole(cluster: ClusterInfo, shard: ShardInfo): boolean {
   const live = votersOf(shard).filter((voter) => isLive(cluster, shard, voter));
   return live.length >= cluster.maxReplicas;
 }
 
-/** Led, and nothing to wait for: every replica is a voter, alive and caught up. */
+/** True if the shard has a leader and every replica is a live, caught-up voter. */
 export function isCalm(cluster: ClusterInfo, shard: ShardInfo): boolean {
   return (
     shard.leader !== undefined &&

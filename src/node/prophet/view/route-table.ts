@@ -1,8 +1,7 @@
-// Which shard serves which key, without hole or overlap. Shards report one by one, so between the
-// two halves of a split their reports disagree for a moment: newer generations then overwrite what
-// they cover, and the rest of the older range stays until its own successor reports. Sent to the
-// old shard, a request there is answered with the current shards (ADR 0003), so nobody waits for
-// Prophet.
+// Maps keys to shards, without gaps or overlaps. Shards report independently, so the two halves of
+// a split briefly disagree. A newer generation overwrites the range that it covers, and the rest of
+// the older range remains until its own successor reports. A request that reaches the old shard is
+// rejected with the current shards (ADR 0003), so it does not wait for Prophet.
 //
 // Invariant: pieces are in key order and never overlap.
 
@@ -20,7 +19,7 @@ export class RouteTable {
     for (const shard of byAge) this.insert(shard);
   }
 
-  /** Overwrites every older piece in the shard's range, and leaves newer ones standing. */
+  /** Overwrites every older piece in the shard's range, and keeps the newer ones. */
   insert(shard: ShardMeta): void {
     if (isEmptyRange(shard)) return;
     const merged: ShardMeta[] = [];
@@ -54,7 +53,7 @@ export class RouteTable {
   }
 }
 
-/** For one key generations only grow, and within one generation the shard is the same one. */
+/** A key's generation only increases, and within one generation the key stays in one shard. */
 function isNewerThan(piece: ShardMeta, shard: ShardMeta): boolean {
   return isNewerEpoch(piece.epoch, shard.epoch);
 }

@@ -1,6 +1,6 @@
-// A small cluster in memory for the tests of this room: stores with shards that really hold data
-// and remember sessions, a network on which nodes can be dead or silent, and a Prophet that can be
-// away or behind. Requests and answers travel as the bytes that the real transport would send.
+// An in-memory cluster for the routing tests. Its shards hold real data and sessions, its nodes can
+// crash or stop responding, and its Prophet can be unavailable or stale. Requests and responses are
+// encoded as on the real transport.
 
 import { Scheduler } from '../../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../../test/sim/world/simulated-clock.ts';
