@@ -14,7 +14,7 @@ import { AddressBook } from './cluster/address-book.ts';
 import { AddressRefresh } from './cluster/address-refresh.ts';
 import type { ProphetService } from './cluster/prophet-calls.ts';
 import { createProphetClient } from './cluster/prophet-client.ts';
-import { ProphetLink, type StoreMeasures } from './cluster/prophet-link.ts';
+import { ProphetLink, type StoreStats } from './cluster/prophet-link.ts';
 import { type Ballast, DiskWatch } from './disk/disk-watch.ts';
 import { type Ident, openIdent, readIdent } from './identity/ident.ts';
 import { Introductions } from './identity/introductions.ts';
@@ -282,7 +282,7 @@ export class Node {
     return this.#addressBook.addressOf(replica.storeId);
   }
 
-  #measure(): StoreMeasures {
+  #measure(): StoreStats {
     const { sending, receiving } = this.#store.snapshots;
     const { space, level } = this.#disk;
     const snapshots = { snapshotsSending: sending, snapshotsReceiving: receiving };

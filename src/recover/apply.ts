@@ -14,8 +14,8 @@ import { writeFirstState } from '../node/shard/split-apply.ts';
 import { identKey, metaKey } from '../node/storage/keys.ts';
 import { OverlayBatch } from '../node/storage/overlay-batch.ts';
 import { describePlan } from './describe-plan.ts';
-import { foundProphet } from './found-prophet.ts';
 import type { Plan } from './plan.ts';
+import { recreateProphet } from './recreate-prophet.ts';
 import { restartGroup } from './restart-group.ts';
 import type { Draft } from './settle.ts';
 import { type EmptyShard, firstReplicaOf, type Restart } from './shard-plan.ts';
@@ -34,12 +34,13 @@ export async function applyPlan(
   const draft = { engine, batch: new OverlayBatch(engine) };
   const isOnDisk = ({ shardId }: Restart): boolean => engine.get(metaKey(shardId)) !== undefined;
   // A shard that an unapplied split creates exists only after its parent has been restarted.
-  const [stored, unborn] = [
+  const [stored, pending] = [
     plan.restarts.filter(isOnDisk),
     plan.restarts.filter((r) => !isOnDisk(r)),
   ];
-  for (const restart of [...stored, ...unborn]) await carryOut(draft, { restart, plan, owner });
-  await foundProphet(draft, plan, owner.name);
+  for (const restart of [...stored, ...pending])
+    await applyRestart(draft, { restart, plan, owner });
+  await recreateProphet(draft, plan, owner.name);
   for (const empty of plan.empties) {
     if (empty.node === owner.name) beginEmpty(draft, { empty, plan, owner });
   }
@@ -82,7 +83,10 @@ interface Work {
   readonly owner: Ident;
 }
 
-async function carryOut(draft: Draft, work: Work & { readonly restart: Restart }): Promise<void> {
+async function applyRestart(
+  draft: Draft,
+  work: Work & { readonly restart: Restart },
+): Promise<void> {
   const { restart, plan, owner } = work;
   const record = readMeta(draft.batch, restart.shardId);
   if (record === undefined || record.state !== 'normal') return;

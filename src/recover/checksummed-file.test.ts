@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { isObject } from '../kernel/json-reader.ts';
-import { openFile, sealFile } from './checksummed-file.ts';
+import { decodeFile, encodeFile } from './checksummed-file.ts';
 import type { NodeReport } from './node-report.ts';
 
 const REPORT: NodeReport = {
@@ -16,24 +16,24 @@ const REPORT: NodeReport = {
 };
 
 test('a report is read as it was written, with its bytes', () => {
-  const text = sealFile('report', REPORT);
-  assert.deepEqual(openFile('report', { name: 'a', text }), REPORT);
+  const text = encodeFile('report', REPORT);
+  assert.deepEqual(decodeFile('report', { name: 'a', text }), REPORT);
 });
 
 test('what was changed, cut off or is something else is refused with its name', () => {
-  const text = sealFile('report', REPORT);
+  const text = encodeFile('report', REPORT);
   for (const wrong of [
     text.replace('"storeId": 1', '"storeId": 2'),
     text.slice(0, -20),
     '',
     '{}',
   ]) {
-    assert.throws(() => openFile('report', { name: 'node0.report', text: wrong }), {
+    assert.throws(() => decodeFile('report', { name: 'node0.report', text: wrong }), {
       code: 'INVALID_ARGUMENT',
       message: /node0\.report/,
     });
   }
-  assert.throws(() => openFile('plan', { name: 'a', text }), /it is no plan/);
+  assert.throws(() => decodeFile('plan', { name: 'a', text }), /it is no plan/);
 });
 
 function reverseKeys(text: string): string {
@@ -44,17 +44,17 @@ function reverseKeys(text: string): string {
 
 test('the order of keys does not matter, but the order of a list does', () => {
   const report = { ...REPORT, damaged: [...REPORT.damaged, { shardId: 6, reason: 'lost' }] };
-  const text = reverseKeys(sealFile('report', report));
-  assert.deepEqual(openFile('report', { name: 'a', text }), report);
+  const text = reverseKeys(encodeFile('report', report));
+  assert.deepEqual(decodeFile('report', { name: 'a', text }), report);
   const json = JSON.parse(text);
   json.content.damaged.reverse();
-  assert.throws(() => openFile('report', { name: 'a', text: JSON.stringify(json) }), /changed/);
+  assert.throws(() => decodeFile('report', { name: 'a', text: JSON.stringify(json) }), /changed/);
 });
 
 test('files are exchanged with versions that know only the first checksum', () => {
-  const { matrixkv, format, checksum, content } = JSON.parse(sealFile('report', REPORT));
+  const { matrixkv, format, checksum, content } = JSON.parse(encodeFile('report', REPORT));
   assert.deepEqual([format, checksum], [1, crc32(JSON.stringify(content))]);
   const text = JSON.stringify({ matrixkv, format, checksum, content });
-  assert.deepEqual(openFile('report', { name: 'a', text }), REPORT);
-  assert.throws(() => openFile('report', { name: 'a', text: reverseKeys(text) }), /their order/);
+  assert.deepEqual(decodeFile('report', { name: 'a', text }), REPORT);
+  assert.throws(() => decodeFile('report', { name: 'a', text: reverseKeys(text) }), /their order/);
 });

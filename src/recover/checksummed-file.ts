@@ -26,14 +26,17 @@ const FORMAT = 1;
 /** Bytes are encoded as an object with this single field. */
 const BYTES = 'hex';
 
-export function sealFile<Kind extends keyof Contents>(kind: Kind, content: Contents[Kind]): string {
-  const plain = toJson(content);
-  const checksums = { checksum: checksumOf(plain), sortedChecksum: checksumOf(sortKeys(plain)) };
-  return `${JSON.stringify({ matrixkv: kind, format: FORMAT, ...checksums, content: plain }, undefined, 2)}\n`;
+export function encodeFile<Kind extends keyof Contents>(
+  kind: Kind,
+  content: Contents[Kind],
+): string {
+  const json = toJson(content);
+  const checksums = { checksum: checksumOf(json), sortedChecksum: checksumOf(sortKeys(json)) };
+  return `${JSON.stringify({ matrixkv: kind, format: FORMAT, ...checksums, content: json }, undefined, 2)}\n`;
 }
 
 /** Throws INVALID_ARGUMENT unless `encodeFile` wrote the file with this kind. */
-export function openFile<Kind extends keyof Contents>(
+export function decodeFile<Kind extends keyof Contents>(
   kind: Kind,
   file: { readonly name: string; readonly text: string },
 ): Contents[Kind] {
@@ -69,8 +72,8 @@ function sortKeys(value: unknown): unknown {
   return Object.fromEntries(names.map((name) => [name, sortKeys(value[name])]));
 }
 
-function checksumOf(plain: unknown): number {
-  return crc32(JSON.stringify(plain) ?? '');
+function checksumOf(json: unknown): number {
+  return crc32(JSON.stringify(json) ?? '');
 }
 
 function toJson(value: unknown): unknown {

@@ -19,7 +19,12 @@ import { readLoss } from '../node/storage/loss-record.ts';
 import { OverlayBatch } from '../node/storage/overlay-batch.ts';
 import { readPages } from '../node/storage/read-pages.ts';
 import { installStaged } from '../node/store/replicas/snapshot-install.ts';
-import type { DamagedReport, NodeReport, ProphetReport, ReplicaReport } from './node-report.ts';
+import type {
+  CorruptReplicaReport,
+  NodeReport,
+  ProphetReport,
+  ReplicaReport,
+} from './node-report.ts';
 import { type Draft, draftReader, type SettledReplica, settle } from './settle.ts';
 
 const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024, keysOnly: true };
@@ -31,7 +36,7 @@ export async function collectReport(engine: Engine): Promise<NodeReport> {
     throw new MatrixError('INVALID_ARGUMENT', 'This data directory was never used by a node');
   }
   const replicas: ReplicaReport[] = [];
-  const damaged: DamagedReport[] = [];
+  const damaged: CorruptReplicaReport[] = [];
   let prophet: ProphetReport | undefined;
   const quarantined = new Set(await keysIn(engine, quarantinesRange(), shardIdOfQuarantineKey));
   for (const shardId of await keysIn(engine, metasRange(), shardIdOfMetaKey)) {

@@ -25,11 +25,11 @@ export function describePlan(plan: Plan): string {
 function describeProphet(prophet: ProphetPlan | undefined): string {
   if (prophet === undefined) return 'left alone, as it can elect a leader';
   const { from, members, voters, votersLeft } = prophet;
-  const knowledge =
+  const source =
     from === undefined
       ? 'no member is left, it learns everything anew'
       : `${votersLeft} of ${voters} members ${votersLeft === 1 ? 'is' : 'are'} left, it knows what ${from} knew`;
-  return `${knowledge}; its members are ${members.join(', ')} now`;
+  return `${source}; its members are ${members.join(', ')} now`;
 }
 
 function restartRow({ shardId, node, parts, voters, votersLeft }: Restart): readonly string[] {

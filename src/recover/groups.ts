@@ -32,7 +32,7 @@ export interface Group {
 }
 
 /** Assesses every group that has an intact replica, or that an unapplied split will create. */
-export function judgeGroups(
+export function assessGroups(
   reports: readonly NodeReport[],
   { areCopies = false }: { readonly areCopies?: boolean } = {},
 ): ReadonlyMap<ShardId, Group> {
@@ -43,14 +43,14 @@ export function judgeGroups(
     const before = groups;
     groups = new Map();
     for (const [shardId, members] of survivors) {
-      groups.set(shardId, judge(shardId, { members, reports, groups: before, areCopies }));
+      groups.set(shardId, assess(shardId, { members, reports, groups: before, areCopies }));
     }
     const count = [...groups.values()].filter(({ canElect }) => canElect).length;
     if (count === electable) break;
     electable = count;
   }
   for (const group of [...groups.values()]) {
-    for (const child of unbornOf(group)) {
+    for (const child of pendingChildrenOf(group)) {
       if (!groups.has(child.shardId)) groups.set(child.shardId, child);
     }
   }
@@ -69,7 +69,7 @@ function survivorsByShard(reports: readonly NodeReport[]): ReadonlyMap<ShardId, 
   return survivors;
 }
 
-interface Surroundings {
+interface PlanContext {
   readonly members: readonly Survivor[];
   readonly reports: readonly NodeReport[];
   readonly groups: ReadonlyMap<ShardId, Group>;
@@ -80,18 +80,18 @@ interface Surroundings {
   readonly areCopies: boolean;
 }
 
-function judge(shardId: ShardId, around: Surroundings): Group {
-  const newest = must(newestOf(around.members), () => `Shard ${shardId} has survivors`);
+function assess(shardId: ShardId, context: PlanContext): Group {
+  const newest = must(newestOf(context.members), () => `Shard ${shardId} has survivors`);
   const { replica } = newest;
   const voters = votersOf(replica.meta);
-  const votersLeft = voters.filter((voter) => votes(voter, replica.last, around));
-  const candidate = newestOf(around.members.filter(isVoter))?.replica;
+  const votersLeft = voters.filter((voter) => votes(voter, replica.last, context));
+  const candidate = newestOf(context.members.filter(isVoter))?.replica;
   // An unapplied configuration change takes effect after the election, so check both voter sets.
   const canElect =
-    !around.areCopies &&
+    !context.areCopies &&
     candidate !== undefined &&
-    [candidate.meta, candidate.settled].every((meta) => wins(meta, candidate.last, around));
-  const applied = around.members
+    [candidate.meta, candidate.settled].every((meta) => wins(meta, candidate.last, context));
+  const applied = context.members
     .map((member) => member.replica.meta)
     .reduce((best, other) => (isNewerEpoch(other.epoch, best.epoch) ? other : best));
   const counts = { voters: voters.length, votersLeft: votersLeft.length };
@@ -116,29 +116,29 @@ function votersOf({ replicas }: ShardMeta): readonly ReplicaDescriptor[] {
   return replicas.filter(({ role }) => role === 'voter');
 }
 
-function wins(meta: ShardMeta, last: EntryId, around: Surroundings): boolean {
+function wins(meta: ShardMeta, last: EntryId, context: PlanContext): boolean {
   const voters = votersOf(meta);
-  return voters.filter((voter) => votes(voter, last, around)).length > voters.length / 2;
+  return voters.filter((voter) => votes(voter, last, context)).length > voters.length / 2;
 }
 
 /** True if the voter survived and would vote for a log that ends at `last` (Raft 5.4.1). */
-function votes(voter: ReplicaDescriptor, last: EntryId, around: Surroundings): boolean {
-  const member = around.members.find(({ replica }) => replica.replicaId === voter.replicaId);
+function votes(voter: ReplicaDescriptor, last: EntryId, context: PlanContext): boolean {
+  const member = context.members.find(({ replica }) => replica.replicaId === voter.replicaId);
   if (member !== undefined) return isUpToDate(last, member.replica.last);
-  return isStillToBeMade(voter, around);
+  return awaitsSplit(voter, context);
 }
 
 /** True if the voter's store will create the replica when it applies a pending split. */
-function isStillToBeMade(voter: ReplicaDescriptor, around: Surroundings): boolean {
-  const store = around.reports.find(({ storeId }) => storeId === voter.storeId);
-  const shard = around.members[0]?.replica.meta;
+function awaitsSplit(voter: ReplicaDescriptor, context: PlanContext): boolean {
+  const store = context.reports.find(({ storeId }) => storeId === voter.storeId);
+  const shard = context.members[0]?.replica.meta;
   if (store === undefined || shard === undefined) return false;
   return store.replicas.some(
     ({ meta }) =>
       meta.id !== PROPHET_SHARD &&
       meta.epoch.generation < shard.epoch.generation &&
       rangesOverlap(meta, shard) &&
-      around.groups.get(meta.id)?.canElect === true,
+      context.groups.get(meta.id)?.canElect === true,
   );
 }
 
@@ -146,7 +146,7 @@ function isStillToBeMade(voter: ReplicaDescriptor, around: Surroundings): boolea
  * The shards that splits in the unapplied log create, when the recovery applies that entire log. If
  * the group can elect a leader, it is not known yet whether those entries will be committed.
  */
-function unbornOf({ newest, canElect, voters, votersLeft }: Group): readonly Group[] {
+function pendingChildrenOf({ newest, canElect, voters, votersLeft }: Group): readonly Group[] {
   const { report, replica } = newest;
   if (canElect) return [];
   return replica.created.map((meta) => {

@@ -25,33 +25,33 @@ export function checkReports(
 ): Inventory {
   const clusterIds = [...new Set(reports.map(({ clusterId }) => clusterId))];
   const [clusterId = ''] = clusterIds;
-  if (clusterIds.length > 1) refuse(`Reports are of several clusters: ${clusterIds.join(', ')}`);
+  if (clusterIds.length > 1) reject(`Reports are of several clusters: ${clusterIds.join(', ')}`);
   const names = reports.map(({ node }) => node);
   const twice = names.find((name, position) => names.indexOf(name) !== position);
   if (twice !== undefined)
-    refuse(`Node ${twice} has more than one report: leave the older one out`);
+    reject(`Node ${twice} has more than one report: leave the older one out`);
   const missing = missingOnes(reports, prophet);
   const declared = new Set(lost);
   const isDeclared = ({ id, name }: LostStore): boolean =>
     declared.has(name) || (id !== NO_ID && declared.has(String(id)));
   const forgotten = missing.filter((store) => !isDeclared(store));
   if (forgotten.length > 0) {
-    refuse(
+    reject(
       `No word of ${forgotten.map(describeStore).join(', ')}: collect the report of each whose disk ` +
         'is left, and name the others with --lost',
     );
   }
-  const strange = lost.find(
+  const unlisted = lost.find(
     (name) => !missing.some((store) => [store.name, String(store.id)].includes(name)),
   );
-  if (strange !== undefined) {
+  if (unlisted !== undefined) {
     const isReported = reports.some(({ node, storeId }) =>
-      [node, String(storeId)].includes(strange),
+      [node, String(storeId)].includes(unlisted),
     );
-    refuse(
+    reject(
       isReported
-        ? `${strange} cannot be lost as there is a report of it: leave out one of the two`
-        : `${strange} is not known to the cluster: use names or ids of ${missing.map(describeStore).join(', ') || 'nobody'}`,
+        ? `${unlisted} cannot be lost as there is a report of it: leave out one of the two`
+        : `${unlisted} is not known to the cluster: use names or ids of ${missing.map(describeStore).join(', ') || 'nobody'}`,
     );
   }
   return { clusterId, lost: missing };
@@ -85,6 +85,6 @@ export function describeStore({ id, name }: LostStore): string {
   return id === NO_ID ? `${name} (member of Prophet)` : `${name} (store ${id})`;
 }
 
-function refuse(text: string): never {
+function reject(text: string): never {
   throw new MatrixError('INVALID_ARGUMENT', text);
 }

@@ -15,7 +15,7 @@ export interface NodeReport {
   /** The node's last incarnation. Starting the node again invalidates the report. */
   readonly incarnation: number;
   readonly replicas: readonly ReplicaReport[];
-  readonly damaged: readonly DamagedReport[];
+  readonly damaged: readonly CorruptReplicaReport[];
   /** Present if the node is a Prophet member. */
   readonly prophet?: ProphetReport;
 }
@@ -33,7 +33,7 @@ export interface ReplicaReport {
 }
 
 /** A corrupt replica. It cannot vote, and the recovery cannot use it. */
-export interface DamagedReport {
+export interface CorruptReplicaReport {
   readonly shardId: ShardId;
   readonly reason: string;
 }

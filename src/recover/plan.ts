@@ -7,7 +7,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../kernel/ids.ts';
 import type { RecoveryDecision } from '../node/prophet/protocol.ts';
 import type { Epoch } from '../node/shard/model/shard-meta.ts';
-import { judgeGroups } from './groups.ts';
+import { assessGroups } from './groups.ts';
 import { checkReports, type LostStore } from './inventory.ts';
 import type { NodeReport } from './node-report.ts';
 import { NO_PROPHET, type ProphetPlan, planProphet } from './prophet-plan.ts';
@@ -29,7 +29,7 @@ export interface Plan extends ShardPlan {
   readonly firstVersion: number;
 }
 
-export interface PlanWish {
+export interface PlanRequest {
   /** Node names or store ids. */
   readonly lost: readonly string[];
   /** Allows key ranges without a surviving replica to be recreated empty. */
@@ -44,17 +44,17 @@ export interface PlanWish {
 }
 
 /** Throws INVALID_ARGUMENT or PRECONDITION_FAILED if the input is incomplete or inconsistent. */
-export function makePlan(reports: readonly NodeReport[], wish: PlanWish): Plan {
-  const groups = judgeGroups(reports, { areCopies: wish.copyMark !== undefined });
+export function makePlan(reports: readonly NodeReport[], request: PlanRequest): Plan {
+  const groups = assessGroups(reports, { areCopies: request.copyMark !== undefined });
   const group = groups.get(PROPHET_SHARD);
   const known = group?.newest.report.prophet ?? NO_PROPHET;
-  const { clusterId: before, lost } = checkReports(reports, { prophet: known, lost: wish.lost });
+  const { clusterId: before, lost } = checkReports(reports, { prophet: known, lost: request.lost });
   const unused = new UnusedNumbers(reports, known);
   const shards = planShards(groups.values(), { reports, unused });
   const { living } = shards;
-  const prophet = planProphet(reports, { group, living, wanted: wish.prophets ?? [] });
-  checkWorth({ ...shards.plan, prophet }, wish);
-  const { copyMark } = wish;
+  const prophet = planProphet(reports, { group, living, wanted: request.prophets ?? [] });
+  checkNeeded({ ...shards.plan, prophet }, request);
+  const { copyMark } = request;
   const clusterId =
     copyMark === undefined ? recoveredClusterId(before) : copiedClusterId(before, copyMark);
   const livingIds = new Set(living.map(({ id }) => id));
@@ -79,9 +79,9 @@ export function makePlan(reports: readonly NodeReport[], wish: PlanWish): Plan {
   };
 }
 
-function checkWorth(
+function checkNeeded(
   { restarts, empties, prophet }: Pick<Plan, 'restarts' | 'empties' | 'prophet'>,
-  { acceptsEmpty }: PlanWish,
+  { acceptsEmpty }: PlanRequest,
 ): void {
   if (restarts.length + empties.length === 0 && prophet === undefined) {
     const text = 'Nothing needs to be recovered: every shard and Prophet can elect a leader';

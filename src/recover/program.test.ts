@@ -3,10 +3,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { sealFile } from './checksummed-file.ts';
+import { encodeFile } from './checksummed-file.ts';
 import { runRecover } from './program.ts';
 
-const REPORT = sealFile('report', {
+const REPORT = encodeFile('report', {
   ...{ clusterId: 'demo', node: 'node0', storeId: 1, nonce: Uint8Array.of(7), incarnation: 3 },
   ...{ replicas: [], damaged: [] },
 });

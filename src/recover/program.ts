@@ -17,7 +17,7 @@ import { readRecovery } from '../node/identity/recovery-record.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import { openStorage } from '../node/storage/open-storage.ts';
 import { applyPlan } from './apply.ts';
-import { openFile, sealFile } from './checksummed-file.ts';
+import { decodeFile, encodeFile } from './checksummed-file.ts';
 import { collectReport } from './collect.ts';
 import { describePlan } from './describe-plan.ts';
 import { makePlan } from './plan.ts';
@@ -142,7 +142,7 @@ async function collect(
   terminal: RecoverContext['terminal'],
 ): Promise<void> {
   const report = await withEngine(directory, collectReport);
-  await writeFile(to, sealFile('report', report));
+  await writeFile(to, encodeFile('report', report));
   const { node, clusterId, replicas, damaged } = report;
   terminal.out(
     `${node} of cluster ${clusterId}: ${counted(replicas.length, 'replica')}, in ${to}\n`,
@@ -158,7 +158,7 @@ async function plan(
   terminal: RecoverContext['terminal'],
 ): Promise<void> {
   const reports = await Promise.all(
-    files.map(async (name) => openFile('report', { name, text: await readText(name) })),
+    files.map(async (name) => decodeFile('report', { name, text: await readText(name) })),
   );
   const made = makePlan(reports, {
     lost: namesIn(lost),
@@ -166,7 +166,7 @@ async function plan(
     prophets: namesIn(prophet),
     copyMark: copy === true ? toHex(generateBytes(new SystemRandom(), MARK_BYTES)) : undefined,
   });
-  await writeFile(to, sealFile('plan', made));
+  await writeFile(to, encodeFile('plan', made));
   terminal.out(`${describePlan(made)}\nNothing was changed yet. The plan is in ${to}\n`);
 }
 
@@ -180,12 +180,12 @@ async function apply(
   { plan: file, yes }: ApplyOptions,
   { terminal, ask }: RecoverContext,
 ): Promise<void> {
-  const agreed = openFile('plan', { name: file, text: await readText(file) });
+  const agreed = decodeFile('plan', { name: file, text: await readText(file) });
   const { clusterId } = agreed.decision;
   if (yes !== true) {
     terminal.out(`${describePlan(agreed)}\n`);
-    const answer = await ask(`To change ${directory} for ever, type the new name of the cluster: `);
-    if (answer?.trim() !== clusterId) {
+    const input = await ask(`To change ${directory} for ever, type the new name of the cluster: `);
+    if (input?.trim() !== clusterId) {
       const text = `Nothing was changed: type ${clusterId}, or say --yes`;
       throw new MatrixError('INVALID_ARGUMENT', text);
     }

@@ -41,7 +41,7 @@ export const NO_PROPHET: ProphetReport = {
 
 const MEMBERS_MAX = 3;
 
-export interface ProphetWish {
+export interface ProphetPlanRequest {
   /** The survivors of Prophet's group. */
   readonly group: Group | undefined;
   /** All shards after the recovery. */
@@ -53,7 +53,7 @@ export interface ProphetWish {
 /** Undefined if the group can elect a leader and no other members were requested. */
 export function planProphet(
   reports: readonly NodeReport[],
-  { group, living, wanted }: ProphetWish,
+  { group, living, wanted }: ProphetPlanRequest,
 ): ProphetPlan | undefined {
   if (group?.canElect === true && wanted.length === 0) return undefined;
   const newest = group?.newest;
@@ -65,7 +65,7 @@ export function planProphet(
     votersLeft: group?.votersLeft ?? 0,
     first: { term: last.term + 1, index: last.index + 1 },
     records: withShards(
-      newest?.report.prophet?.records ?? recordsOfNothing(reports[0]?.clusterId ?? ''),
+      newest?.report.prophet?.records ?? initialRecords(reports[0]?.clusterId ?? ''),
       living,
     ),
   };
@@ -96,8 +96,8 @@ function checkMembers(
   reports: readonly NodeReport[],
   wanted: readonly string[],
 ): readonly string[] {
-  const strange = wanted.find((name) => !reports.some(({ node }) => node === name));
-  if (strange !== undefined || new Set(wanted).size !== wanted.length) {
+  const unlisted = wanted.find((name) => !reports.some(({ node }) => node === name));
+  if (unlisted !== undefined || new Set(wanted).size !== wanted.length) {
     const text = `Cannot make ${wanted.join(', ')} the members of Prophet: name each node once, and only those with a report`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
@@ -126,7 +126,7 @@ function withShards(
  * A state with only the cluster id. The recovery decision and the stores' heartbeats supply the
  * rest.
  */
-function recordsOfNothing(clusterId: string): readonly EngineEntry[] {
+function initialRecords(clusterId: string): readonly EngineEntry[] {
   const records = new Map<string, EngineEntry>();
   const batch: ApplyBatch = {
     get: (key) => records.get(toMapKey(key))?.value,

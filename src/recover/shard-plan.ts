@@ -43,7 +43,7 @@ export interface EmptyShard extends KeyRange {
   readonly node: string;
 }
 
-interface Surroundings {
+interface PlanContext {
   readonly reports: readonly NodeReport[];
   readonly unused: UnusedNumbers;
 }
@@ -54,7 +54,7 @@ interface Surroundings {
  */
 export function planShards(
   groups: Iterable<Group>,
-  around: Surroundings,
+  context: PlanContext,
 ): { readonly plan: ShardPlan; readonly living: readonly ShardMeta[] } {
   const shards = [...groups].filter(({ shardId }) => shardId !== PROPHET_SHARD);
   const { byShard, holes } = shareOut(shards);
@@ -62,18 +62,18 @@ export function planShards(
   const untouched = living.length;
   const restarts: Restart[] = [];
   for (const group of shards.filter(({ canElect }) => !canElect)) {
-    const restart = restartOf(group, { share: byShard.get(group.shardId) ?? [], around });
+    const restart = restartOf(group, { share: byShard.get(group.shardId) ?? [], context });
     restarts.push(restart);
     const { report, replica } = group.newest;
     for (const part of restart.parts) {
       const replicaId = part.shardId === group.shardId ? replica.replicaId : firstReplicaOf(part);
-      if (part.isKept) living.push(loneShard(part, { report, replicaId, around }));
+      if (part.isKept) living.push(loneShard(part, { report, replicaId, context }));
     }
   }
   const empties = holes.map((hole): EmptyShard => {
-    const report = freeStore(hole, around);
-    const empty = { ...hole, shardId: around.unused.takeIds(2), node: report.node };
-    living.push(loneShard(empty, { report, replicaId: firstReplicaOf(empty), around }));
+    const report = freeStore(hole, context);
+    const empty = { ...hole, shardId: context.unused.takeIds(2), node: report.node };
+    living.push(loneShard(empty, { report, replicaId: firstReplicaOf(empty), context }));
     return empty;
   });
   restarts.sort((a, b) => compareBytes(startOf(a), startOf(b)));
@@ -96,28 +96,32 @@ function startOf({ parts }: Restart): Uint8Array {
 
 function loneShard(
   { shardId: id, start, end }: KeyRange & { readonly shardId: ShardId },
-  { report, replicaId, around }: { report: NodeReport; replicaId: ReplicaId; around: Surroundings },
+  {
+    report,
+    replicaId,
+    context,
+  }: { report: NodeReport; replicaId: ReplicaId; context: PlanContext },
 ): ShardMeta {
   const replicas = [{ replicaId, storeId: report.storeId, role: 'voter' }] as const;
-  return { id, start, end, epoch: around.unused.epoch, replicas };
+  return { id, start, end, epoch: context.unused.epoch, replicas };
 }
 
 function restartOf(
   { shardId, newest, voters, votersLeft }: Group,
-  { share, around }: { readonly share: readonly KeyRange[]; readonly around: Surroundings },
+  { share, context }: { readonly share: readonly KeyRange[]; readonly context: PlanContext },
 ): Restart {
   const cuts = cutOut(newest.replica.settled, share);
   const parts = cuts.map((cut, position) => {
     const isLast = position === cuts.length - 1;
-    return { ...cut, shardId: isLast ? shardId : around.unused.takeIds(2) };
+    return { ...cut, shardId: isLast ? shardId : context.unused.takeIds(2) };
   });
   return { shardId, node: newest.report.node, parts, voters, votersLeft };
 }
 
 /** Splits the range into parts in key order: the ranges of the share, and the gaps between them. */
-function cutOut(whole: KeyRange, share: readonly KeyRange[]): readonly Omit<Part, 'shardId'>[] {
+function cutOut(range: KeyRange, share: readonly KeyRange[]): readonly Omit<Part, 'shardId'>[] {
   const parts: Omit<Part, 'shardId'>[] = [];
-  let from: Uint8Array | undefined = whole.start;
+  let from: Uint8Array | undefined = range.start;
   for (const { start, end } of share) {
     if (from !== undefined && compareBytes(from, start) < 0) {
       parts.push({ start: from, end: start, isKept: false });
@@ -126,13 +130,13 @@ function cutOut(whole: KeyRange, share: readonly KeyRange[]): readonly Omit<Part
     from = end.length === 0 ? undefined : end;
   }
   const isOpen =
-    from !== undefined && (whole.end.length === 0 || compareBytes(from, whole.end) < 0);
-  if (from !== undefined && isOpen) parts.push({ start: from, end: whole.end, isKept: false });
+    from !== undefined && (range.end.length === 0 || compareBytes(from, range.end) < 0);
+  if (from !== undefined && isOpen) parts.push({ start: from, end: range.end, isKept: false });
   return parts;
 }
 
 /** Finds a store that has no replica in this range and no corrupt replica. */
-function freeStore(hole: KeyRange, { reports }: Surroundings): NodeReport {
+function freeStore(hole: KeyRange, { reports }: PlanContext): NodeReport {
   const free = reports.find(
     ({ storeId, damaged, replicas }) =>
       storeId !== NO_ID &&

@@ -27,7 +27,7 @@ export class AddressBook {
   #members: readonly Member[];
   #stores: ReadonlyMap<StoreId, StoreDescriptor> = new Map();
   /** Addresses of stores that contacted this node before Prophet listed them. */
-  readonly #heard = new Map<StoreId, string>();
+  readonly #observed = new Map<StoreId, string>();
 
   constructor(configured: readonly MemberAddress[]) {
     this.configured = configured;
@@ -55,8 +55,8 @@ export class AddressBook {
   }
 
   addressOf(storeId: StoreId): string | undefined {
-    const told = this.#stores.get(storeId)?.address;
-    return told === undefined || told === '' ? this.#heard.get(storeId) : told;
+    const reported = this.#stores.get(storeId)?.address;
+    return reported === undefined || reported === '' ? this.#observed.get(storeId) : reported;
   }
 
   /**
@@ -86,7 +86,7 @@ export class AddressBook {
   learn(stores: readonly StoreDescriptor[]): void {
     if (stores.length === 0) return;
     this.#stores = new Map(stores.slice(0, STORES_MAX).map((store) => [store.id, store]));
-    this.#heard.clear();
+    this.#observed.clear();
   }
 
   /**
@@ -95,8 +95,8 @@ export class AddressBook {
    */
   hear(storeId: StoreId, address: string): void {
     if (storeId === NO_ID || address === '' || this.#stores.has(storeId)) return;
-    if (this.#heard.size >= STORES_MAX && !this.#heard.has(storeId)) return;
-    this.#heard.set(storeId, address);
+    if (this.#observed.size >= STORES_MAX && !this.#observed.has(storeId)) return;
+    this.#observed.set(storeId, address);
   }
 
   /** Like `addressOf`, but throws UNAVAILABLE if the address is unknown. */

@@ -23,7 +23,7 @@ const CALL_TIMEOUT_MS = 1500;
 export class AddressRefresh {
   readonly #options: AddressRefreshOptions;
   #timer: Timer | undefined;
-  #isAsking = false;
+  #isPolling = false;
   #isClosed = false;
 
   constructor(options: AddressRefreshOptions) {
@@ -33,8 +33,8 @@ export class AddressRefresh {
   /** Starts polling. Idempotent. */
   start(): void {
     if (this.#timer !== undefined || this.#isClosed) return;
-    this.#timer = every(this.#options.clock, REFRESH_MS, () => void this.#ask());
-    void this.#ask();
+    this.#timer = every(this.#options.clock, REFRESH_MS, () => void this.#poll());
+    void this.#poll();
   }
 
   close(): void {
@@ -42,9 +42,9 @@ export class AddressRefresh {
     this.#timer?.cancel();
   }
 
-  async #ask(): Promise<void> {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     const { clock, observer, prophet, addressBook, transport } = this.#options;
     try {
       const { stores } = await prophet.stores({}, clock.now() + CALL_TIMEOUT_MS);
@@ -57,7 +57,7 @@ export class AddressRefresh {
       if (!(error instanceof MatrixError)) throw error;
       observer.log.debug({ error }, 'Prophet was asked in vain for the addresses of stores');
     } finally {
-      this.#isAsking = false;
+      this.#isPolling = false;
     }
   }
 }

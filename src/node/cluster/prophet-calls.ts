@@ -14,12 +14,12 @@ interface Calls {
   storeHeartbeat: Call<protocol.StoreHeartbeatRequest, protocol.StoreHeartbeatResponse>;
   allocateIds: Call<protocol.AllocateIdsRequest, protocol.AllocateIdsResponse>;
   routes: Call<protocol.RoutesRequest, protocol.RoutesResponse>;
-  stores: Call<protocol.Nothing, protocol.StoresResponse>;
-  cluster: Call<protocol.Nothing, protocol.ClusterResponse>;
+  stores: Call<protocol.Empty, protocol.StoresResponse>;
+  cluster: Call<protocol.Empty, protocol.ClusterResponse>;
   safety: Call<protocol.SafetyRequest, protocol.SafetyResponse>;
-  drain: Call<protocol.DrainRequest, protocol.Nothing>;
+  drain: Call<protocol.DrainRequest, protocol.Empty>;
   probeMember: Call<protocol.ProbeMemberRequest, protocol.ProbeMemberResponse>;
-  changeMember: Call<protocol.ChangeMemberRequest, protocol.Nothing>;
+  changeMember: Call<protocol.ChangeMemberRequest, protocol.Empty>;
 }
 
 interface Call<Request, Response> {
@@ -98,24 +98,24 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
 
 /** One request, independent of the member that it is sent to. */
 export interface ProphetCall<Response> {
-  readonly question: PeerQuestion;
+  readonly body: PeerQuestion;
   /** Decodes the response. Throws if it is malformed or belongs to another RPC. */
   read(response: PeerResponse['response']): Response;
   /** Calls the member on this node. */
-  askLocally(prophet: ProphetService, deadline: number): Promise<Response>;
+  callLocally(prophet: ProphetService, deadline: number): Promise<Response>;
   termOf(response: Response): number | undefined;
 }
 
 /** Builds a service that sends every call through the given function. */
 export function serviceThrough(
-  ask: <Response>(call: ProphetCall<Response>, deadline: number) => Promise<Response>,
+  send: <Response>(call: ProphetCall<Response>, deadline: number) => Promise<Response>,
 ): ProphetService {
   // The type of `WIRE` guarantees exactly one entry per call.
   const names = Object.keys(WIRE) as CallName[];
   const methods = names.map((name) => [
     name,
     (request: Calls[typeof name]['request'], deadline: number) =>
-      ask(createCall(name, request), deadline),
+      send(createCall(name, request), deadline),
   ]);
   return Object.fromEntries(methods) as ProphetService;
 }
@@ -127,12 +127,12 @@ function createCall<Name extends CallName>(
   const { toRequest, fromResponse, termOf } = WIRE[name];
   return {
     // This cast and those below are safe because a value always belongs to the call in `case`.
-    question: { case: name, value: toRequest(request) } as PeerQuestion,
-    read: ({ case: answered, value }) => {
-      if (answered === name) return fromResponse(value as Responses[Name]);
-      throw new MatrixError('INTERNAL', `Prophet answered ${answered}`, { retry: 'elsewhere' });
+    body: { case: name, value: toRequest(request) } as PeerQuestion,
+    read: ({ case: responseCase, value }) => {
+      if (responseCase === name) return fromResponse(value as Responses[Name]);
+      throw new MatrixError('INTERNAL', `Prophet answered ${responseCase}`, { retry: 'elsewhere' });
     },
-    askLocally: (prophet, deadline) => prophet[name](request, deadline),
+    callLocally: (prophet, deadline) => prophet[name](request, deadline),
     termOf: (response) => termOf?.(response),
   };
 }
@@ -147,19 +147,19 @@ export async function handleProphetCall(
     throw new MatrixError('NOT_LEADER', 'This node is no member of Prophet');
   }
   if (!isCall(name)) throw new MatrixError('UNSUPPORTED', `Prophet knows no call ${name}`);
-  return answer(name, { message: value as Requests[CallName], prophet, deadline });
+  return dispatch(name, { message: value as Requests[CallName], prophet, deadline });
 }
 
-async function answer<Name extends CallName>(
+async function dispatch<Name extends CallName>(
   name: Name,
-  asked: {
+  incoming: {
     readonly message: Requests[Name];
     readonly prophet: ProphetService;
     readonly deadline: number;
   },
 ): Promise<PeerResponseBody> {
   const { fromRequest, toResponse } = WIRE[name];
-  const response = await asked.prophet[name](fromRequest(asked.message), asked.deadline);
+  const response = await incoming.prophet[name](fromRequest(incoming.message), incoming.deadline);
   return { case: name, value: toResponse(response) } as PeerResponseBody;
 }
 

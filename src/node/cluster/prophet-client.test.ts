@@ -168,7 +168,7 @@ class Member implements ProphetService {
     return this.#answer(request, SAFETY);
   }
 
-  drain(request: protocol.DrainRequest): Promise<protocol.Nothing> {
+  drain(request: protocol.DrainRequest): Promise<protocol.Empty> {
     return this.#answer(request, {});
   }
 
@@ -176,7 +176,7 @@ class Member implements ProphetService {
     return this.#answer(request, { hasTakenPart: true });
   }
 
-  changeMember(request: protocol.ChangeMemberRequest): Promise<protocol.Nothing> {
+  changeMember(request: protocol.ChangeMemberRequest): Promise<protocol.Empty> {
     return this.#answer(request, {});
   }
 

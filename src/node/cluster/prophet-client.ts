@@ -40,7 +40,7 @@ interface Target {
 /** Returns a service that sends each call to Prophet's current leader. */
 export function createProphetClient(options: ProphetClientOptions): ProphetService {
   const search = new MemberSearch(options);
-  return serviceThrough((call, deadline) => search.ask(call, deadline));
+  return serviceThrough((call, deadline) => search.send(call, deadline));
 }
 
 class MemberSearch {
@@ -53,10 +53,10 @@ class MemberSearch {
     this.#options = options;
   }
 
-  ask<Answer>(call: ProphetCall<Answer>, deadline: number): Promise<Answer> {
+  send<Result>(call: ProphetCall<Result>, deadline: number): Promise<Result> {
     const { clock, random } = this.#options;
     const tried = new Set<ReplicaId>();
-    return new Retry<ReplicaId, Answer>(
+    return new Retry<ReplicaId, Result>(
       { clock, random, limits: LIMITS },
       {
         request: { deadline },
@@ -64,9 +64,9 @@ class MemberSearch {
         isWrite: false,
         choose: () => this.#choose(tried),
         attempt: (member, attempt) => this.#attempt(call, { member, attempt }),
-        learn: (refusal, member) => {
+        learn: (error, member) => {
           tried.add(member);
-          this.#learn(refusal, member);
+          this.#learn(error, member);
           return false;
         },
         wait: async (retry) => {
@@ -89,30 +89,30 @@ class MemberSearch {
     return members.find(({ replicaId }) => !tried.has(replicaId))?.replicaId;
   }
 
-  async #attempt<Answer>(call: ProphetCall<Answer>, target: Target): Promise<Answer> {
+  async #attempt<Result>(call: ProphetCall<Result>, target: Target): Promise<Result> {
     const { local, addressBook } = this.#options;
     const member = addressBook.members.find(({ replicaId }) => replicaId === target.member);
-    const answer =
+    const result =
       local !== undefined && local.name === member?.name
-        ? await call.askLocally(local.prophet, target.attempt.deadline)
-        : await this.#askPeer(call, target);
-    const term = call.termOf(answer) ?? this.#term;
+        ? await call.callLocally(local.prophet, target.attempt.deadline)
+        : await this.#callPeer(call, target);
+    const term = call.termOf(result) ?? this.#term;
     if (term < this.#term) {
       throw new MatrixError('NOT_LEADER', `Answer is of term ${term}, but ${this.#term} was seen`);
     }
     this.#term = term;
     this.#leader = target.member;
-    return answer;
+    return result;
   }
 
-  async #askPeer<Answer>(call: ProphetCall<Answer>, target: Target): Promise<Answer> {
+  async #callPeer<Result>(call: ProphetCall<Result>, target: Target): Promise<Result> {
     const { transport, addressBook } = this.#options;
     const { member, attempt } = target;
     const address = addressBook.memberAddress(member);
     if (address === undefined) {
       throw new MatrixError('UNAVAILABLE', `Prophet has no member ${member}`);
     }
-    const request = { request: call.question };
+    const request = { request: call.body };
     const options = { toStoreId: NO_ID, deadline: attempt.deadline, attempt };
     const { response } = await transport.call(address, request, options);
     if (response.case === 'error') throw fromErrorMessage(response.value);

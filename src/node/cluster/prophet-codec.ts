@@ -18,7 +18,7 @@ import type {
   ClusterResponse as WireCluster,
   StoreDescriptor as WireDescriptor,
   StoreHeartbeatRequest as WireHeartbeat,
-  StoreHeartbeatResponse as WireHeartbeatAnswer,
+  StoreHeartbeatResponse as WireHeartbeatResponse,
   ChangeMemberRequest as WireMemberChange,
   ProbeMemberRequest as WireProbe,
   RegisterStoreResponse as WireRegistered,
@@ -115,7 +115,7 @@ export function encodeHeartbeatResponse(
 export function decodeHeartbeatResponse({
   incarnations,
   ...response
-}: WireHeartbeatAnswer): StoreHeartbeatResponse {
+}: WireHeartbeatResponse): StoreHeartbeatResponse {
   return {
     ...response,
     steps: response.steps.flatMap(fromStep),

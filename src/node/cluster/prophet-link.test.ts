@@ -8,7 +8,7 @@ import type * as protocol from '../prophet/protocol.ts';
 import { descriptorOf, TestCluster } from '../routing/testing/test-cluster.ts';
 import { AddressBook } from './address-book.ts';
 import type { ProphetService } from './prophet-calls.ts';
-import { type LinkIdentity, ProphetLink, type StoreNews } from './prophet-link.ts';
+import { type LinkIdentity, ProphetLink, type StoreUpdates } from './prophet-link.ts';
 
 const NOT_ASKED = (): Promise<never> => Promise.reject(new Error('Not asked in these tests'));
 
@@ -20,7 +20,7 @@ class TestLink {
   readonly heartbeats: protocol.StoreHeartbeatRequest[] = [];
   readonly registrations: protocol.RegisterStoreRequest[] = [];
   readonly fatal: unknown[] = [];
-  news: StoreNews | undefined;
+  news: StoreUpdates | undefined;
   answer: Partial<protocol.StoreHeartbeatResponse> = {};
   failure: MatrixError | undefined;
   probe: () => Promise<void> = () => Promise.resolve();

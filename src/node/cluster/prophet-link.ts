@@ -29,7 +29,7 @@ import type { ProphetService } from './prophet-calls.ts';
 import { type ReportBatch, ShardReports } from './shard-reports.ts';
 
 /** The store-level statistics in a heartbeat. */
-export interface StoreMeasures {
+export interface StoreStats {
   readonly capacityBytes: number;
   readonly freeBytes: number;
   readonly diskLevel: DiskLevel;
@@ -38,7 +38,7 @@ export interface StoreMeasures {
 }
 
 /** The state of the stores, which Prophet includes in every heartbeat response. */
-export type StoreNews = Pick<StoreHeartbeatResponse, 'stores' | 'fullStoreIds' | 'isDraining'>;
+export type StoreUpdates = Pick<StoreHeartbeatResponse, 'stores' | 'fullStoreIds' | 'isDraining'>;
 
 /** The incarnation and the disk that identify the store. See identity/own-identity.ts. */
 export interface LinkIdentity {
@@ -61,8 +61,8 @@ export interface ProphetLinkOptions {
   readonly identity: LinkIdentity;
   /** The highest cluster version that this node supports. */
   readonly supportedVersion: number;
-  readonly measure: () => Promise<StoreMeasures>;
-  readonly onNews: (news: StoreNews) => void;
+  readonly measure: () => Promise<StoreStats>;
+  readonly onNews: (updates: StoreUpdates) => void;
   /** Called when the store must stop. The process exits. */
   readonly onFatal: (error: unknown) => void;
   readonly heartbeatMs?: number;
@@ -70,7 +70,7 @@ export interface ProphetLinkOptions {
 
 const HEARTBEAT_MS = 1000;
 /** Changes within this delay are coalesced into one heartbeat. */
-const NEWS_MS = 50;
+const COALESCE_MS = 50;
 /**
  * Moving a replica takes several steps, and each arrives in a heartbeat response. After it accepts
  * a step, the store therefore uses this shorter interval for `BUSY_MS`.
@@ -80,7 +80,7 @@ const BUSY_MS = 2000;
 const COMPLETE_EVERY_MS = 10_000;
 const CALL_TIMEOUT_MS = 3000;
 /** The most corrupt replicas in one heartbeat. The rest are reported as these are replaced. */
-const DAMAGED_MAX = 4096;
+const CORRUPT_MAX = 4096;
 const FENCED: readonly ErrorCode[] = ['STORE_MISMATCH', 'STORE_REMOVED', 'LEFT_BEHIND'];
 const REGISTER_PAUSE_MS = 100;
 const REGISTER_PAUSE_MS_MAX = 2000;
@@ -95,8 +95,8 @@ export class ProphetLink {
   #busyUntil = Number.NEGATIVE_INFINITY;
   #isBeating = false;
   /** True if something changed while a heartbeat was in flight. */
-  #hasNews = false;
-  #isCutOff = false;
+  #hasChanges = false;
+  #isDisconnected = false;
   #isClosed = false;
   #prophetTerm = 0;
   /** The incarnation that Prophet has registered. */
@@ -132,9 +132,9 @@ export class ProphetLink {
     const { incarnation, earlier } = start;
     const store = { ...descriptor, id };
     const request = { store, incarnation, nonce: identity.nonce, earlierIncarnations: earlier };
-    const answer = await prophet.registerStore(request, clock.now() + CALL_TIMEOUT_MS);
+    const result = await prophet.registerStore(request, clock.now() + CALL_TIMEOUT_MS);
     this.#registered = incarnation;
-    return answer;
+    return result;
   }
 
   /**
@@ -142,7 +142,7 @@ export class ProphetLink {
    * heartbeat with the old incarnation once the new one is registered. If Prophet does not respond,
    * heartbeats carry the new incarnation and the registration is retried later.
    */
-  async #registerNumber(store: LocalStore, start: Start): Promise<void> {
+  async #registerIncarnation(store: LocalStore, start: Start): Promise<void> {
     if (this.#registered === start.incarnation) return;
     try {
       await this.#registerOnce(store.storeId, start);
@@ -163,7 +163,7 @@ export class ProphetLink {
   onShardChanged(_shardId?: ShardId): void {
     const store = this.#store;
     if (store === undefined || this.#soon !== undefined || this.#isClosed) return;
-    this.#soon = this.#options.clock.after(NEWS_MS, () => {
+    this.#soon = this.#options.clock.after(COALESCE_MS, () => {
       this.#soon = undefined;
       void this.#beat(store);
     });
@@ -186,23 +186,24 @@ export class ProphetLink {
   /** Sends one heartbeat at a time and never rejects. A hung disk blocks all later heartbeats. */
   async #beat(store: LocalStore): Promise<void> {
     if (this.#isBeating || this.#isClosed) {
-      this.#hasNews = true;
+      this.#hasChanges = true;
       return;
     }
     this.#isBeating = true;
     this.#busy?.cancel();
-    this.#hasNews = false;
+    this.#hasChanges = false;
     try {
       await this.#beatOnce(store);
-      if (this.#isCutOff) this.#options.observer.log.info({}, 'Prophet hears this store again');
-      this.#isCutOff = false;
+      if (this.#isDisconnected)
+        this.#options.observer.log.info({}, 'Prophet hears this store again');
+      this.#isDisconnected = false;
     } catch (error) {
-      this.#takeFailure(error);
+      this.#handleFailure(error);
     } finally {
       this.#isBeating = false;
     }
     const { clock } = this.#options;
-    if (this.#hasNews) this.onShardChanged();
+    if (this.#hasChanges) this.onShardChanged();
     else if (clock.now() < this.#busyUntil && !this.#isClosed) {
       this.#busy = clock.after(BUSY_HEARTBEAT_MS, () => void this.#beat(store));
     }
@@ -210,16 +211,16 @@ export class ProphetLink {
 
   async #beatOnce(store: LocalStore): Promise<void> {
     const { clock, prophet, identity } = this.#options;
-    const measures = await this.#proveDisk();
+    const stats = await this.#probeDisk();
     if (this.#isClosed) return;
     const { start } = identity;
-    await this.#registerNumber(store, start);
+    await this.#registerIncarnation(store, start);
     if (this.#isClosed) return;
     const shards = store.shards();
     const batch = this.#reports.next(shards, clock.now());
-    const answer = await prophet.storeHeartbeat(
+    const result = await prophet.storeHeartbeat(
       {
-        ...measures,
+        ...stats,
         storeId: store.storeId,
         incarnation: start.incarnation,
         nonce: identity.nonce,
@@ -233,14 +234,14 @@ export class ProphetLink {
       },
       clock.now() + CALL_TIMEOUT_MS,
     );
-    if (!this.#isClosed) await this.#takeAnswer(answer, { store, batch });
+    if (!this.#isClosed) await this.#handleResponse(result, { store, batch });
   }
 
   /**
    * A failed or full disk only suppresses the heartbeat. The storage engine decides whether the
    * process exits.
    */
-  async #proveDisk(): Promise<StoreMeasures> {
+  async #probeDisk(): Promise<StoreStats> {
     try {
       await this.#options.identity.probeDisk();
       return await this.#options.measure();
@@ -249,22 +250,22 @@ export class ProphetLink {
     }
   }
 
-  async #takeAnswer(
-    answer: StoreHeartbeatResponse,
+  async #handleResponse(
+    result: StoreHeartbeatResponse,
     { store, batch }: { readonly store: LocalStore; readonly batch: ReportBatch },
   ): Promise<void> {
     this.#reports.taken(batch, this.#options.clock.now());
-    if (answer.prophetTerm !== this.#prophetTerm) {
-      this.#prophetTerm = answer.prophetTerm;
+    if (result.prophetTerm !== this.#prophetTerm) {
+      this.#prophetTerm = result.prophetTerm;
       if (!batch.isComplete) {
         this.#reports.forget();
         this.onShardChanged();
       }
     }
-    this.#options.addressBook.learn(answer.stores);
-    this.#options.onNews(answer);
-    await this.#createInitial(store, answer.initialShards);
-    for (const step of answer.steps) this.#takeStep(store, step);
+    this.#options.addressBook.learn(result.stores);
+    this.#options.onNews(result);
+    await this.#createInitial(store, result.initialShards);
+    for (const step of result.steps) this.#takeStep(store, step);
   }
 
   async #createInitial(store: LocalStore, shards: readonly ShardMeta[]): Promise<void> {
@@ -286,7 +287,7 @@ export class ProphetLink {
   }
 
   /** An unreachable Prophet is only logged. Being fenced, or an unexpected exception, is fatal. */
-  #takeFailure(error: unknown): void {
+  #handleFailure(error: unknown): void {
     const { onFatal, observer } = this.#options;
     if (!(error instanceof MatrixError)) {
       this.close();
@@ -294,16 +295,16 @@ export class ProphetLink {
     } else if (isFenced(error)) {
       this.close();
       onFatal(fencedAs(this.#store?.storeId, error));
-    } else if (!this.#isCutOff) {
-      this.#isCutOff = true;
+    } else if (!this.#isDisconnected) {
+      this.#isDisconnected = true;
       observer.log.warn({ error }, 'Prophet does not hear this store');
     }
   }
 }
 
 function corruptReplicasOn(store: LocalStore): readonly DamagedReplica[] {
-  const damaged = store.quarantined().slice(0, DAMAGED_MAX);
-  return damaged.map(({ meta, replicaId }) => ({ shardId: meta.id, replicaId }));
+  const corrupt = store.quarantined().slice(0, CORRUPT_MAX);
+  return corrupt.map(({ meta, replicaId }) => ({ shardId: meta.id, replicaId }));
 }
 
 /**

@@ -24,7 +24,7 @@ export class ShardReports {
    * The last acknowledged state of each shard. Shards that this store no longer leads remain until
    * the next complete batch.
    */
-  readonly #told = new Map<ShardId, LocalShard>();
+  readonly #reported = new Map<ShardId, LocalShard>();
   #completedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: { readonly completeEveryMs: number }) {
@@ -33,44 +33,44 @@ export class ShardReports {
 
   next(shards: readonly LocalShard[], now: number): ReportBatch {
     const isComplete = now - this.#completedAt >= this.#completeEveryMs;
-    const due = shards.filter((shard) => shard.isLeader && (isComplete || this.#isNews(shard)));
+    const due = shards.filter((shard) => shard.isLeader && (isComplete || this.#hasChanged(shard)));
     // Until Prophet responds, it is unknown which report it received last.
-    for (const { meta } of due) this.#told.delete(meta.id);
+    for (const { meta } of due) this.#reported.delete(meta.id);
     return { reports: due.map(reportOf), isComplete, shards: due };
   }
 
   /** Records that Prophet acknowledged the batch. */
   taken({ shards, isComplete }: ReportBatch, now: number): void {
     if (isComplete) {
-      this.#told.clear();
+      this.#reported.clear();
       this.#completedAt = now;
     }
-    for (const shard of shards) this.#told.set(shard.meta.id, shard);
+    for (const shard of shards) this.#reported.set(shard.meta.id, shard);
   }
 
   /** Reports all shards again. Called when Prophet has a new leader, which has no reports yet. */
   forget(): void {
-    this.#told.clear();
+    this.#reported.clear();
     this.#completedAt = Number.NEGATIVE_INFINITY;
   }
 
   /** Size changes do not count: only complete batches report them. */
-  #isNews(shard: LocalShard): boolean {
+  #hasChanged(shard: LocalShard): boolean {
     // Unhealthy replicas are reported every time, because their downtime matters.
-    if (isTroubled(shard)) return true;
-    const told = this.#told.get(shard.meta.id);
+    if (hasUnhealthyReplica(shard)) return true;
+    const reported = this.#reported.get(shard.meta.id);
     // A hibernating shard is the same object on every call.
-    if (told === undefined || told === shard) return told === undefined;
-    const isSame = told.term === shard.term && sameEpoch(told.meta.epoch, shard.meta.epoch);
-    return !isSame || isTroubled(told);
+    if (reported === undefined || reported === shard) return reported === undefined;
+    const isSame = reported.term === shard.term && sameEpoch(reported.meta.epoch, shard.meta.epoch);
+    return !isSame || hasUnhealthyReplica(reported);
   }
 }
 
-function isTroubled({ health }: LocalShard): boolean {
-  return health.some(isAmiss);
+function hasUnhealthyReplica({ health }: LocalShard): boolean {
+  return health.some(isUnhealthy);
 }
 
-function isAmiss({ downMs, isPending }: ReplicaHealth): boolean {
+function isUnhealthy({ downMs, isPending }: ReplicaHealth): boolean {
   return downMs > 0 || isPending;
 }
 
@@ -80,7 +80,7 @@ function reportOf(shard: LocalShard): ShardReport {
     term: shard.term,
     leaderReplicaId: shard.replicaId,
     // Replicas that are not listed are responsive and caught up.
-    health: shard.health.filter(isAmiss).map(({ replicaId, downMs, isPending }) => ({
+    health: shard.health.filter(isUnhealthy).map(({ replicaId, downMs, isPending }) => ({
       replicaId,
       // Round up, so that a replica with any downtime does not look healthy.
       downSeconds: Math.ceil(downMs / 1000),

@@ -12,7 +12,7 @@ import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { HashResult } from '../store/hashes/state-hashes.ts';
 import type { LocalShard, LocalStore } from '../store/local-store.ts';
 import type { HashCaller } from './hash-calls.ts';
-import { judgeHashes, type ReplicaHash } from './hash-verdict.ts';
+import { compareHashes, type ReplicaHash } from './hash-verdict.ts';
 
 export interface ConsistencyCheckerOptions {
   readonly clock: Clock;
@@ -27,14 +27,14 @@ export interface ConsistencyCheckerOptions {
   readonly isUrgent?: boolean | undefined;
 }
 
-const LOOK_MS = 1000;
+const TICK_MS = 1000;
 const PROPOSE_MS = 10_000;
 /** The polling interval for replicas that are still computing their hash. */
-const ASK_MS = 1000;
+const POLL_MS = 1000;
 /** Hashing a shard of twice the usual size takes about 20 seconds, and a follower may lag. */
 const COMPUTE_MS_MAX = 5 * 60_000;
 /** The checker stops waiting for a replica after this many consecutive failed polls. */
-const SILENCES_MAX = 10;
+const FAILED_POLLS_MAX = 10;
 /** The retry delay when replicas differ and no majority identifies the wrong one. */
 const RECHECK_MS = 60_000;
 /** Urgent checks are spread over this time. */
@@ -59,7 +59,7 @@ export class ConsistencyChecker {
     const { clock, intervalMs, isUrgent } = this.#options;
     if (intervalMs === 0) return;
     if (isUrgent === true) this.#urgentUntil = clock.now() + intervalMs;
-    this.#timer ??= every(clock, LOOK_MS, () => this.#look());
+    this.#timer ??= every(clock, TICK_MS, () => this.#tick());
   }
 
   close(): void {
@@ -67,7 +67,7 @@ export class ConsistencyChecker {
     this.#timer?.cancel();
   }
 
-  #look(): void {
+  #tick(): void {
     const { clock, observer } = this.#options;
     const meta = this.#nextDue();
     if (meta === undefined || this.#isChecking) return;
@@ -121,7 +121,7 @@ export class ConsistencyChecker {
     const shardId = before.id;
     const index = await hashes.compute(shardId, clock.now() + PROPOSE_MS);
     const meta = localStore()?.shard(shardId)?.meta ?? before;
-    const verdict = judgeHashes(await this.#collect(meta, index));
+    const verdict = compareHashes(await this.#collect(meta, index));
     this.#count(verdict.type);
     if (verdict.type === 'equal' && clock.now() < this.#urgentUntil) {
       this.#verified.add(shardId);
@@ -144,21 +144,21 @@ export class ConsistencyChecker {
     const { clock } = this.#options;
     const found = new Map<ReplicaId, Uint8Array>();
     const waiting = new Set(meta.replicas);
-    const silences = new Map<ReplicaDescriptor, number>();
+    const failedPolls = new Map<ReplicaDescriptor, number>();
     const deadline = clock.now() + COMPUTE_MS_MAX;
     while (waiting.size > 0 && clock.now() < deadline && !this.#isClosed) {
-      const asked = [...waiting];
-      const answers = await Promise.all(asked.map((one) => this.#ask(meta.id, one, index)));
-      for (const [at, replica] of asked.entries()) {
-        const answer = answers[at];
-        const silence = answer === undefined ? (silences.get(replica) ?? 0) + 1 : 0;
-        silences.set(replica, silence);
-        const isPending = answer === undefined || answer.type === 'pending';
-        if (isPending && silence < SILENCES_MAX) continue;
+      const polled = [...waiting];
+      const results = await Promise.all(polled.map((one) => this.#fetchHash(meta.id, one, index)));
+      for (const [at, replica] of polled.entries()) {
+        const result = results[at];
+        const failures = result === undefined ? (failedPolls.get(replica) ?? 0) + 1 : 0;
+        failedPolls.set(replica, failures);
+        const isPending = result === undefined || result.type === 'pending';
+        if (isPending && failures < FAILED_POLLS_MAX) continue;
         waiting.delete(replica);
-        if (answer?.type === 'done') found.set(replica.replicaId, answer.hash);
+        if (result?.type === 'done') found.set(replica.replicaId, result.hash);
       }
-      if (waiting.size > 0) await sleep(clock, ASK_MS);
+      if (waiting.size > 0) await sleep(clock, POLL_MS);
     }
     return meta.replicas.map(({ replicaId, role }) => ({
       replicaId,
@@ -168,7 +168,7 @@ export class ConsistencyChecker {
   }
 
   /** Undefined if the store did not respond. */
-  async #ask(
+  async #fetchHash(
     shardId: ShardId,
     { replicaId, storeId }: ReplicaDescriptor,
     index: LogIndex,

@@ -38,7 +38,7 @@ export function createHashCaller({ clock, transport, addressBook }: HashCallerOp
       { toStoreId: storeId, deadline: clock.now() + CALL_TIMEOUT_MS },
     );
     if (response.case === 'error') throw fromErrorMessage(response.value);
-    return response.case === 'replicaHash' ? readAnswer(response.value) : { type: 'unknown' };
+    return response.case === 'replicaHash' ? decodeResult(response.value) : { type: 'unknown' };
   };
 }
 
@@ -46,22 +46,22 @@ export function handleReplicaHash(
   request: ReplicaHashRequest,
   hashes: ReplicaHashes | undefined,
 ): PeerResponseBody {
-  const answer = hashes?.at(request) ?? { type: 'unknown' };
-  return { case: 'replicaHash', value: writeAnswer(answer) };
+  const result = hashes?.at(request) ?? { type: 'unknown' };
+  return { case: 'replicaHash', value: encodeResult(result) };
 }
 
-function writeAnswer(answer: HashResult): { state: State; hash?: Uint8Array } {
-  switch (answer.type) {
+function encodeResult(result: HashResult): { state: State; hash?: Uint8Array } {
+  switch (result.type) {
     case 'unknown':
       return { state: State.UNKNOWN };
     case 'pending':
       return { state: State.PENDING };
     case 'done':
-      return { state: State.DONE, hash: answer.hash };
+      return { state: State.DONE, hash: result.hash };
   }
 }
 
-function readAnswer({ state, hash }: ReplicaHashResponse): HashResult {
+function decodeResult({ state, hash }: ReplicaHashResponse): HashResult {
   if (state === State.DONE) return { type: 'done', hash: hash.slice() };
   return { type: state === State.PENDING ? 'pending' : 'unknown' };
 }

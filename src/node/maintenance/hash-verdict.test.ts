@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toHex } from '../../kernel/bytes.ts';
-import { judgeHashes, type ReplicaHash } from './hash-verdict.ts';
+import { compareHashes, type ReplicaHash } from './hash-verdict.ts';
 
 /** `a` and `b` are hashes, `?` was not heard; an upper-case letter belongs to a learner. */
 function replicas(text: string): ReplicaHash[] {
@@ -32,7 +32,7 @@ const TABLE: readonly [heard: string, verdict: string][] = [
 
 test('only what a majority of the voters agrees on convicts a replica', () => {
   for (const [heard, expected] of TABLE) {
-    const verdict = judgeHashes(replicas(heard));
+    const verdict = compareHashes(replicas(heard));
     const majority = verdict.type === 'different' ? verdict.majority : undefined;
     const name = majority === undefined ? '' : `, ${Buffer.from(majority).toString()}`;
     assert.equal(verdict.type + name, expected, heard);
@@ -40,7 +40,7 @@ test('only what a majority of the voters agrees on convicts a replica', () => {
 });
 
 test('a difference names what each replica has', () => {
-  const verdict = judgeHashes(replicas('ab?'));
+  const verdict = compareHashes(replicas('ab?'));
   assert.deepEqual(verdict.type === 'different' ? verdict.hashes : {}, {
     1: toHex(Buffer.from('a')),
     2: toHex(Buffer.from('b')),

@@ -23,11 +23,11 @@ export type HashVerdict =
       readonly majority: Uint8Array | undefined;
     };
 
-export function judgeHashes(replicas: readonly ReplicaHash[]): HashVerdict {
-  const heard = replicas.filter(({ hash }) => hash !== undefined);
-  const different = new Set(heard.map(({ hash }) => nameOf(hash)));
+export function compareHashes(replicas: readonly ReplicaHash[]): HashVerdict {
+  const reported = replicas.filter(({ hash }) => hash !== undefined);
+  const different = new Set(reported.map(({ hash }) => nameOf(hash)));
   if (different.size <= 1) {
-    return { type: heard.length === replicas.length ? 'equal' : 'incomplete' };
+    return { type: reported.length === replicas.length ? 'equal' : 'incomplete' };
   }
   const hashes = Object.fromEntries(
     replicas.map(({ replicaId, hash }) => [replicaId, nameOf(hash)]),

@@ -29,7 +29,7 @@ type Suspect = Pick<QuarantinedShard, 'meta' | 'replicaId'>;
 
 /** Longer than any election takes. */
 const LEADERLESS_MS = 5000;
-const CONSISTENCY_CHECK_MS = 5000;
+const SCAN_MS = 5000;
 const CALL_TIMEOUT_MS = 1000;
 /** The most shards that can be queued. A shard that does not fit is found by the next scan. */
 const WAITING_MAX = 1000;
@@ -37,19 +37,19 @@ const WAITING_MAX = 1000;
 export class StaleReplicas {
   readonly #options: StaleReplicasOptions;
   readonly #waiting = new Set<ShardId>();
-  #patrol: Timer | undefined;
-  #isAsking = false;
+  #timer: Timer | undefined;
+  #isProbing = false;
 
   constructor(options: StaleReplicasOptions) {
     this.#options = options;
   }
 
   start(): void {
-    this.#patrol ??= every(this.#options.clock, CONSISTENCY_CHECK_MS, () => this.#look());
+    this.#timer ??= every(this.#options.clock, SCAN_MS, () => this.#scan());
   }
 
   close(): void {
-    this.#patrol?.cancel();
+    this.#timer?.cancel();
     this.#waiting.clear();
   }
 
@@ -57,10 +57,10 @@ export class StaleReplicas {
   suspect(shardId: ShardId): void {
     if (this.#waiting.size >= WAITING_MAX) return;
     this.#waiting.add(shardId);
-    void this.#askAll();
+    void this.#probeAll();
   }
 
-  #look(): void {
+  #scan(): void {
     const store = this.#options.localStore();
     for (const { meta, leaderlessMs } of store?.shards() ?? []) {
       if (leaderlessMs > LEADERLESS_MS) this.suspect(meta.id);
@@ -72,29 +72,29 @@ export class StaleReplicas {
   }
 
   /** Checks one shard at a time, because this is not urgent and every shard may be leaderless. */
-  async #askAll(): Promise<void> {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  async #probeAll(): Promise<void> {
+    if (this.#isProbing) return;
+    this.#isProbing = true;
     for (const shardId of this.#waiting) {
       const store = this.#options.localStore();
-      const shard = store?.shard(shardId) ?? damaged(store, shardId);
-      if (store !== undefined && shard !== undefined) await this.#askMembers(store, shard);
+      const shard = store?.shard(shardId) ?? quarantinedShard(store, shardId);
+      if (store !== undefined && shard !== undefined) await this.#probeMembers(store, shard);
       this.#waiting.delete(shardId);
     }
-    this.#isAsking = false;
+    this.#isProbing = false;
   }
 
-  async #askMembers(store: LocalStore, shard: Suspect): Promise<void> {
-    const stores = await this.#whomToAsk(shard);
+  async #probeMembers(store: LocalStore, shard: Suspect): Promise<void> {
+    const stores = await this.#storesToProbe(shard);
     stores.delete(store.storeId);
-    const proofs = await Promise.all([...stores].map((storeId) => this.#ask(storeId, shard)));
+    const proofs = await Promise.all([...stores].map((storeId) => this.#probe(storeId, shard)));
     for (const proof of proofs) {
       if (proof?.id !== shard.meta.id) continue;
       store.acceptProof(proof);
     }
   }
 
-  async #whomToAsk({ meta }: Suspect): Promise<Set<StoreId>> {
+  async #storesToProbe({ meta }: Suspect): Promise<Set<StoreId>> {
     const { prophet, clock } = this.#options;
     const stores = new Set(meta.replicas.map(({ storeId }) => storeId));
     try {
@@ -106,20 +106,20 @@ export class StaleReplicas {
         for (const { storeId } of shard.replicas) stores.add(storeId);
       }
     } catch (error) {
-      this.#tell(error, 'Prophet was asked in vain for the members of a shard');
+      this.#logFailure(error, 'Prophet was asked in vain for the members of a shard');
     }
     return stores;
   }
 
-  async #ask(storeId: StoreId, shard: Suspect): Promise<ShardMeta | undefined> {
+  async #probe(storeId: StoreId, shard: Suspect): Promise<ShardMeta | undefined> {
     const { transport, addressBook, clock } = this.#options;
     const address = addressBook.addressOf(storeId);
     if (address === undefined) return undefined;
     const value = { shardId: shard.meta.id, replicaId: shard.replicaId };
-    const question = { request: { case: 'probeReplica', value } } as const;
+    const request = { request: { case: 'probeReplica', value } } as const;
     try {
       const deadline = clock.now() + CALL_TIMEOUT_MS;
-      const { response } = await transport.call(address, question, {
+      const { response } = await transport.call(address, request, {
         toStoreId: storeId,
         deadline,
       });
@@ -127,18 +127,18 @@ export class StaleReplicas {
       const proof = response.case === 'probeReplica' ? response.value.shard : undefined;
       return proof === undefined ? undefined : readShard(proof);
     } catch (error) {
-      this.#tell(error, 'A member of a shard was asked in vain');
+      this.#logFailure(error, 'A member of a shard was asked in vain');
       return undefined;
     }
   }
 
   /** Failed calls are expected here. The next scan retries. */
-  #tell(error: unknown, message: string): void {
+  #logFailure(error: unknown, message: string): void {
     if (!(error instanceof MatrixError)) throw error;
     this.#options.observer.log.debug({ error }, message);
   }
 }
 
-function damaged(store: LocalStore | undefined, shardId: ShardId): Suspect | undefined {
+function quarantinedShard(store: LocalStore | undefined, shardId: ShardId): Suspect | undefined {
   return store?.quarantined().find(({ meta }) => meta.id === shardId);
 }

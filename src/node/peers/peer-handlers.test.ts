@@ -133,7 +133,7 @@ describe('peer handlers', () => {
         const fields = wanted === undefined ? {} : { precondition: wanted };
         const write = { type, session, key: utf8('k'), value: utf8('v'), ...fields };
         const { response } = await node.ask(
-          writeCall(write).question({ shardId: 1, generation: 1 }),
+          writeCall(write).toRequest({ shardId: 1, generation: 1 }),
         );
         assert.deepEqual(seen, [type, wanted, 2]);
         assert.ok(response.case === 'shard');

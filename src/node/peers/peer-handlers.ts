@@ -47,7 +47,7 @@ export function createCallHandler(options: PeerHandlersOptions): TransportHandle
   return async (request, from, call): Promise<PeerResponseInit> => {
     options.addressBook.hear(from.storeId, from.address);
     try {
-      return { response: await answer(request, options, call) };
+      return { response: await dispatch(request, options, call) };
     } catch (error) {
       if (error instanceof AssertionError) options.onFatal(error);
       return { response: { case: 'error', value: toErrorMessage(MatrixError.from(error)) } };
@@ -55,7 +55,7 @@ export function createCallHandler(options: PeerHandlersOptions): TransportHandle
   };
 }
 
-async function answer(
+async function dispatch(
   { request }: PeerRequest,
   options: PeerHandlersOptions,
   call: IncomingCall,

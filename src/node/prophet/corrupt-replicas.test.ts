@@ -47,7 +47,7 @@ test('nothing is added on a store while anything is left there of the damaged re
   world.operators.advance(world.view());
   assert.deepEqual(world.storesOf(1), [1, 3]);
   assert.deepEqual(planned(world), []);
-  world.setStore(2, { damaged: new Map() });
+  world.setStore(2, { corrupt: new Map() });
   assert.deepEqual(planned(world), ['add to 2']);
 });
 
@@ -55,7 +55,7 @@ test('remains without a name are named by a learner, and go with it', () => {
   for (const stores of [3, 4]) {
     // Of three stores the last one is a member no more, of four it never was.
     const world = worldOf(stores, [stores === 3 ? [1, 2] : [1, 2, 3]]);
-    world.setStore(stores, { damaged: new Map([[1, 0]]) });
+    world.setStore(stores, { corrupt: new Map([[1, 0]]) });
     world.round();
     assert.ok(world.storesOf(1).includes(stores));
     world.damage(stores, 1);
@@ -76,7 +76,7 @@ test('a store that is only busy is waited for', () => {
 
 test('an old word on a replica that was replaced says nothing about its successor', () => {
   const world = worldOf(4, [[1, 2, 3]]);
-  world.setStore(2, { damaged: new Map([[1, 77]]) });
+  world.setStore(2, { corrupt: new Map([[1, 77]]) });
   assert.deepEqual(planned(world), []);
 });
 
@@ -139,14 +139,14 @@ test('what a store said before it was gone counts until the replica is replaced'
     assert.deepEqual(reasons(world), ['']);
     world.settle();
     assert.deepEqual(world.storesOf(1), [1, 2, 4]);
-    assert.equal(world.stores.get(3)?.damaged.size, 1);
+    assert.equal(world.stores.get(3)?.corrupt.size, 1);
     assert.deepEqual(reasons(world), []);
   }
 });
 
 test('a member of Prophet waits for a request to replace it', () => {
   const world = worldOf(3, [[1, 2, 3]]);
-  world.setStore(2, { damaged: new Map([[0, 2]]) });
+  world.setStore(2, { corrupt: new Map([[0, 2]]) });
   assert.deepEqual(planned(world), []);
   assert.deepEqual(reasons(world), ['it is a member of Prophet: see `mkv prophet replace`']);
 });

@@ -4,7 +4,7 @@
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import { replicaById } from '../shard/model/shard-meta.ts';
 import { isServing, mayHold } from './policies/placement.ts';
-import type { DamagedReplica, ReplicaDamage } from './protocol.ts';
+import type { CorruptReplicaStatus, DamagedReplica } from './protocol.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
 import { hasQuorum, votersOf } from './view/quorum.ts';
 
@@ -20,21 +20,21 @@ export function corruptReplicasOn(
   store: StoreInfo,
 ): readonly DamagedReplica[] {
   const isGone = store.state === 'removed' || store.isReplaced || store.liveness === 'down';
-  return [...store.damaged]
+  return [...store.corrupt]
     .map(([shardId, replicaId]) => ({ shardId, replicaId }))
-    .filter((damaged) => !isGone || isMember(cluster, damaged));
+    .filter((corrupt) => !isGone || isMember(cluster, corrupt));
 }
 
 export function describeCorruption(
   cluster: ClusterInfo,
   isCircuitOpen: boolean,
-): readonly ReplicaDamage[] {
+): readonly CorruptReplicaStatus[] {
   const all = [...cluster.stores.values()].flatMap((store) =>
-    corruptReplicasOn(cluster, store).map((damaged) => ({ damaged, store })),
+    corruptReplicasOn(cluster, store).map((corrupt) => ({ corrupt, store })),
   );
-  return all.slice(0, DESCRIBED_MAX).map(({ damaged, store }) => {
-    const blockedBy = blockedByOf(damaged, { store, cluster, isCircuitOpen });
-    return { ...damaged, storeId: store.id, blockedBy };
+  return all.slice(0, DESCRIBED_MAX).map(({ corrupt, store }) => {
+    const blockedBy = blockedByOf(corrupt, { store, cluster, isCircuitOpen });
+    return { ...corrupt, storeId: store.id, blockedBy };
   });
 }
 
@@ -44,15 +44,15 @@ function isMember({ shards }: ClusterInfo, { shardId, replicaId }: DamagedReplic
 }
 
 function blockedByOf(
-  damaged: DamagedReplica,
+  corrupt: DamagedReplica,
   at: { readonly store: StoreInfo; readonly cluster: ClusterInfo; readonly isCircuitOpen: boolean },
 ): string {
-  const { shardId } = damaged;
+  const { shardId } = corrupt;
   const { store, cluster, isCircuitOpen } = at;
   if (shardId === PROPHET_SHARD) return 'it is a member of Prophet: see `mkv prophet replace`';
   const shard = cluster.shards.get(shardId);
   // The group has already removed the replica, and its data is being deleted.
-  if (shard === undefined || !isMember(cluster, damaged)) return '';
+  if (shard === undefined || !isMember(cluster, corrupt)) return '';
   if (shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard))) {
     return 'no majority of its shard is left';
   }

@@ -4,11 +4,11 @@
 import type { Metrics } from '../../kernel/observer.ts';
 import { corruptReplicasOn } from './corrupt-replicas.ts';
 import type { ClusterInfo } from './view/cluster-view.ts';
-import { isWhole } from './view/quorum.ts';
+import { isFullyReplicated } from './view/quorum.ts';
 
 const STATES = ['up', 'disconnected', 'down', 'draining'] as const;
 
-export function showStores(metrics: Metrics, { stores }: ClusterInfo): void {
+export function publishStores(metrics: Metrics, { stores }: ClusterInfo): void {
   const states = [...stores.values()].map(({ state, liveness }) =>
     state === 'serving' ? liveness : state,
   );
@@ -19,37 +19,37 @@ export function showStores(metrics: Metrics, { stores }: ClusterInfo): void {
 }
 
 /** Visits every shard, which is too expensive to do in every scheduling round. */
-export function showShards(metrics: Metrics, cluster: ClusterInfo): void {
-  let thin = 0;
+export function publishShards(metrics: Metrics, cluster: ClusterInfo): void {
+  let underReplicated = 0;
   let leaderless = 0;
   for (const shard of cluster.shards.values()) {
-    if (!isWhole(cluster, shard)) thin += 1;
+    if (!isFullyReplicated(cluster, shard)) underReplicated += 1;
     if (shard.leader === undefined) leaderless += 1;
   }
   metrics.gauge('matrixkv_prophet_shards', cluster.shards.size);
-  metrics.gauge('matrixkv_prophet_shards_under_replicated', thin);
+  metrics.gauge('matrixkv_prophet_shards_under_replicated', underReplicated);
   metrics.gauge('matrixkv_prophet_shards_without_leader', leaderless);
 }
 
-export function showWork(
+export function publishWork(
   metrics: Metrics,
   { cluster, operators }: { readonly cluster: ClusterInfo; readonly operators: number },
 ): void {
-  const damaged = [...cluster.stores.values()].flatMap((store) =>
+  const corrupt = [...cluster.stores.values()].flatMap((store) =>
     corruptReplicasOn(cluster, store),
   );
   metrics.gauge('matrixkv_prophet_operators', operators);
-  metrics.gauge('matrixkv_prophet_damaged_replicas', damaged.length);
+  metrics.gauge('matrixkv_prophet_damaged_replicas', corrupt.length);
 }
 
-export function showBrake(metrics: Metrics, isEngaged: boolean): void {
-  metrics.gauge('matrixkv_prophet_brake', isEngaged ? 1 : 0);
+export function publishCircuitBreaker(metrics: Metrics, isTripped: boolean): void {
+  metrics.gauge('matrixkv_prophet_brake', isTripped ? 1 : 0);
 }
 
-export function showNothing(metrics: Metrics): void {
+export function resetGauges(metrics: Metrics): void {
   const cluster = { now: 0, maxReplicas: 0, stores: new Map(), shards: new Map() };
-  showStores(metrics, cluster);
-  showShards(metrics, cluster);
-  showWork(metrics, { cluster, operators: 0 });
-  showBrake(metrics, false);
+  publishStores(metrics, cluster);
+  publishShards(metrics, cluster);
+  publishWork(metrics, { cluster, operators: 0 });
+  publishCircuitBreaker(metrics, false);
 }

@@ -52,7 +52,7 @@ export class Housekeeping {
     this.#bootstrap(leadership);
     this.#keepIds(leadership);
     this.#writeShards(leadership);
-    this.#giveUpReplaced(leadership);
+    this.#drainReplaced(leadership);
     this.#endDrains(leadership);
   }
 
@@ -114,7 +114,7 @@ export class Housekeeping {
    * Starts draining a store whose node came back with another disk, once its replicas have been
    * re-replicated. The store is already empty, and is then removed like any other drained store.
    */
-  #giveUpReplaced(leadership: Leadership): void {
+  #drainReplaced(leadership: Leadership): void {
     const { state } = this.#options.machine;
     if (!leadership.heartbeats.isComplete()) return;
     for (const store of state.stores.values()) {
@@ -141,7 +141,7 @@ export class Housekeeping {
     for (const store of draining) {
       if (!this.#isEmpty(store, leadership)) continue;
       const isReplaced = successorOf(machine.state, store) !== undefined;
-      if (!isReplaced && leadership.objectionToDrain(store.id, clock.now()) !== '') continue;
+      if (!isReplaced && leadership.drainBlocker(store.id, clock.now()) !== '') continue;
       this.#propose({ type: 'set-store-state', storeId: store.id, state: 'removed' }, () =>
         this.#options.observer.log.info({ store: store.id }, 'Store is drained and removed'),
       );
@@ -151,9 +151,9 @@ export class Housekeeping {
   #isEmpty(store: StoreRecord, { heartbeats }: Leadership): boolean {
     const { state } = this.#options.machine;
     const liveness = heartbeats.liveness(store.id, this.#options.clock.now());
-    const saysEmpty = liveness === 'up' && heartbeats.saysItIsEmpty(store.id);
+    const reportsEmpty = liveness === 'up' && heartbeats.hasReportedEmpty(store.id);
     const isGone = liveness === 'down' || successorOf(state, store) !== undefined;
-    if (!saysEmpty && !isGone) return false;
+    if (!reportsEmpty && !isGone) return false;
     const holds = (id: number): boolean => {
       const meta = heartbeats.meta(id);
       return meta !== undefined && replicaOn(meta, store.id) !== undefined;

@@ -6,12 +6,12 @@ import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaOn } from '../shard/model/shard-meta.ts';
-import { showBrake, showShards, showStores, showWork } from './gauges.ts';
+import { publishCircuitBreaker, publishShards, publishStores, publishWork } from './gauges.ts';
 import { MemberManager, type MemberManagerOptions } from './members/member-manager.ts';
 import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
 import type { CircuitBreakerState } from './policies/circuit-breaker.ts';
-import { isCircuitOpen, RELEASED, watchForMassFailure } from './policies/circuit-breaker.ts';
+import { CLOSED, isCircuitOpen, watchForMassFailure } from './policies/circuit-breaker.ts';
 import { schedule } from './policies/scheduler.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
@@ -51,8 +51,8 @@ export class Leadership {
   /** The ids reserved for new replicas: the half-open range [next, end). */
   #pool = { next: 0, end: 0 };
   #isShortOfIds = false;
-  #brake: CircuitBreakerState = RELEASED;
-  #shardsShownAt = Number.NEGATIVE_INFINITY;
+  #breaker: CircuitBreakerState = CLOSED;
+  #shardsPublishedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeadershipOptions) {
     const { term, clock, machine, config, observer } = options;
@@ -116,7 +116,7 @@ export class Leadership {
   }
 
   /** Why too few live stores would remain without this one, or '' if enough would (lesson 11). */
-  objectionToDrain(storeId: StoreId, now: number): string {
+  drainBlocker(storeId: StoreId, now: number): string {
     const { state } = this.#machine;
     const others = storesLeft(state, storeId).filter(
       (store) => this.heartbeats.liveness(store.id, now) !== 'down',
@@ -126,11 +126,11 @@ export class Leadership {
 
   /** True while a mass failure pauses re-replication. */
   isCircuitOpen(now: number): boolean {
-    return isCircuitOpen(this.#brake, { now, brakeMs: this.#config.brakeMs });
+    return isCircuitOpen(this.#breaker, { now, circuitBreakerMs: this.#config.circuitBreakerMs });
   }
 
   /** Why the safety check cannot be evaluated now, or '' if it can. */
-  doubt(now: number): string {
+  uncertainty(now: number): string {
     const { cluster } = this.#machine.state;
     if (!cluster.isBootstrapped) return 'the cluster has no shards yet';
     if (!this.heartbeats.isPrepared(now) || !this.heartbeats.isComplete()) {
@@ -165,23 +165,23 @@ export class Leadership {
   }
 
   /** Runs one scheduling round: advances the operators, starts new ones and updates the gauges. */
-  patrol(now: number): void {
+  runRound(now: number): void {
     const cluster = this.cluster(now);
     this.#operators.advance(cluster);
-    this.#watchBrake(cluster);
+    this.#updateBreaker(cluster);
     if (this.#machine.state.cluster.isBootstrapped && this.heartbeats.isPrepared(now)) {
       this.#schedule(cluster);
     }
-    this.#show(cluster);
+    this.#publishGauges(cluster);
   }
 
-  #show(cluster: ClusterInfo): void {
+  #publishGauges(cluster: ClusterInfo): void {
     const { metrics } = this.#observer;
-    showStores(metrics, cluster);
-    showWork(metrics, { cluster, operators: this.#operators.size });
-    if (cluster.now - this.#shardsShownAt < LIMITS.shardGaugesMs) return;
-    this.#shardsShownAt = cluster.now;
-    showShards(metrics, cluster);
+    publishStores(metrics, cluster);
+    publishWork(metrics, { cluster, operators: this.#operators.size });
+    if (cluster.now - this.#shardsPublishedAt < LIMITS.shardGaugesMs) return;
+    this.#shardsPublishedAt = cluster.now;
+    publishShards(metrics, cluster);
   }
 
   /** True if a plan is waiting for an id or the pool is low. An idle cluster reserves no ids. */
@@ -202,9 +202,9 @@ export class Leadership {
     for (const id of this.#unwritten) {
       const newest = this.heartbeats.meta(id);
       const written = this.#machine.state.shards.get(id);
-      const isNews =
+      const isChanged =
         newest !== undefined && (!written || isNewerEpoch(newest.epoch, written.epoch));
-      if (!isNews) this.#unwritten.delete(id);
+      if (!isChanged) this.#unwritten.delete(id);
       else if (shards.push(newest) >= LIMITS.shardsPerProposal) break;
     }
     return shards;
@@ -219,10 +219,10 @@ export class Leadership {
     };
     for (const plan of schedule(cluster, { running, isCircuitOpen: this.isCircuitOpen(now) })) {
       const shard = cluster.shards.get(plan.shardId);
-      const freshId = addedTo(plan) === undefined ? NO_ID : this.#freshIdFor(plan.shardId);
+      const unusedId = addedTo(plan) === undefined ? NO_ID : this.#unusedIdFor(plan.shardId);
       // Without an id, the plan is recomputed in the next round, after the pool is refilled.
-      if (shard === undefined || freshId === undefined) continue;
-      this.#operators.start(plan, { freshId, shard, now });
+      if (shard === undefined || unusedId === undefined) continue;
+      this.#operators.start(plan, { unusedId, shard, now });
     }
     this.#operators.advance(cluster);
   }
@@ -232,7 +232,7 @@ export class Leadership {
    * ids outside the pool, first for the shard and then for its replicas, so a pool that is older
    * than the shard cannot be used for it.
    */
-  #freshIdFor(shardId: ShardId): ReplicaId | undefined {
+  #unusedIdFor(shardId: ShardId): ReplicaId | undefined {
     const { next, end } = this.#pool;
     if (next >= end || next < shardId) {
       this.#isShortOfIds = true;
@@ -242,14 +242,14 @@ export class Leadership {
     return next;
   }
 
-  #watchBrake(cluster: ClusterInfo): void {
-    const before = this.#brake;
-    this.#brake = watchForMassFailure(cluster, before);
-    const isEngaged = this.#brake.since !== undefined;
-    showBrake(this.#observer.metrics, isEngaged);
-    if (isEngaged === (before.since !== undefined)) return;
-    if (isEngaged) {
-      const holdsForMs = this.#config.brakeMs;
+  #updateBreaker(cluster: ClusterInfo): void {
+    const before = this.#breaker;
+    this.#breaker = watchForMassFailure(cluster, before);
+    const isTripped = this.#breaker.since !== undefined;
+    publishCircuitBreaker(this.#observer.metrics, isTripped);
+    if (isTripped === (before.since !== undefined)) return;
+    if (isTripped) {
+      const holdsForMs = this.#config.circuitBreakerMs;
       this.#observer.log.error({ holdsForMs }, 'Many stores are down, replicas are not made up');
     } else {
       this.#observer.log.info({}, 'Mass failure is over');

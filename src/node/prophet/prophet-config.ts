@@ -14,9 +14,9 @@ export interface ProphetConfig {
   /** A new leader schedules nothing until 80% of the shards have reported or this time passes. */
   readonly prepareMs: number;
   /** The time between two scheduling rounds. */
-  readonly consistencyCheckMs: number;
+  readonly scheduleIntervalMs: number;
   /** How long a mass failure pauses re-replication (lesson 13). */
-  readonly brakeMs: number;
+  readonly circuitBreakerMs: number;
   /**
    * The rate limit for new replicas per store, averaged over a minute. A higher rate slows the
    * store's client requests, and a lower rate leaves shards under-replicated for longer.
@@ -33,8 +33,8 @@ export const DEFAULT_PROPHET_CONFIG: ProphetConfig = {
   storeDisconnectedMs: 10_000,
   storeDownMs: 300_000,
   prepareMs: 300_000,
-  consistencyCheckMs: 500,
-  brakeMs: 1_800_000,
+  scheduleIntervalMs: 500,
+  circuitBreakerMs: 1_800_000,
   copyBytesPerSecond: 128 * MIB,
 };
 
@@ -45,8 +45,8 @@ export const LIMITS = {
    * A mass failure: more than this percentage of stores, and at least `massFailureStoresMin`, are
    * down.
    */
-  brakePercent: 30,
-  brakeStoresMin: 2,
+  massFailurePercent: 30,
+  massFailureStoresMin: 2,
   /**
    * The minimum size that a shard copy counts against the limits. Copies are limited by bytes,
    * because bytes determine the disk and network load. With a limit on their number, re-replicating
@@ -63,9 +63,9 @@ export const LIMITS = {
    * A store that misses two heartbeats may be down, so the safety check no longer allows stopping
    * another one.
    */
-  safetySilenceMs: 3_000,
+  safetyTimeoutMs: 3_000,
   /** A Prophet member that has not responded for this long (a few rounds) counts as down. */
-  memberSilenceMs: 2_000,
+  memberTimeoutMs: 2_000,
   /** The timeout of steps that need one Raft round trip. */
   fastStepMs: 10_000,
   /** The timeout of steps that may transfer a snapshot. */

@@ -324,7 +324,7 @@ describe('leadership', () => {
     await setting.register('n1');
     setting.prophet.start();
     for (let round = 0; round < 3; round += 1) {
-      setting.clock.pass(DEFAULT_PROPHET_CONFIG.consistencyCheckMs);
+      setting.clock.pass(DEFAULT_PROPHET_CONFIG.scheduleIntervalMs);
       await settled();
     }
     assert.equal(setting.machine.state.cluster.isBootstrapped, true);

@@ -15,7 +15,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
-import { showNothing } from './gauges.ts';
+import { resetGauges } from './gauges.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { Leadership } from './leadership.ts';
 import type { LocalMember, MemberGroup } from './members/local-member.ts';
@@ -23,10 +23,10 @@ import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
 import type { RecoveryDecision } from './protocol.ts';
-import { judgeSafety } from './safety.ts';
+import { checkSafety } from './safety.ts';
 import { checkIdentity } from './state/command-checks.ts';
 import type { Command } from './state/commands.ts';
-import { answeredValue, encodeCommand } from './state/commands.ts';
+import { decodeResult, encodeCommand } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
 import { checkSuccession } from './state/succession.ts';
 import { describeCluster, describeStores, descriptorOf } from './status.ts';
@@ -72,7 +72,7 @@ export class Prophet {
 
   start(): void {
     const { clock, config } = this.#options;
-    this.#timer ??= every(clock, config.consistencyCheckMs, () => this.tick());
+    this.#timer ??= every(clock, config.scheduleIntervalMs, () => this.tick());
   }
 
   /** Stops scheduling. Proposals in flight end at their own deadlines. */
@@ -80,7 +80,7 @@ export class Prophet {
     this.#timer?.cancel();
     this.#timer = undefined;
     this.#leadership = undefined;
-    showNothing(this.#options.observer.metrics);
+    resetGauges(this.#options.observer.metrics);
   }
 
   /** Runs one round of background work. Does nothing unless this member is the leader. */
@@ -93,7 +93,7 @@ export class Prophet {
     }
     leadership.members.tick();
     this.#housekeeping.run(leadership);
-    leadership.patrol(this.#options.clock.now());
+    leadership.runRound(this.#options.clock.now());
   }
 
   /** Assigns an id to a new store, or records the restart of a known one. Idempotent. */
@@ -105,7 +105,7 @@ export class Prophet {
     const { registrations, heartbeats } = this.#lead();
     const now = this.#options.clock.now();
     const storeId = await registrations.admit(state, request, {
-      isAlive: (id) => heartbeats.isHeard(id) && heartbeats.silentMs(id, now) < ALIVE_MS,
+      isAlive: (id) => heartbeats.hasContact(id) && heartbeats.heartbeatAgeMs(id, now) < ALIVE_MS,
       propose: () => this.#propose({ type: 'register-store', ...request }, deadline),
       reinstate: (id) => this.#reinstate(id, deadline),
     });
@@ -141,8 +141,9 @@ export class Prophet {
     const { stores } = state;
     const store = stores.get(storeId);
     if (store === undefined) throw mismatch(`Store ${storeId} is not known to this cluster`);
-    const refusal = checkIdentity(store, request);
-    if (refusal !== undefined) throw new MatrixError(refusal.code, refusal.text, { retry: 'no' });
+    const rejection = checkIdentity(store, request);
+    if (rejection !== undefined)
+      throw new MatrixError(rejection.code, rejection.text, { retry: 'no' });
     checkSuccession(state, store);
     if (!leadership.takeHeartbeat(request, this.#options.clock.now())) {
       throw mismatch(`Store ${storeId} was started again by a newer process`);
@@ -156,7 +157,7 @@ export class Prophet {
         .filter((other) => other.state !== 'removed' && other.address !== '')
         .map((other) => ({ ...descriptorOf(other), incarnation: other.incarnation })),
       fullStoreIds: [...stores.keys()].filter((id) =>
-        rejectsWrites(leadership.heartbeats.numbers(id).diskLevel),
+        rejectsWrites(leadership.heartbeats.stats(id).diskLevel),
       ),
       isDraining: store.state === 'draining',
     };
@@ -201,13 +202,13 @@ export class Prophet {
     return { routes };
   }
 
-  async stores(_: protocol.Nothing, deadline: number): Promise<protocol.StoresResponse> {
+  async stores(_: protocol.Empty, deadline: number): Promise<protocol.StoresResponse> {
     const leadership = await this.#leadUpToDate(deadline);
     const { machine, clock } = this.#options;
     return { stores: describeStores(machine.state, leadership, clock.now()) };
   }
 
-  async cluster(_: protocol.Nothing, deadline: number): Promise<protocol.ClusterResponse> {
+  async cluster(_: protocol.Empty, deadline: number): Promise<protocol.ClusterResponse> {
     const leadership = await this.#leadUpToDate(deadline);
     const { machine, clock, group, clusterId, config } = this.#options;
     const { leader } = group.status();
@@ -231,12 +232,12 @@ export class Prophet {
     if (store === undefined) throw new MatrixError('NOT_FOUND', `Store ${storeId} is not known`);
     const now = this.#options.clock.now();
     const { heartbeats } = leadership;
-    const isHeard = (id: StoreId): boolean =>
-      heartbeats.isHeard(id) && heartbeats.silentMs(id, now) < LIMITS.safetySilenceMs;
-    return judgeSafety(leadership.cluster(now), {
+    const hasContact = (id: StoreId): boolean =>
+      heartbeats.hasContact(id) && heartbeats.heartbeatAgeMs(id, now) < LIMITS.safetyTimeoutMs;
+    return checkSafety(leadership.cluster(now), {
       storeId,
-      doubt: leadership.doubt(now),
-      heard: new Set([...stores.keys()].filter(isHeard)),
+      uncertainty: leadership.uncertainty(now),
+      alive: new Set([...stores.keys()].filter(hasContact)),
       prophet: store.isProphetMember ? leadership.members.votersBeside(store.name) : undefined,
     });
   }
@@ -252,7 +253,7 @@ export class Prophet {
   async drain(
     { storeId, cancel }: protocol.DrainRequest,
     deadline: number,
-  ): Promise<protocol.Nothing> {
+  ): Promise<protocol.Empty> {
     if (cancel) this.#lead();
     else await this.#checkDrain(storeId, deadline);
     const state = cancel ? 'serving' : 'draining';
@@ -263,7 +264,7 @@ export class Prophet {
   async #checkDrain(storeId: StoreId, deadline: number): Promise<void> {
     const leadership = await this.#leadUpToDate(deadline);
     const { machine, clock } = this.#options;
-    const objection = leadership.objectionToDrain(storeId, clock.now());
+    const objection = leadership.drainBlocker(storeId, clock.now());
     if (machine.state.stores.get(storeId)?.state === 'serving' && objection !== '') {
       throw new MatrixError('PRECONDITION_FAILED', objection);
     }
@@ -301,14 +302,14 @@ export class Prophet {
   async changeMember(
     request: protocol.ChangeMemberRequest,
     deadline: number,
-  ): Promise<protocol.Nothing> {
+  ): Promise<protocol.Empty> {
     const { members } = await this.#leadUpToDate(deadline);
     await members.change(request, deadline);
     return {};
   }
 
   async #propose(command: Command, deadline: number): Promise<number> {
-    return answeredValue(await this.#options.group.propose(encodeCommand(command), deadline));
+    return decodeResult(await this.#options.group.propose(encodeCommand(command), deadline));
   }
 
   /** Returns the leader state once every entry committed before the call is applied locally. */
@@ -353,7 +354,7 @@ export class Prophet {
     if (!isReadyLeader) {
       if (this.#leadership !== undefined) {
         this.#options.observer.log.info({ term }, 'Prophet lost the lead');
-        showNothing(this.#options.observer.metrics);
+        resetGauges(this.#options.observer.metrics);
       }
       this.#leadership = undefined;
       return undefined;

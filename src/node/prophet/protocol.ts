@@ -8,7 +8,7 @@ import type { Membership } from '../../kernel/membership.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** An empty request or response. */
-export type Nothing = object;
+export type Empty = object;
 
 export interface StoreDescriptor {
   /** NO_ID for a store that has no id yet. */
@@ -198,7 +198,7 @@ export interface StoresResponse {
 }
 
 /** The status of a replica that is quarantined because of a corrupt record (lesson 23). */
-export interface ReplicaDamage extends DamagedReplica {
+export interface CorruptReplicaStatus extends DamagedReplica {
   readonly storeId: StoreId;
   /** A human-readable reason why the replacement is blocked, or '' if it is not. */
   readonly blockedBy: string;
@@ -244,7 +244,7 @@ export interface ClusterStatus {
   readonly underReplicatedShardIds: readonly ShardId[];
   readonly shardsWithoutLeader: number;
   /** The first 100 corrupt replicas. The store statuses have the full counts. */
-  readonly damagedReplicas: readonly ReplicaDamage[];
+  readonly damagedReplicas: readonly CorruptReplicaStatus[];
   readonly clusterVersion: number;
   /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
   readonly clusterVersionBlockedBy: string;

@@ -3,16 +3,16 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SeededRandom } from '../../kernel/random.ts';
-import { judgeSafety, type SafetyQuestion } from './safety.ts';
+import { checkSafety, type SafetyQuery } from './safety.ts';
 import { LATER, refusedWith, reportOf, Setting } from './testing/prophet-world.ts';
 import { World, worldOf } from './testing/scheduler-world.ts';
 
 const GIVEN_UP = { liveness: 'down', isReachable: false, isReplaced: true } as const;
 
-function judge(world: World, storeId: number, changes: Partial<SafetyQuestion> = {}) {
-  const heard = new Set([...world.stores.values()].flatMap((one) => (isUp(one) ? one.id : [])));
-  const question = { storeId, doubt: '', heard, prophet: undefined, ...changes };
-  return judgeSafety(world.view(), question);
+function evaluate(world: World, storeId: number, changes: Partial<SafetyQuery> = {}) {
+  const alive = new Set([...world.stores.values()].flatMap((one) => (isUp(one) ? one.id : [])));
+  const question = { storeId, uncertainty: '', alive, prophet: undefined, ...changes };
+  return checkSafety(world.view(), question);
 }
 
 function isUp({ liveness }: { readonly liveness: string }): boolean {
@@ -20,8 +20,8 @@ function isUp({ liveness }: { readonly liveness: string }): boolean {
 }
 
 /** `restart`, `forget`, both or nothing, and what stands against it. */
-function verdict(world: World, storeId: number, changes: Partial<SafetyQuestion> = {}) {
-  const { canRestart, canForget, blockers } = judge(world, storeId, changes);
+function verdict(world: World, storeId: number, changes: Partial<SafetyQuery> = {}) {
+  const { canRestart, canForget, blockers } = evaluate(world, storeId, changes);
   const may = [canRestart ? 'restart' : '', canForget ? 'forget' : ''].filter((one) => one !== '');
   return [may.join(' and '), ...blockers];
 }
@@ -36,18 +36,18 @@ describe('a store', () => {
     const away = worldOf(4, [[1, 2, 3]]);
     away.setStore(2, { liveness: 'down' });
     assert.deepEqual(verdict(away, 3), ['', 'store 2 is away', thin]);
-    const damaged = worldOf(4, [[1, 2, 3]]);
-    damaged.damage(2, 1);
-    assert.deepEqual(verdict(damaged, 3), ['', thin]);
+    const corrupt = worldOf(4, [[1, 2, 3]]);
+    corrupt.damage(2, 1);
+    assert.deepEqual(verdict(corrupt, 3), ['', thin]);
     const behind = worldOf(4, [[1, 2, 3]]);
     behind.pending.add(102);
     assert.deepEqual(verdict(behind, 3), ['', thin]);
   });
 
   test('is needed although nobody has missed the other one for long', () => {
-    const heard = new Set([1, 3]);
+    const alive = new Set([1, 3]);
     const thin = 'shard 1 would have 1 of 3 voters';
-    assert.deepEqual(verdict(worldOf(3, [[1, 2, 3]]), 3, { heard }), ['', 'store 2 is away', thin]);
+    assert.deepEqual(verdict(worldOf(3, [[1, 2, 3]]), 3, { alive }), ['', 'store 2 is away', thin]);
   });
 
   test('is not restarted while one is away with which it shares no shard', () => {
@@ -87,12 +87,12 @@ describe('a store', () => {
   test('that holds the only replicas may be restarted, which costs something, and never forgotten', () => {
     const world = worldOf(2, [[1], [2]]);
     world.maxReplicas = 1;
-    const { canRestart, canForget, blockers, warnings } = judge(world, 1);
+    const { canRestart, canForget, blockers, warnings } = evaluate(world, 1);
     assert.deepEqual([canRestart, canForget], [true, false]);
     assert.deepEqual(blockers, ['shard 1 would have 0 of 1 voters']);
     assert.match(warnings.join(), /^shard 1 has no other replica/);
     world.maxReplicas = 3;
-    assert.equal(judge(world, 1).canRestart, false);
+    assert.equal(evaluate(world, 1).canRestart, false);
   });
 
   test('has its first ten shards named', () => {
@@ -107,14 +107,14 @@ describe('a store', () => {
 });
 
 describe('a store beside a member of Prophet', () => {
-  const member = (replicaId: number, isSound: boolean) => {
-    return { replicaId, isUp: true, isCaughtUp: isSound, isLearner: false };
+  const member = (replicaId: number, isHealthyStore: boolean) => {
+    return { replicaId, isUp: true, isCaughtUp: isHealthyStore, isLearner: false };
   };
   const fixed = 'the disk also belongs to a member of Prophet, which must be removed first';
 
   test('is restarted only while the other members are a majority', () => {
     const world = worldOf(3, [[1, 2, 3]]);
-    const judged = (others: SafetyQuestion['prophet']) => verdict(world, 3, { prophet: others });
+    const judged = (others: SafetyQuery['prophet']) => verdict(world, 3, { prophet: others });
     assert.deepEqual(judged({ total: 3, others: [member(1, true), member(2, true)] }), [
       'restart',
       fixed,
@@ -133,7 +133,7 @@ describe('a yes', () => {
     for (let seed = 1; seed <= 300; seed += 1) {
       const world = randomWorld(new SeededRandom(seed));
       for (const storeId of world.stores.keys()) {
-        const { canRestart, canForget } = judge(world, storeId);
+        const { canRestart, canForget } = evaluate(world, storeId);
         if (!canRestart && !canForget) continue;
         const after = world.view();
         world.setStore(storeId, { liveness: 'down' });

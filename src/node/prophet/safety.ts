@@ -9,12 +9,12 @@ import type { MemberHealth, SafetyResponse } from './protocol.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from './view/cluster-view.ts';
 import { isCaughtUp, votersOf } from './view/quorum.ts';
 
-export interface SafetyQuestion {
+export interface SafetyQuery {
   readonly storeId: StoreId;
   /** Why Prophet's leader cannot evaluate the check yet, or '' if it can. */
-  readonly doubt: string;
+  readonly uncertainty: string;
   /** The stores that sent a heartbeat in the last few seconds. */
-  readonly heard: ReadonlySet<StoreId>;
+  readonly alive: ReadonlySet<StoreId>;
   /** The other Prophet members as seen by the leader, if the store's node is also a member. */
   readonly prophet: OtherMembers | undefined;
 }
@@ -35,15 +35,16 @@ interface Findings {
 const NAMED_MAX = 10;
 const NOTHING: Findings = { blockers: [], warnings: [] };
 
-export function judgeSafety(cluster: ClusterInfo, question: SafetyQuestion): SafetyResponse {
-  const { doubt, prophet } = question;
-  if (doubt !== '') return { canRestart: false, canForget: false, blockers: [doubt], warnings: [] };
+export function checkSafety(cluster: ClusterInfo, query: SafetyQuery): SafetyResponse {
+  const { uncertainty, prophet } = query;
+  if (uncertainty !== '')
+    return { canRestart: false, canForget: false, blockers: [uncertainty], warnings: [] };
   const restart = [
-    findMissing(cluster, question),
-    findThinShards(cluster, question, { isForGood: false }),
-    prophet === undefined ? NOTHING : findThinProphet(prophet),
+    checkOtherStores(cluster, query),
+    checkShardQuorums(cluster, query, { isPermanent: false }),
+    prophet === undefined ? NOTHING : checkProphetQuorum(prophet),
   ];
-  const forget = [findThinShards(cluster, question, { isForGood: true })];
+  const forget = [checkShardQuorums(cluster, query, { isPermanent: true })];
   if (prophet !== undefined) {
     const text = 'the disk also belongs to a member of Prophet, which must be removed first';
     forget.push({ blockers: [text], warnings: [] });
@@ -61,14 +62,14 @@ export function judgeSafety(cluster: ClusterInfo, question: SafetyQuestion): Saf
  * Allows only one unavailable store at a time, because two of them may hold replicas of the same
  * shard.
  */
-function findMissing(cluster: ClusterInfo, { storeId, heard }: SafetyQuestion): Findings {
+function checkOtherStores(cluster: ClusterInfo, { storeId, alive }: SafetyQuery): Findings {
   const isMissed = (store: StoreInfo): boolean => {
     if (store.id === storeId || store.state === 'removed') return false;
     // Ignore a down store that was replaced or holds no replicas. The per-shard check still
     // applies.
     const isGivenUp =
       store.liveness === 'down' && (store.isReplaced || !holdsAny(cluster, store.id));
-    return !isGivenUp && !(heard.has(store.id) && store.isReachable);
+    return !isGivenUp && !(alive.has(store.id) && store.isReachable);
   };
   const missed = [...cluster.stores.values()].filter(isMissed);
   return { blockers: listed(missed, ({ id }) => `store ${id} is away`), warnings: [] };
@@ -79,55 +80,55 @@ function holdsAny({ shards }: ClusterInfo, storeId: StoreId): boolean {
 }
 
 /** Counts only current voters, not learners that are about to be promoted. */
-function findThinShards(
+function checkShardQuorums(
   cluster: ClusterInfo,
-  { storeId, heard }: SafetyQuestion,
-  { isForGood }: { readonly isForGood: boolean },
+  { storeId, alive }: SafetyQuery,
+  { isPermanent }: { readonly isPermanent: boolean },
 ): Findings {
-  const thin: string[] = [];
+  const atRisk: string[] = [];
   const alone: string[] = [];
   for (const shard of cluster.shards.values()) {
     const replica = replicaOn(shard.meta, storeId);
-    if (replica === undefined || (replica.role === 'learner' && !isForGood)) continue;
+    if (replica === undefined || (replica.role === 'learner' && !isPermanent)) continue;
     const { id } = shard.meta;
     const voters = votersOf(shard);
-    const left = countSound(cluster, shard, heard, storeId);
-    if (shard.leader === undefined) thin.push(`shard ${id} has no leader`);
+    const left = countHealthy(cluster, shard, alive, storeId);
+    if (shard.leader === undefined) atRisk.push(`shard ${id} has no leader`);
     else if (left > voters.length / 2) continue;
-    else if (voters.length === 1 && cluster.maxReplicas === 1 && !isForGood) {
+    else if (voters.length === 1 && cluster.maxReplicas === 1 && !isPermanent) {
       alone.push(`shard ${id} has no other replica: its keys are away as long as the store is`);
-    } else thin.push(`shard ${id} would have ${left} of ${voters.length} voters`);
+    } else atRisk.push(`shard ${id} would have ${left} of ${voters.length} voters`);
   }
   const asIs = (text: string): string => text;
-  return { blockers: listed(thin, asIs), warnings: listed(alone, asIs) };
+  return { blockers: listed(atRisk, asIs), warnings: listed(alone, asIs) };
 }
 
 /** Counts the voters on other stores that are responsive and caught up. */
-function countSound(
+function countHealthy(
   cluster: ClusterInfo,
   shard: ShardInfo,
-  heard: ReadonlySet<StoreId>,
+  alive: ReadonlySet<StoreId>,
   without: StoreId,
 ): number {
   return votersOf(shard).filter((voter) => {
-    const isThere = cluster.stores.get(voter.storeId)?.isReachable === true;
+    const isReachable = cluster.stores.get(voter.storeId)?.isReachable === true;
     return (
       voter.storeId !== without &&
-      isThere &&
-      heard.has(voter.storeId) &&
+      isReachable &&
+      alive.has(voter.storeId) &&
       isCaughtUp(cluster, shard, voter)
     );
   }).length;
 }
 
-function findThinProphet({ total, others }: OtherMembers): Findings {
+function checkProphetQuorum({ total, others }: OtherMembers): Findings {
   if (others.length === 0) {
     const text = 'Prophet has no other member: nothing is placed as long as the node is away';
     return { blockers: [], warnings: [text] };
   }
-  const sound = others.filter((member) => member.isUp && member.isCaughtUp).length;
-  if (sound > total / 2) return NOTHING;
-  return { blockers: [`Prophet would have ${sound} of ${total} members`], warnings: [] };
+  const healthy = others.filter((member) => member.isUp && member.isCaughtUp).length;
+  if (healthy > total / 2) return NOTHING;
+  return { blockers: [`Prophet would have ${healthy} of ${total} members`], warnings: [] };
 }
 
 function listed<Thing>(

@@ -8,10 +8,10 @@ import type { ClusterResponse, MemberHealth, StoreDescriptor, StoreStatus } from
 import type { ProphetState } from './state/command-checks.ts';
 import type { StoreRecord } from './state/records.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
-import { isWhole } from './view/quorum.ts';
+import { isFullyReplicated } from './view/quorum.ts';
 
 /** The summary names only a sample. The shard list has all of them. */
-const THIN_NAMED_MAX = 10;
+const UNDER_REPLICATED_NAMED_MAX = 10;
 
 /** The public fields of a store record. */
 export function descriptorOf(store: StoreRecord): StoreDescriptor {
@@ -43,7 +43,7 @@ export function describeStores(
       shards: counts.get(store.id)?.shards ?? 0,
       leaders: counts.get(store.id)?.leaders ?? 0,
       sizeBytes: info.sizeBytes,
-      lastHeartbeatMs: Math.floor(leadership.heartbeats.silentMs(store.id, now)),
+      lastHeartbeatMs: Math.floor(leadership.heartbeats.heartbeatAgeMs(store.id, now)),
       blockedBy: blockedBy(info, cluster, leadership),
       capacityBytes: info.capacityBytes,
       freeBytes: info.freeBytes,
@@ -68,7 +68,7 @@ export function describeCluster(
   const cluster = leadership.cluster(at.now);
   const stores = [...cluster.stores.values()].filter((store) => store.state !== 'removed');
   const shards = [...cluster.shards.values()];
-  const thin = shards.filter((shard) => !isWhole(cluster, shard));
+  const underReplicated = shards.filter((shard) => !isFullyReplicated(cluster, shard));
   return {
     clusterId: state.cluster.clusterId,
     bootstrapped: state.cluster.isBootstrapped,
@@ -78,8 +78,10 @@ export function describeCluster(
     stores: stores.length,
     storesUp: stores.filter((store) => store.liveness === 'up').length,
     shards: shards.length,
-    shardsUnderReplicated: thin.length,
-    underReplicatedShardIds: thin.slice(0, THIN_NAMED_MAX).map(({ meta }) => meta.id),
+    shardsUnderReplicated: underReplicated.length,
+    underReplicatedShardIds: underReplicated
+      .slice(0, UNDER_REPLICATED_NAMED_MAX)
+      .map(({ meta }) => meta.id),
     shardsWithoutLeader: shards.filter((shard) => shard.leader === undefined).length,
     damagedReplicas: describeCorruption(cluster, leadership.isCircuitOpen(at.now)),
     clusterVersion: state.clusterVersion,
@@ -95,7 +97,7 @@ function blockedBy(store: StoreInfo, cluster: ClusterInfo, leadership: Leadershi
     return 'Prophet has a new leader that waits for reports';
   }
   const blocked = describeBlockedDrain(cluster, store.id);
-  return blocked === '' ? leadership.objectionToDrain(store.id, cluster.now) : blocked;
+  return blocked === '' ? leadership.drainBlocker(store.id, cluster.now) : blocked;
 }
 
 interface Held {

@@ -14,7 +14,7 @@ import { replicaById } from '../shard/model/shard-meta.ts';
 import type { LocalShard, LocalStore } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
 import { type LeaderTransfer, transferLocally } from './leader-transfer.ts';
-import { whileMajority } from './prophet-majority.ts';
+import { failWithoutQuorum } from './prophet-majority.ts';
 import type {
   AdminService,
   CallContext,
@@ -65,14 +65,14 @@ export class Admin implements AdminService {
   }
 
   async stores(context: CallContext): Promise<readonly StoreView[]> {
-    const { stores } = await this.#ask((prophet) => prophet.stores({}, context.deadline));
+    const { stores } = await this.#query((prophet) => prophet.stores({}, context.deadline));
     return stores.map(({ isProphetMember: _, ...view }) => view);
   }
 
   async cluster(context: CallContext): Promise<ClusterView> {
     const { addressBook, version } = this.#options;
     const { prophetLeaderReplicaId, prophetTerm, prophetMembers, membership, ...status } =
-      await this.#ask((prophet) => prophet.cluster({}, context.deadline));
+      await this.#query((prophet) => prophet.cluster({}, context.deadline));
     const members = resolveMembers(membership, addressBook.configured);
     // Orders the JSON fields for readability.
     const { clusterId, shardsWithoutLeader, damagedReplicas, ...numbers } = status;
@@ -97,7 +97,7 @@ export class Admin implements AdminService {
   }
 
   async safety(storeId: StoreId, context: CallContext): Promise<SafetyView> {
-    const safety = await this.#ask((prophet) => prophet.safety({ storeId }, context.deadline));
+    const safety = await this.#query((prophet) => prophet.safety({ storeId }, context.deadline));
     return { storeId, ...safety };
   }
 
@@ -176,10 +176,10 @@ export class Admin implements AdminService {
       return;
     }
     const value = { shardId: transfer.shardId, toStoreId: transfer.storeId };
-    const question = { request: { case: 'transferLeader', value } } as const;
+    const call = { request: { case: 'transferLeader', value } } as const;
     const address = addressBook.requireAddress(leader);
     const { deadline } = context;
-    const { response } = await transport.call(address, question, { toStoreId: leader, deadline });
+    const { response } = await transport.call(address, call, { toStoreId: leader, deadline });
     if (response.case === 'error') throw fromErrorMessage(response.value);
   }
 
@@ -187,8 +187,8 @@ export class Admin implements AdminService {
    * Fails early if Prophet has no quorum. Only for reads, because an abandoned write could still
    * take effect.
    */
-  #ask<Result>(question: (prophet: ProphetService) => Promise<Result>): Promise<Result> {
-    return whileMajority(question(this.#options.prophet), this.#options);
+  #query<Result>(call: (prophet: ProphetService) => Promise<Result>): Promise<Result> {
+    return failWithoutQuorum(call(this.#options.prophet), this.#options);
   }
 
   /** Yields all routes in key order, one page at a time. */
@@ -196,7 +196,7 @@ export class Admin implements AdminService {
     let start = EMPTY;
     for (;;) {
       const request = { start, end: EMPTY, limit: ROUTES_PER_CALL };
-      const { routes } = await this.#ask((prophet) => prophet.routes(request, deadline));
+      const { routes } = await this.#query((prophet) => prophet.routes(request, deadline));
       yield routes;
       const end = routes.at(-1)?.shard.end ?? EMPTY;
       const isProgress = compareBytes(end, start) > 0;

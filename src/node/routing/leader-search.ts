@@ -41,24 +41,24 @@ interface Target {
   readonly storeId: StoreId;
 }
 
-const NOBODY: ReadonlySet<StoreId> = new Set();
+const NO_STORES: ReadonlySet<StoreId> = new Set();
 
-export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
+export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   readonly request: CallContext;
   readonly isWrite: boolean;
   readonly #context: RoutingContext;
-  readonly #call: ShardCall<Answer>;
+  readonly #call: ShardCall<Result>;
   readonly #startedAt: number;
   /** The stores that rejected the request since the last routing update or backoff. */
-  #tried = NOBODY;
+  #tried = NO_STORES;
   /**
    * The store that reported new shards. It probably leads them, because a split keeps the leader.
    */
-  #teacher: StoreId = NO_ID;
+  #hintSource: StoreId = NO_ID;
   /** The number of attempts since the last backoff. */
   #attempts = 0;
 
-  constructor(context: RoutingContext, call: ShardCall<Answer>, request: CallContext) {
+  constructor(context: RoutingContext, call: ShardCall<Result>, request: CallContext) {
     this.request = request;
     this.isWrite = call.isWrite;
     this.#context = context;
@@ -84,63 +84,62 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     return isSameShard && a.storeId === b.storeId;
   }
 
-  attempt({ meta, storeId }: Target, attempt: Attempt): Promise<Answer> {
+  attempt({ meta, storeId }: Target, attempt: Attempt): Promise<Result> {
     const store = this.#context.localStore();
     const isLocal = store?.storeId === storeId;
     if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
     const address = { shardId: meta.id, generation: meta.epoch.generation };
-    const answer = isLocal
+    const result = isLocal
       ? this.#call.runLocally(store, address, attempt.deadline)
-      : this.#askPeer({ meta, storeId }, attempt);
+      : this.#callPeer({ meta, storeId }, attempt);
     const { signal } = this.request;
-    if (signal === undefined) return answer;
+    if (signal === undefined) return result;
     const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
     const gone = () => new MatrixError(code, 'The caller has gone', { retry: 'no' });
-    return unlessAborted(answer, signal, gone);
+    return unlessAborted(result, signal, gone);
   }
 
-  learn(refusal: MatrixError, { meta, storeId }: Target): boolean {
+  learn(error: MatrixError, { meta, storeId }: Target): boolean {
     const { finder, suspects, limits } = this.#context;
-    const { code, hint } = refusal;
+    const { code, hint } = error;
     this.#attempts += 1;
     if (code === 'TIMEOUT') this.request.budget?.unreserve();
-    const isNews = finder.learn(meta.id, hint);
+    const isUpdated = finder.learn(meta.id, hint);
     // The store is unreachable, so prefer other stores for a while.
     if (['UNAVAILABLE', 'TIMEOUT', 'STORE_MISMATCH'].includes(code)) suspects.add(storeId);
     else suspects.delete(storeId);
-    if (isNews) {
-      this.#tried = NOBODY;
-      if ((hint?.shards ?? []).length > 0) this.#teacher = storeId;
+    if (isUpdated) {
+      this.#tried = NO_STORES;
+      if ((hint?.shards ?? []).length > 0) this.#hintSource = storeId;
     }
     // After a routing update the same store may be right, because only the generation was stale.
-    const isWorthAnother = isNews && this.#teacher === storeId;
+    const isWorthAnother = isUpdated && this.#hintSource === storeId;
     if (!isWorthAnother && code !== 'OVERLOADED') this.#tried = new Set([...this.#tried, storeId]);
     // This is the right store, but it is temporarily unable to serve the request.
-    const isBusy =
-      code === 'OVERLOADED' || (code === 'OUTCOME_UNKNOWN' && refusal.retry === 'later');
+    const isBusy = code === 'OVERLOADED' || (code === 'OUTCOME_UNKNOWN' && error.retry === 'later');
     return isBusy || this.#attempts >= limits.attemptsPerRound;
   }
 
-  async wait(retry: Retry<Target, Answer>): Promise<void> {
+  async wait(retry: Retry<Target, Result>): Promise<void> {
     // A read of an unavailable shard must not hold memory that reads of other shards need.
     this.request.budget?.unreserve();
     if (this.#attempts === 0) {
-      const trouble = await this.#findRoute();
-      if (trouble === undefined) return;
-      retry.remember(trouble);
+      const failure = await this.#findRoute();
+      if (failure === undefined) return;
+      retry.remember(failure);
     }
     const { clock, finder, limits } = this.#context;
     // If every store rejected the request, the route is stale or there is no leader yet. Prophet
     // may have a newer route.
     const { code, hint, retryAfterMs = 0 } = retry.lastError ?? {};
-    const isCrowded = code === 'OVERLOADED';
+    const isOverloaded = code === 'OVERLOADED';
     // Try the store's hint first, because the wrong route may have come from Prophet.
     const isCorrected = code === 'EPOCH_NOT_MATCH' && finder.correct(this.#call.key, hint);
-    if (!isCrowded && !isCorrected) finder.refresh(this.#call.key);
-    const isEager = !isCrowded && clock.now() - this.#startedAt < limits.eagerMs;
+    if (!isOverloaded && !isCorrected) finder.refresh(this.#call.key);
+    const isEager = !isOverloaded && clock.now() - this.#startedAt < limits.eagerMs;
     const maxMs = isEager ? limits.eagerBackoffMsMax : limits.backoffMsMax;
     this.#attempts = 0;
-    this.#tried = NOBODY;
+    this.#tried = NO_STORES;
     await retry.sleep(Math.max(retry.nextBackoffMs(maxMs), retryAfterMs));
   }
 
@@ -165,7 +164,7 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     const local = localStore()?.storeId;
     const candidates = [
       cache.leaderOf(meta.id)?.storeId ?? NO_ID,
-      ...[this.#teacher, local ?? NO_ID].filter((storeId) => stores.includes(storeId)),
+      ...[this.#hintSource, local ?? NO_ID].filter((storeId) => stores.includes(storeId)),
       ...stores.slice(first),
       ...stores.slice(0, first),
     ].filter(
@@ -192,17 +191,17 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
     }
   }
 
-  async #askPeer({ meta, storeId }: Target, attempt: Attempt): Promise<Answer> {
+  async #callPeer({ meta, storeId }: Target, attempt: Attempt): Promise<Result> {
     const { transport, addressBook, suspects, cache } = this.#context;
     const address = addressBook.requireAddress(storeId);
     const request = {
-      request: this.#call.question({ shardId: meta.id, generation: meta.epoch.generation }),
+      request: this.#call.toRequest({ shardId: meta.id, generation: meta.epoch.generation }),
     };
     const options = { toStoreId: storeId, deadline: attempt.deadline, attempt };
     const { response } = await transport.call(address, request, options);
     if (response.case === 'error') throw fromErrorMessage(response.value);
-    const answer = response.case === 'shard' ? this.#call.read(response.value.result) : undefined;
-    if (answer === undefined) {
+    const result = response.case === 'shard' ? this.#call.read(response.value.result) : undefined;
+    if (result === undefined) {
       throw new MatrixError('INTERNAL', `Store ${storeId} answered ${response.case}`);
     }
     suspects.delete(storeId);
@@ -210,11 +209,11 @@ export class LeaderSearch<Answer> implements RetryPolicy<Target, Answer> {
       replicaId: replicaOn(meta, storeId)?.replicaId ?? NO_ID,
       storeId,
     });
-    this.#tellPlace(meta, storeId);
-    return answer;
+    this.#reportPlace(meta, storeId);
+    return result;
   }
 
-  #tellPlace({ start, end }: ShardMeta, storeId: StoreId): void {
+  #reportPlace({ start, end }: ShardMeta, storeId: StoreId): void {
     const { onPassedOn } = this.request;
     if (onPassedOn === undefined) return;
     const address = this.#context.addressBook.userAddressOf(storeId);

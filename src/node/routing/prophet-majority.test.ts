@@ -5,7 +5,7 @@ import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { sleep } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { AddressBook } from '../cluster/address-book.ts';
-import { whileMajority } from './prophet-majority.ts';
+import { failWithoutQuorum } from './prophet-majority.ts';
 
 const NOTHING_ELSE = {
   supportedVersion: 0,
@@ -21,7 +21,7 @@ async function heardWith(there: readonly string[]): Promise<string> {
   const clock = new SimulatedClock({ scheduler });
   let heard = '';
   const answer = sleep(clock, 3000).then(() => 'the answer');
-  whileMajority(answer, {
+  failWithoutQuorum(answer, {
     clock,
     addressBook: new AddressBook(['a', 'b', 'c'].map((name) => ({ name, address: name }))),
     nodeName: 'a',

@@ -15,52 +15,53 @@ export interface MajorityWatch extends HistoryQuestion {
 }
 
 /** The delay before each probe. A healthy Prophet responds within a few milliseconds. */
-const PATIENCE_MS = 500;
+const PROBE_DELAY_MS = 500;
 
 /** Returns Prophet's response, or rejects with UNAVAILABLE once probes show there is no quorum. */
-export async function whileMajority<Answer>(
-  answer: Promise<Answer>,
+export async function failWithoutQuorum<Result>(
+  response: Promise<Result>,
   watch: MajorityWatch,
-): Promise<Answer> {
+): Promise<Result> {
   const settled = new AbortController();
   try {
-    return await Promise.race([answer, missMajority(watch, settled.signal).then(() => answer)]);
+    return await Promise.race([response, watchQuorum(watch, settled.signal).then(() => response)]);
   } finally {
     settled.abort();
   }
 }
 
 /** Rejects if no majority of the members responds. Resolves once the request has settled. */
-async function missMajority(watch: MajorityWatch, settled: AbortSignal): Promise<void> {
+async function watchQuorum(watch: MajorityWatch, settled: AbortSignal): Promise<void> {
   const { clock, addressBook, nodeName } = watch;
   // During a membership change, only the leader knows which members vote.
   const { members, membership } = addressBook;
   if (membership?.members.some((member) => member.isLeaving || !isClaimed(member))) return;
   for (;;) {
-    await sleep(clock, PATIENCE_MS, settled);
+    await sleep(clock, PROBE_DELAY_MS, settled);
     if (settled.aborted) return;
-    const answers = await Promise.all(
+    const probes = await Promise.all(
       members.map(async ({ name, address }) => ({
         name,
-        isThere: name === nodeName || (await askHistory(watch, address)) !== 'unknown',
+        isReachable: name === nodeName || (await askHistory(watch, address)) !== 'unknown',
       })),
     );
-    const there = answers.filter(({ isThere }) => isThere).map(({ name }) => name);
-    const missing = answers.filter(({ isThere }) => !isThere).map(({ name }) => name);
-    if (there.length <= members.length / 2) throw noMajority({ there, missing });
+    const reachable = probes.filter(({ isReachable }) => isReachable).map(({ name }) => name);
+    const missing = probes.filter(({ isReachable }) => !isReachable).map(({ name }) => name);
+    if (reachable.length <= members.length / 2) throw noQuorum({ reachable, missing });
   }
 }
 
 /** The retry advice is `elsewhere`, because this node may be the partitioned one. */
-function noMajority({
-  there,
+function noQuorum({
+  reachable,
   missing,
 }: {
-  readonly there: readonly string[];
+  readonly reachable: readonly string[];
   readonly missing: readonly string[];
 }): MatrixError {
-  const total = there.length + missing.length;
-  const answering = there.length === 0 ? 'none answers' : `only ${there.join(', ')} answers`;
+  const total = reachable.length + missing.length;
+  const answering =
+    reachable.length === 0 ? 'none answers' : `only ${reachable.join(', ')} answers`;
   return new MatrixError(
     'UNAVAILABLE',
     `Prophet has no majority: of its ${total} members ${answering}, not ${missing.join(', ')}. ` +

@@ -18,14 +18,14 @@ import type { RoutingLimits } from './routing-limits.ts';
 import { countCall, type ShardCall, scanCall } from './shard-call.ts';
 
 /** The dependencies for reaching the shards of a range. */
-export interface RangeContext<Answer> {
+export interface RangeContext<Result> {
   readonly clock: Clock;
   readonly limits: RoutingLimits;
   readonly budget?: ReadBudget | undefined;
   /** Finds the shard that holds the key. */
   readonly find: (key: Uint8Array) => Promise<ShardMeta>;
   /** Sends the call to the leader of its shard. */
-  readonly ask: (call: ShardCall<Answer>) => Promise<Answer>;
+  readonly send: (call: ShardCall<Result>) => Promise<Result>;
 }
 
 /**
@@ -42,9 +42,9 @@ export async function scanRange(
   let bytes = 0;
   for (let page = 0; rest !== undefined && page < scanShards; page += 1) {
     const wanted: ScanRequest = { ...rest, limit: request.limit - items.length };
-    const found: Part<ScanRequest, ScanResult> | MatrixError = await askFirstPart(wanted, {
+    const found: Part<ScanRequest, ScanResult> | MatrixError = await readFirstPart(wanted, {
       find: context.find,
-      ask: (key, part) => context.ask(scanCall(key, part, context.budget)),
+      send: (key, part) => context.send(scanCall(key, part, context.budget)),
     });
     if (found instanceof MatrixError) {
       // Return the items so far as a valid page. The request for the next page hits the error.
@@ -52,7 +52,7 @@ export async function scanRange(
       break;
     }
     rest = found.rest;
-    for (const item of found.answer.items) {
+    for (const item of found.result.items) {
       if (items.length > 0 && bytes + sizeOf(item) > scanBytes) {
         return { items, next: borderBefore(item, { items, request }) };
       }
@@ -77,16 +77,16 @@ export async function countRange(
     : { ...range, reverse: false };
   let count = 0;
   for (let part = 1; rest !== undefined; part += 1) {
-    const found: Part<DirectedRange, CountResult> | MatrixError = await askFirstPart(rest, {
+    const found: Part<DirectedRange, CountResult> | MatrixError = await readFirstPart(rest, {
       find: context.find,
-      ask: (key, clipped) => context.ask(countCall(key, clipped)),
+      send: (key, clipped) => context.send(countCall(key, clipped)),
     });
     if (found instanceof MatrixError) {
       // Return the count so far as a valid partial result. The next call hits the error.
       if (part === 1 || found.retry === 'no') throw found;
       break;
     }
-    count += found.answer.count;
+    count += found.result.count;
     rest = found.rest;
     if (count >= limits.countKeys || clock.now() >= untilMs) break;
   }
@@ -111,35 +111,35 @@ export interface DirectedRange extends KeyRange {
   readonly reverse: boolean;
 }
 
-interface Part<Range, Answer> {
-  readonly answer: Answer;
+interface Part<Range, Result> {
+  readonly result: Result;
   /** The remaining range, or undefined if none remains. */
   readonly rest: Range | undefined;
 }
 
-interface FirstPartOptions<Range, Answer> {
+interface FirstPartOptions<Range, Result> {
   /** Finds the shard that holds the key. */
   readonly find: (key: Uint8Array) => Promise<ShardMeta>;
   /** Reads this part of the range from the shard that holds the key. */
-  readonly ask: (key: Uint8Array, part: Range) => Promise<Answer>;
+  readonly send: (key: Uint8Array, part: Range) => Promise<Result>;
 }
 
 /** Longer than any key or shard boundary. */
 const KEY_BYTES_CEILING = 4098;
 
 /** Reads the first shard of the range. Returns a MatrixError instead of throwing it. */
-async function askFirstPart<
+async function readFirstPart<
   Range extends DirectedRange,
-  Answer extends { readonly next?: Uint8Array },
+  Result extends { readonly next?: Uint8Array },
 >(
   wanted: Range,
-  options: FirstPartOptions<Range, Answer>,
-): Promise<Part<Range, Answer> | MatrixError> {
+  options: FirstPartOptions<Range, Result>,
+): Promise<Part<Range, Result> | MatrixError> {
   const key = wanted.reverse ? lastKeyBefore(wanted.end) : wanted.start;
   try {
     const clipped = clip(wanted, await options.find(key));
-    const answer = await options.ask(key, clipped);
-    return { answer, rest: restOf(wanted, { clipped, next: answer.next }) };
+    const result = await options.send(key, clipped);
+    return { result, rest: restOf(wanted, { clipped, next: result.next }) };
   } catch (error) {
     if (error instanceof MatrixError) return error;
     throw error;

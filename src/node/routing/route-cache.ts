@@ -32,7 +32,7 @@ export class RouteCache {
   readonly #pieces = new RangeList<Piece>();
   readonly #leaders = new Map<ShardId, LeaderHint>();
   /** The index of the next piece to evict when the cache is full. It rotates through all pieces. */
-  #hand = 0;
+  #evictAt = 0;
 
   constructor(options: { readonly routesMax: number }) {
     this.#routesMax = options.routesMax;
@@ -58,9 +58,9 @@ export class RouteCache {
   }
 
   /** Replaces a shard that does not exist with the older one that its stores report. */
-  correct(wrong: ShardMeta, told: ShardMeta): void {
+  correct(wrong: ShardMeta, reported: ShardMeta): void {
     this.#pieces.removeAll(({ shard }) => shard === wrong);
-    this.insert(told);
+    this.insert(reported);
   }
 
   leaderOf(shardId: ShardId): LeaderHint | undefined {
@@ -94,9 +94,10 @@ export class RouteCache {
 
   #dropOne(kept: ShardMeta): void {
     const { size } = this.#pieces;
-    this.#hand = (this.#hand + 1) % size;
-    if (this.#pieces.all()[this.#hand]?.shard === kept) this.#hand = (this.#hand + 1) % size;
-    this.#pieces.removeAt(this.#hand);
+    this.#evictAt = (this.#evictAt + 1) % size;
+    if (this.#pieces.all()[this.#evictAt]?.shard === kept)
+      this.#evictAt = (this.#evictAt + 1) % size;
+    this.#pieces.removeAt(this.#evictAt);
   }
 }
 
@@ -106,10 +107,10 @@ export class RouteCache {
  */
 function merge(known: readonly Piece[], shard: ShardMeta): Piece[] | undefined {
   const merged: Piece[] = [];
-  let isNews = false;
+  let isUpdated = false;
   const add = (start: Uint8Array, end: Uint8Array): void => {
     merged.push({ start, end, shard });
-    isNews = true;
+    isUpdated = true;
   };
   /** The shard's range is merged up to this key. Undefined at the end of the key space. */
   let reached: Uint8Array | undefined = shard.start;
@@ -131,7 +132,7 @@ function merge(known: readonly Piece[], shard: ShardMeta): Piece[] | undefined {
   if (last !== undefined && isReplacedBy(last.shard, shard) && shard.end.length > 0) {
     if (isBehind(last.end, shard.end)) merged.push({ ...last, start: shard.end });
   }
-  return isNews ? merged : undefined;
+  return isUpdated ? merged : undefined;
 }
 
 /** Different shards of one generation should never overlap. If they do, the later update wins. */

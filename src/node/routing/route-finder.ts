@@ -53,7 +53,7 @@ export class RouteFinder {
       if (this.#options.clock.now() >= deadline) {
         throw new MatrixError('TIMEOUT', 'No route was found in time', { outcome: 'not-applied' });
       }
-      if (this.#lookup === undefined) return this.#ask(key, deadline);
+      if (this.#lookup === undefined) return this.#lookUp(key, deadline);
       await this.#lookup;
     }
   }
@@ -69,8 +69,8 @@ export class RouteFinder {
     if (hint === undefined) return false;
     const { cache } = this.#options;
     const inserted = (hint.shards ?? []).filter((shard) => cache.insert(copyOf(shard)));
-    const isLeaderNews = hint.leader !== undefined && cache.learnLeader(shardId, hint.leader);
-    return inserted.length > 0 || isLeaderNews;
+    const isLeaderUpdated = hint.leader !== undefined && cache.learnLeader(shardId, hint.leader);
+    return inserted.length > 0 || isLeaderUpdated;
   }
 
   /**
@@ -82,10 +82,10 @@ export class RouteFinder {
   correct(key: Uint8Array, hint: RouteHint | undefined): boolean {
     const { cache } = this.#options;
     const known = cache.at(key);
-    const told = (hint?.shards ?? []).find((shard) => rangeContains(shard, key));
-    if (known === undefined || told === undefined) return false;
-    if (told.epoch.generation >= known.epoch.generation) return false;
-    cache.correct(known, copyOf(told));
+    const reported = (hint?.shards ?? []).find((shard) => rangeContains(shard, key));
+    if (known === undefined || reported === undefined) return false;
+    if (reported.epoch.generation >= known.epoch.generation) return false;
+    cache.correct(known, copyOf(reported));
     return true;
   }
 
@@ -99,10 +99,10 @@ export class RouteFinder {
     cache.learnLeader(meta.id, { replicaId: leader.replicaId, storeId: leader.storeId, term });
   }
 
-  async #ask(key: Uint8Array, deadline: number): Promise<ShardMeta> {
-    const answer = this.#fetch(key, deadline);
-    this.#track(answer);
-    await answer;
+  async #lookUp(key: Uint8Array, deadline: number): Promise<ShardMeta> {
+    const response = this.#fetch(key, deadline);
+    this.#track(response);
+    await response;
     const found = this.known(key);
     if (found !== undefined) return found;
     throw new MatrixError('UNAVAILABLE', 'No shard holds the key yet, as the cluster is starting');
@@ -123,11 +123,11 @@ export class RouteFinder {
    * Lets other requests wait for this lookup instead of starting their own. Only the request that
    * started it receives its error.
    */
-  #track(answer: Promise<void>): void {
+  #track(response: Promise<void>): void {
     const forget = (): void => {
       this.#lookup = undefined;
     };
-    this.#lookup = answer.then(forget, (error: unknown) => {
+    this.#lookup = response.then(forget, (error: unknown) => {
       forget();
       const { log } = this.#options.observer;
       log.debug({ error }, 'Prophet was asked for routes in vain');

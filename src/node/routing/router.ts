@@ -133,18 +133,18 @@ export class Router implements KvService, PlaceService {
     return this.#admit(() => countRange(range, this.#rangeContext(context)));
   }
 
-  #rangeContext<Answer>(context: CallContext): RangeContext<Answer> {
+  #rangeContext<Result>(context: CallContext): RangeContext<Result> {
     const { clock, limits, finder } = this.#context;
     return {
       clock,
       limits,
       budget: context.budget,
       find: (key) => finder.find(key, context.deadline),
-      ask: (call) => this.#attempts(call, context).run(),
+      send: (call) => this.#attempts(call, context).run(),
     };
   }
 
-  #admit<Answer>(work: () => Promise<Answer>): Promise<Answer> {
+  #admit<Result>(work: () => Promise<Result>): Promise<Result> {
     if (this.#inFlight >= this.#context.limits.requestsInFlight) {
       const text = `${this.#inFlight} requests are in flight on this node`;
       return Promise.reject(new MatrixError('OVERLOADED', text));
@@ -153,15 +153,15 @@ export class Router implements KvService, PlaceService {
     const end = (): void => {
       this.#inFlight -= 1;
     };
-    const answer = promised(work);
-    answer.then(end, end);
-    return answer;
+    const result = promised(work);
+    result.then(end, end);
+    return result;
   }
 
-  #write<Answer>(
-    callOf: (session: SessionStamp) => ShardCall<Answer>,
+  #write<Result>(
+    callOf: (session: SessionStamp) => ShardCall<Result>,
     context: CallContext,
-  ): Promise<Answer> {
+  ): Promise<Result> {
     // Use the caller's own session if it has one, because it may retry the write on another node.
     if (context.session !== undefined) {
       return this.#attempts(callOf(context.session), context).run();
@@ -169,7 +169,7 @@ export class Router implements KvService, PlaceService {
     return this.#session.write((session) => this.#attempts(callOf(session), context));
   }
 
-  #attempts<Answer>(call: ShardCall<Answer>, context: CallContext): Attempts<Answer> {
+  #attempts<Result>(call: ShardCall<Result>, context: CallContext): Attempts<Result> {
     return new Retry(this.#context, new LeaderSearch(this.#context, call, context));
   }
 }

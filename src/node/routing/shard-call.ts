@@ -31,14 +31,14 @@ export interface ShardAddress {
   readonly generation: number;
 }
 
-export interface ShardCall<Answer> {
+export interface ShardCall<Result> {
   /** Any key in the target shard. */
   readonly key: Uint8Array;
   readonly isWrite: boolean;
-  runLocally(store: LocalStore, address: ShardAddress, deadline: number): Promise<Answer>;
-  question(address: ShardAddress): PeerQuestion;
+  runLocally(store: LocalStore, address: ShardAddress, deadline: number): Promise<Result>;
+  toRequest(address: ShardAddress): PeerQuestion;
   /** Decodes the result. Undefined if it belongs to another operation. */
-  read(result: ShardResponse['result']): Answer | undefined;
+  read(result: ShardResponse['result']): Result | undefined;
 }
 
 /** A write without its generation, which each attempt fills in. */
@@ -51,7 +51,7 @@ export function getCall(key: Uint8Array, budget?: ReadBudget): ShardCall<GetResu
     key,
     isWrite: false,
     runLocally: (store, address, deadline) => store.get({ ...address, key, budget }, deadline),
-    question: (address) => ({
+    toRequest: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'get', value: { key } } },
     }),
@@ -66,7 +66,7 @@ export function writeCall(write: AddressedLater<WriteCommand>): ShardCall<WriteR
     isWrite: true,
     runLocally: (store, { shardId, generation }, deadline) =>
       store.write({ shardId, command: { ...write, generation } }, deadline),
-    question: (address) => ({
+    toRequest: (address) => ({
       case: 'shard',
       value: {
         ...address,
@@ -87,7 +87,7 @@ export function batchCall(batch: AddressedLater<BatchCommand>): ShardCall<BatchR
     isWrite: true,
     runLocally: (store, { shardId, generation }, deadline) =>
       store.writeBatch({ shardId, command: { ...batch, generation } }, deadline),
-    question: (address) => ({
+    toRequest: (address) => ({
       case: 'shard',
       value: {
         ...address,
@@ -109,7 +109,7 @@ export function scanCall(
     key,
     isWrite: false,
     runLocally: (store, address, deadline) => store.scan({ ...address, scan, budget }, deadline),
-    question: (address) => ({
+    toRequest: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'scan', value: scan } },
     }),
@@ -124,7 +124,7 @@ export function countCall(key: Uint8Array, range: KeyRange): ShardCall<CountResu
     key,
     isWrite: false,
     runLocally: (store, address, deadline) => store.count({ ...address, range }, deadline),
-    question: (address) => ({
+    toRequest: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'count', value: range } },
     }),

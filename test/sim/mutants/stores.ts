@@ -54,8 +54,8 @@ export const STORES: readonly Mutant[] = [
       },
       {
         file: 'node/maintenance/stale-replicas.ts',
-        replace: 'CONSISTENCY_CHECK_MS = 5000',
-        by: 'CONSISTENCY_CHECK_MS = 50',
+        replace: 'SCAN_MS = 5000',
+        by: 'SCAN_MS = 50',
       },
       {
         file: 'node/store/replicas/lifecycle.ts',

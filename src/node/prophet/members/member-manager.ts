@@ -57,7 +57,7 @@ export class MemberManager {
     return this.#options.group.members().map((replica) => {
       if (replica.isUp) this.#seenAt.set(replica.replicaId, now);
       const seenAt = this.#seenAt.get(replica.replicaId) ?? Number.NEGATIVE_INFINITY;
-      const isUp = now - seenAt < LIMITS.memberSilenceMs;
+      const isUp = now - seenAt < LIMITS.memberTimeoutMs;
       return { ...replica, isUp, isCaughtUp: isUp && replica.isCaughtUp };
     });
   }
@@ -132,7 +132,7 @@ export class MemberManager {
   #plan(request: ChangeMemberRequest): readonly Member[] | undefined {
     const view = this.#view();
     if (view.replicas.length === 0) throw new MatrixError('NOT_LEADER', 'Prophet has a new leader');
-    const isNew = this.#options.clock.now() - this.#startedAt < LIMITS.memberSilenceMs;
+    const isNew = this.#options.clock.now() - this.#startedAt < LIMITS.memberTimeoutMs;
     if (isNew && view.replicas.some(({ isUp }) => !isUp)) {
       throw new MatrixError('UNAVAILABLE', "Prophet's leader is new and has not heard all members");
     }

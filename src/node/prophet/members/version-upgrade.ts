@@ -85,7 +85,7 @@ export class VersionUpgrade {
     return [...machine.state.stores.keys()].some(
       (id) =>
         !this.#supportedByStore.has(id) &&
-        heartbeats.silentMs(id, clock.now()) < LIMITS.safetySilenceMs,
+        heartbeats.heartbeatAgeMs(id, clock.now()) < LIMITS.safetyTimeoutMs,
     );
   }
 
@@ -109,7 +109,7 @@ export class VersionUpgrade {
       const { id, name } = store;
       if (store.state === 'removed' || successorOf(state, store) !== undefined) return [];
       // A store that has just stopped may be going back to its older release.
-      const isRecent = heartbeats.silentMs(id, now) < LIMITS.safetySilenceMs;
+      const isRecent = heartbeats.heartbeatAgeMs(id, now) < LIMITS.safetyTimeoutMs;
       const isDown = down?.includes(name) === true || heartbeats.liveness(id, now) === 'down';
       if (down !== undefined && isDown && !isRecent) return [];
       return blocker(name, isRecent ? this.#supportedByStore.get(id) : undefined, version);

@@ -8,7 +8,7 @@ import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
 import type { Operator } from './operator-progress.ts';
 import type { Plan } from './plan.ts';
-import { addedTo, takenAway } from './plan.ts';
+import { addedTo, removedReplica } from './plan.ts';
 
 /** The work in progress at the start of a scheduling round. */
 export interface Running {
@@ -98,7 +98,7 @@ export class Ledger {
         change(this.#sending, shard.leader.storeId, copyBytes(shard));
       }
     }
-    const goneId = takenAway(plan);
+    const goneId = removedReplica(plan);
     const gone = goneId === undefined ? undefined : replicaById(shard.meta, goneId);
     if (gone !== undefined) change(this.#replicas, gone.storeId, -1);
     if (plan.isBalance) this.#balancing += 1;

@@ -8,7 +8,7 @@ import { isNewerEpoch, replicaById, sameEpoch } from '../../shard/model/shard-me
 import { LIMITS } from '../prophet-config.ts';
 import type { Step } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
-import { isCaughtUp, isDamaged, isDead, isLive, keepsQuorum } from '../view/quorum.ts';
+import { isCaughtUp, isCorrupt, isDead, isLive, keepsQuorum } from '../view/quorum.ts';
 import type { Plan } from './plan.ts';
 import { addedTo } from './plan.ts';
 
@@ -34,7 +34,7 @@ export type Verdict =
   | { readonly type: 'cancel'; readonly reason: string };
 
 /** Advances the operator past the steps that the shard's report shows as finished. */
-export function tickOff(operator: Operator, shard: ShardInfo, now: number): Operator {
+export function skipFinishedSteps(operator: Operator, shard: ShardInfo, now: number): Operator {
   let current = operator;
   for (const step of operator.steps.slice(operator.done)) {
     if (!isVisible(step, shard)) break;
@@ -46,22 +46,22 @@ export function tickOff(operator: Operator, shard: ShardInfo, now: number): Oper
 }
 
 /** Decides what an operator does next. Call `skipFinishedSteps` first. */
-export function judge(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): Verdict {
+export function evaluate(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): Verdict {
   const { meta } = shard;
   const step = operator.steps[operator.done];
   if (isNewerEpoch(meta.epoch, operator.epoch)) return cancel('Epoch moved on unexpectedly');
   if (step === undefined) return { type: 'done' };
   if (!sameEpoch(meta.epoch, operator.epoch)) return wait('Reports are behind');
   if (cluster.now - operator.stepSince > timeoutMs(step)) return cancel('Step took too long');
-  const overtaken = overtakenBy(operator, shard, cluster);
-  if (overtaken !== '') return cancel(overtaken);
+  const obsolete = obsoleteReason(operator, shard, cluster);
+  if (obsolete !== '') return cancel(obsolete);
   if (shard.leader === undefined) return wait('Shard has no leader');
-  if (step.type === 'remove') return judgeRemoval({ operator, shard, cluster }, step);
+  if (step.type === 'remove') return evaluateRemoval({ operator, shard, cluster }, step);
   if (keepsQuorum(cluster, shard, step)) return { type: 'step', step };
   return wait(step.type === 'promote' ? 'Replica is not caught up' : 'Too few replicas are live');
 }
 
-function judgeRemoval(
+function evaluateRemoval(
   at: { readonly operator: Operator; readonly shard: ShardInfo; readonly cluster: ClusterInfo },
   step: Step & { readonly type: 'remove' },
 ): Verdict {
@@ -92,16 +92,16 @@ function mayLead(cluster: ClusterInfo, shard: ShardInfo, replica: ReplicaDescrip
 }
 
 /** Why the plan is obsolete, or '' if it is still valid. */
-function overtakenBy(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): string {
+function obsoleteReason(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): string {
   const { plan } = operator;
   const dead = 'deadId' in plan ? replicaById(shard.meta, plan.deadId) : undefined;
   if (dead !== undefined && isLive(cluster, shard, dead)) return 'Replica came back';
-  const fresh = replicaById(shard.meta, operator.newId);
-  if (fresh !== undefined && isDamaged(cluster, shard, fresh)) return 'New replica is damaged';
+  const added = replicaById(shard.meta, operator.newId);
+  if (added !== undefined && isCorrupt(cluster, shard, added)) return 'New replica is damaged';
   const storeId = addedTo(plan);
   if (storeId === undefined) {
     // This plan promotes an existing learner, which can also be lost.
-    return fresh !== undefined && isDead(cluster, shard, fresh) ? 'New replica is lost' : '';
+    return added !== undefined && isDead(cluster, shard, added) ? 'New replica is lost' : '';
   }
   const target = cluster.stores.get(storeId);
   const isLost = target === undefined || target.liveness === 'down';

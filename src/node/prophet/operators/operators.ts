@@ -12,7 +12,7 @@ import type { ShardStep } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
 import { copyBytes } from './ledger.ts';
 import type { Operator } from './operator-progress.ts';
-import { judge, tickOff } from './operator-progress.ts';
+import { evaluate, skipFinishedSteps } from './operator-progress.ts';
 import type { Plan } from './plan.ts';
 import { addedTo, stepsOf } from './plan.ts';
 
@@ -50,7 +50,7 @@ export class Operators {
   /** Starts an operator. `unusedId` becomes the id of the new replica, if the plan adds one. */
   start(
     plan: Plan,
-    at: { readonly freshId: ReplicaId; readonly shard: ShardInfo; readonly now: number },
+    at: { readonly unusedId: ReplicaId; readonly shard: ShardInfo; readonly now: number },
   ): void {
     assert(
       !this.#operators.has(plan.shardId),
@@ -58,7 +58,7 @@ export class Operators {
     );
     assert(this.#operators.size < LIMITS.operatorsMax, 'Too many operators at once');
     const storeId = addedTo(plan);
-    const newId = storeId === undefined ? promotedBy(plan) : at.freshId;
+    const newId = storeId === undefined ? promotedBy(plan) : at.unusedId;
     this.#operators.set(plan.shardId, {
       plan,
       newId,
@@ -83,7 +83,7 @@ export class Operators {
     for (const [shardId, operator] of this.#operators) {
       const shard = cluster.shards.get(shardId);
       if (shard === undefined) this.#operators.delete(shardId);
-      else this.#advanceOne(tickOff(operator, shard, cluster.now), shard, cluster);
+      else this.#advanceOne(skipFinishedSteps(operator, shard, cluster.now), shard, cluster);
     }
   }
 
@@ -110,7 +110,7 @@ export class Operators {
 
   #advanceOne(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): void {
     const shardId = shard.meta.id;
-    const verdict = judge(operator, shard, cluster);
+    const verdict = evaluate(operator, shard, cluster);
     if (verdict.type === 'done' || verdict.type === 'cancel') {
       this.#operators.delete(shardId);
       const reason = verdict.type === 'done' ? '' : verdict.reason;

@@ -36,7 +36,7 @@ export function addedTo(plan: Plan): StoreId | undefined {
 }
 
 /** The replica that the plan removes, if any. */
-export function takenAway(plan: Plan): ReplicaId | undefined {
+export function removedReplica(plan: Plan): ReplicaId | undefined {
   if (plan.type === 'replace' || plan.type === 'succeed') return plan.deadId;
   if (plan.type === 'move') return plan.fromId;
   return plan.type === 'remove' ? plan.replicaId : undefined;

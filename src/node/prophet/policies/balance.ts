@@ -6,9 +6,9 @@ import type { StoreId } from '../../../kernel/ids.ts';
 import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.ts';
 import type { Plan } from '../operators/plan.ts';
 import type { ShardInfo, StoreInfo } from '../view/cluster-view.ts';
-import { isCalm } from '../view/quorum.ts';
+import { isHealthy } from '../view/quorum.ts';
 import { isOpen, isServing } from './placement.ts';
-import type { Surroundings } from './policy.ts';
+import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
 const DIFFERENCE_MIN = 2;
@@ -18,17 +18,17 @@ const TOLERANCE_PERCENT = 5;
 type IsFree = (shard: ShardInfo) => boolean;
 
 /** The next replica move among shards without an operator, or undefined if there is none. */
-export function balanceReplicas(isFree: IsFree, surroundings: Surroundings): Plan | undefined {
-  const { cluster, ledger } = surroundings;
+export function balanceReplicas(isFree: IsFree, context: PolicyContext): Plan | undefined {
+  const { cluster, ledger } = context;
   return firstPair(
-    surroundings,
+    context,
     (id) => ledger.replicas(id),
     ({ from, to }) => {
       if (!ledger.canReceive(to.id)) return undefined;
       for (const shard of cluster.shards.values()) {
         const leaving = replicaOn(shard.meta, from.id);
         if (leaving === undefined || !isFree(shard)) continue;
-        if (!mayMove(shard, surroundings, { leaving, from, to })) continue;
+        if (!mayMove(shard, context, { leaving, from, to })) continue;
         return {
           type: 'move',
           shardId: shard.meta.id,
@@ -44,16 +44,16 @@ export function balanceReplicas(isFree: IsFree, surroundings: Surroundings): Pla
 }
 
 /** The next leader transfer among shards without an operator, or undefined if there is none. */
-export function balanceLeaders(isFree: IsFree, surroundings: Surroundings): Plan | undefined {
-  const { cluster, ledger } = surroundings;
+export function balanceLeaders(isFree: IsFree, context: PolicyContext): Plan | undefined {
+  const { cluster, ledger } = context;
   return firstPair(
-    surroundings,
+    context,
     (id) => ledger.leaders(id),
     ({ from, to }) => {
       for (const shard of cluster.shards.values()) {
         const next = replicaOn(shard.meta, to.id);
         if (shard.leader?.storeId !== from.id || next === undefined) continue;
-        if (!isFree(shard) || !isCalm(cluster, shard)) continue;
+        if (!isFree(shard) || !isHealthy(cluster, shard)) continue;
         return {
           type: 'transfer-leader',
           shardId: shard.meta.id,
@@ -74,7 +74,7 @@ interface Pair {
 
 /** Tries pairs of stores, starting with the most unbalanced, until one yields a plan. */
 function firstPair(
-  { cluster, ledger }: Surroundings,
+  { cluster, ledger }: PolicyContext,
   countOf: (storeId: StoreId) => number,
   planFor: (pair: Pair) => Plan | undefined,
 ): Plan | undefined {
@@ -100,12 +100,12 @@ function firstPair(
  */
 function mayMove(
   shard: ShardInfo,
-  { cluster, ledger }: Surroundings,
+  { cluster, ledger }: PolicyContext,
   { leaving, from, to }: Pair & { readonly leaving: ReplicaDescriptor },
 ): boolean {
   if (replicaOn(shard.meta, to.id) !== undefined) return false;
   if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return false;
-  if (!isCalm(cluster, shard)) return false;
+  if (!isHealthy(cluster, shard)) return false;
   const others = placesOf(cluster, shard, leaving.replicaId);
   return compareSiblings(countSiblings(to, others), countSiblings(from, others)) <= 0;
 }

@@ -10,23 +10,23 @@ export interface CircuitBreakerState {
   readonly since: number | undefined;
 }
 
-export const RELEASED: CircuitBreakerState = { since: undefined };
+export const CLOSED: CircuitBreakerState = { since: undefined };
 
 /** Returns the breaker's next state for the current view of the cluster. */
 export function watchForMassFailure(
   cluster: ClusterInfo,
   before: CircuitBreakerState,
 ): CircuitBreakerState {
-  if (!isMassFailure(cluster)) return RELEASED;
+  if (!isMassFailure(cluster)) return CLOSED;
   return { since: before.since ?? cluster.now };
 }
 
 /** The breaker stays open for a limited time. Stores that are still down then count as lost. */
 export function isCircuitOpen(
-  brake: CircuitBreakerState,
-  at: { readonly now: number; readonly brakeMs: number },
+  breaker: CircuitBreakerState,
+  at: { readonly now: number; readonly circuitBreakerMs: number },
 ): boolean {
-  return brake.since !== undefined && at.now - brake.since < at.brakeMs;
+  return breaker.since !== undefined && at.now - breaker.since < at.circuitBreakerMs;
 }
 
 /**
@@ -37,12 +37,12 @@ function isMassFailure({ stores, shards }: ClusterInfo): boolean {
   const present = [...stores.values()].filter(
     (store) => store.state !== 'removed' && !store.isReplaced,
   );
-  const silent = present.filter((store) => store.liveness === 'down');
-  if (silent.length < LIMITS.brakeStoresMin) return false;
+  const downStores = present.filter((store) => store.liveness === 'down');
+  if (downStores.length < LIMITS.massFailureStoresMin) return false;
   const holders = new Set(
     [...shards.values()].flatMap((shard) => shard.meta.replicas.map((replica) => replica.storeId)),
   );
-  const down = silent.filter((store) => holders.has(store.id)).length;
-  const all = present.length - silent.length + down;
-  return down >= LIMITS.brakeStoresMin && down * 100 > all * LIMITS.brakePercent;
+  const down = downStores.filter((store) => holders.has(store.id)).length;
+  const all = present.length - downStores.length + down;
+  return down >= LIMITS.massFailureStoresMin && down * 100 > all * LIMITS.massFailurePercent;
 }

@@ -10,43 +10,43 @@ import { describeTooFew } from '../state/command-checks.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
 import { hasQuorum, isCaughtUp, votersOf } from '../view/quorum.ts';
 import { chooseStore, isOpen, isServing, mayHold } from './placement.ts';
-import type { Policy, Surroundings, Verdict } from './policy.ts';
+import type { Policy, PolicyContext, Verdict } from './policy.ts';
 
-export const DRAIN_CHAIN: readonly Policy[] = vacate({
-  isLeft: (store) => store.state === 'draining',
+export const DRAIN_CHAIN: readonly Policy[] = evictionChain({
+  isEvicted: (store) => store.state === 'draining',
   mayLead: (store) => store.state === 'serving',
   reason: (storeId) => `Store ${storeId} is draining`,
 });
 
-export const RELIEF_CHAIN: readonly Policy[] = vacate({
-  isLeft: (store) => rejectsWrites(store.diskLevel),
+export const FULL_DISK_CHAIN: readonly Policy[] = evictionChain({
+  isEvicted: (store) => rejectsWrites(store.diskLevel),
   // A `crowded` store may lead, because a leader needs no more space than a follower.
   mayLead: (store) => isServing(store) && !rejectsWrites(store.diskLevel),
   reason: (storeId) => `Disk of store ${storeId} is full`,
 });
 
-interface Vacating {
+interface Eviction {
   /** True for a store that must be evicted. */
-  readonly isLeft: (store: StoreInfo) => boolean;
+  readonly isEvicted: (store: StoreInfo) => boolean;
   /** True for a store that may receive a leader. */
   readonly mayLead: (store: StoreInfo) => boolean;
   /** A human-readable reason, for the log. */
   readonly reason: (storeId: StoreId) => string;
 }
 
-function vacate(vacating: Vacating): readonly Policy[] {
+function evictionChain(eviction: Eviction): readonly Policy[] {
   return [
-    (shard, surroundings) => transferLeader(shard, surroundings, vacating),
-    (shard, surroundings) => moveReplica(shard, surroundings, vacating),
+    (shard, context) => transferLeader(shard, context, eviction),
+    (shard, context) => moveReplica(shard, context, eviction),
   ];
 }
 
 function transferLeader(
   shard: ShardInfo,
-  { cluster, ledger }: Surroundings,
-  { isLeft, mayLead, reason }: Vacating,
+  { cluster, ledger }: PolicyContext,
+  { isEvicted, mayLead, reason }: Eviction,
 ): Verdict {
-  if (shard.leader === undefined || !isOn(cluster, shard.leader, isLeft)) return undefined;
+  if (shard.leader === undefined || !isOn(cluster, shard.leader, isEvicted)) return undefined;
   const [next] = votersOf(shard)
     .filter((voter) => isOn(cluster, voter, mayLead) && isCaughtUp(cluster, shard, voter))
     .sort((a, b) => ledger.leaders(a.storeId) - ledger.leaders(b.storeId));
@@ -62,14 +62,14 @@ function transferLeader(
 
 function moveReplica(
   shard: ShardInfo,
-  surroundings: Surroundings,
-  { isLeft, reason }: Vacating,
+  context: PolicyContext,
+  { isEvicted, reason }: Eviction,
 ): Verdict {
-  const { cluster, isCircuitOpen } = surroundings;
-  const leaving = votersOf(shard).find((voter) => isOn(cluster, voter, isLeft));
+  const { cluster, isCircuitOpen } = context;
+  const leaving = votersOf(shard).find((voter) => isOn(cluster, voter, isEvicted));
   if (leaving === undefined || shard.leader === undefined || isCircuitOpen) return undefined;
   if (!hasQuorum(cluster, shard, votersOf(shard))) return undefined;
-  const store = chooseStore(shard, surroundings, leaving.replicaId);
+  const store = chooseStore(shard, context, leaving.replicaId);
   if (store === undefined) return undefined;
   return {
     type: 'move',
@@ -102,14 +102,14 @@ export function describeBlockedDrain(cluster: ClusterInfo, storeId: StoreId): st
   );
   const tooFew = describeTooFew(storeId, cluster.maxReplicas, open.length);
   if (tooFew !== '') return tooFew;
-  const helpless = held.filter(
+  const withoutQuorum = held.filter(
     (shard) => shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard)),
   );
-  if (helpless.length > 0) return `${shardsHave(helpless)} no leader or no quorum`;
-  const homeless = held.filter(
+  if (withoutQuorum.length > 0) return `${shardsHave(withoutQuorum)} no leader or no quorum`;
+  const withoutTarget = held.filter(
     (shard) => !isReplaced(cluster, shard, storeId) && !open.some((store) => mayHold(store, shard)),
   );
-  return homeless.length > 0 ? `${shardsHave(homeless)} no other store to go to` : '';
+  return withoutTarget.length > 0 ? `${shardsHave(withoutTarget)} no other store to go to` : '';
 }
 
 /**

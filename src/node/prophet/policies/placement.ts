@@ -5,7 +5,7 @@
 import type { ReplicaId } from '../../../kernel/ids.ts';
 import { replicaOn } from '../../shard/model/shard-meta.ts';
 import type { ShardInfo, StoreInfo } from '../view/cluster-view.ts';
-import type { Surroundings } from './policy.ts';
+import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
 
 /**
@@ -14,10 +14,10 @@ import { compareSiblings, countSiblings, placesOf } from './siblings.ts';
  */
 export function chooseStore(
   shard: ShardInfo,
-  surroundings: Surroundings,
+  context: PolicyContext,
   leavingId?: ReplicaId,
 ): StoreInfo | undefined {
-  const { cluster, ledger } = surroundings;
+  const { cluster, ledger } = context;
   if (shard.leader === undefined || !ledger.canSend(shard.leader.storeId)) return undefined;
   const others = placesOf(cluster, shard, leavingId);
   let best: StoreInfo | undefined;
@@ -42,7 +42,7 @@ export function chooseStore(
  * still has data of a corrupt replica of the shard.
  */
 export function mayHold(store: StoreInfo, shard: ShardInfo): boolean {
-  const isTaken = replicaOn(shard.meta, store.id) !== undefined || store.damaged.has(shard.meta.id);
+  const isTaken = replicaOn(shard.meta, store.id) !== undefined || store.corrupt.has(shard.meta.id);
   return isOpen(store) && !isTaken;
 }
 

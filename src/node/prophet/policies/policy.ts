@@ -5,7 +5,7 @@ import type { Ledger } from '../operators/ledger.ts';
 import type { Plan } from '../operators/plan.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
 
-export interface Surroundings {
+export interface PolicyContext {
   readonly cluster: ClusterInfo;
   readonly ledger: Ledger;
   /** True during a mass failure, when missing replicas are not re-replicated (lesson 13). */
@@ -15,16 +15,16 @@ export interface Surroundings {
 /** `leave` skips the shard for the rest of the chain. Undefined defers to the next policy. */
 export type Verdict = Plan | 'leave' | undefined;
 
-export type Policy = (shard: ShardInfo, surroundings: Surroundings) => Verdict;
+export type Policy = (shard: ShardInfo, context: PolicyContext) => Verdict;
 
 /** Runs the chain and returns the plan of its first verdict, if any. */
 export function firstPlan(
   chain: readonly Policy[],
   shard: ShardInfo,
-  surroundings: Surroundings,
+  context: PolicyContext,
 ): Plan | undefined {
   for (const policy of chain) {
-    const verdict = policy(shard, surroundings);
+    const verdict = policy(shard, context);
     if (verdict === 'leave') return undefined;
     if (verdict !== undefined) return verdict;
   }

@@ -7,7 +7,7 @@ import { type ReplicaDescriptor, replicaOn } from '../../shard/model/shard-meta.
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
 import {
   hasQuorum,
-  isDamaged,
+  isCorrupt,
   isDead,
   isLive,
   keepsQuorum,
@@ -15,11 +15,11 @@ import {
   votersOf,
 } from '../view/quorum.ts';
 import { chooseStore, isServing, mayHold } from './placement.ts';
-import type { Policy, Surroundings, Verdict } from './policy.ts';
+import type { Policy, PolicyContext, Verdict } from './policy.ts';
 import { countSiblings, placesOf } from './siblings.ts';
 
 export const REPAIR_CHAIN: readonly Policy[] = [
-  leaveHelpless, // No change is possible without a leader and a quorum.
+  skipWithoutQuorum, // No change is possible without a leader and a quorum.
   removeLostLearner, // A learner is dead or on a draining store.
   finishSuccession, // A voter is dead, and a learner can replace it.
   promoteLearner, // A voter is missing, and a learner can be promoted.
@@ -27,16 +27,16 @@ export const REPAIR_CHAIN: readonly Policy[] = [
   removeExtraVoter, // There are too many voters, for example after lowering the replica count.
   addMissingVoter, // There are too few voters, and a store has capacity.
   replaceDeadVoter, // A voter is down or corrupt, and another store has capacity.
-  removeDamagedVoter, // No other store has capacity, so free the corrupt replica's own store.
-  nameRemains, // A store holds corrupt data of a replica whose id is unknown.
+  removeCorruptVoter, // No other store has capacity, so free the corrupt replica's own store.
+  adoptOrphanedData, // A store holds corrupt data of a replica whose id is unknown.
 ];
 
-function leaveHelpless(shard: ShardInfo, { cluster }: Surroundings): Verdict {
-  const isHelpless = shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard));
-  return isHelpless ? 'leave' : undefined;
+function skipWithoutQuorum(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
+  const lacksQuorum = shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard));
+  return lacksQuorum ? 'leave' : undefined;
 }
 
-function removeLostLearner(shard: ShardInfo, { cluster }: Surroundings): Verdict {
+function removeLostLearner(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
   const lost = learnersOf(shard).find(
     (learner) =>
       isDead(cluster, shard, learner) || cluster.stores.get(learner.storeId)?.state === 'draining',
@@ -44,7 +44,7 @@ function removeLostLearner(shard: ShardInfo, { cluster }: Surroundings): Verdict
   return lost && removal(shard, lost, `Learner on store ${lost.storeId} is lost`);
 }
 
-function finishSuccession(shard: ShardInfo, { cluster }: Surroundings): Verdict {
+function finishSuccession(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
   if (votersOf(shard).length > cluster.maxReplicas) return undefined;
   const dead = votersOf(shard).find((voter) => isDead(cluster, shard, voter));
   const learner = learnersOf(shard).find((replica) => isLive(cluster, shard, replica));
@@ -59,7 +59,7 @@ function finishSuccession(shard: ShardInfo, { cluster }: Surroundings): Verdict 
   };
 }
 
-function promoteLearner(shard: ShardInfo, { cluster }: Surroundings): Verdict {
+function promoteLearner(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
   if (votersOf(shard).length >= cluster.maxReplicas) return undefined;
   const learner = learnersOf(shard).find((replica) => isLive(cluster, shard, replica));
   if (learner === undefined) return undefined;
@@ -72,7 +72,7 @@ function promoteLearner(shard: ShardInfo, { cluster }: Surroundings): Verdict {
   };
 }
 
-function removeOrphan(shard: ShardInfo, { cluster }: Surroundings): Verdict {
+function removeOrphan(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
   const orphan = learnersOf(shard)[0];
   if (orphan === undefined) return undefined;
   // An unresponsive learner may belong to a repair. Wait until it responds or is declared dead.
@@ -80,21 +80,19 @@ function removeOrphan(shard: ShardInfo, { cluster }: Surroundings): Verdict {
   return removal(shard, orphan, 'Learner is left over');
 }
 
-function removeExtraVoter(shard: ShardInfo, surroundings: Surroundings): Verdict {
-  const { cluster } = surroundings;
+function removeExtraVoter(shard: ShardInfo, context: PolicyContext): Verdict {
+  const { cluster } = context;
   if (votersOf(shard).length <= cluster.maxReplicas) return undefined;
   const [worst] = votersOf(shard)
-    .filter((voter) => isSafeToLose(shard, surroundings, voter))
-    .sort(
-      (a, b) => rankForRemoval(shard, surroundings, b) - rankForRemoval(shard, surroundings, a),
-    );
+    .filter((voter) => isSafeToLose(shard, context, voter))
+    .sort((a, b) => rankForRemoval(shard, context, b) - rankForRemoval(shard, context, a));
   return worst === undefined ? 'leave' : removal(shard, worst, 'More voters than wanted');
 }
 
-function addMissingVoter(shard: ShardInfo, surroundings: Surroundings): Verdict {
-  const missing = surroundings.cluster.maxReplicas - votersOf(shard).length;
-  if (missing <= 0 || surroundings.isCircuitOpen) return undefined;
-  const store = chooseStore(shard, surroundings);
+function addMissingVoter(shard: ShardInfo, context: PolicyContext): Verdict {
+  const missing = context.cluster.maxReplicas - votersOf(shard).length;
+  if (missing <= 0 || context.isCircuitOpen) return undefined;
+  const store = chooseStore(shard, context);
   if (store === undefined) return undefined;
   return {
     type: 'add',
@@ -105,11 +103,11 @@ function addMissingVoter(shard: ShardInfo, surroundings: Surroundings): Verdict 
   };
 }
 
-function replaceDeadVoter(shard: ShardInfo, surroundings: Surroundings): Verdict {
-  const { cluster, isCircuitOpen } = surroundings;
+function replaceDeadVoter(shard: ShardInfo, context: PolicyContext): Verdict {
+  const { cluster, isCircuitOpen } = context;
   const dead = votersOf(shard).find((voter) => isDead(cluster, shard, voter));
   if (dead === undefined || isCircuitOpen) return undefined;
-  const store = chooseStore(shard, surroundings, dead.replicaId);
+  const store = chooseStore(shard, context, dead.replicaId);
   if (store === undefined) return undefined;
   return {
     type: 'replace',
@@ -126,16 +124,16 @@ function replaceDeadVoter(shard: ShardInfo, surroundings: Surroundings): Verdict
  * replacement can be added. This loses no redundancy, because a quarantined replica does not take
  * part in Raft.
  */
-function removeDamagedVoter(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings): Verdict {
-  const damaged = votersOf(shard).find((voter) => isDamaged(cluster, shard, voter));
-  if (damaged === undefined || isCircuitOpen) return undefined;
-  const home = cluster.stores.get(damaged.storeId);
+function removeCorruptVoter(shard: ShardInfo, { cluster, isCircuitOpen }: PolicyContext): Verdict {
+  const corrupt = votersOf(shard).find((voter) => isCorrupt(cluster, shard, voter));
+  if (corrupt === undefined || isCircuitOpen) return undefined;
+  const home = cluster.stores.get(corrupt.storeId);
   if (home === undefined || !isServing(home)) return undefined;
   // Another store has capacity and is only temporarily busy.
   if ([...cluster.stores.values()].some((store) => mayHold(store, shard))) return undefined;
-  const { replicaId } = damaged;
+  const { replicaId } = corrupt;
   if (!keepsQuorum(cluster, shard, { type: 'remove', replicaId })) return undefined;
-  return removal(shard, damaged, `${describeDead(shard, cluster, damaged)}, no other has room`);
+  return removal(shard, corrupt, `${describeDead(shard, cluster, corrupt)}, no other has room`);
 }
 
 /**
@@ -144,12 +142,12 @@ function removeDamagedVoter(shard: ShardInfo, { cluster, isCircuitOpen }: Surrou
  * so it blocks all other replicas there. Adding a learner on the store assigns the learner's id to
  * the data, and removing the learner deletes it.
  */
-function nameRemains(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings): Verdict {
+function adoptOrphanedData(shard: ShardInfo, { cluster, isCircuitOpen }: PolicyContext): Verdict {
   const { id } = shard.meta;
   const home = [...cluster.stores.values()].find(
     (store) =>
       isServing(store) &&
-      store.damaged.get(id) === NO_ID &&
+      store.corrupt.get(id) === NO_ID &&
       replicaOn(shard.meta, store.id) === undefined,
   );
   if (home === undefined || isCircuitOpen) return undefined;
@@ -160,7 +158,7 @@ function nameRemains(shard: ShardInfo, { cluster, isCircuitOpen }: Surroundings)
 /** A leader transfers leadership before its removal, so only the remaining quorum matters. */
 function isSafeToLose(
   shard: ShardInfo,
-  { cluster }: Surroundings,
+  { cluster }: PolicyContext,
   voter: ReplicaDescriptor,
 ): boolean {
   const others = votersOf(shard).filter((other) => other.replicaId !== voter.replicaId);
@@ -174,7 +172,7 @@ function isSafeToLose(
  */
 function rankForRemoval(
   shard: ShardInfo,
-  { cluster, ledger }: Surroundings,
+  { cluster, ledger }: PolicyContext,
   voter: ReplicaDescriptor,
 ): number {
   const home = cluster.stores.get(voter.storeId);
@@ -192,7 +190,7 @@ function rankForRemoval(
 }
 
 function describeDead(shard: ShardInfo, cluster: ClusterInfo, dead: ReplicaDescriptor): string {
-  const isOfReplica = isDamaged(cluster, shard, dead);
+  const isOfReplica = isCorrupt(cluster, shard, dead);
   return isOfReplica
     ? `Replica on store ${dead.storeId} is damaged`
     : `Store ${dead.storeId} is down`;

@@ -6,9 +6,9 @@ import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import type { Random } from '../../../kernel/random.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import { Operators } from '../operators/operators.ts';
-import { BRAKE_MS, planned, World, worldOf } from '../testing/scheduler-world.ts';
+import { CIRCUIT_BREAKER_MS, planned, World, worldOf } from '../testing/scheduler-world.ts';
 import type { StoreInfo } from '../view/cluster-view.ts';
-import { RELEASED, watchForMassFailure } from './circuit-breaker.ts';
+import { CLOSED, watchForMassFailure } from './circuit-breaker.ts';
 import { describeBlockedDrain } from './evict.ts';
 import { schedule } from './scheduler.ts';
 
@@ -170,7 +170,7 @@ describe('repair', () => {
     world.setStore(2, { liveness: 'down' });
     world.setStore(3, { liveness: 'down' });
     world.plans();
-    world.now = BRAKE_MS * 2;
+    world.now = CIRCUIT_BREAKER_MS * 2;
     assert.equal(world.leaderStore(1), 1);
     assert.deepEqual(planned(world), []);
   });
@@ -185,7 +185,7 @@ describe('brake', () => {
     world.setStore(5, { liveness: 'down' });
     world.setStore(6, { liveness: 'down' });
     assert.deepEqual(planned(world), []);
-    world.now += BRAKE_MS - 1;
+    world.now += CIRCUIT_BREAKER_MS - 1;
     assert.deepEqual(planned(world), []);
     world.now += 1;
     assert.equal(planned(world).length, 2);
@@ -194,15 +194,15 @@ describe('brake', () => {
   test('one of four stores down is an accident, two of four are a mass failure', () => {
     const world = worldOf(4, [[1, 2, 3, 4]]);
     world.setStore(4, { liveness: 'down' });
-    assert.equal(watchForMassFailure(world.view(), RELEASED).since, undefined);
+    assert.equal(watchForMassFailure(world.view(), CLOSED).since, undefined);
     world.setStore(3, { liveness: 'down' });
-    assert.equal(watchForMassFailure(world.view(), RELEASED).since, world.now);
+    assert.equal(watchForMassFailure(world.view(), CLOSED).since, world.now);
   });
 
   test('a dead store that holds nothing any more does not count', () => {
     const world = worldOf(6, [[1, 2, 3]]);
     for (const id of [3, 4, 5, 6]) world.setStore(id, { liveness: 'down' });
-    assert.equal(watchForMassFailure(world.view(), RELEASED).since, undefined);
+    assert.equal(watchForMassFailure(world.view(), CLOSED).since, undefined);
   });
 
   test('lesson 12: a store whose disk was replaced is not waited for', () => {
@@ -212,7 +212,7 @@ describe('brake', () => {
     ]);
     world.setStore(5, { liveness: 'down', isReachable: false, isReplaced: true });
     world.setStore(6, { liveness: 'down' });
-    assert.equal(watchForMassFailure(world.view(), RELEASED).since, undefined);
+    assert.equal(watchForMassFailure(world.view(), CLOSED).since, undefined);
     assert.equal(planned(world).length, 2);
   });
 
@@ -285,7 +285,7 @@ describe('a drain in words', () => {
     world.setStore(1, { state: 'draining' });
     world.setStore(2, { diskLevel: 'full' });
     // What was damaged there is not cleared away yet.
-    for (const id of [4, 5]) world.setStore(id, { damaged: new Map([[1, 9]]) });
+    for (const id of [4, 5]) world.setStore(id, { corrupt: new Map([[1, 9]]) });
     assert.equal(describeBlockedDrain(world.view(), 1), '1 shard has no other store to go to');
     world.leaders.set(1, 0);
     assert.equal(describeBlockedDrain(world.view(), 1), '1 shard has no leader or no quorum');

@@ -9,15 +9,15 @@ import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
 import { balanceLeaders, balanceReplicas } from './balance.ts';
-import { DRAIN_CHAIN, RELIEF_CHAIN } from './evict.ts';
-import type { Surroundings } from './policy.ts';
+import { DRAIN_CHAIN, FULL_DISK_CHAIN } from './evict.ts';
+import type { PolicyContext } from './policy.ts';
 import { firstPlan } from './policy.ts';
 import { REPAIR_CHAIN } from './repair.ts';
-import { unsoundShards } from './soundness.ts';
 import { spreadReplicas } from './spread.ts';
+import { suspectShards } from './suspect-shards.ts';
 
 /** These chains produce no plan for a shard that `suspectShards` leaves out. */
-const SHARD_CHAINS = [REPAIR_CHAIN, DRAIN_CHAIN, RELIEF_CHAIN];
+const SHARD_CHAINS = [REPAIR_CHAIN, DRAIN_CHAIN, FULL_DISK_CHAIN];
 const BALANCERS = [spreadReplicas, balanceReplicas, balanceLeaders];
 
 export function schedule(
@@ -25,29 +25,29 @@ export function schedule(
   under: { readonly running: Running; readonly isCircuitOpen: boolean },
 ): readonly Plan[] {
   const { running, isCircuitOpen } = under;
-  const surroundings = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen };
-  const room = LIMITS.operatorsMax - running.operators.length;
+  const context = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen };
+  const slots = LIMITS.operatorsMax - running.operators.length;
   const busy = new Set(running.operators.map((operator) => operator.plan.shardId));
-  const round = new Round(surroundings, { busy, room });
-  const unsound = unsoundShards(cluster);
+  const round = new Round(context, { busy, slots });
+  const suspects = suspectShards(cluster);
   for (const chain of SHARD_CHAINS) {
-    for (const shard of unsound) {
+    for (const shard of suspects) {
       if (round.isFull()) return round.plans;
       if (!round.isFree(shard)) continue;
-      const plan = firstPlan(chain, shard, surroundings);
+      const plan = firstPlan(chain, shard, context);
       if (plan !== undefined) round.take(plan, shard);
     }
   }
   // Do not add load to the surviving stores during a mass failure.
-  if (!isCircuitOpen) balance(round, surroundings);
+  if (!isCircuitOpen) balance(round, context);
   return round.plans;
 }
 
-function balance(round: Round, surroundings: Surroundings): void {
+function balance(round: Round, context: PolicyContext): void {
   for (const balancer of BALANCERS) {
     while (!round.isFull()) {
-      const plan = balancer((shard) => round.isFree(shard), surroundings);
-      const shard = plan && surroundings.cluster.shards.get(plan.shardId);
+      const plan = balancer((shard) => round.isFree(shard), context);
+      const shard = plan && context.cluster.shards.get(plan.shardId);
       if (plan === undefined || shard === undefined) break;
       round.take(plan, shard);
     }
@@ -57,17 +57,17 @@ function balance(round: Round, surroundings: Surroundings): void {
 /** The plans of one round: at most one per shard, up to the operator limit. */
 class Round {
   readonly plans: Plan[] = [];
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: PolicyContext;
   readonly #busy: Set<ShardId>;
-  readonly #room: number;
+  readonly #slots: number;
 
   constructor(
-    surroundings: Surroundings,
-    limits: { readonly busy: Set<ShardId>; readonly room: number },
+    context: PolicyContext,
+    limits: { readonly busy: Set<ShardId>; readonly slots: number },
   ) {
-    this.#surroundings = surroundings;
+    this.#surroundings = context;
     this.#busy = limits.busy;
-    this.#room = limits.room;
+    this.#slots = limits.slots;
   }
 
   isFree(shard: ShardInfo): boolean {
@@ -75,7 +75,7 @@ class Round {
   }
 
   isFull(): boolean {
-    return this.plans.length >= this.#room;
+    return this.plans.length >= this.#slots;
   }
 
   take(plan: Plan, shard: ShardInfo): void {

@@ -92,10 +92,10 @@ describe('a replica of a calm shard', () => {
     const full = crowded();
     full.setStore(4, { diskLevel: 'crowded' });
     assert.deepEqual(planned(full), []);
-    const braked = crowded();
-    braked.addShard(2, [4, 5, 6]);
-    for (const id of [5, 6]) braked.setStore(id, { liveness: 'down' });
-    assert.deepEqual(planned(braked), []);
+    const isPaused = crowded();
+    isPaused.addShard(2, [4, 5, 6]);
+    for (const id of [5, 6]) isPaused.setStore(id, { liveness: 'down' });
+    assert.deepEqual(planned(isPaused), []);
   });
 
   test('moves with a few others at a time', () => {

@@ -5,17 +5,17 @@
 
 import type { Plan } from '../operators/plan.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
-import { isCalm } from '../view/quorum.ts';
+import { isHealthy } from '../view/quorum.ts';
 import { chooseStore, isOpen } from './placement.ts';
-import type { Surroundings } from './policy.ts';
+import type { PolicyContext } from './policy.ts';
 import { compareSiblings, countSiblings, type Place, placesOf } from './siblings.ts';
 
 /** The next move that improves the spread of a shard without an operator, if there is one. */
 export function spreadReplicas(
   isFree: (shard: ShardInfo) => boolean,
-  surroundings: Surroundings,
+  context: PolicyContext,
 ): Plan | undefined {
-  const { cluster, ledger } = surroundings;
+  const { cluster, ledger } = context;
   if (!ledger.canBalance()) return undefined;
   const open = [...cluster.stores.values()].filter(
     (store) => isOpen(store) && ledger.canReceive(store.id),
@@ -25,8 +25,8 @@ export function spreadReplicas(
   for (const shard of cluster.shards.values()) {
     const places = placesOf(cluster, shard);
     const mayGain = canSpread(places, 'zone', free.zones) || canSpread(places, 'host', free.hosts);
-    if (!mayGain || !isFree(shard) || !isCalm(cluster, shard)) continue;
-    const plan = planFor(shard, surroundings);
+    if (!mayGain || !isFree(shard) || !isHealthy(cluster, shard)) continue;
+    const plan = planFor(shard, context);
     if (plan !== undefined) return plan;
   }
   return undefined;
@@ -48,10 +48,10 @@ function namesOf(places: readonly Place[], kind: keyof Place): readonly string[]
   return [...new Set(places.map((place) => place[kind]))].filter((name) => name !== '');
 }
 
-function planFor(shard: ShardInfo, surroundings: Surroundings): Plan | undefined {
-  const { cluster } = surroundings;
+function planFor(shard: ShardInfo, context: PolicyContext): Plan | undefined {
+  const { cluster } = context;
   for (const { replicaId, from } of crowdedFirst(cluster, shard)) {
-    const to = chooseStore(shard, surroundings, replicaId);
+    const to = chooseStore(shard, context, replicaId);
     if (to === undefined) return undefined;
     const others = placesOf(cluster, shard, replicaId);
     const before = countSiblings(from, others);

@@ -20,7 +20,7 @@ export interface ProphetState extends ClusterFacts {
   readonly members: ReadonlyMap<string, Uint8Array>;
 }
 
-export interface Refusal {
+export interface Rejection {
   readonly code: ErrorCode;
   readonly text: string;
 }
@@ -43,27 +43,27 @@ const ID_MAX = REPORTED_ID_MAX + 2 ** 51;
 export function checkRegistration(
   state: ProphetState,
   command: CommandOf<'register-store'>,
-): { readonly refusal: Refusal } | { readonly known: StoreRecord | undefined } {
+): { readonly rejection: Rejection } | { readonly known: StoreRecord | undefined } {
   const malformed = describeMalformed(command);
-  if (malformed !== '') return { refusal: { code: 'INVALID_ARGUMENT', text: malformed } };
+  if (malformed !== '') return { rejection: { code: 'INVALID_ARGUMENT', text: malformed } };
   const { store, nonce, incarnation } = command;
   const known = store.id === NO_ID ? storeByNonce(state, nonce) : state.stores.get(store.id);
   if (known === undefined) {
     if (store.id !== NO_ID) return mismatch(`Store ${store.id} is not known to this cluster`);
     if (state.stores.size < LIMITS.storesMax) return { known };
-    return { refusal: { code: 'OVERLOADED', text: `Cluster has ${LIMITS.storesMax} stores` } };
+    return { rejection: { code: 'OVERLOADED', text: `Cluster has ${LIMITS.storesMax} stores` } };
   }
   const fenced = checkIdentity(known, { nonce, incarnation });
-  return fenced === undefined ? { known } : { refusal: fenced };
+  return fenced === undefined ? { known } : { rejection: fenced };
 }
 
 /** Checks that a process has the store's disk and is not an older incarnation (ADR 0008). */
 export function checkIdentity(
   store: StoreRecord,
   claim: { readonly nonce: Uint8Array; readonly incarnation: number },
-): Refusal | undefined {
+): Rejection | undefined {
   if (!equalBytes(store.nonce, claim.nonce)) {
-    return mismatch(`Store ${store.id} belongs to another data directory`).refusal;
+    return mismatch(`Store ${store.id} belongs to another data directory`).rejection;
   }
   if (store.state === 'removed') {
     const text =
@@ -74,7 +74,7 @@ export function checkIdentity(
   if (claim.incarnation < store.incarnation) {
     const { incarnation } = claim;
     const text = `Store ${store.id} runs as incarnation ${store.incarnation}, not ${incarnation}`;
-    return mismatch(text).refusal;
+    return mismatch(text).rejection;
   }
   return undefined;
 }
@@ -82,14 +82,14 @@ export function checkIdentity(
 export function checkStateChange(
   state: ProphetState,
   command: CommandOf<'set-store-state'>,
-): { readonly refusal: Refusal } | { readonly store: StoreRecord } {
+): { readonly rejection: Rejection } | { readonly store: StoreRecord } {
   const store = state.stores.get(command.storeId);
   if (store === undefined) {
-    return { refusal: { code: 'NOT_FOUND', text: `Store ${command.storeId} is not known` } };
+    return { rejection: { code: 'NOT_FOUND', text: `Store ${command.storeId} is not known` } };
   }
   if (store.state === command.state) return { store };
   const text = describeForbidden(state, store, command.state);
-  return text === '' ? { store } : { refusal: { code: 'PRECONDITION_FAILED', text } };
+  return text === '' ? { store } : { rejection: { code: 'PRECONDITION_FAILED', text } };
 }
 
 function describeForbidden(state: ProphetState, store: StoreRecord, wanted: string): string {
@@ -126,17 +126,17 @@ export function describeTooFew(storeId: StoreId, maxReplicas: number, others: nu
 export function checkBootstrap(
   state: ProphetState,
   command: CommandOf<'bootstrap'>,
-): Refusal | undefined {
+): Rejection | undefined {
   const { storeIds, splitKeys } = command;
   if (state.cluster.isBootstrapped) {
     return { code: 'PRECONDITION_FAILED', text: 'Cluster is bootstrapped already' };
   }
-  const isSound =
+  const isValid =
     storeIds.length > 0 &&
     storeIds.length <= REPLICAS_MAX &&
     new Set(storeIds).size === storeIds.length &&
     storeIds.every((id) => state.stores.get(id)?.state === 'serving');
-  if (!isSound) {
+  if (!isValid) {
     return { code: 'INVALID_ARGUMENT', text: `Cannot bootstrap on stores ${storeIds.join(', ')}` };
   }
   const isAscending = splitKeys.every((key, index) => {
@@ -187,6 +187,6 @@ function storeByNonce(state: ProphetState, nonce: Uint8Array): StoreRecord | und
   return undefined;
 }
 
-function mismatch(text: string): { readonly refusal: Refusal } {
-  return { refusal: { code: 'STORE_MISMATCH', text } };
+function mismatch(text: string): { readonly rejection: Rejection } {
+  return { rejection: { code: 'STORE_MISMATCH', text } };
 }

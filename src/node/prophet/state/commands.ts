@@ -42,9 +42,9 @@ export type Command =
 /**
  * Depending on the command, `value` is a store id, the first id, a count, or a boolean as 0 or 1.
  */
-export type Answer =
+export type CommandResult =
   | { readonly type: 'done'; readonly value: number }
-  | { readonly type: 'refused'; readonly code: ErrorCode; readonly text: string };
+  | { readonly type: 'rejected'; readonly code: ErrorCode; readonly text: string };
 
 const FORMAT = 1;
 
@@ -172,14 +172,14 @@ export function readDecision(reader: ByteReader): RecoveryDecision {
   };
 }
 
-export function encodeAnswer(answer: Answer): Uint8Array {
-  const writer = new ByteWriter().u8(FORMAT).bool(answer.type === 'done');
-  if (answer.type === 'done') return writer.u64(answer.value).finish();
-  return writer.text(answer.code).text(answer.text).finish();
+export function encodeResult(result: CommandResult): Uint8Array {
+  const writer = new ByteWriter().u8(FORMAT).bool(result.type === 'done');
+  if (result.type === 'done') return writer.u64(result.value).finish();
+  return writer.text(result.code).text(result.text).finish();
 }
 
 /** Decodes a command's result and returns its value. Throws a rejection as a MatrixError. */
-export function answeredValue(bytes: Uint8Array): number {
+export function decodeResult(bytes: Uint8Array): number {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
   if (format !== FORMAT) throw new MatrixError('INTERNAL', `Answer has format ${format}`);

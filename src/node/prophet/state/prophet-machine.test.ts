@@ -8,7 +8,7 @@ import { between, chance, SeededRandom } from '../../../kernel/random.ts';
 import type { ApplyBatch, StateReader } from '../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { Command } from './commands.ts';
-import { answeredValue, encodeCommand } from './commands.ts';
+import { decodeResult, encodeCommand } from './commands.ts';
 import { ProphetMachine } from './prophet-machine.ts';
 import { PROPHET_RANGE, RECORD_KINDS } from './records.ts';
 
@@ -43,7 +43,7 @@ class Machine {
   }
 
   applyBytes(command: Uint8Array): number {
-    return answeredValue(this.machine.apply({ term: 1, index: 1 }, command, this.disk));
+    return decodeResult(this.machine.apply({ term: 1, index: 1 }, command, this.disk));
   }
 
   apply(command: Command): number {

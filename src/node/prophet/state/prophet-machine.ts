@@ -18,7 +18,7 @@ import type { ApplyBatch, StateMachine, StateReader } from '../../shard/model/st
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { KnownStore } from '../protocol.ts';
-import type { CommandOf, ProphetState, Refusal } from './command-checks.ts';
+import type { CommandOf, ProphetState, Rejection } from './command-checks.ts';
 import {
   checkBootstrap,
   checkRegistration,
@@ -27,8 +27,8 @@ import {
   hasForeignId,
   highestId,
 } from './command-checks.ts';
-import type { Answer, Command } from './commands.ts';
-import { decodeCommand, encodeAnswer } from './commands.ts';
+import type { Command, CommandResult } from './commands.ts';
+import { decodeCommand, encodeResult } from './commands.ts';
 import { initialShards } from './initial-shards.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 import * as records from './records.ts';
@@ -69,7 +69,7 @@ export class ProphetMachine implements StateMachine {
   }
 
   apply(_id: EntryId, command: Uint8Array, batch: ApplyBatch): Uint8Array {
-    return encodeAnswer(this.#answer(command, batch));
+    return encodeResult(this.#executeEncoded(command, batch));
   }
 
   flush(_batch: ApplyBatch): void {
@@ -111,17 +111,17 @@ export class ProphetMachine implements StateMachine {
     }
   }
 
-  #answer(bytes: Uint8Array, batch: ApplyBatch): Answer {
+  #executeEncoded(bytes: Uint8Array, batch: ApplyBatch): CommandResult {
     try {
       return this.#execute(decodeCommand(bytes), batch);
     } catch (error) {
       // Reject an undecodable entry, because throwing would crash every replica in turn.
       if (!(error instanceof DecodeError)) throw error;
-      return refused({ code: 'INVALID_ARGUMENT', text: `Cannot read command: ${error.message}` });
+      return rejected({ code: 'INVALID_ARGUMENT', text: `Cannot read command: ${error.message}` });
     }
   }
 
-  #execute(command: Command, batch: ApplyBatch): Answer {
+  #execute(command: Command, batch: ApplyBatch): CommandResult {
     switch (command.type) {
       case 'register-store':
         return this.#register(command, batch);
@@ -152,9 +152,9 @@ export class ProphetMachine implements StateMachine {
    * The disk is the store's identity (lesson 12). The same nonce is the same store, and a different
    * nonce is a new store even if the name and address are known.
    */
-  #register(command: CommandOf<'register-store'>, batch: ApplyBatch): Answer {
+  #register(command: CommandOf<'register-store'>, batch: ApplyBatch): CommandResult {
     const checked = checkRegistration(this.state, command);
-    if ('refusal' in checked) return refused(checked.refusal);
+    if ('rejection' in checked) return rejected(checked.rejection);
     const { known } = checked;
     const id = known === undefined ? this.#allocate(1, batch) : known.id;
     this.#releaseAddresses(id, command.store.address, batch);
@@ -185,16 +185,16 @@ export class ProphetMachine implements StateMachine {
     }
   }
 
-  #setStoreState(command: CommandOf<'set-store-state'>, batch: ApplyBatch): Answer {
+  #setStoreState(command: CommandOf<'set-store-state'>, batch: ApplyBatch): CommandResult {
     const checked = checkStateChange(this.state, command);
-    if ('refusal' in checked) return refused(checked.refusal);
+    if ('rejection' in checked) return rejected(checked.rejection);
     this.#putStore({ ...checked.store, state: command.state }, batch);
     return done(command.storeId);
   }
 
-  #bootstrap(command: CommandOf<'bootstrap'>, batch: ApplyBatch): Answer {
-    const refusal = checkBootstrap(this.state, command);
-    if (refusal !== undefined) return refused(refusal);
+  #bootstrap(command: CommandOf<'bootstrap'>, batch: ApplyBatch): CommandResult {
+    const rejection = checkBootstrap(this.state, command);
+    if (rejection !== undefined) return rejected(rejection);
     const count = (command.splitKeys.length + 1) * (command.storeIds.length + 1);
     const shards = initialShards(command, this.#allocate(count, batch));
     for (const shard of shards) this.#putShard(shard, batch);
@@ -202,9 +202,9 @@ export class ProphetMachine implements StateMachine {
     return done(shards.length);
   }
 
-  #putShards(command: CommandOf<'put-shards'>, batch: ApplyBatch): Answer {
+  #putShards(command: CommandOf<'put-shards'>, batch: ApplyBatch): CommandResult {
     if (!this.#cluster.isBootstrapped) {
-      return refused({ code: 'PRECONDITION_FAILED', text: 'Cluster is not bootstrapped' });
+      return rejected({ code: 'PRECONDITION_FAILED', text: 'Cluster is not bootstrapped' });
     }
     let accepted = 0;
     for (const shard of command.shards) {
@@ -218,42 +218,42 @@ export class ProphetMachine implements StateMachine {
     return done(accepted);
   }
 
-  #extendIds(command: CommandOf<'extend-ids'>, batch: ApplyBatch): Answer {
+  #extendIds(command: CommandOf<'extend-ids'>, batch: ApplyBatch): CommandResult {
     const { count } = command;
     if (count < 1 || count > LIMITS.idsPerCallMax) {
       const text = `Cannot allocate ${count} ids, allowed are 1 to ${LIMITS.idsPerCallMax}`;
-      return refused({ code: 'INVALID_ARGUMENT', text });
+      return rejected({ code: 'INVALID_ARGUMENT', text });
     }
     return done(this.#allocate(count, batch));
   }
 
-  #putConfig(command: CommandOf<'put-config'>, batch: ApplyBatch): Answer {
+  #putConfig(command: CommandOf<'put-config'>, batch: ApplyBatch): CommandResult {
     const { clusterId, maxReplicas } = command;
     if (clusterId === '' || maxReplicas < 1) {
-      return refused({ code: 'INVALID_ARGUMENT', text: 'Configuration is not complete' });
+      return rejected({ code: 'INVALID_ARGUMENT', text: 'Configuration is not complete' });
     }
     if (this.#cluster.clusterId !== '' && this.#cluster.clusterId !== clusterId) {
       const text = `Cluster id is ${this.#cluster.clusterId}, not ${clusterId}`;
-      return refused({ code: 'STORE_MISMATCH', text });
+      return rejected({ code: 'STORE_MISMATCH', text });
     }
     this.#putCluster({ ...this.#cluster, clusterId, maxReplicas }, batch);
     return done(maxReplicas);
   }
 
   /** A claim that was proposed before the first membership change may be applied after it. */
-  #claimFounder(name: string, nonce: Uint8Array, batch: ApplyBatch): Answer {
+  #claimFounder(name: string, nonce: Uint8Array, batch: ApplyBatch): CommandResult {
     if (this.#membership === undefined) return this.#claimMember(name, nonce, batch);
-    return refused({ code: 'UNAVAILABLE', text: "Prophet's membership has changed" });
+    return rejected({ code: 'UNAVAILABLE', text: "Prophet's membership has changed" });
   }
 
-  #raiseVersion(version: number, batch: ApplyBatch): Answer {
+  #raiseVersion(version: number, batch: ApplyBatch): CommandResult {
     this.#clusterVersion = Math.max(this.#clusterVersion, version);
     batch.put(records.VERSION_KEY, records.encodeVersion(this.#clusterVersion));
     return done(this.#clusterVersion);
   }
 
   /** Returns the revision, or 0 if another change with that revision came first. */
-  #putMembership(membership: Membership, batch: ApplyBatch): Answer {
+  #putMembership(membership: Membership, batch: ApplyBatch): CommandResult {
     const { revision, members } = membership;
     if (revision <= (this.#membership?.revision ?? 0)) return done(0);
     this.#membership = membership;
@@ -266,11 +266,11 @@ export class ProphetMachine implements StateMachine {
   }
 
   /** Returns 1 if the name has taken part with another disk. */
-  #claimMember(name: string, nonce: Uint8Array, batch: ApplyBatch): Answer {
+  #claimMember(name: string, nonce: Uint8Array, batch: ApplyBatch): CommandResult {
     const known = this.#members.get(name);
     if (known !== undefined) return done(equalBytes(known, nonce) ? 0 : 1);
     if (name === '' || nonce.length === 0 || this.#members.size >= LIMITS.storesMax) {
-      return refused({ code: 'INVALID_ARGUMENT', text: 'Member has no name or no nonce' });
+      return rejected({ code: 'INVALID_ARGUMENT', text: 'Member has no name or no nonce' });
     }
     batch.put(records.memberKey(name), records.encodeMember(name, nonce));
     this.#members.set(name, nonce);
@@ -281,12 +281,12 @@ export class ProphetMachine implements StateMachine {
    * Switches to the new cluster id and drops the lost stores and shards. Returns 0 if the recovery
    * was already applied.
    */
-  #recover(command: CommandOf<'recover'>, batch: ApplyBatch): Answer {
+  #recover(command: CommandOf<'recover'>, batch: ApplyBatch): CommandResult {
     const { clusterId, nextId } = this.#cluster;
     if (clusterId === command.clusterId) return done(0);
     if (clusterId !== '' && !descendsFrom(command.clusterId, clusterId)) {
       const text = `Cluster ${command.clusterId} is no recovery of ${clusterId}`;
-      return refused({ code: 'STORE_MISMATCH', text });
+      return rejected({ code: 'STORE_MISMATCH', text });
     }
     for (const id of command.lostStoreIds) {
       const store = this.#stores.get(id);
@@ -346,10 +346,10 @@ export class ProphetMachine implements StateMachine {
   }
 }
 
-function done(value: number): Answer {
+function done(value: number): CommandResult {
   return { type: 'done', value };
 }
 
-function refused(refusal: Refusal): Answer {
-  return { type: 'refused', ...refusal };
+function rejected(rejection: Rejection): CommandResult {
+  return { type: 'rejected', ...rejection };
 }

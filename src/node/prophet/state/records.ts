@@ -70,7 +70,7 @@ export function memberKey(name: string): Uint8Array {
 
 export function encodeCluster(record: ClusterRecord): Uint8Array {
   const writer = new ByteWriter().text(record.clusterId).bool(record.isBootstrapped);
-  return seal(CLUSTER_KEY, writer.u64(record.nextId).u32(record.maxReplicas));
+  return withChecksum(CLUSTER_KEY, writer.u64(record.nextId).u32(record.maxReplicas));
 }
 
 export function decodeCluster(key: Uint8Array, bytes: Uint8Array): ClusterRecord {
@@ -88,7 +88,7 @@ export function encodeStore(record: StoreRecord): Uint8Array {
   const writer = new ByteWriter();
   writeDescriptor(writer, record);
   writeLifecycle(writer, record.state);
-  return seal(storeKey(record.id), writer.bytes(record.nonce).u64(record.incarnation));
+  return withChecksum(storeKey(record.id), writer.bytes(record.nonce).u64(record.incarnation));
 }
 
 export function decodeStore(key: Uint8Array, bytes: Uint8Array): StoreRecord {
@@ -100,7 +100,7 @@ export function decodeStore(key: Uint8Array, bytes: Uint8Array): StoreRecord {
 }
 
 export function encodeShard(meta: ShardMeta): Uint8Array {
-  return seal(shardKey(meta.id), encodeShardMeta(new ByteWriter(), meta));
+  return withChecksum(shardKey(meta.id), encodeShardMeta(new ByteWriter(), meta));
 }
 
 export function decodeShard(key: Uint8Array, bytes: Uint8Array): ShardMeta {
@@ -108,7 +108,7 @@ export function decodeShard(key: Uint8Array, bytes: Uint8Array): ShardMeta {
 }
 
 export function encodeMember(name: string, nonce: Uint8Array): Uint8Array {
-  return seal(memberKey(name), new ByteWriter().bytes(nonce));
+  return withChecksum(memberKey(name), new ByteWriter().bytes(nonce));
 }
 
 export function decodeMember(key: Uint8Array, bytes: Uint8Array): Uint8Array {
@@ -116,7 +116,7 @@ export function decodeMember(key: Uint8Array, bytes: Uint8Array): Uint8Array {
 }
 
 export function encodeVersion(version: number): Uint8Array {
-  return seal(VERSION_KEY, new ByteWriter().u32(version));
+  return withChecksum(VERSION_KEY, new ByteWriter().u32(version));
 }
 
 export function decodeVersion(key: Uint8Array, bytes: Uint8Array): number {
@@ -124,7 +124,7 @@ export function decodeVersion(key: Uint8Array, bytes: Uint8Array): number {
 }
 
 export function encodeMembership(membership: Membership): Uint8Array {
-  return seal(MEMBERSHIP_KEY, writeMembership(new ByteWriter(), membership));
+  return withChecksum(MEMBERSHIP_KEY, writeMembership(new ByteWriter(), membership));
 }
 
 export function decodeMembership(key: Uint8Array, bytes: Uint8Array): Membership {
@@ -201,7 +201,7 @@ export function copyOf(bytes: Uint8Array): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-function seal(key: Uint8Array, writer: ByteWriter): Uint8Array {
+function withChecksum(key: Uint8Array, writer: ByteWriter): Uint8Array {
   return checksummedRecord(RECORD_VERSION, key, writer.finish());
 }
 

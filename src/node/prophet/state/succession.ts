@@ -66,11 +66,11 @@ function checkStart(
  */
 function checkPlace(
   { id, address, incarnation }: StoreRecord,
-  { store, incarnation: asking }: RegisterStoreRequest,
+  { store, incarnation: requested }: RegisterStoreRequest,
   isAlive: Registrar['isAlive'],
 ): void {
-  const isAtHome = address === '' || store.address === address;
-  if (asking === incarnation || isAtHome || !isAlive(id)) return;
+  const isInPlace = address === '' || store.address === address;
+  if (requested === incarnation || isInPlace || !isAlive(id)) return;
   const text = `Store ${id} lives at ${address}: a process at ${store.address} runs on a copy of its data, or has to wait until the other is silent`;
   throw new MatrixError('UNAVAILABLE', text);
 }
@@ -129,8 +129,8 @@ export class Registrations {
     const checked = checkRegistration(state, { type: 'register-store', ...request });
     if ('known' in checked && checked.known === undefined) {
       for (const other of state.stores.values()) {
-        const isThere = other.name === name && other.address === address;
-        if (!isThere || other.state === 'removed' || !isAlive(other.id)) continue;
+        const isSameNode = other.name === name && other.address === address;
+        if (!isSameNode || other.state === 'removed' || !isAlive(other.id)) continue;
         const text = `Node ${name} speaks as store ${other.id}, with another disk: this one has to wait until it is silent`;
         throw new MatrixError('UNAVAILABLE', text);
       }

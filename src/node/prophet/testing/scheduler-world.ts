@@ -9,13 +9,13 @@ import type { ReplicaDescriptor, ShardMeta } from '../../shard/model/shard-meta.
 import { Operators } from '../operators/operators.ts';
 import type { Plan } from '../operators/plan.ts';
 import { addedTo } from '../operators/plan.ts';
-import { isCircuitOpen, RELEASED, watchForMassFailure } from '../policies/circuit-breaker.ts';
+import { CLOSED, isCircuitOpen, watchForMassFailure } from '../policies/circuit-breaker.ts';
 import { schedule } from '../policies/scheduler.ts';
 import type { ShardStep } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts';
-import { NO_NUMBERS } from '../view/heartbeats.ts';
+import { NO_STATS } from '../view/heartbeats.ts';
 
-export const BRAKE_MS = 1_800_000;
+export const CIRCUIT_BREAKER_MS = 1_800_000;
 /** Fifteen shards of 64 MiB. */
 const ADD_BYTES_MAX = 15 * 64 * 2 ** 20;
 
@@ -32,7 +32,7 @@ export class World {
   readonly log: string[] = [];
   readonly #usedIds = new Set<number>();
   operators = new Operators(NOOP_OBSERVER.log);
-  #brake = RELEASED;
+  #breaker = CLOSED;
   #nextId = 100_000;
 
   addStore(id: number, changes: Partial<StoreInfo> = {}): void {
@@ -44,7 +44,7 @@ export class World {
       isReplaced: false,
       zone: '',
       host: '',
-      ...NO_NUMBERS,
+      ...NO_STATS,
       ...changes,
     });
   }
@@ -74,8 +74,8 @@ export class World {
   damage(storeId: number, shardId: number): void {
     const meta = this.metas.get(shardId);
     const replica = meta?.replicas.find((one) => one.storeId === storeId);
-    const damaged = new Map(this.stores.get(storeId)?.damaged);
-    this.setStore(storeId, { damaged: damaged.set(shardId, replica?.replicaId ?? 0) });
+    const corrupt = new Map(this.stores.get(storeId)?.corrupt);
+    this.setStore(storeId, { corrupt: corrupt.set(shardId, replica?.replicaId ?? 0) });
   }
 
   storesOf(id: number): readonly number[] {
@@ -112,14 +112,17 @@ export class World {
 
   plans(): readonly Plan[] {
     const cluster = this.view();
-    this.#brake = watchForMassFailure(cluster, this.#brake);
+    this.#breaker = watchForMassFailure(cluster, this.#breaker);
     const running = {
       operators: this.operators.all(),
       addBytesPerStore: this.operators.addBytesPerStore(this.now),
       addBytesMax: ADD_BYTES_MAX,
     };
-    const braked = isCircuitOpen(this.#brake, { now: this.now, brakeMs: BRAKE_MS });
-    return schedule(cluster, { running, isCircuitOpen: braked });
+    const isPaused = isCircuitOpen(this.#breaker, {
+      now: this.now,
+      circuitBreakerMs: CIRCUIT_BREAKER_MS,
+    });
+    return schedule(cluster, { running, isCircuitOpen: isPaused });
   }
 
   /** One patrol, and then every leader does its step. Returns how much was begun or done. */
@@ -132,7 +135,7 @@ export class World {
       const shard = this.view().shards.get(plan.shardId);
       assert.ok(shard);
       this.#nextId += 1;
-      this.operators.start(plan, { freshId: this.#nextId, shard, now: this.now });
+      this.operators.start(plan, { unusedId: this.#nextId, shard, now: this.now });
       this.log.push(plan.type);
     }
     this.operators.advance(this.view());
@@ -198,14 +201,14 @@ export class World {
         const replicas = this.metas.get(shardId)?.replicas ?? [];
         return replicaId === NO_ID || replicas.some((one) => one.replicaId === replicaId);
       };
-      const damaged = new Map([...store.damaged].filter(isKept));
-      if (store.liveness === 'up') this.stores.set(id, { ...store, damaged });
+      const corrupt = new Map([...store.corrupt].filter(isKept));
+      if (store.liveness === 'up') this.stores.set(id, { ...store, corrupt });
     }
   }
 
   #isUp({ storeId, replicaId }: ReplicaDescriptor): boolean {
     const store = this.stores.get(storeId);
-    return store?.liveness === 'up' && ![...store.damaged.values()].includes(replicaId);
+    return store?.liveness === 'up' && ![...store.corrupt.values()].includes(replicaId);
   }
 
   #assertQuorum(meta: ShardMeta, when: string): void {

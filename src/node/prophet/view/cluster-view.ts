@@ -8,9 +8,9 @@ import type { ReplicaHealth } from '../protocol.ts';
 import type { ProphetState } from '../state/command-checks.ts';
 import type { StoreLifecycle, StoreRecord } from '../state/records.ts';
 import { successorOf } from '../state/succession.ts';
-import type { Heartbeats, Liveness, StoreNumbers } from './heartbeats.ts';
+import type { Heartbeats, Liveness, StoreStats } from './heartbeats.ts';
 
-export interface StoreInfo extends StoreNumbers {
+export interface StoreInfo extends StoreStats {
   readonly id: StoreId;
   readonly state: StoreLifecycle;
   /** A store whose node came back with another disk is `down` immediately. */
@@ -64,36 +64,36 @@ export class ClusterView {
     const { state } = this.#known;
     const stores = new Map<StoreId, StoreInfo>();
     for (const store of state.stores.values()) stores.set(store.id, this.#storeInfo(store, now));
-    this.#shards = this.#look(stores, now);
+    this.#shards = this.#updateShards(stores, now);
     return { now, maxReplicas: state.cluster.maxReplicas, stores, shards: this.#shards };
   }
 
   #storeInfo(store: StoreRecord, now: number): StoreInfo {
     const hasSuccessor = successorOf(this.#known.state, store) !== undefined;
     return {
-      ...this.#heartbeats.numbers(store.id),
+      ...this.#heartbeats.stats(store.id),
       id: store.id,
       state: store.state,
       liveness: hasSuccessor ? 'down' : this.#heartbeats.liveness(store.id, now),
-      isReachable: this.#heartbeats.isHeard(store.id) && store.address !== '',
+      isReachable: this.#heartbeats.hasContact(store.id) && store.address !== '',
       isReplaced: store.address === '',
       zone: store.labels[ZONE_LABEL] ?? '',
       host: store.labels[HOST_LABEL] ?? '',
     };
   }
 
-  #look(stores: ClusterInfo['stores'], now: number): ReadonlyMap<ShardId, ShardInfo> {
+  #updateShards(stores: ClusterInfo['stores'], now: number): ReadonlyMap<ShardId, ShardInfo> {
     const shards: ShardInfo[] = [];
-    let hasNews = false;
+    let hasChanges = false;
     for (const meta of this.#metas()) {
       const before = this.#shards.get(meta.id);
       const reported = this.#heartbeats.leader(meta.id, now);
       const isUp = reported !== undefined && stores.get(reported.storeId)?.liveness === 'up';
       const shard = this.#shardInfo(meta, { before, leader: isUp ? reported : undefined });
       shards.push(shard);
-      hasNews ||= shard !== before;
+      hasChanges ||= shard !== before;
     }
-    if (!hasNews && shards.length === this.#shards.size) return this.#shards;
+    if (!hasChanges && shards.length === this.#shards.size) return this.#shards;
     shards.sort((a, b) => a.meta.id - b.meta.id);
     return new Map(shards.map((shard) => [shard.meta.id, shard]));
   }

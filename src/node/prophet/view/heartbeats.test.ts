@@ -115,7 +115,7 @@ test('an older process of a store is fenced by a newer one', () => {
   const heartbeats = heartbeatsOf();
   assert.equal(heartbeats.takeStore(heartbeat({ incarnation: 2 }), 1), true);
   assert.equal(heartbeats.takeStore(heartbeat({ incarnation: 1 }), 2), false);
-  assert.equal(heartbeats.silentMs(1, 3), 2);
+  assert.equal(heartbeats.heartbeatAgeMs(1, 3), 2);
 });
 
 test('a complete heartbeat takes the lead away from shards that it leaves out', () => {

@@ -16,7 +16,7 @@ import { checkShard } from '../state/command-checks.ts';
 /** A `disconnected` store receives no new replicas. A `down` store's replicas are re-replicated. */
 export type Liveness = 'up' | 'disconnected' | 'down';
 
-export interface StoreNumbers {
+export interface StoreStats {
   /** The number of replicas, as counted by the store. */
   readonly shards: number;
   readonly capacityBytes: number;
@@ -27,7 +27,7 @@ export interface StoreNumbers {
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
   /** The store's corrupt replicas, which are permanently quarantined. */
-  readonly damaged: ReadonlyMap<ShardId, ReplicaId>;
+  readonly corrupt: ReadonlyMap<ShardId, ReplicaId>;
 }
 
 export interface ShardStatus {
@@ -51,10 +51,10 @@ export interface HeartbeatsOptions {
   };
 }
 
-const ALL_WELL: ShardStatus['health'] = new Map();
+const ALL_HEALTHY: ShardStatus['health'] = new Map();
 
 /** The statistics of a store that has sent no heartbeat yet. */
-export const NO_NUMBERS: StoreNumbers = {
+export const NO_STATS: StoreStats = {
   shards: 0,
   capacityBytes: 0,
   freeBytes: 0,
@@ -62,13 +62,13 @@ export const NO_NUMBERS: StoreNumbers = {
   sizeBytes: 0,
   snapshotsSending: 0,
   snapshotsReceiving: 0,
-  damaged: new Map(),
+  corrupt: new Map(),
 };
 
 export class Heartbeats {
   readonly #options: HeartbeatsOptions;
-  readonly #heardAt = new Map<StoreId, number>();
-  readonly #numbers = new Map<StoreId, StoreNumbers>();
+  readonly #contactAt = new Map<StoreId, number>();
+  readonly #stats = new Map<StoreId, StoreStats>();
   readonly #incarnations = new Map<StoreId, number>();
   readonly #statuses = new Map<ShardId, ShardStatus>();
   readonly #contradictions = new Contradictions();
@@ -80,7 +80,7 @@ export class Heartbeats {
 
   /** Marks a store as up when it registers, before it has sent any statistics. */
   noteStore(storeId: StoreId, now: number): void {
-    this.#heardAt.set(storeId, now);
+    this.#contactAt.set(storeId, now);
   }
 
   /** Records a heartbeat. Returns false for an older incarnation, which is fenced (ADR 0008). */
@@ -88,8 +88,8 @@ export class Heartbeats {
     const newest = this.#incarnations.get(request.storeId) ?? 0;
     if (request.incarnation < newest) return false;
     this.#incarnations.set(request.storeId, request.incarnation);
-    this.#heardAt.set(request.storeId, now);
-    this.#numbers.set(request.storeId, {
+    this.#contactAt.set(request.storeId, now);
+    this.#stats.set(request.storeId, {
       shards: request.shards,
       capacityBytes: request.capacityBytes,
       freeBytes: request.freeBytes,
@@ -97,7 +97,7 @@ export class Heartbeats {
       sizeBytes: request.sizeBytes,
       snapshotsSending: request.snapshotsSending,
       snapshotsReceiving: request.snapshotsReceiving,
-      damaged: new Map(
+      corrupt: new Map(
         request.damagedReplicas.map(({ shardId, replicaId }) => [shardId, replicaId]),
       ),
     });
@@ -114,7 +114,7 @@ export class Heartbeats {
     if (known === undefined && this.#statuses.size >= LIMITS.shardsMax) return false;
     const isOld = known !== undefined && isNewerEpoch(known.epoch, shard.epoch);
     const isStale = isOld || term < (this.#statuses.get(shard.id)?.term ?? 0);
-    if (isStale && !this.#isRightAfterAll(storeId, shard.id)) return false;
+    if (isStale && !this.#overridesRecord(storeId, shard.id)) return false;
     this.#contradictions.end(shard.id);
     // Most reports are unchanged. Keeping the old object lets readers detect that by identity.
     if (repeats(report, this.#statuses.get(shard.id))) return true;
@@ -130,8 +130,8 @@ export class Heartbeats {
   }
 
   /** For a report that looks stale: true if the recorded state must be wrong instead. */
-  #isRightAfterAll(storeId: StoreId, shardId: ShardId): boolean {
-    const now = this.#heardAt.get(storeId) ?? this.#options.startedAt;
+  #overridesRecord(storeId: StoreId, shardId: ShardId): boolean {
+    const now = this.#contactAt.get(storeId) ?? this.#options.startedAt;
     const leader = this.#statuses.get(shardId)?.leader?.storeId ?? storeId;
     if (leader === storeId || this.liveness(leader, now) !== 'up') {
       return this.#contradictions.isLasting(shardId, { storeId, now });
@@ -160,27 +160,27 @@ export class Heartbeats {
     return this.#statuses.values();
   }
 
-  isHeard(storeId: StoreId): boolean {
-    return this.#heardAt.has(storeId);
+  hasContact(storeId: StoreId): boolean {
+    return this.#contactAt.has(storeId);
   }
 
-  silentMs(storeId: StoreId, now: number): number {
-    return now - (this.#heardAt.get(storeId) ?? this.#options.startedAt);
+  heartbeatAgeMs(storeId: StoreId, now: number): number {
+    return now - (this.#contactAt.get(storeId) ?? this.#options.startedAt);
   }
 
   liveness(storeId: StoreId, now: number): Liveness {
-    const silentMs = this.silentMs(storeId, now);
-    if (silentMs >= this.#options.config.storeDownMs) return 'down';
-    return silentMs >= this.#options.config.storeDisconnectedMs ? 'disconnected' : 'up';
+    const heartbeatAgeMs = this.heartbeatAgeMs(storeId, now);
+    if (heartbeatAgeMs >= this.#options.config.storeDownMs) return 'down';
+    return heartbeatAgeMs >= this.#options.config.storeDisconnectedMs ? 'disconnected' : 'up';
   }
 
-  numbers(storeId: StoreId): StoreNumbers {
-    return this.#numbers.get(storeId) ?? NO_NUMBERS;
+  stats(storeId: StoreId): StoreStats {
+    return this.#stats.get(storeId) ?? NO_STATS;
   }
 
   /** True if the store has reported in this term that it holds no replicas. */
-  saysItIsEmpty(storeId: StoreId): boolean {
-    return this.#numbers.get(storeId)?.shards === 0;
+  hasReportedEmpty(storeId: StoreId): boolean {
+    return this.#stats.get(storeId)?.shards === 0;
   }
 
   /** True once enough is known to start scheduling. Stays true for the term (lesson 21). */
@@ -240,7 +240,7 @@ class Contradictions {
 }
 
 function healthOf({ health }: ShardReport): ShardStatus['health'] {
-  return health.length === 0 ? ALL_WELL : new Map(health.map((one) => [one.replicaId, one]));
+  return health.length === 0 ? ALL_HEALTHY : new Map(health.map((one) => [one.replicaId, one]));
 }
 
 function repeats(report: ShardReport, known: ShardStatus | undefined): boolean {

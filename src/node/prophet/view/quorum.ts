@@ -20,12 +20,12 @@ export function learnersOf(shard: ShardInfo): readonly ReplicaDescriptor[] {
  * True if the replica's store has quarantined it (lesson 23). The report cannot become stale,
  * because quarantine is permanent and replica ids are never reused.
  */
-export function isDamaged(
+export function isCorrupt(
   cluster: ClusterInfo,
   shard: ShardInfo,
   { storeId, replicaId }: ReplicaDescriptor,
 ): boolean {
-  return cluster.stores.get(storeId)?.damaged.get(shard.meta.id) === replicaId;
+  return cluster.stores.get(storeId)?.corrupt.get(shard.meta.id) === replicaId;
 }
 
 /** True if the replica's store is up and the replica responds to its leader. */
@@ -35,7 +35,7 @@ export function isLive(
   replica: ReplicaDescriptor,
 ): boolean {
   const isUp = cluster.stores.get(replica.storeId)?.liveness === 'up';
-  if (!isUp || isDamaged(cluster, shard, replica)) return false;
+  if (!isUp || isCorrupt(cluster, shard, replica)) return false;
   return (shard.health.get(replica.replicaId)?.downSeconds ?? 0) === 0;
 }
 
@@ -50,7 +50,7 @@ export function isDead(
 ): boolean {
   const store = cluster.stores.get(replica.storeId);
   if (store === undefined || store.state === 'removed') return true;
-  if (isDamaged(cluster, shard, replica)) return true;
+  if (isCorrupt(cluster, shard, replica)) return true;
   const isMissed = (shard.health.get(replica.replicaId)?.downSeconds ?? 0) > 0;
   return store.liveness === 'down' && isMissed;
 }
@@ -66,13 +66,13 @@ export function isCaughtUp(
 }
 
 /** True if the shard has at least the configured number of live voters. */
-export function isWhole(cluster: ClusterInfo, shard: ShardInfo): boolean {
+export function isFullyReplicated(cluster: ClusterInfo, shard: ShardInfo): boolean {
   const live = votersOf(shard).filter((voter) => isLive(cluster, shard, voter));
   return live.length >= cluster.maxReplicas;
 }
 
 /** True if the shard has a leader and every replica is a live, caught-up voter. */
-export function isCalm(cluster: ClusterInfo, shard: ShardInfo): boolean {
+export function isHealthy(cluster: ClusterInfo, shard: ShardInfo): boolean {
   return (
     shard.leader !== undefined &&
     shard.meta.replicas.every(

@@ -4,10 +4,10 @@ import { between, chance, type Random, SeededRandom } from '../../../kernel/rand
 import { Ledger } from '../operators/ledger.ts';
 import { World } from '../testing/scheduler-world.ts';
 import type { StoreInfo } from '../view/cluster-view.ts';
-import { DRAIN_CHAIN, RELIEF_CHAIN } from './evict.ts';
+import { DRAIN_CHAIN, FULL_DISK_CHAIN } from './evict.ts';
 import { firstPlan } from './policy.ts';
 import { REPAIR_CHAIN } from './repair.ts';
-import { unsoundShards } from './soundness.ts';
+import { suspectShards } from './suspect-shards.ts';
 
 const STORES = 6;
 const SHARDS = 12;
@@ -18,15 +18,15 @@ test('no policy has a plan for a shard that is passed over', () => {
   for (let seed = 1; seed <= 500; seed += 1) {
     const cluster = randomWorld(new SeededRandom(seed)).view();
     const running = { operators: [], addBytesPerStore: new Map(), addBytesMax: 2 ** 40 };
-    const surroundings = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen: false };
-    const unsound = new Set(unsoundShards(cluster));
+    const context = { cluster, ledger: new Ledger(cluster, running), isCircuitOpen: false };
+    const suspects = new Set(suspectShards(cluster));
     for (const shard of cluster.shards.values()) {
-      const chains = [REPAIR_CHAIN, DRAIN_CHAIN, RELIEF_CHAIN];
-      const plans = chains.map((chain) => firstPlan(chain, shard, surroundings));
+      const chains = [REPAIR_CHAIN, DRAIN_CHAIN, FULL_DISK_CHAIN];
+      const plans = chains.map((chain) => firstPlan(chain, shard, context));
       const hasPlan = plans.some((plan) => plan !== undefined);
-      assert.ok(unsound.has(shard) || !hasPlan, `Seed ${seed}, shard ${shard.meta.id}`);
+      assert.ok(suspects.has(shard) || !hasPlan, `Seed ${seed}, shard ${shard.meta.id}`);
       if (hasPlan) planned += 1;
-      if (!unsound.has(shard)) passedOver += 1;
+      if (!suspects.has(shard)) passedOver += 1;
     }
   }
   assert.ok(passedOver > 500 && planned > 500, `${passedOver} passed over, ${planned} planned`);

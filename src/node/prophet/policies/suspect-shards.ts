@@ -10,25 +10,25 @@ import type { ClusterInfo, ShardInfo, StoreInfo } from '../view/cluster-view.ts'
  * of voters, none of them corrupt, on stores that are up and not being evicted. No per-shard policy
  * has a plan for such a shard.
  */
-export function unsoundShards(cluster: ClusterInfo): readonly ShardInfo[] {
-  const soundStores = new Set<StoreId>();
-  const damaged = new Set<ShardId>();
+export function suspectShards(cluster: ClusterInfo): readonly ShardInfo[] {
+  const healthyStores = new Set<StoreId>();
+  const corrupt = new Set<ShardId>();
   for (const store of cluster.stores.values()) {
-    if (isSound(store)) soundStores.add(store.id);
-    for (const shardId of store.damaged.keys()) damaged.add(shardId);
+    if (isHealthyStore(store)) healthyStores.add(store.id);
+    for (const shardId of store.corrupt.keys()) corrupt.add(shardId);
   }
-  const unsound: ShardInfo[] = [];
+  const suspects: ShardInfo[] = [];
   for (const shard of cluster.shards.values()) {
     const { id, replicas } = shard.meta;
-    const isWhole = replicas.length === cluster.maxReplicas && !damaged.has(id);
-    const isAtHome = replicas.every(
-      ({ role, storeId }) => role === 'voter' && soundStores.has(storeId),
+    const isComplete = replicas.length === cluster.maxReplicas && !corrupt.has(id);
+    const isInPlace = replicas.every(
+      ({ role, storeId }) => role === 'voter' && healthyStores.has(storeId),
     );
-    if (!isWhole || !isAtHome) unsound.push(shard);
+    if (!isComplete || !isInPlace) suspects.push(shard);
   }
-  return unsound;
+  return suspects;
 }
 
-function isSound({ state, liveness, diskLevel }: StoreInfo): boolean {
+function isHealthyStore({ state, liveness, diskLevel }: StoreInfo): boolean {
   return state === 'serving' && liveness === 'up' && !rejectsWrites(diskLevel);
 }

@@ -18,7 +18,7 @@ import type { Plan } from './plan.ts';
 import { prophetGroupOf } from './prophet-plan.ts';
 import type { Draft } from './settle.ts';
 
-export async function foundProphet(draft: Draft, plan: Plan, node: string): Promise<void> {
+export async function recreateProphet(draft: Draft, plan: Plan, node: string): Promise<void> {
   const { prophet, epoch } = plan;
   if (prophet === undefined) return;
   await forget(draft);
