@@ -1,9 +1,12 @@
 #!/usr/bin/env node
-// The `mkv` command. In the repository it is TypeScript that Node runs as it is, which needs a newer
-// Node than many machines have. So an old Node starts the pinned one (the npm package `node`, brought
-// by `npm ci`) with the same arguments, passes signals on and ends as it ends. The published package is
-// JavaScript for every Node that package.json names. Everything below this file can rely on a new enough
-// version, and on process.execPath to start more processes.
+// The `mkv` command. In the repository, Node runs the TypeScript sources directly, which requires a
+// newer Node than many machines have. An older Node therefore starts the pinned version (the npm
+// package `node`, installed by `npm ci`) with the same arguments. The published package contains
+// JavaScript that runs on every Node version that package.json allows. All other files can rely on
+// a recent enough Node, and on process.execPath to start more processes.
+//
+// `mkv server` is dispatched here too, because the node needs V8 flags that take effect only when a
+// process starts.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import module, { createRequire } from 'node:module';
@@ -11,39 +14,58 @@ import { constants } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const SOURCE = new URL('../src/cli/main.ts', import.meta.url);
-/** Node strips no types below node_modules: the published package holds JavaScript, and no sources. */
-const BUILT = new URL('../dist/cli/main.js', import.meta.url);
-const isRepository = existsSync(SOURCE);
+const isRepository = existsSync(new URL('../src/cli/main.ts', import.meta.url));
 const NODE_MAJOR_MIN = isRepository ? 24 : 20;
+const argv = process.argv.slice(2);
+const isServer = argv[0] === 'server';
 
-/** The pinned node program, or undefined when the packages are not installed. */
+/** Node does not strip types under node_modules, so the published package ships JavaScript. */
+function cliModule(name) {
+  const path = isRepository ? `../src/cli/${name}.ts` : `../dist/cli/${name}.js`;
+  return new URL(path, import.meta.url);
+}
+
+/** Returns the path of the pinned Node binary, or undefined if it is not installed. */
 function findPinnedNode() {
   try {
     const home = dirname(createRequire(import.meta.url).resolve('node/package.json'));
     const program = join(home, 'bin', process.platform === 'win32' ? 'node.exe' : 'node');
     return existsSync(program) && program !== process.execPath ? program : undefined;
   } catch {
-    return undefined; // not installed: the caller says what to do
+    return undefined; // The caller prints the remedy.
   }
 }
 
-/** Runs this file again with the given program; this process only waits and passes signals on. */
-function runAgainWith(program) {
-  const args = [...process.execArgv, fileURLToPath(import.meta.url), ...process.argv.slice(2)];
-  const child = spawn(program, args, { stdio: 'inherit' });
-  // From a terminal the child gets Ctrl-C itself; a second one from here does no harm, since closing
-  // twice is closing once.
+/** Runs a child process, forwards signals to it, and exits with its exit code. */
+function runChild(program, args, options = { stdio: 'inherit' }) {
+  const child = spawn(program, args, options);
+  // In a terminal, the child also receives Ctrl-C directly. It ignores the duplicate.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => child.kill(signal));
   }
-  child.on('error', (error) => {
-    console.error(`Cannot start ${program}: ${error.message}`);
-    process.exitCode = 1;
+  child.on('error', (error) => fail(`Cannot start ${program}: ${error.message}`));
+  child.on('exit', (code, signal) => process.exit(code ?? 128 + (constants.signals[signal] ?? 0)));
+  return child;
+}
+
+/**
+ * Replaces this process with the server, so that a supervisor signals the node itself. Without
+ * execve (before Node 22.15, and on Windows), the server runs as a child that reads from a pipe.
+ * The pipe closes when this process dies, even from SIGKILL, and the node then shuts down.
+ */
+function runServer(program, args) {
+  if (process.execve !== undefined && process.platform !== 'win32') {
+    process.execve(program, [program, ...args], process.env);
+  }
+  const child = runChild(program, args, {
+    stdio: ['pipe', 'inherit', 'inherit'],
+    env: { ...process.env, MATRIXKV_EXIT_WITH_PARENT: 'true' },
   });
-  child.on('exit', (code, signal) => {
-    process.exitCode = code ?? 128 + (constants.signals[signal] ?? 0);
-  });
+  const variable = process.env.MATRIXKV_EXIT_WITH_PARENT?.trim();
+  if (argv.includes('--exit-with-parent') || variable === 'true') {
+    const closePipe = () => child.stdin.destroy();
+    process.stdin.on('end', closePipe).on('error', closePipe).resume();
+  }
 }
 
 function fail(text) {
@@ -55,19 +77,23 @@ if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
   const pinned = findPinnedNode();
   if (pinned === undefined) {
     const remedy = isRepository
-      ? 'run `npm ci` once, which brings a suitable Node, then use `npx mkv` or `npm start`.'
-      : 'install a newer one.';
-    fail(`mkv needs Node ${NODE_MAJOR_MIN} or newer and this is ${process.version}: ${remedy}`);
+      ? 'run `npm ci` once to install a suitable version, then use `npx mkv` or `npm start`.'
+      : 'install a newer version.';
+    fail(`mkv needs Node ${NODE_MAJOR_MIN} or newer, but this is ${process.version}: ${remedy}`);
   } else {
-    runAgainWith(pinned);
+    const run = isServer ? runServer : runChild;
+    run(pinned, [...process.execArgv, fileURLToPath(import.meta.url), ...argv]);
   }
-} else if (!isRepository && !existsSync(BUILT)) {
+} else if (!existsSync(cliModule('main'))) {
   fail(
-    'This package of mkv was never compiled, as happens with --ignore-scripts: install it again without ' +
-      'that option, or from the file that `npm pack` makes.',
+    'This mkv package was never compiled, which happens with --ignore-scripts: reinstall it ' +
+      'without that option, or install the tarball that `npm pack` creates.',
   );
+} else if (isServer) {
+  const { serverArguments } = await import(cliModule('programs').href);
+  runServer(process.execPath, serverArguments(argv.slice(1)));
 } else {
-  // Compiled code is kept in the temporary directory: commands and nodes start in half the time.
+  // The compile cache in the temporary directory halves the startup time of commands and nodes.
   module.enableCompileCache?.();
-  await import((isRepository ? SOURCE : BUILT).href);
+  await import(cliModule('main').href);
 }

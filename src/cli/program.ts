@@ -8,6 +8,7 @@ import { addKeyCommands } from './commands/key-commands.ts';
 import { addProphetCommands } from './commands/prophet-commands.ts';
 import { addRecoverCommand } from './commands/recover-command.ts';
 import { addScanCommand } from './commands/scan-command.ts';
+import { addServerCommand } from './commands/server-command.ts';
 import {
   CliError,
   EXIT_CODE_HELP,
@@ -93,6 +94,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
     .showHelpAfterError('Run with --help for usage.')
     .exitOverride();
   addGlobalOptions(program);
+  addServerCommand(program);
   addLocalCommand(program, context);
   addKeyCommands(program, context);
   addScanCommand(program, context);

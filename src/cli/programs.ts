@@ -1,25 +1,34 @@
-// The programs that `mkv` starts as processes of their own. They are TypeScript in the repository
-// and JavaScript in the published package, as this file is.
+// The programs that `mkv` starts as separate processes. Like this file, they are TypeScript in the
+// repository and JavaScript in the published package.
 
 import { extname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { RUNTIME_FLAGS } from './runtime-flags.ts';
 
-const LANGUAGE = extname(import.meta.filename);
-/** From here on Node has all that the programs call. */
-const NODE_MAJOR_WHOLE = 24;
+const EXTENSION = extname(import.meta.filename);
+/** The first Node version that needs no polyfills. */
+const NODE_MAJOR_COMPLETE = 24;
 
-/** One node. */
 export const NODE_PROGRAM = programOf('node');
 export const RECOVER_PROGRAM = programOf('recover');
 
-/** The published package runs on the Node of its users. */
-export const isOlderNode = Number.parseInt(process.versions.node, 10) < NODE_MAJOR_WHOLE;
+/** The published package runs on the user's Node, which may be older than the pinned one. */
+export const isOlderNode = Number.parseInt(process.versions.node, 10) < NODE_MAJOR_COMPLETE;
 
-/** What this Node has to be told to run them. */
+/** The flags that this Node version needs to run the programs. */
 export const PROGRAM_FLAGS: readonly string[] = isOlderNode
-  ? ['--import', pathToFileURL(join(import.meta.dirname, `older-node${LANGUAGE}`)).href]
+  ? ['--import', pathToFileURL(join(import.meta.dirname, `older-node${EXTENSION}`)).href]
   : [];
 
-function programOf(room: string): string {
-  return join(import.meta.dirname, '..', room, `main${LANGUAGE}`);
+/**
+ * The Node arguments for `mkv server`. The user's own Node flags follow the defaults, so they win.
+ *
+ * @public bin/mkv.js imports this dynamically.
+ */
+export function serverArguments(nodeOptions: readonly string[]): readonly string[] {
+  return [...RUNTIME_FLAGS, ...PROGRAM_FLAGS, ...process.execArgv, NODE_PROGRAM, ...nodeOptions];
+}
+
+function programOf(module: string): string {
+  return join(import.meta.dirname, '..', module, `main${EXTENSION}`);
 }

@@ -4,9 +4,14 @@
 // The node is loaded only when there is an ear for signals. The first process of a container
 // ignores those that it has none for, and would then be waited for in vain.
 
+import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NODE_EXIT_CODES, nodeExitCodeOf } from '../kernel/node-exit-codes.ts';
 import { openStandardStreams } from '../telemetry/standard-streams.ts';
+
+const STOP_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
+/** One request can arrive twice: from the terminal or systemd, and from npm or bin/mkv.js. */
+const DUPLICATE_SIGNAL_MS = 1_000;
 
 const streams = openStandardStreams();
 const stop = Promise.withResolvers<void>();
@@ -19,6 +24,12 @@ let hasOpened = false;
 function onStopWanted(): void {
   if (!hasOpened) streams.exit(NODE_EXIT_CODES.stopped);
   stop.resolve();
+}
+
+/** The first signal starts a graceful shutdown. A later one terminates the process. */
+function onStopSignal(signal: NodeJS.Signals): void {
+  new SystemClock().after(DUPLICATE_SIGNAL_MS, () => process.off(signal, onStopSignal));
+  onStopWanted();
 }
 
 /** Says why, as the last line, and ends. */
@@ -47,7 +58,7 @@ function readMemoryBytesMax(): number | undefined {
   return bytes > 0 && Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, onStopWanted);
+for (const signal of STOP_SIGNALS) process.on(signal, onStopSignal);
 process.on('uncaughtException', (error) => die(error));
 process.on('unhandledRejection', (error) => die(error));
 

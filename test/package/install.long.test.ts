@@ -9,6 +9,11 @@ import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { objectIn, parseObject, stringIn } from '../../src/kernel/json-reader.ts';
 import { mustRun } from '../chaos/tools.ts';
+import {
+  assertGracefulExit,
+  assertNoOrphanAfterKill,
+  startServer,
+} from '../process/server-process.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { takeFirstSteps } from './first-steps.ts';
 import { makeGitSource } from './git-source.ts';
@@ -61,6 +66,13 @@ describe('The package', PATIENCE, () => {
         const { local, client, get } = await takeFirstSteps(project, node);
         assert.deepEqual([client, get], ['hello\n', 'hello']);
         assert.doesNotMatch(local, /Warning/);
+
+        const mkv = [node, join(project, 'node_modules', '.bin', 'mkv')];
+        const server = await startServer({ mkv, directory });
+        server.signal('SIGTERM');
+        await assertGracefulExit(server);
+        assert.doesNotMatch(server.output(), /Warning/);
+        await assertNoOrphanAfterKill(await startServer({ mkv, directory }));
       });
     }
   });

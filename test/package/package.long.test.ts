@@ -2,14 +2,15 @@
 // called from TypeScript and JavaScript while its own `mkv` runs the cluster.
 
 import assert from 'node:assert/strict';
-import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { mustRun, runTool } from '../chaos/tools.ts';
 import { Relay } from '../client/relay.ts';
 import { LocalCluster } from '../process/local-cluster.ts';
+import { assertGracefulExit, startServer } from '../process/server-process.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { readGuide } from './guide.ts';
 import { type InstalledPackage, installPackage } from './installed-package.ts';
@@ -116,6 +117,19 @@ describe('The packed package', () => {
     );
   });
 
+  test('contains every declaration file that another one imports', async () => {
+    const home = join(directory, 'node_modules', 'matrixkv');
+    const missing: string[] = [];
+    for (const path of installed.files.filter((file) => file.endsWith('.d.ts'))) {
+      const text = await readFile(join(home, path), 'utf8');
+      for (const [, name] of text.matchAll(/['"](\.\.?\/[^'"]+)\.[jt]s['"]/g)) {
+        const imported = join(dirname(path), `${name}.d.ts`);
+        if (!installed.files.includes(imported)) missing.push(`${path}: ${imported}`);
+      }
+    }
+    assert.deepEqual(missing, []);
+  });
+
   test('is called from TypeScript as the guide says', async () => {
     const program = await compileGuide({ module: 'nodenext', target: 'es2022' });
     const output = await mustRun([process.execPath, program]);
@@ -187,6 +201,12 @@ describe('The packed package', () => {
       const options = ['run', 'vitest.test', '--root', inProject(), '--environment', 'jsdom'];
       await mustRun([process.execPath, inProject('node_modules/vitest/vitest.mjs'), ...options]);
     });
+  });
+
+  test('runs a node with `mkv server`', async () => {
+    const server = await startServer({ mkv: [process.execPath, installed.mkv], directory });
+    server.signal('SIGTERM');
+    await assertGracefulExit(server);
   });
 
   test('brings mkv, which finds its other programs', async () => {

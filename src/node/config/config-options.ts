@@ -155,7 +155,7 @@ export function helpText(): string {
   return [
     'One node of a MatrixKV cluster.',
     '',
-    'Usage: node src/node/main.ts --name NAME --data-dir DIR --cluster-id ID \\',
+    'Usage: mkv server --name NAME --data-dir DIR --cluster-id ID \\',
     '         --initial-prophet NAME=HOST:PORT,... [options]',
     '',
     'Options:',
