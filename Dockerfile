@@ -1,11 +1,12 @@
 # One image for the database node and the operator: docker build -t localhost/matrixkv:0.1.0 .
-# Written so that builders without BuildKit can do it, too. Where no image can be pulled, `npm run image`
-# builds this file on images that it makes itself.
+# It does not require BuildKit. Where images cannot be pulled, `npm run image` creates its own base
+# images and builds this file on them.
 
 ARG BUILD_IMAGE=node:26-bookworm-slim
 ARG RUNTIME_IMAGE=node:26-bookworm-slim
 
-# An image that brings /app ready made is taken as it is: there, containers may have no package registry.
+# A build image that already contains /app is used unchanged, for hosts whose containers cannot reach
+# a package registry.
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /source
 COPY package.json package-lock.json .npmrc ./
@@ -15,7 +16,7 @@ RUN test -e /app || node scripts/build-image-app.ts /app
 
 FROM ${RUNTIME_IMAGE}
 LABEL org.opencontainers.image.title="MatrixKV" org.opencontainers.image.licenses="Apache-2.0"
-# A new volume takes over the owner of the folder that it is mounted on. OpenShift runs the image under
+# A new volume inherits the owner of its mount point. OpenShift runs the image under
 # an arbitrary user ID in group 0.
 RUN echo 'matrixkv:x:10001:10001:MatrixKV:/data:/bin/false' >> /etc/passwd \
   && echo 'matrixkv:x:10001:' >> /etc/group \
@@ -30,5 +31,6 @@ WORKDIR /app
 USER 10001:10001
 VOLUME /data
 EXPOSE 8080 9080
-# The flags are those of src/cli/runtime-flags.ts: Node takes them from the command line only.
+# Equivalent to `mkv server`. The flags come from src/cli/runtime-flags.ts, and Node accepts them only
+# on the command line.
 ENTRYPOINT ["node", "--max-semi-space-size=8", "--heap-growing-percent=100", "/app/dist/node/main.js"]

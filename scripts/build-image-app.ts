@@ -1,6 +1,6 @@
-// Makes what the image holds under /app, in the folder that is named: compiled JavaScript, the
-// bundled operator and the packages that the product runs on. The Dockerfile calls it, and
-// build-image.ts does where containers reach no package registry.
+// Builds the image's /app in the given directory: the compiled JavaScript, the bundled operator and
+// the runtime dependencies. The Dockerfile calls it, and so does build-image.ts where containers
+// cannot reach a package registry.
 
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 
 const SOURCE = join(import.meta.dirname, '..');
-/** What the programs read beside their code: the description of the HTTP API, and the version. */
+/** Files that are needed at run time, such as the OpenAPI description and the version. */
 const COPIED = ['LICENSE', 'bin', 'docs/openapi.yaml', 'package.json', 'proto'];
-/** CommonJS packages ask for `require`, which a module does not have by itself. */
+/** Bundled CommonJS packages call `require`, which an ES module does not define. */
 const REQUIRE =
   "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);";
 
@@ -29,7 +29,7 @@ async function compile(target: string): Promise<void> {
   await bundleOperator(join(output, 'operator'));
 }
 
-/** The operator's packages are no dependencies of the product: each program of it is one file. */
+/** Bundles each operator program into one file, because its packages are only devDependencies. */
 async function bundleOperator(directory: string): Promise<void> {
   const manifest: { dependencies: Readonly<Record<string, string>> } = JSON.parse(
     readFileSync(join(SOURCE, 'package.json'), 'utf8'),
@@ -48,12 +48,12 @@ async function bundleOperator(directory: string): Promise<void> {
   });
 }
 
-/** Those of an earlier run stay if the lock file is the same. */
+/** Keeps the packages of an earlier run if the lock file is unchanged. */
 function installPackages(target: string): void {
   const lock = 'package-lock.json';
   const packages = join(target, 'node_modules');
   const isSame = existsSync(join(target, lock)) && isEqual(join(target, lock), join(SOURCE, lock));
-  // npm writes the hidden file when it is done.
+  // npm writes the hidden lock file last, so it marks a complete installation.
   if (isSame && existsSync(join(packages, '.package-lock.json'))) return;
   rmSync(packages, { recursive: true, force: true });
   for (const name of [lock, '.npmrc']) cpSync(join(SOURCE, name), join(target, name));

@@ -1,6 +1,6 @@
-// Makes the folder tree of a small base image out of a few Debian packages and the `node` program
-// that `npm ci` brought: for machines that can pull no image. It needs `apt-get`, so Debian or a
-// descendant, but not root.
+// Builds the root file system of a small base image from a few Debian packages and the `node`
+// binary that `npm ci` installed, for machines that cannot pull images. It requires `apt-get`
+// (Debian or a derivative), but not root.
 
 import { spawnSync } from 'node:child_process';
 import {
@@ -15,10 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
-/**
- * The libraries that Node is linked with, a shell for people and for RUN, and the name of the
- * system.
- */
+/** Node's shared libraries, a shell for debugging and for RUN, and the OS release files. */
 const PACKAGES = ['base-files', 'busybox-static', 'libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6'];
 
 const FILES: Readonly<Record<string, string>> = {
@@ -27,7 +24,7 @@ const FILES: Readonly<Record<string, string>> = {
   'etc/nsswitch.conf': 'passwd: files\ngroup: files\nhosts: files dns\n',
 };
 
-/** What a program printed; throws when it fails. */
+/** Returns the standard output of a program. Throws if the program fails. */
 export function run(
   program: string,
   args: readonly string[],
@@ -65,11 +62,11 @@ export function makeBase(root: string, { nodeProgram }: { readonly nodeProgram: 
   linkShell(root);
   const node = join(root, 'usr/local/bin/node');
   copyFileSync(nodeProgram, node);
-  // A fifth of the program is names for debuggers. Without binutils they stay.
+  // Debug symbols make up a fifth of the binary. They stay if binutils is not installed.
   spawnSync('strip', [node], { stdio: 'ignore' });
 }
 
-/** busybox is every small command, by the name that it is called by. */
+/** Links every busybox applet. busybox selects the applet by the name it is called with. */
 function linkShell(root: string): void {
   const names = run('bin/busybox', ['--list'], { directory: root }).trim().split('\n');
   for (const name of names) {

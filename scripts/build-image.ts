@@ -1,7 +1,7 @@
-// Builds the image on a machine that can pull none: `npm run image`. Everywhere else `docker build`
-// alone does it. The base comes from Debian's packages, /app is made out here, where npm works, and
-// both go into the same Dockerfile as its base images. What did not change since the last run is
-// taken from there.
+// `npm run image` builds the image on a machine that cannot pull images. Elsewhere, `docker build`
+// is enough. The base image comes from Debian packages, /app is built on the host, where npm works,
+// and the regular Dockerfile uses both as its base images. Unchanged parts are reused from the
+// previous run.
 
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -36,8 +36,8 @@ function buildImage(tag: string, directory: string, options: readonly string[] =
 }
 
 /**
- * Named after all that it is made of. Debian's corrections come in with the next Node, or when it
- * is deleted.
+ * The tag is derived from the Node version and the recipe. Debian updates are picked up with the
+ * next Node version, or after the image is deleted.
  */
 function baseImage(): string {
   const recipe = readFileSync(join(import.meta.dirname, 'build-image-base.ts'));
@@ -66,14 +66,14 @@ function appImage(base: string): string {
 
 const LOCKED = '--locked';
 if (!process.argv.includes(LOCKED)) {
-  // Two at a time would write the same folders. The second waits, and finds most of it done.
+  // Concurrent builds would write the same directories. The second waits and reuses the result.
   const command = [process.execPath, import.meta.filename, LOCKED];
   const { status } = spawnSync('flock', [join(SOURCE, 'node_modules/.image-lock'), ...command], {
     stdio: 'inherit',
   });
   process.exit(status ?? 1);
 }
-/** Of every file that the image is made of, and of the recipes. */
+/** Hashes every input file of the image, and the build scripts. */
 function hashSources(): string {
   const ignored = readFileSync(join(SOURCE, '.dockerignore'), 'utf8');
   const kept = [...ignored.matchAll(/^!(.+)$/gm)].map(([, path = '']) => path);
@@ -92,7 +92,7 @@ function filesIn(name: string): readonly string[] {
   return files.map((entry) => join(entry.parentPath, entry.name)).sort();
 }
 
-/** Empty when there is no such image. */
+/** Returns an empty string if the image does not exist. */
 function imageId(tag: string): string {
   return run(builder, ['images', '--quiet', '--no-trunc', tag], { directory: SOURCE }).trim();
 }

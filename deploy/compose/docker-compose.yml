@@ -1,11 +1,11 @@
-# Four nodes on this machine: node0, node1 and node2 keep data and are Prophet, node3 keeps data only.
+# Four nodes on this machine: node0, node1 and node2 hold data and run Prophet; node3 only holds data.
 #
 #   docker compose -f deploy/compose/docker-compose.yml up      Ctrl-C stops it; `down --volumes` deletes the data
 #
-# The first time it builds the image; MATRIXKV_IMAGE names another one that is there.
+# The first start builds the image. Set MATRIXKV_IMAGE to use an existing image instead.
 #
-# Users reach the nodes at 127.0.0.1:8080 to 8083, by HTTP and gRPC, and from this machine only: there is no
-# access control yet. `docker-compose` 1.29 does it as well.
+# The nodes serve HTTP and gRPC on 127.0.0.1:8080 to 8083. They are reachable only from this machine, because
+# MatrixKV has no access control yet. The file also works with `docker-compose` 1.29.
 
 x-node: &node
   image: ${MATRIXKV_IMAGE:-matrixkv/matrixkv:0.1.0}
@@ -16,7 +16,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   healthcheck:
-    test: [CMD, node, -e, "fetch('http://' + process.env.MATRIXKV_HTTP + '/readyz').then((answer) => process.exit(answer.ok ? 0 : 1), () => process.exit(1))"]
+    test: [CMD, node, -e, "fetch('http://' + process.env.MATRIXKV_HTTP + '/readyz').then((response) => process.exit(response.ok ? 0 : 1), () => process.exit(1))"]
     interval: 10s
     timeout: 5s
     start_period: 30s
@@ -25,10 +25,10 @@ x-environment: &environment
   MATRIXKV_CLUSTER_ID: compose
   MATRIXKV_ROLES: prophet,data
   MATRIXKV_INITIAL_PROPHET: node0=node0:9080,node1=node1:9080,node2=node2:9080
-  # A lost node is made up for after seconds, as this is for trying things out. The default is five minutes.
+  # For demos, the replicas of a lost node are re-replicated after seconds. The default is five minutes.
   MATRIXKV_STORE_DOWN_AFTER: 10s
   MATRIXKV_PREPARE_AFTER: 10s
-  # All nodes share the disk of this machine, which may well be nine tenths full.
+  # All nodes share this machine's disk, which may well be 90% full.
   MATRIXKV_DISK_CROWDED_PERCENT: '97'
   MATRIXKV_DISK_FULL_PERCENT: '98'
   MATRIXKV_DISK_EXHAUSTED_PERCENT: '99'

@@ -1,4 +1,4 @@
-// What each command is given: where to print, in which form, and the cluster to talk to.
+// The context that every command receives: the terminal, the output format and the endpoints.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../kernel/quantity.ts';
@@ -24,7 +24,7 @@ export interface GlobalOptions {
   readonly timeout: number;
 }
 
-/** The options that every command understands, before or behind its own. */
+/** Adds the options that every command accepts, before or after its own. */
 export function addGlobalOptions(program: Command): void {
   program
     .addOption(
@@ -46,11 +46,11 @@ export function addGlobalOptions(program: Command): void {
 
 export interface Endpoints {
   readonly endpoints: readonly string[];
-  /** Somebody named them; otherwise they are a guess. */
+  /** True if the user specified the endpoints; false if they are defaults. */
   readonly isExplicit: boolean;
 }
 
-/** Those that were named, else those of the local cluster that runs here, else the usual ones. */
+/** Returns the specified endpoints, else those of the running local cluster, else the defaults. */
 export async function endpointsOf(
   options: GlobalOptions,
   { environment }: CommandContext,
@@ -66,7 +66,7 @@ export async function apiOf(options: GlobalOptions, context: CommandContext): Pr
   return new Api(new HttpCaller({ endpoints, timeoutMs: options.timeout }));
 }
 
-/** One JSON document on standard output. */
+/** Prints one JSON document on standard output. */
 export function printJson(terminal: Terminal, value: unknown): void {
   terminal.out(`${JSON.stringify(value, undefined, 2)}\n`);
 }

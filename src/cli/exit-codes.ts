@@ -1,4 +1,4 @@
-// How `mkv` ends: a number for scripts, one sentence for people. Help prints this table.
+// How `mkv` reports a result: an exit code for scripts and one sentence for people.
 
 import { MatrixError } from '../kernel/errors.ts';
 
@@ -25,11 +25,11 @@ export const EXIT_CODE_HELP = `Exit codes:
   6  verify: the answers contradict each other, the store is not linearizable
   7  verify: undecided, the search for an explanation was given up`;
 
-/** The end of a command that did not do what was asked. The text is one sentence, then advice. */
+/** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {
   override readonly name = 'CliError';
   readonly exitCode: ExitCode;
-  /** For scripts, beside the text in JSON output. */
+  /** The error code for scripts, printed next to the message in JSON output. */
   readonly code: string;
 
   constructor(kind: Exclude<keyof typeof EXIT_CODES, 'ok'>, text: string, code?: string) {
@@ -38,7 +38,7 @@ export class CliError extends Error {
     this.code = code ?? DEFAULT_CODES[kind];
   }
 
-  /** The single gate from everything that can be thrown. */
+  /** Converts any thrown value. */
   static from(error: unknown): CliError {
     if (error instanceof CliError) return error;
     if (error instanceof MatrixError) {
@@ -48,12 +48,12 @@ export class CliError extends Error {
   }
 }
 
-/** Another program did the work and has said everything: its end is the end of the command. */
+/** A child process did the work and printed its own messages. `mkv` exits with its code. */
 export class ProgramEnded extends Error {
   override readonly name = 'ProgramEnded';
   readonly exitCode: ExitCode;
 
-  /** `code` is null for a program that was killed. */
+  /** `code` is null if a signal killed the process. */
   constructor(code: number | null) {
     super(`The program ended with exit code ${code}`);
     this.exitCode = Object.values(EXIT_CODES).find((known) => known === code) ?? EXIT_CODES.failed;
@@ -61,8 +61,9 @@ export class ProgramEnded extends Error {
 }
 
 /**
- * Ends a command whose results may not have been written. A failed write is reported, but it only
- * replaces the exit code of a success. A reader that has left (`| head`) is not a failure.
+ * Returns the exit code of a command whose output may not have been written. A failed write is
+ * reported, but it only replaces the exit code of a success. A closed pipe (`| head`) is not a
+ * failure.
  */
 export function exitCodeAfterOutput(
   exitCode: ExitCode,

@@ -1,21 +1,21 @@
-// The text of files that people hand in. Windows PowerShell and editors save UTF-8 with a
-// byte-order mark, or UTF-16: the mark says which. What bears none is UTF-8, and other code pages
-// are refused, as nobody knows which one it is.
+// Decodes text files that users supply. Windows PowerShell and some editors save UTF-16, or UTF-8
+// with a byte-order mark (BOM), so the BOM selects the encoding. A file without a BOM must be
+// UTF-8; other code pages are rejected because they cannot be detected.
 
-/** Takes a file piece by piece. Throws, in words for people, at what it cannot read. */
+/** A streaming decoder. Throws an error with a user-facing message on invalid input. */
 export class FileText {
   #decoder: TextDecoder | undefined;
 
   /**
-   * The text of the next bytes, without the mark; what ends within a character comes with the next
-   * piece.
+   * Decodes the next chunk and strips the BOM. An incomplete character is held back for the next
+   * chunk.
    */
   push(bytes: Uint8Array): string {
     this.#decoder ??= new TextDecoder(encodingOf(bytes), { fatal: true });
     return this.#decode(bytes);
   }
 
-  /** What is left when there are no more bytes: nothing, as half a character is refused. */
+  /** Ends the input. Throws if it ends in the middle of a character. */
   finish(): string {
     return this.#decode(undefined);
   }
@@ -40,7 +40,7 @@ export function textOf(bytes: Uint8Array): string {
 function encodingOf([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';
-  // No text of ours begins with a zero.
+  // None of the supported files has a NUL character at the start.
   if (first !== 0 && second !== 0) return 'utf-8';
   throw new Error('it is UTF-16 without a byte-order mark: save it as UTF-8');
 }

@@ -1,6 +1,6 @@
-// Ctrl-C and its relatives. The first asks for a clean stop, a later one for an end at once. One
-// press can arrive several times (from the terminal, from npm, from bin/mkv.js), so what comes
-// within a second counts as one.
+// Handles Ctrl-C and the other stop signals. The first requests a graceful shutdown, and a later
+// one an immediate exit. One key press can arrive several times (from the terminal, npm and
+// bin/mkv.js), so signals within one second count as one.
 
 const SAME_PRESS_MS = 1_000;
 
@@ -12,7 +12,7 @@ export interface SignalSource {
 export interface Interrupts {
   /** Aborted by the first interrupt. */
   readonly stop: AbortSignal;
-  /** Aborted by the second. */
+  /** Aborted by the second interrupt. */
   readonly force: AbortSignal;
   close(): void;
 }

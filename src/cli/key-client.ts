@@ -1,11 +1,11 @@
-// The client library as commands use it: one connection for one command, at the nodes that were
-// named. It is loaded when a command asks for it: gRPC takes longer to load than all of `mkv`.
+// Gives a command its own client library connection. The library is loaded on demand, so that
+// commands that do not use it start faster.
 
 import type { CallOptions, Client } from '../client/connect.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
 
-/** Does the work with a client, and with what is left of the time of the command. */
+/** Calls `work` with a connected client and the remainder of the command's timeout. */
 export async function withClient<Answer>(
   options: GlobalOptions,
   context: CommandContext,
@@ -23,7 +23,7 @@ export async function withClient<Answer>(
   }
 }
 
-/** Where nobody answers, nobody else can say what to do. */
+/** Adds advice to the error when no node is reachable. */
 function withRemedy(error: unknown): unknown {
   if (!(error instanceof MatrixError) || error.code !== 'UNAVAILABLE') return error;
   const remedy = 'start a local cluster with `npm start`, or name a node with --endpoint';

@@ -1,4 +1,5 @@
-// The process behind `mkv`: real streams, real environment, exit code. bin/mkv.js imports it.
+// The entry point of `mkv`: connects the program to the real streams, environment and exit code.
+// bin/mkv.js imports it.
 
 import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
@@ -11,9 +12,9 @@ import { runProgram } from './program.ts';
 import { isOlderNode } from './programs.ts';
 import { areTextAsTyped } from './text-arguments.ts';
 
-/** For streams to end politely. */
+/** Time for connections to close gracefully before the process is forced to exit. */
 const GOODBYE_MS = 1_000;
-/** The largest value that any cluster takes. */
+/** The upper limit of `--value-bytes-max`: no cluster accepts a larger value. */
 const INPUT_BYTES_MAX = 8 * 2 ** 20;
 
 const output = new ProcessOutput();
@@ -50,5 +51,5 @@ process.exitCode = await runProgram(process.argv.slice(2), {
   version: stringIn(manifest, 'version'),
   areTextAsTyped: () => areTextAsTyped(process.env),
 });
-// A connection that is being made to a machine that is gone would hold the process for two minutes.
+// A pending connection to an unreachable host would keep the process alive for two minutes.
 setTimeout(() => process.exit(), GOODBYE_MS).unref();

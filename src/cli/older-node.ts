@@ -1,11 +1,11 @@
-// In the repository MatrixKV runs on the Node that it brings, but the published package on that of
-// its users, which may be older. There `mkv`, and each program that it starts, loads this file
-// first: it adds what Node 20 lacks.
+// Polyfills for Node 20. The repository pins its Node version, but the published package runs on
+// the user's Node, which may be older. In that case `mkv`, and every program that it starts, loads
+// this file first.
 
 Promise.withResolvers ??= <T>(): PromiseWithResolvers<T> => {
   const parts: Partial<PromiseWithResolvers<T>> = {};
   const promise = new Promise<T>((resolve, reject) => Object.assign(parts, { resolve, reject }));
-  // The function that a promise is made with has run when the promise is there.
+  // The executor runs synchronously, so `resolve` and `reject` are already set.
   return Object.assign(parts, { promise }) as PromiseWithResolvers<T>;
 };
 
@@ -22,7 +22,7 @@ Map.groupBy ??= <K, T>(items: Iterable<T>, keyOf: (item: T, index: number) => K)
   return groups;
 };
 
-// Node 22 calls its SQLite an experiment, which tells the users of `mkv` nothing.
+// Node 22 warns that its SQLite module is experimental, which is irrelevant to users of `mkv`.
 const listeners = process.listeners('warning');
 process.removeAllListeners('warning');
 process.on('warning', (warning) => {

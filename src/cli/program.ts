@@ -1,4 +1,4 @@
-// The `mkv` command line as a whole: from arguments to an exit code, with every failure as one
+// The `mkv` command line: turns arguments into an exit code, and reports each failure in one
 // sentence.
 
 import { Command, CommanderError } from 'commander';
@@ -39,11 +39,11 @@ ${EXIT_CODE_HELP}`;
 
 export interface ProgramOptions extends CommandContext {
   readonly version: string;
-  /** Whether a U+FFFD among the arguments is what the user typed. */
+  /** Whether a U+FFFD in the arguments was typed by the user, rather than substituted by Node. */
   readonly areTextAsTyped?: () => boolean;
 }
 
-/** `argv` without the program's own name. Never throws and never ends the process. */
+/** `argv` excludes the program name. Never throws and never exits the process. */
 export async function runProgram(
   argv: readonly string[],
   options: ProgramOptions,
@@ -70,7 +70,7 @@ async function runCommand(
     await program.parseAsync([...argv], { from: 'user' });
     return EXIT_CODES.ok;
   } catch (error) {
-    // Commander has printed its own sentence, or the help that was asked for.
+    // Commander has already printed its error message or the requested help.
     if (error instanceof CommanderError)
       return error.exitCode === 0 ? EXIT_CODES.ok : EXIT_CODES.usage;
     if (error instanceof ProgramEnded) return error.exitCode;
@@ -105,7 +105,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   return program;
 }
 
-/** Other programs want names for these arguments. */
+/** Positional arguments that other tools take as named options, each with an example. */
 const STANDING_ALONE: ReadonlyMap<string, string> = new Map([
   ['key', 'mkv get greeting, mkv set greeting hello'],
   ['value', 'mkv set greeting hello'],

@@ -1,16 +1,15 @@
-// What Node.js is told when it runs a node: whoever starts one, on a laptop or in a container,
-// passes these.
+// The V8 flags for a node process. `mkv server`, `mkv local` and the image all pass them.
 
 const FLAGS = {
   /**
-   * Room for young objects, in MiB. With little of it, what a busy node has in flight is copied
-   * again and again: 16 give a twentieth more calls. A busy node takes three times this of memory.
+   * The size of a young-generation semi-space, in MiB. If it is small, the GC copies the in-flight
+   * objects of a busy node repeatedly: 16 MiB gives 5% more throughput. A busy node uses three
+   * times this amount of memory.
    */
   'max-semi-space-size': 8,
   /**
-   * So much may be added to what is alive before everything is looked through again. V8 by itself
-   * allows 30 to 300 %, and the less the busier a node is: under large values it looked through all
-   * of it five times a second.
+   * How far the heap may grow beyond the live objects before the next full GC. By default V8 allows
+   * 30% to 300%, and less on a busier node: with large values it ran five full GCs per second.
    */
   'heap-growing-percent': 100,
 } as const;

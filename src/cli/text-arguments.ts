@@ -1,5 +1,5 @@
-// Arguments are bytes to the system and text to Node, which puts U+FFFD in place of each byte that
-// is no text. So two keys that differ in such bytes would be one and the same.
+// The operating system passes arguments as bytes, and Node replaces invalid UTF-8 with U+FFFD.
+// Without this check, two keys that differ only in such bytes would become the same key.
 
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
@@ -8,7 +8,9 @@ import type { Environment } from './output/terminal.ts';
 
 const UNREADABLE = '\ufffd';
 
-/** Refuses what was no text, unless `isOriginal` says that the user wrote that character. */
+/**
+ * Rejects an argument that contains U+FFFD, unless `isOriginal` confirms that the user typed it.
+ */
 export function requireText(argv: readonly string[], isOriginal: () => boolean): void {
   const unreadable = argv.find((argument) => argument.includes(UNREADABLE));
   if (unreadable === undefined || isOriginal()) return;
@@ -21,14 +23,15 @@ export function requireText(argv: readonly string[], isOriginal: () => boolean):
 }
 
 /**
- * Whether the arguments of this process are what its user typed, and text. Linux tells the bytes.
- * npm and npx have read them before, and so has the `mkv` that started this one on a newer Node.
+ * Whether the arguments were valid UTF-8 as the user typed them. Linux exposes the raw bytes, but
+ * npm and npx have already decoded them. So has a parent `mkv` that restarted itself on a newer
+ * Node, which is why the parent is checked too.
  */
 export function areTextAsTyped(environment: Environment): boolean {
   if (environment['npm_command'] !== undefined) return false;
   try {
     return ['self', process.ppid].every((id) => isUtf8(readFileSync(`/proc/${id}/cmdline`)));
   } catch {
-    return false; // Another system.
+    return false; // Not Linux.
   }
 }

@@ -1,7 +1,7 @@
-// The way of every call: it waits for its turn, gets a session stamp if it writes, and is tried at
-// one node after the other until it is carried out. The node that is asked looks for the leader by
-// itself; what is left to do here is to leave a node that was lost, is cut off or is busy. All
-// attempts of a write carry the same stamp, so that it is applied once (lesson 4).
+// The path of every call: it waits for a concurrency slot, gets a session stamp if it is a write,
+// and is tried on one node after another until it completes. Each node routes to the leader itself,
+// so the client only has to fail over from a node that is down, partitioned or overloaded. All
+// attempts of a write carry the same stamp, so the write is applied once (lesson 4).
 
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
@@ -24,21 +24,21 @@ interface CallContext {
   readonly random: Random;
   readonly limits: ClientLimits;
   readonly nodes: Nodes;
-  /** Whether a call waits for a node while none can be reached. */
+  /** Whether a call waits while no node is reachable. */
   readonly waitForReady: boolean;
 }
 
 interface Operation {
-  /** Any key of the shard that is meant. */
+  /** Any key in the target shard. */
   readonly key: Uint8Array;
   readonly request: Request;
-  /** Of keys and values, roughly. */
+  /** The approximate size of the keys and values. */
   readonly bytes: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
 }
 
-/** No timer waits longer: more is as good as for ever. */
+/** The longest delay that timers support. Longer timeouts are clamped to it. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 /** Upper bounds of what the encoding adds to keys and values. */
 const CALL_OVERHEAD_BYTES = 256;
@@ -47,7 +47,9 @@ const BATCH_WRITE_OVERHEAD_BYTES = 64;
 export class Calls {
   readonly #context: CallContext;
   readonly #session: WriteSession;
-  /** So a program may begin a million writes at once, and no side holds more than it can carry. */
+  /**
+   * Provides backpressure: a program can start a million writes without overloading either side.
+   */
   readonly #semaphore: Semaphore;
   #closing: Promise<void> | undefined;
 
@@ -80,7 +82,7 @@ export class Calls {
         ? this.#run(question, operation, isWrite)
         : turn.then(() => this.#run(question, operation, isWrite));
     if (signal === undefined) return answer;
-    // Of a call that nobody wanted from the start nothing is sent.
+    // A call whose signal is already aborted is never sent.
     const outcome = isWrite && !signal.aborted ? 'unknown' : 'not-applied';
     return unlessAborted(answer, signal, () => {
       const { reason: cause } = signal;
@@ -88,7 +90,7 @@ export class Calls {
     });
   }
 
-  /** Takes no further calls, and waits for those on their way. */
+  /** Rejects new calls and waits for those in flight. */
   close(): Promise<void> {
     this.#closing ??= this.#semaphore.idle().then(() => this.#context.nodes.close());
     return this.#closing;
@@ -120,7 +122,7 @@ export class Calls {
   }
 }
 
-/** Nodes reject smaller calls by their own limits. This one would only break each connection. */
+/** Nodes enforce their own, smaller limits. A call above this one would break each connection. */
 function checkFitsInFrame({ request, bytes }: Question<unknown>): void {
   const writes = request.case === 'batch' ? (request.value.writes?.length ?? 0) : 0;
   const callBytes = bytes + CALL_OVERHEAD_BYTES + writes * BATCH_WRITE_OVERHEAD_BYTES;
@@ -136,7 +138,7 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   readonly isWrite: boolean;
   readonly #context: CallContext;
   readonly #session: SessionStamp | undefined;
-  /** Nodes that refused since the last backoff. */
+  /** Nodes that failed this call since the last backoff. */
   #tried = NOBODY;
 
   constructor(context: CallContext, operation: Operation, session?: SessionStamp) {
@@ -155,7 +157,7 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     return stream.call(request, { bytes, attempt, session: this.#session });
   }
 
-  /** At once to another node, unless this one is there and has too much to do: so have others. */
+  /** Fails over immediately, except after OVERLOADED: the other nodes are probably busy too. */
   learn({ code }: MatrixError, { address }: NodeStream): boolean {
     this.#tried = new Set([...this.#tried, address]);
     if (code === 'TIMEOUT') {
@@ -169,13 +171,13 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     const { clock, nodes, waitForReady } = this.#context;
     const mayWait = refusal !== undefined || waitForReady || !nodes.areAllAway;
     if (!mayWait) retry.end(new MatrixError('UNAVAILABLE', nodes.absence));
-    // Whoever was sent away together must not come back together.
+    // The backoff has jitter, so that calls that were rejected together do not retry together.
     const delayMs = retry.nextBackoffMs() + (retry.lastError?.retryAfterMs ?? 0);
     if (refusal !== undefined) {
       this.#tried = NOBODY;
       return retry.sleep(delayMs);
     }
-    // Nobody is connected who has not refused: another one may soon be, or those may think again.
+    // Every connected node has failed this call. Wait for a new connection, or try them again.
     const leftMs = Math.max(0, this.request.deadline - clock.now());
     const hasNews = await nodes.change(Math.min(delayMs, leftMs));
     if (!hasNews) this.#tried = NOBODY;

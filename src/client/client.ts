@@ -1,6 +1,6 @@
-// A client: what `connect` gives. All calls are linearizable, whichever node they reach. Writes are
-// applied exactly once, however often they had to be repeated on the way. Every failure is a
-// MatrixError with a code, advice on retrying, and an honest word about the outcome.
+// The client that `connect` returns. Every call is linearizable, whichever node it reaches. A write
+// is applied at most once, however often the client retries it. Every failure is a MatrixError with
+// a code, retry advice and the outcome of the write.
 
 import type { KeyRange } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -44,21 +44,21 @@ import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts'
 
 export interface ClientOptions {
   /**
-   * Addresses of nodes, `host:port` or `http://host:port`, as users know them (port 8080 by
-   * default). One is enough while it is up; others are learnt of only as far as they lead what is
-   * asked for.
+   * The client addresses of one or more nodes, as `host:port` or `http://host:port`. Nodes listen
+   * on port 8080 by default. One reachable node is enough to connect, but list several for
+   * failover: the client discovers other nodes only when they lead shards that it uses.
    */
   readonly endpoints: readonly string[];
-  /** What a call gets that names no time of its own. */
+  /** The default timeout of a call in milliseconds, including retries. Default: 10,000. */
   readonly timeoutMs?: number;
   /**
-   * False: only `endpoints` are asked, and not the other nodes that they name. For addresses that
-   * lead through a tunnel or a proxy, and for a single call.
+   * Whether the client also connects to nodes that it discovers. Set it to false to use only
+   * `endpoints`, for example behind a tunnel or proxy, or for a single call. Default: true.
    */
   readonly discover?: boolean;
   /**
-   * False: while no node can be reached at all, calls fail at once with UNAVAILABLE. Otherwise they
-   * wait for one until their time is over.
+   * Whether calls wait until their timeout while no node is reachable. If false, they fail
+   * immediately with UNAVAILABLE. Default: true.
    */
   readonly waitForReady?: boolean;
 }
@@ -69,31 +69,32 @@ export interface WriteOptions extends CallOptions {
 }
 
 export interface ScanOptions extends CallOptions {
-  /** At most so many items. */
+  /** The maximum number of items to return. Default: no limit. */
   readonly limit?: number;
-  /** From the last key to the first. */
+  /** Return the items in descending key order. */
   readonly reverse?: boolean;
-  /** Leave the values out. */
+  /** Return empty values. */
   readonly keysOnly?: boolean;
 }
 
 export interface ParallelScanOptions extends CallOptions {
   readonly keysOnly?: boolean;
-  /** How many parts of the range are read at one time; 4 when left out. */
+  /** The number of shards to read concurrently. Default: 4. */
   readonly parts?: number;
 }
 
 const PARTS_DEFAULT = 4;
 
 /**
- * One connection to a cluster, for a whole program. Begin as many calls at once as you like: they
- * travel together. Failures are `MatrixError`s.
+ * A connection to a cluster. Create one with `connect` and share it across your application. You
+ * can start any number of calls concurrently; the client multiplexes them. A failed call rejects
+ * with a `MatrixError`.
  */
 export class Client implements AsyncDisposable {
   readonly #calls: Calls;
   readonly #pageItems: number;
 
-  /** @internal With ports of its own: `connect` is what programs use. */
+  /** @internal Takes injected dependencies. Applications call `connect`. */
   constructor(ports: ClientPorts, options: ClientOptions, given: Partial<ClientLimits> = {}) {
     const { clock, random, dial } = ports;
     const { endpoints, timeoutMs = CLIENT_LIMITS.timeoutMs } = options;
@@ -109,29 +110,33 @@ export class Client implements AsyncDisposable {
     this.#pageItems = limits.scanPage;
   }
 
-  /** Resolves once a node has answered. */
+  /** Resolves when a node has responded. */
   async ready(options: CallOptions = {}): Promise<void> {
     await this.#calls.ask(placesQuestion(toKeyRange({}), 1), options);
   }
 
-  /** The newest value, or undefined when the key is absent. */
+  /** Returns the current value of a key, or undefined if the key does not exist. */
   get(key: Bytes, options: CallOptions = {}): Promise<Item | undefined> {
     return promised(() => this.#calls.ask(getQuestion(toBytes(key)), options));
   }
 
   /**
-   * Sets the value of a key. Only when `onlyIf` does not hold, nothing is written: `applied` tells.
+   * Sets the value of a key. If the `onlyIf` condition fails, nothing is written and the result has
+   * `applied: false`.
    */
   put(key: Bytes, value: Bytes, options: WriteOptions = {}): Promise<WriteResult> {
     return promised(() => this.#write({ type: 'put', key, value }, options));
   }
 
-  /** Removing an absent key succeeds: `existed` tells. */
+  /** Deletes a key. Deleting a key that does not exist succeeds with `existed: false`. */
   delete(key: Bytes, options: WriteOptions = {}): Promise<WriteResult> {
     return promised(() => this.#write({ type: 'delete', key }, options));
   }
 
-  /** Writes only if the key still has this version; 0 stands for absent. `applied` tells. */
+  /**
+   * Sets the value only if the key still has the given version. Version 0 means that the key must
+   * not exist. If the version differs, the result has `applied: false`.
+   */
   compareAndSet(
     key: Bytes,
     change: { readonly version: number; readonly value: Bytes },
@@ -143,18 +148,19 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * All of the writes happen at once, or none: `applied` tells, and what each key had before. At
-   * most 1,024 writes, each of another key. Keys that lie in different shards are refused with
-   * INVALID_ARGUMENT.
+   * Applies up to 1,024 writes to distinct keys atomically. If any condition fails, nothing is
+   * written and the result has `applied: false`. The result also reports the previous state of each
+   * key.
+   *
+   * All keys must belong to the same shard; otherwise the call fails with INVALID_ARGUMENT.
    */
   async batch(writes: readonly Write[], options: CallOptions = {}): Promise<BatchResult> {
     return await this.#calls.ask(batchQuestion(Array.from(writes, toKeyWrite)), options, true);
   }
 
   /**
-   * Items in the order of their keys, fetched page by page as they are wanted. Each page is
-   * linearizable, all of them together are not one snapshot. The time of `options` is that of each
-   * page.
+   * Iterates over a range in key order, fetching pages on demand. Each page is linearizable, but
+   * the scan as a whole is not a snapshot. `timeoutMs` applies to each page.
    */
   scan(options: Range & ScanOptions = {}): AsyncIterableIterator<Item> {
     const { limit = Number.POSITIVE_INFINITY, reverse = false, keysOnly = false } = options;
@@ -164,8 +170,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Hands all items of a range to `visit`, page by page and in no order: shards are read side by
-   * side. Slow visits slow the reading down.
+   * Reads several shards concurrently and calls `visit` with each page of the range, in no
+   * particular order. A slow `visit` applies backpressure to the scan.
    */
   async parallelScan(
     options: Range & ParallelScanOptions,
@@ -184,8 +190,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * How many keys there are, without fetching them. A large range is counted in parts, each of
-   * which is linearizable, and has the time of `options` for itself.
+   * Counts the keys in a range without fetching them. A large range is counted in parts. Each part
+   * is linearizable, and `timeoutMs` applies to each part.
    */
   async count(options: Range & CallOptions = {}): Promise<number> {
     let keys = 0;
@@ -199,9 +205,12 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Deletes every key that the range has now, page by page, and tells how many there were. What is
-   * written meanwhile may be deleted or stay. When it fails, some are deleted: call it again. Every
-   * key there is wants to be named by `{ all: true }`. The time of `options` is that of each page.
+   * Deletes the keys in a range and returns how many were deleted. To delete every key, pass `{
+   * all: true }`.
+   *
+   * The call works page by page and is not atomic: keys that are written concurrently may or may
+   * not be deleted. If it fails, some keys may already be deleted; call it again. `timeoutMs`
+   * applies to each page.
    */
   async deleteRange(options: DeletedRange & CallOptions): Promise<number> {
     const range = toDeletedRange(options);
@@ -213,7 +222,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * The items of these keys, in their order, undefined where a key is absent. Each is the newest.
+   * Reads several keys concurrently. Returns the items in the order of `keys`, with undefined for a
+   * key that does not exist. Each read is linearizable, but together they are not a snapshot.
    */
   getMany(
     keys: readonly Bytes[],
@@ -222,7 +232,7 @@ export class Client implements AsyncDisposable {
     return settleAll(keys.map((key) => this.get(key, options)));
   }
 
-  /** Writes each pair by itself: when it fails, some may be written. */
+  /** Writes several keys independently. If the call fails, some of them may have been written. */
   putMany(
     pairs: readonly (readonly [key: Bytes, value: Bytes])[],
     options: CallOptions = {},
@@ -230,12 +240,12 @@ export class Client implements AsyncDisposable {
     return settleWrites(pairs.map(([key, value]) => this.put(key, value, options)));
   }
 
-  /** Deletes each key by itself: when it fails, some may be deleted. */
+  /** Deletes several keys independently. If the call fails, some of them may have been deleted. */
   deleteMany(keys: readonly Bytes[], options: CallOptions = {}): Promise<readonly WriteResult[]> {
     return settleWrites(keys.map((key) => this.delete(key, options)));
   }
 
-  /** Takes no further calls, waits for those on their way, and ends the connections. Idempotent. */
+  /** Rejects new calls, waits for calls in flight, and closes the connections. Idempotent. */
   close(): Promise<void> {
     return this.#calls.close();
   }

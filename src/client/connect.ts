@@ -1,5 +1,5 @@
-// The door of the client library, which the published package offers as `matrixkv/client`:
-// everything that its users may call or name, and nothing else.
+// The entry point of the client library, published as `matrixkv/client`. It exports the public API
+// and nothing else.
 
 import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -25,7 +25,10 @@ export type { Bytes, CallOptions, DeletedRange, Item, Range, Write } from './ite
 export type { Client };
 export { MatrixError };
 
-/** Finds a node that answers. Rejects with TIMEOUT when there is none, and says why. */
+/**
+ * Connects to a cluster and resolves when a node has responded. If no node responds, it rejects
+ * with TIMEOUT, or with UNAVAILABLE if `waitForReady` is false. The message gives the reason.
+ */
 export async function connect(options: ClientOptions): Promise<Client> {
   const endpoints = toAddresses(options?.endpoints);
   const clock = new SystemClock();

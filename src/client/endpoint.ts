@@ -1,10 +1,12 @@
-// Addresses of nodes as people write them: `host:port`, or the URL that they know from HTTP.
+// Parses node addresses, which users write as `host:port` or as an HTTP URL.
 
 import { MatrixError } from '../kernel/errors.ts';
 
 const REMEDY = 'use HOST:PORT or http://HOST:PORT, such as 127.0.0.1:8080';
 
-/** Plain JavaScript hands in anything. Throws INVALID_ARGUMENT for what is no list of addresses. */
+/**
+ * Throws INVALID_ARGUMENT unless given an array of addresses. JavaScript callers can pass anything.
+ */
 export function toAddresses(endpoints: readonly string[]): string[] {
   if (Array.isArray(endpoints) && endpoints.every((text) => typeof text === 'string')) {
     return endpoints.map(toAddress);
@@ -13,9 +15,9 @@ export function toAddresses(endpoints: readonly string[]): string[] {
   throw new MatrixError('INVALID_ARGUMENT', text);
 }
 
-/** `host:port`. Throws INVALID_ARGUMENT, with the remedy, for what is no address of a node. */
+/** Returns `host:port`. Throws INVALID_ARGUMENT for an invalid address. */
 export function toAddress(text: string): string {
-  // Parts of a list come with spaces, lines of a file with the end of the line.
+  // Addresses that were split from a list or read from a file often carry whitespace.
   const endpoint = text.trim();
   if (/^[^/\s]+:\d+$/.test(endpoint)) return endpoint;
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;

@@ -1,5 +1,5 @@
-// The stream of a client over gRPC. This is the only way from the client to grpc-js, and it is
-// imported on demand.
+// The client's stream over gRPC. This is the client's only path to grpc-js, and it is imported on
+// demand.
 
 import {
   type OperateRequestInit,

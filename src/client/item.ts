@@ -1,4 +1,4 @@
-// What users hand in and get back.
+// The argument and result types of the client, and their validation.
 
 import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
@@ -7,21 +7,24 @@ import type { KeyWrite, Precondition } from '../kernel/kv-types.ts';
 import { refuseMisnamedBounds, refuseMisnamedCondition } from './misnamed-fields.ts';
 
 export interface CallOptions {
-  /** How long the call may take, in milliseconds. */
+  /** The timeout in milliseconds, including retries. Defaults to the client's `timeoutMs`. */
   readonly timeoutMs?: number;
-  /** Ends the waiting with CANCELLED. A write may have happened then. */
+  /** Aborts the call with CANCELLED. A write that was already sent may still be applied. */
   readonly signal?: AbortSignal;
 }
 
-/** A string stands for its UTF-8 bytes. Bytes must not be changed before the call has ended. */
+/**
+ * A key or value. A string is encoded as UTF-8. Do not modify a Uint8Array until the call has
+ * completed.
+ */
 export type Bytes = string | Uint8Array;
 
-/** One key with its newest value. It shares no memory with other items. */
+/** A key with its value and version. It shares no memory with other items. */
 export class Item {
   readonly key: Uint8Array;
-  /** Empty when only keys were asked for. */
+  /** Empty if the scan used `keysOnly`. */
   readonly value: Uint8Array;
-  /** Grows with every write of the key: what `compareAndSet` wants to know. */
+  /** Increases with every write of the key. Pass it to `compareAndSet`. */
   readonly version: number;
 
   constructor(item: { key: Uint8Array; value: Uint8Array; version: number }) {
@@ -30,12 +33,12 @@ export class Item {
     this.version = item.version;
   }
 
-  /** The key as text. */
+  /** The key decoded as UTF-8. */
   get name(): string {
     return view(this.key).toString('utf8');
   }
 
-  /** The value as text. */
+  /** The value decoded as UTF-8. */
   get text(): string {
     return view(this.value).toString('utf8');
   }
@@ -47,14 +50,14 @@ export type Range =
   | { readonly prefix?: never; readonly start?: Bytes; readonly end?: Bytes };
 
 /**
- * A range that certainly was meant: an empty or missing bound, which a mistake makes so easily,
- * does not stand for all keys here. `{ all: true }` does.
+ * The range for `deleteRange`. Unlike in a scan, empty or missing bounds are rejected, because they
+ * are an easy mistake. Use `{ all: true }` to delete every key.
  */
 export type DeletedRange =
   | (Range & { readonly all?: never })
   | { readonly all: true; readonly prefix?: never; readonly start?: never; readonly end?: never };
 
-/** One write of a batch. */
+/** One write in a batch. */
 export type Write = {
   readonly key: Bytes;
   /** Write only if the key is absent, present, or at exactly this version. */
@@ -62,30 +65,30 @@ export type Write = {
 } & ({ readonly type: 'put'; readonly value: Bytes } | { readonly type: 'delete' });
 
 /**
- * Plain JavaScript hands in anything. Throws INVALID_ARGUMENT for what is no bytes.
+ * Throws INVALID_ARGUMENT unless given a string or bytes. JavaScript callers can pass anything.
  *
- * Copies them: a call that has timed out may still lie in a socket, and its caller write into the
- * same memory again.
+ * Copies the bytes, because a call that has timed out may still be in a socket buffer while the
+ * caller reuses the memory.
  */
 export function toBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === 'string') return utf8(bytes);
-  // Not `instanceof`: test runners make the global Uint8Array one of another realm.
+  // `instanceof` fails under test runners whose global Uint8Array comes from another realm.
   if (types.isUint8Array(bytes)) return new Uint8Array(bytes);
   throw invalid(`${describe(bytes)} is no key and no value: use a string or a Uint8Array`);
 }
 
-/** The same for what is never handed back: memory of its own costs more than the copy. */
+/** Like `toBytes`, for bytes that are never returned. A pooled Buffer is cheaper to allocate. */
 function toValue(bytes: Bytes): Uint8Array {
   return types.isUint8Array(bytes) ? Buffer.from(bytes) : toBytes(bytes);
 }
 
-/** Throws INVALID_ARGUMENT for what is no number: any comparison with it would come out somehow. */
+/** Throws INVALID_ARGUMENT for NaN and other types, because comparisons with them fail silently. */
 export function toNumber(name: string, value: number): number {
   if (typeof value === 'number' && !Number.isNaN(value)) return value;
   throw invalid(`${name} is ${describe(value)}, and must be a number`);
 }
 
-/** Throws INVALID_ARGUMENT for what is no write. */
+/** Throws INVALID_ARGUMENT for an invalid write. */
 export function toKeyWrite(write: Write): KeyWrite {
   const type = write?.type;
   if (type !== 'put' && type !== 'delete') {
@@ -101,7 +104,9 @@ export function toKeyWrite(write: Write): KeyWrite {
     : { type: 'delete', ...fields };
 }
 
-/** Throws INVALID_ARGUMENT for a condition that says nothing, which must not be taken for none. */
+/**
+ * Throws INVALID_ARGUMENT for an invalid condition, which must not make the write unconditional.
+ */
 function toPrecondition(condition: Precondition): Precondition {
   const type = condition?.type;
   if (type === 'absent' || type === 'present') return condition;
@@ -112,7 +117,7 @@ function toPrecondition(condition: Precondition): Precondition {
   throw invalid(`${describe(condition)} is no condition: ${remedy}`);
 }
 
-/** Throws INVALID_ARGUMENT for what is no range, and must not be taken for all keys. */
+/** Throws INVALID_ARGUMENT for an invalid range, which must not select all keys. */
 export function toKeyRange(range: Range): KeyRange {
   if (typeof range !== 'object' || range === null || types.isUint8Array(range)) {
     throw invalid(`${describe(range)} is no range: use { prefix } or { start, end }`);
@@ -129,7 +134,7 @@ export function toKeyRange(range: Range): KeyRange {
   return { start: bytes, end: prefixEnd(bytes) };
 }
 
-/** Throws INVALID_ARGUMENT for a range that may have become so large by mistake. */
+/** Throws INVALID_ARGUMENT for a range that may be unbounded by mistake. */
 export function toDeletedRange(range: DeletedRange): KeyRange {
   const remedy = "use { prefix: 'user:' }, { start, end }, or { all: true } for every key";
   if (typeof range !== 'object' || range === null) {
@@ -158,7 +163,7 @@ function ownCopy(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** Short, however much it is. */
+/** Describes a value briefly, whatever its size. */
 function describe(value: unknown): string {
   return inspect(value, {
     depth: 0,

@@ -1,9 +1,9 @@
-// Every number that bounds a client. Tests pass smaller ones.
+// All limits of a client. Tests pass smaller values.
 
 export interface ClientLimits {
-  /** What a call gets that names no time. */
+  /** The default timeout of a call. */
   readonly timeoutMs: number;
-  /** Calls that are on their way at one time; more wait here for their turn. */
+  /** The limit on concurrent calls. Further calls wait in a queue. */
   readonly callsInFlight: number;
   /**
    * Without a response or progress for this long, another node is tried too. Doubles each time, up
@@ -11,30 +11,30 @@ export interface ClientLimits {
    */
   readonly attemptTimeoutMs: number;
   readonly attemptTimeoutMsMax: number;
-  /** Between rounds in which every node refused. */
+  /** The backoff after a round in which every node failed the call. */
   readonly backoffMs: number;
   readonly backoffMsMax: number;
-  /** When a node that is dialled has not greeted by then, the next one is dialled as well. */
+  /** If a node has not completed the handshake after this time, the next one is dialed too. */
   readonly dialDelayMs: number;
   /**
-   * From the first byte to a node until its greeting, and from the last one until it ends the
-   * stream.
+   * The time allowed for a node's handshake, and for it to close its side of the stream after the
+   * client has.
    */
   readonly handshakeTimeoutMs: number;
-  /** A connection that does not respond to a ping within this time is dialled again. */
+  /** A connection that does not respond to a ping within this time is dialed again. */
   readonly pingTimeoutMs: number;
-  /** How long a node that could not be reached is asked last. */
+  /** How long an unreachable node is tried last. */
   readonly redialBackoffMs: number;
   readonly redialBackoffMsMax: number;
-  /** Bytes that wait for one node. */
+  /** The limit on queued bytes per node. */
   readonly queueBytes: number;
   readonly frameBytes: number;
-  /** Addresses of nodes, and ranges whose leader is known. */
+  /** The limits on known node addresses and on cached range leaders. */
   readonly nodes: number;
   readonly places: number;
-  /** A session whose oldest open write lies so far back is replaced by a new one. */
+  /** A session is replaced when its oldest open write is this many writes behind. */
   readonly sessionSpan: number;
-  /** Keys of one page of a scan. */
+  /** The number of keys in one page of a scan. */
   readonly scanPage: number;
 }
 

@@ -1,5 +1,5 @@
-// Many calls as one: it ends when all of them have, so that nothing of it goes on behind the
-// caller's back, and fails as the first one did.
+// Combines several calls into one. It settles only after all of them have, so that no work
+// continues after the caller resumes, and it fails with the first error.
 
 import { MatrixError } from '../kernel/errors.ts';
 import type { BatchResult, KeyWrite } from '../kernel/kv-types.ts';
@@ -13,7 +13,7 @@ export async function settleAll<Answer>(
   return answers;
 }
 
-/** The same for writes: "not applied" is said only when it is true of every one. */
+/** Like `settleAll`, but reports the outcome `not-applied` only if that is true of every write. */
 export async function settleWrites<Answer>(
   writes: readonly Promise<Answer>[],
 ): Promise<readonly Answer[]> {
@@ -27,15 +27,14 @@ export async function settleWrites<Answer>(
 
 export interface PageDeletion {
   readonly pages: AsyncIterable<readonly Item[]>;
-  /** All of them or none. */
+  /** Deletes the keys atomically. */
   readonly deleteTogether: (writes: readonly KeyWrite[]) => Promise<BatchResult>;
 }
 
 /**
- * Deletes the keys of pages as they come, and tells how many there were. What lies in one shard
- * goes together, as a batch. Which keys do is known to the nodes alone, so a batch that is refused
- * is tried again in halves: a border between two shards is found in a few steps, and a single key
- * is always taken.
+ * Deletes the keys of each page and returns how many existed. Keys in the same shard are deleted in
+ * one batch. Only the nodes know the shard boundaries, so a rejected batch is split in half and
+ * retried. That finds a boundary in a few steps, and a single key is always accepted.
  */
 export async function deletePages({ pages, deleteTogether }: PageDeletion): Promise<number> {
   let deleted = 0;
@@ -59,16 +58,15 @@ export async function deletePages({ pages, deleteTogether }: PageDeletion): Prom
 }
 
 /**
- * The keys lie apart, or are too many bytes for one batch. After an attempt that was lost on the
- * way, the same refusal comes as an unknown outcome; it still says that no attempt has deleted
- * anything (ADR 0020).
+ * Whether the batch spans shards or is too large. After a lost attempt, the same rejection arrives
+ * as OUTCOME_UNKNOWN, but it still proves that no attempt deleted anything (ADR 0020).
  */
 function isTooMuch(error: unknown): boolean {
   if (!(error instanceof MatrixError) || error.retry !== 'no') return false;
   return ['INVALID_ARGUMENT', 'TOO_LARGE', 'OUTCOME_UNKNOWN'].includes(error.code);
 }
 
-/** The failure of one write among several, some of which have happened. */
+/** Wraps the failure of one write when others may have been applied. */
 function inPart(error: MatrixError): MatrixError {
   const { code, text, retry } = error;
   return new MatrixError(code, text, { outcome: 'unknown', retry, cause: error });

@@ -1,13 +1,13 @@
-// A bound or a condition under a wrong name would be no bound and no condition: the call would
-// delete or overwrite more than was meant. Not every unknown field can be refused for that, as
-// programs hand in objects of their own, with whatever else these have.
+// Detects misspelled bounds and conditions. Ignoring one would make a call delete or overwrite more
+// than intended. Rejecting every unknown field is not possible, because applications pass their own
+// objects, which have other fields too.
 
 import { types } from 'node:util';
 import { MatrixError } from '../kernel/errors.ts';
 
 interface Field {
   readonly name: string;
-  /** What it is called in the HTTP API, and by other stores. */
+  /** The names that the HTTP API and other stores use for the field. */
   readonly aliases: readonly string[];
 }
 
@@ -16,10 +16,10 @@ const START: Field = { name: 'start', aliases: ['from', 'gt', 'gte', 'startkey']
 const END: Field = { name: 'end', aliases: ['to', 'lt', 'lte', 'endkey', 'rangeend'] };
 const CONDITION: Field = { name: 'onlyIf', aliases: ['if', 'ifversion', 'ifabsent', 'ifmatch'] };
 
-/** What most calls have, and nobody has to look at. */
+/** Common fields, which skip the check. */
 const USUAL: ReadonlySet<string> = new Set(['type', 'key', 'value', 'timeoutMs', 'signal']);
 
-/** Throws INVALID_ARGUMENT when a range without prefix lacks a bound that seems to be meant. */
+/** Throws INVALID_ARGUMENT if a range without a prefix appears to have a misspelled bound. */
 export function refuseMisnamedBounds(range: object): void {
   for (const [name, value] of Object.entries(range)) {
     if (typeof value !== 'string' && !types.isUint8Array(value)) continue;
@@ -27,7 +27,7 @@ export function refuseMisnamedBounds(range: object): void {
   }
 }
 
-/** Throws INVALID_ARGUMENT when a write lacks a condition that seems to be meant. */
+/** Throws INVALID_ARGUMENT if a write appears to have a misspelled condition. */
 export function refuseMisnamedCondition(write: object): void {
   for (const name in write) {
     if (!USUAL.has(name)) refuseInPlaceOf(CONDITION, { name, given: write });
@@ -42,7 +42,7 @@ function refuseInPlaceOf(field: Field, { name, given }: { name: string; given: o
   throw new MatrixError('INVALID_ARGUMENT', text);
 }
 
-/** At most one letter is missing, added or wrong, or two have changed places. */
+/** Whether at most one letter is missing, added or wrong, or two adjacent letters are swapped. */
 function isTypoOf({ name }: Field, typed: string): boolean {
   const meant = name.toLowerCase();
   let at = 0;

@@ -1,6 +1,6 @@
-// One stream to one node, for as long as it lasts. It carries every operation in flight, those of
-// one turn mostly in one message; answers come in any order. It takes no call before the node has
-// greeted: nobody should wait for one that may never answer.
+// One stream to one node. It multiplexes all operations in flight, and usually sends those of one
+// event-loop tick in one message. Responses arrive in any order. It accepts no calls before the
+// handshake completes, so that no call waits for a node that may never respond.
 
 import { assert } from '../kernel/assert.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
@@ -29,9 +29,9 @@ export interface NodeStreamOptions {
   readonly clock: Clock;
   readonly dial: Dial;
   readonly limits: ClientLimits;
-  /** The cluster that the client has found; empty before it has found one. */
+  /** The cluster id that the client has learned; empty before the first handshake. */
   readonly clusterId: string;
-  /** The node has said which cluster it belongs to: it is there. */
+  /** Called when the node has completed the handshake and reported its cluster id. */
   readonly onGreeting: (clusterId: string) => void;
   readonly onPlaces: (places: readonly Place[]) => void;
   readonly onClose: (error: MatrixError) => void;
@@ -45,11 +45,12 @@ interface Waiting {
 
 const OPERATION_BYTES = 48;
 /**
- * Of a program that only reads, so many calls leave before the turn is over: the node works on them
- * while it makes the next ones. Writes gain more by staying together, as they share a sync.
+ * A read-only workload flushes a frame at this size, before the tick ends, so that the node works
+ * while the application creates more calls. Writes gain more from staying together, because they
+ * share an fsync.
  */
 const READS_PER_FRAME = 32;
-/** After so many reads without a write, a program is taken for one that only reads. */
+/** After this many consecutive reads, the workload counts as read-only. */
 const READS_IN_ROW_MIN = 256;
 
 export class NodeStream implements LinkEvents<OperateResponse> {
@@ -57,7 +58,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   readonly #link: Link<OperateRequestInit>;
   readonly #calls: OpenCalls<Result>;
   readonly #queue: FrameQueue<Waiting>;
-  /** With a node that should greet, or end. */
+  /** The timeout for the node's handshake, or for the end of its side of the stream. */
   #patience: Timer;
   #pingTimer: Timer | undefined;
   #isSilent = false;
@@ -84,7 +85,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     return this.#options.address;
   }
 
-  /** The node has answered, and is there. */
+  /** The handshake has completed and the stream is open. */
   get isConnected(): boolean {
     return this.#hasGreeted && !this.#isClosed;
   }
@@ -95,8 +96,8 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   }
 
   /**
-   * Once connected. Errors: what the node answered; UNAVAILABLE, OVERLOADED, TIMEOUT of this
-   * stream.
+   * The stream must be connected. Rejects with the node's error, or with UNAVAILABLE, OVERLOADED or
+   * TIMEOUT from the stream itself.
    */
   call(
     request: Request,
@@ -144,8 +145,8 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   }
 
   /**
-   * For good, when no call is open any more. Nobody waits long for a node that does not end its
-   * side.
+   * Closes the stream permanently, once no call is open. A node that does not close its side is
+   * disconnected after a timeout.
    */
   close(): void {
     if (this.#hasGreeted && !this.#isSilent) {
@@ -190,7 +191,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     this.#queue.clear();
     const text = `Cannot reach ${address}: ${error?.text ?? 'the node ended the connection'}`;
     const loss = new MatrixError('UNAVAILABLE', text, { cause: error });
-    // The order matters: whoever is told tries again at once, and must not come here.
+    // Report the close first: failed calls retry immediately and must not choose this stream.
     onClose(loss);
     this.#calls.failAll(loss);
   }
@@ -212,7 +213,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     const operations: OperationInit[] = [];
     for (const { id, request, session } of waiting) {
       const timeoutMs = this.#calls.markSent(id);
-      // Nothing when nobody waits for it any more.
+      // The caller no longer waits for this operation.
       if (timeoutMs === undefined) continue;
       operations.push({ id, timeoutMs, request, session });
     }

@@ -1,11 +1,11 @@
-// The nodes that a client can ask: those it was told of at the start, and those that answers named
-// since. Any of them takes any operation; the one that leads the key spares a hop. No call waits
-// for a certain node to answer the dial: it may be down, silent, or have an address that only other
-// nodes can reach. While nobody is connected, one after the other is dialled, and whoever greets
-// first is asked.
+// The nodes that a client can use: the configured endpoints, and the nodes discovered from
+// responses. Any node accepts any operation, but the key's leader saves a hop. No call waits for a
+// particular dial, because that node may be down or unresponsive, or only other nodes can reach its
+// address. While no node is connected, the client dials one after another and uses the first that
+// completes the handshake.
 //
 // A connection that ignores a ping is replaced, but only after a new one to the same node works:
-// then the fault is in the connection, as when a NAT has dropped it, and not in the node.
+// then the fault is in the connection, for example because a NAT dropped it, and not in the node.
 
 import { RangeList } from '../collections/range-list.ts';
 import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
@@ -26,24 +26,21 @@ export interface NodesOptions {
 interface Absence {
   readonly until: number;
   readonly failures: number;
-  /** In the words of the connection. */
+  /** The error message of the connection. */
   readonly reason: string;
 }
 
-/** Of many nodes that are away so many are named. */
+/** The maximum number of unreachable nodes that an error message lists. */
 const NAMED_MAX = 4;
 
 export class Nodes {
   readonly #options: NodesOptions;
   readonly #places: Places;
   readonly #streams = new Map<string, NodeStream>();
-  /** At most one per address: a replacement that is being dialled, or the stream it replaced. */
+  /** At most one per address: a replacement that is being dialed, or the stream it replaced. */
   readonly #spares = new Map<string, NodeStream>();
   readonly #absences = new Map<string, Absence>();
-  /**
-   * In the order in which they are asked when nobody is known to lead: the first one that works
-   * stays.
-   */
+  /** The order in which nodes are tried when the leader is unknown. A working node stays first. */
   #addresses: string[];
   #dialledAt = Number.NEGATIVE_INFINITY;
   #lastLoss: MatrixError | undefined;
@@ -58,8 +55,9 @@ export class Nodes {
   }
 
   /**
-   * Who should be asked about this key: its leader, or anybody who passes it on. Nobody twice in a
-   * round. Undefined when none of those is connected: `change` tells when it is worth asking again.
+   * Chooses the node for this key: its leader, or else any node that can forward the call. Skips
+   * the nodes in `tried`. Returns undefined if no candidate is connected; `change` signals when to
+   * try again.
    */
   choose(key: Uint8Array, tried: ReadonlySet<string>): NodeStream | undefined {
     const leader = this.#places.addressAt(key);
@@ -68,7 +66,7 @@ export class Nodes {
       if (stream?.isConnected === true) return stream;
       this.#prepare(leader);
     }
-    // Whoever fell silent stands last, but may be the only one that is connected.
+    // A node that timed out is last in the order, but may be the only connected one.
     this.#prepare(this.#addresses[0]);
     for (const address of this.#addresses) {
       const stream = this.#streams.get(address);
@@ -78,7 +76,7 @@ export class Nodes {
     return undefined;
   }
 
-  /** Resolves when a node has come or gone, or after this time: true when there is news. */
+  /** Resolves with true when a node connects or disconnects, or with false after the timeout. */
   change(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const hear = (): void => {
@@ -93,24 +91,26 @@ export class Nodes {
     });
   }
 
-  /** Each address was tried, and nobody has answered there since. */
+  /** Whether every address has failed and none has responded since. */
   get areAllAway(): boolean {
     return this.#addresses.every((address) => this.#absences.has(address));
   }
 
-  /** What is to be said then. */
+  /** The error message for the case that all nodes are unreachable. */
   get absence(): string {
     const reasons = new Set([...this.#absences.values()].map(({ reason }) => reason));
     const named = this.#options.endpoints.slice(0, NAMED_MAX).join(', ');
     return `No node answers at ${named} (${[...reasons].slice(0, NAMED_MAX).join(', ')})`;
   }
 
-  /** Why nobody is connected, in words. */
+  /** Why no node is connected. */
   get trouble(): string {
     return this.#lastLoss?.text ?? `No greeting from ${[...this.#streams.keys()][0]}`;
   }
 
-  /** The node did not answer in time: others first, though its stream may still bring answers. */
+  /**
+   * Moves a node that timed out to the end of the order. Its stream may still deliver responses.
+   */
   suspect(address: string): void {
     this.#places.forget(address);
     this.#putLast(address);
@@ -132,15 +132,16 @@ export class Nodes {
     for (const stream of this.#streams.values()) stream.close();
   }
 
-  /** Dials behind the scenes: the call at hand goes elsewhere. */
+  /** Dials in the background, while the current call goes to another node. */
   #prepare(address: string | undefined): void {
     if (address === undefined || this.#streams.has(address) || this.#isAway(address)) return;
     this.#dial(address);
   }
 
   /**
-   * One after the other, as a client needs few of many nodes; the next one at once when the last
-   * one has refused, and soon when it is silent. Who is away has its turn when nobody else is left.
+   * Dials one node at a time, because a client needs only a few of them. The next is dialed
+   * immediately if the previous dial failed, and after a short delay if it hangs. A node in backoff
+   * is dialed only when no other is left.
    */
   #dialNext(): void {
     const { clock, limits } = this.#options;
@@ -242,8 +243,8 @@ export class Nodes {
 }
 
 /**
- * Which node leads which keys, as far as nodes have said. Only advice: a wrong one costs a hop, and
- * the answer brings the right one. So the last word counts, whatever it replaces.
+ * A cache of which node leads which keys. It is only a hint: a wrong entry costs one hop, and the
+ * response corrects it. The latest information therefore always wins.
  */
 class Places {
   readonly #placesMax: number;
@@ -258,7 +259,7 @@ class Places {
   }
 
   learn({ start, end, address }: Place): void {
-    // Bounds are views of the message that they came in, and are kept for long.
+    // The bounds are views into the received message, and the cache keeps them for a long time.
     const place = { start: start.slice(), end: end.slice(), address };
     if (isEmptyRange(place) || address === '' || this.#places.size >= this.#placesMax) return;
     const known = this.#places.overlapping(place);
@@ -269,7 +270,7 @@ class Places {
     ]);
   }
 
-  /** Nobody answers there: whoever is asked instead will tell the new place. */
+  /** Drops the entries of an unreachable node. The next response supplies the new leader. */
   forget(address: string): void {
     this.#places.removeAll((place) => place.address === address);
   }

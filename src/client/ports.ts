@@ -1,4 +1,4 @@
-// What a client needs of the world. `connect` hands in the real ones, the simulator its own.
+// The client's injected dependencies. `connect` passes the real ones, and the simulator its own.
 
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -13,7 +13,7 @@ import { LateLink } from '../wire/streams/late-link.ts';
 import type { Link, LinkEvents } from '../wire/streams/link.ts';
 import { dialTcp, toStreamMethod } from '../wire/tcp/tcp-streams.ts';
 
-/** Opens one stream to the node at this address (`host:port`). A failure comes as its close. */
+/** Opens a stream to the node at `host:port`. A failure is reported through `onClose`. */
 export type Dial = (
   address: string,
   events: LinkEvents<OperateResponse>,
@@ -26,8 +26,8 @@ export interface ClientPorts {
 }
 
 /**
- * The real network, by gRPC alone. grpc-js is loaded on first use, because few programs need it,
- * and an ES module bundle without `require` cannot load it.
+ * Dials with gRPC only. grpc-js is loaded on first use, because few programs need it, and an ES
+ * module bundle without `require` cannot load it.
  */
 export const dialGrpc: Dial = (address, events) => {
   const link = new LateLink<OperateRequestInit>({ events, giveUp: () => {} });
@@ -47,12 +47,12 @@ const STREAM = toStreamMethod<OperateRequest, OperateResponse>(
   Operations.methods.operate,
 );
 /**
- * Something in between may swallow what it does not know. Shorter than a client waits for the
- * greeting of a node.
+ * How long to wait for a reply before falling back to gRPC, because a proxy may silently drop an
+ * unknown protocol. Shorter than the handshake timeout.
  */
 const SILENCE_MS = 1000;
 
-/** The real network: frames of our own, and gRPC where the other end knows nothing else. */
+/** Dials with the native protocol, and falls back to gRPC if the other end does not speak it. */
 export function dialTcpOn(clock: Clock): Dial {
   return (address, events) => {
     const dial = (own: typeof events) => dialGrpc(address, own);

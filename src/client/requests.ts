@@ -1,4 +1,4 @@
-// The question of each operation as it is sent, and its answer as users get it.
+// Builds the request of each operation and converts its response for the application.
 
 import { bytesOf } from '../kernel/batches.ts';
 import { EMPTY, type KeyRange } from '../kernel/bytes.ts';
@@ -24,12 +24,12 @@ import { Item } from './item.ts';
 import type { Request, Result } from './node-stream.ts';
 
 export interface Question<Answer> {
-  /** Any key of the shard that should be asked. */
+  /** Any key in the target shard. */
   readonly key: Uint8Array;
   readonly request: Request;
-  /** Of keys and values, roughly. */
+  /** The approximate size of the keys and values. */
   readonly bytes: number;
-  /** Throws when the answer is one to another question. */
+  /** Throws if the response belongs to another kind of request. */
   readonly read: (result: Result) => Answer;
 }
 

@@ -1,26 +1,29 @@
-// A range as a stream of items: while the items of one page are taken, the next page is on its way.
+// Streams the items of a range. The next page is prefetched while the current one is consumed.
 
 import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
 import type { Place, ScanRequest, ScanResult } from '../kernel/kv-types.ts';
 import { Item } from './item.ts';
 
 export interface ItemScan {
-  /** With the limit of all pages together; it may be infinite. */
+  /** Its limit applies to all pages together and may be infinite. */
   readonly scan: ScanRequest;
   readonly pageItems: number;
   readonly fetch: (page: ScanRequest) => Promise<ScanResult>;
 }
 
 /**
- * One item after the other. A generator alone would wait three times for each, longer than it takes
- * to read it; so it is asked only when no page is at hand.
+ * Iterates over single items. An async generator alone would await three times per item, which
+ * takes longer than reading the item, so the generator is used only when the current page is
+ * exhausted.
  */
 export class ItemStream implements AsyncIterableIterator<Item, void, undefined> {
   readonly #items: AsyncGenerator<Item, void, undefined>;
   #page: readonly Item[] = [];
-  /** Place of the next item in the page. */
+  /** The index of the next item in the page. */
   #at = 0;
-  /** Who asked the generator and has no answer yet: those who come later get later items. */
+  /**
+   * The number of pending generator calls. Later calls must queue behind them to keep the order.
+   */
   #asking = 0;
 
   constructor(scan: ItemScan) {
@@ -37,7 +40,7 @@ export class ItemStream implements AsyncIterableIterator<Item, void, undefined> 
   async return(): Promise<IteratorResult<Item, void>> {
     this.#page = [];
     const end = await this.#items.return();
-    // Whoever asked before may have brought another one.
+    // An earlier call may have fetched another page in the meantime.
     this.#page = [];
     return end;
   }
@@ -67,7 +70,7 @@ export class ItemStream implements AsyncIterableIterator<Item, void, undefined> 
   }
 }
 
-/** The same, as pages: whoever works on many items at a time is spared a wait for each. */
+/** Iterates over pages, which saves an await per item for callers that work in bulk. */
 export async function* scanPages(
   options: ItemScan,
 ): AsyncGenerator<readonly Item[], void, undefined> {
@@ -86,7 +89,7 @@ export async function* scanPages(
   }
 }
 
-/** Whoever stops in the middle never looks at the page that is on its way, nor at its failure. */
+/** Suppresses the unhandled rejection of a prefetched page if the caller stops early. */
 function begin({ fetch }: ItemScan, page: ScanRequest): Promise<ScanResult> {
   const coming = fetch(page);
   coming.catch(() => {});
@@ -99,18 +102,17 @@ function restBehind(scan: ScanRequest, next: Uint8Array): ScanRequest {
 
 export interface ParallelScan {
   readonly range: KeyRange;
-  /** Of all shards that overlap the range, in key order. */
+  /** The places of all shards that overlap the range, in key order. */
   readonly places: readonly Place[];
-  /** Parts that are scanned at one time. */
+  /** The number of parts to scan concurrently. */
   readonly parts: number;
   readonly pages: (part: KeyRange) => AsyncIterable<readonly Item[]>;
   readonly visit: (items: readonly Item[]) => void | Promise<void>;
 }
 
 /**
- * Scans the parts that lie in different shards side by side, each from the node that leads it, so
- * that all disks work. The items come in no order. The first failure, of a page or of `visit`, ends
- * every part.
+ * Scans different shards concurrently, each on its leader, to use all disks. The items arrive in no
+ * particular order. The first failure of a page or of `visit` stops every part.
  */
 export async function scanInParallel(options: ParallelScan): Promise<void> {
   const left = cut(options.range, options.places);
@@ -135,7 +137,7 @@ export async function scanInParallel(options: ParallelScan): Promise<void> {
 }
 
 /**
- * Parts that together are the range, whatever the places say: a border more or less does no harm.
+ * Splits the range at the shard boundaries. The parts cover it exactly, even if `places` is stale.
  */
 function cut({ start, end }: KeyRange, places: readonly Place[]): KeyRange[] {
   const isInside = (key: Uint8Array): boolean => compareBytes(key, start) > 0 && isBehind(end, key);

@@ -1,8 +1,8 @@
-// The process of a node: its arguments, its signals, and how it ends. Whatever ends it is said in
-// one sentence, the last line of standard error.
+// The node process: arguments, signals and exit codes. A failure is reported in one sentence, as
+// the last line on standard error.
 //
-// The node is loaded only when there is an ear for signals. The first process of a container
-// ignores those that it has none for, and would then be waited for in vain.
+// The signal handlers are installed before the node's modules load. PID 1 of a container ignores a
+// signal that has no handler, so the runtime would wait out its whole grace period.
 
 import { SystemClock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
@@ -18,8 +18,8 @@ const stop = Promise.withResolvers<void>();
 let hasOpened = false;
 
 /**
- * Before storage is open there is nothing to hand over, and nothing that a killed process could not
- * leave behind.
+ * Before the storage is open, the process exits immediately: it has no leadership to transfer, and
+ * leaves nothing behind that a crash would not.
  */
 function onStopWanted(): void {
   if (!hasOpened) streams.exit(NODE_EXIT_CODES.stopped);
@@ -32,7 +32,7 @@ function onStopSignal(signal: NodeJS.Signals): void {
   onStopWanted();
 }
 
-/** Says why, as the last line, and ends. */
+/** Prints the reason as the last line and exits. */
 function die(error: unknown, code = nodeExitCodeOf(error)): never {
   const text =
     error instanceof MatrixError
@@ -41,9 +41,9 @@ function die(error: unknown, code = nodeExitCodeOf(error)): never {
   return streams.exit(code, text);
 }
 
-/** Node has raised its limit as far as it may. Windows has none. */
+/** Node has already raised the soft limit as far as allowed. Windows has no limit. */
 function readOpenFilesMax(): number {
-  // It would look up the names of all whom this process talks to.
+  // Otherwise the report does a reverse DNS lookup for every open socket.
   Object.assign(process.report, { excludeNetwork: true });
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft?: number | 'unlimited' } };
@@ -76,7 +76,7 @@ try {
   die(error, NODE_EXIT_CODES.usage);
 }
 if (config.exitWithParent) {
-  // The supervisor that holds the other end is gone.
+  // Standard input ends when the supervisor that holds the other end of the pipe exits.
   process.stdin.on('end', onStopWanted).on('error', onStopWanted).resume();
 }
 const { createObserver } = await import('./observer.ts');

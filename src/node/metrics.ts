@@ -1,12 +1,12 @@
-// Every metric of a node in one table. A name that is not here is refused by the observer, so this
-// is the page to read for dashboards and alerts. Labels are closed sets of words: never a key, a
-// client or a shard id, which would grow without bound.
+// All metrics of a node, as a reference for dashboards and alerts. The observer rejects any name
+// that is not listed here. Label values come from fixed sets: never a key, a client or a shard id,
+// because their cardinality is unbounded.
 
 import type { MetricTable } from '../telemetry/program-observer.ts';
 
-/** 1 ms, doubled up to 33 s: the same for all times, so that they can be laid over each other. */
+/** From 1 ms to 33 s. All latency histograms share these buckets, so they can be compared. */
 const SECONDS = doubling(0.001, 16);
-/** 1 to 8192 things in one batch. */
+/** Batch sizes from 1 to 8192. */
 const COUNTS = doubling(1, 14);
 
 function doubling(first: number, count: number): readonly number[] {

@@ -1,4 +1,4 @@
-// The settings with which a node is built, by the program from its flags or by the simulator.
+// The settings that a node is built with. They come from the flags or from the simulator.
 
 import type { DiskThresholds } from '../kernel/disk-level.ts';
 import type { MemberAddress } from '../kernel/membership.ts';
@@ -11,38 +11,36 @@ export interface NodeConfig {
   readonly advertise: string;
   readonly httpAdvertise: string;
   readonly prophetMembers: readonly MemberAddress[];
-  /** The cluster exists: with an empty data directory this node never founds one. */
+  /** The cluster already exists, so this node never founds one, even with an empty disk. */
   readonly isJoining?: boolean;
   readonly maxReplicas: number;
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;
-  /**
-   * Ticks of 50 ms in which nothing happens before a shard sleeps, in place of the usual number.
-   */
+  /** Overrides the number of idle 50 ms ticks after which a shard hibernates. */
   readonly quietTicks?: number;
-  /** In place of the usual bounds of logs. */
+  /** Overrides the default limits of the Raft logs. */
   readonly replicaLimits?: Partial<StoreLimits>;
   readonly diskThresholds?: DiskThresholds;
-  /** A share of the disk when left out. */
+  /** Defaults to a fraction of the disk size. */
   readonly ballastBytes?: number | undefined;
-  /** How often the process takes a new number (own-identity.ts), in place of the usual time. */
+  /** Overrides how often the process takes a new incarnation number (own-identity.ts). */
   readonly renewEveryMs?: number;
   readonly storeDownAfterMs: number;
   readonly prepareAfterMs: number;
-  /** Of new replicas, to one store; in place of the usual rate. */
+  /** Overrides the per-store rate limit for new replicas. */
   readonly copyBytesPerSecond?: number;
-  /** How often the replicas of each shard are compared; never when 0. */
+  /** The interval between consistency checks of each shard; 0 disables them. */
   readonly hashCheckIntervalMs: number;
   /** An older version used the data directory recently, so the replicas are compared soon. */
   readonly isUpgraded?: boolean;
   readonly labels: Readonly<Record<string, string>>;
-  /** Requests in flight at this node before it answers OVERLOADED. */
+  /** The limit on in-flight requests, above which this node returns OVERLOADED. */
   readonly requestsMax: number;
   readonly valueBytesMax: number;
   /** The memory that the process may use; undefined if it has no limit. */
   readonly memoryBytes?: number | undefined;
   /** The release of this program. */
   readonly version: string;
-  /** The highest cluster version that it supports, in place of that of this release. */
+  /** Overrides the highest cluster version that this release supports. */
   readonly supportedVersion?: number;
 }

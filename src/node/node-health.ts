@@ -1,8 +1,8 @@
-// What makes this node live and ready. Live never depends on others, or Kubernetes would kill every
-// pod of a cluster that has lost its quorum. Ready means that users may be sent here: the node has
-// joined and nothing of its own stands in the way. A Prophet without a majority is a warning only,
-// as data is served on without it, and nodes that are not ready would be cut off from their users
-// (lesson 21).
+// The liveness and readiness of this node. Liveness never depends on other nodes, because
+// Kubernetes would otherwise kill every pod of a cluster that has lost quorum. Readiness means that
+// clients may be sent here: the node has joined and has no local problem. A Prophet without quorum
+// is only a warning, because reads and writes continue without it, and unready nodes would be cut
+// off from their clients (lesson 21).
 
 import {
   type DiskLevel,
@@ -15,7 +15,6 @@ import type { MemberState } from './identity/prophet-member.ts';
 import type { HealthCheck } from './routing/services.ts';
 import type { QuarantinedShard } from './store/local-store.ts';
 
-/** How the disk stands. */
 export interface DiskState {
   readonly level: DiskLevel;
   readonly space: DiskSpace;
@@ -23,14 +22,14 @@ export interface DiskState {
 
 export interface NodeHealthOptions {
   readonly roles: { readonly isProphet: boolean; readonly isData: boolean };
-  /** Looked at with every question. */
+  /** Called for every report. */
   readonly disk: () => DiskState;
   readonly damaged: () => readonly QuarantinedShard[];
-  /** Whether the member of Prophet here knows a leader of its group. */
+  /** Whether the local Prophet member knows a leader of its group. */
   readonly hasProphetLeader: () => boolean;
 }
 
-/** Of so many damaged replicas one is told which they are. */
+/** The maximum number of corrupt replicas that a warning lists. */
 const DAMAGED_TOLD_MAX = 3;
 
 const LEADERLESS =
@@ -59,30 +58,28 @@ export class NodeHealth {
     this.#hasProphetLeader = hasProphetLeader;
   }
 
-  /** The replicas on disk are open and the node talks. */
+  /** The replicas on disk are open and the transport has started. */
   opened(): void {
     this.#isOpen = true;
   }
 
-  /** Prophet knows the store. */
+  /** Prophet has registered the store. */
   registered(): void {
     this.#isRegistered = true;
   }
 
-  /**
-   * The store was drained for good: there is nothing to wait for, and the node serves on without.
-   */
+  /** The store was decommissioned. The node keeps serving without it and is ready again. */
   removed(): void {
     this.#isRegistered = true;
     this.#isDraining = false;
   }
 
-  /** Whether the store is being emptied: users had better ask nodes that stay. */
+  /** While the store is draining, clients should prefer the nodes that will remain. */
   draining(isDraining: boolean): void {
     this.#isDraining = isDraining;
   }
 
-  /** The part that this node has in Prophet's group. */
+  /** Sets this node's state in Prophet's group. */
   member(state: MemberState): void {
     this.#member = state;
   }
@@ -117,7 +114,7 @@ export class NodeHealth {
     }
     if (this.#member !== 'voter') {
       const text = NOT_VOTING[this.#member];
-      // The store on this node serves all the same.
+      // The store on this node still serves.
       return this.#roles.isData ? { name, problem: '', warning: text } : { name, problem: text };
     }
     return this.#hasProphetLeader()
@@ -130,7 +127,7 @@ function check(name: string, holds: boolean, problem: string): HealthCheck {
   return { name, problem: holds ? '' : problem };
 }
 
-/** The other replicas serve on, and Prophet sees to these: nothing to wait for (lesson 23). */
+/** Only a warning: the other replicas keep serving, and Prophet replaces these (lesson 23). */
 function replicasCheck(damaged: readonly QuarantinedShard[]): HealthCheck {
   const [first] = damaged;
   if (first === undefined) return { name: 'replicas', problem: '' };
@@ -148,8 +145,8 @@ function describeMember({ reason }: QuarantinedShard): string {
 }
 
 /**
- * A disk that takes no new data is a warning only: where all nodes stand like that, a load balancer
- * that sends nobody to them would keep people from deleting, which is the way out (lesson 16).
+ * A full disk is only a warning. If every node were full and unready, a load balancer would block
+ * the deletes that free space (lesson 16).
  */
 function diskCheck({ level, space }: DiskState): HealthCheck {
   const used = `${describeUsed(space)} of the disk is used`;

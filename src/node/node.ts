@@ -1,6 +1,6 @@
-// One node, built from its ports: the same function builds it for main.ts, on the real clock, disk
-// and network, and for the simulator, on simulated ones. The constructor of `Node` is the list of
-// its parts, in the order in which one needs another.
+// Builds one node from injected dependencies: the real clock, disk and network for main.ts, and
+// simulated ones for the simulator. The constructor of `Node` lists the components in dependency
+// order.
 
 import { type Clock, sleep } from '../kernel/clock.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
@@ -44,38 +44,38 @@ import type { LocalStore } from './store/local-store.ts';
 import { Store } from './store/store.ts';
 import type { Envelope, Transport, TransportHandlers } from './transport/transport.ts';
 
-/** Everything outside of the node; all of it can be simulated. */
+/** The node's external dependencies, all of which can be simulated. */
 export interface NodePorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
   readonly engine: Engine;
   readonly transport: Transport;
-  /** Of the volume that the data directory lies on. */
+  /** Measures the volume that holds the data directory. */
   readonly diskSpace: () => Promise<DiskSpace>;
-  /** On the same volume; none when left out. */
+  /** An optional ballast file on the same volume. */
   readonly ballast?: Ballast;
-  /** The node cannot go on: its process must end. */
+  /** Reports a fatal error. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
- * Heartbeat 150 ms, election 1 to 2 s (ADR 0009). A shard hibernates after 3 s of quiet (ADR 0018).
+ * Heartbeat 150 ms, election 1 to 2 s (ADR 0009). An idle shard hibernates after 3 s (ADR 0018).
  */
 const TIMING = {
   ...{ tickMs: 50, heartbeatTicks: 3, electionTicks: 20, quietTicks: 60 },
   skipsCommitBroadcast: true,
   hasThriftyReads: true,
 };
-/** How long a stopping node waits for the leaderships that it hands over. */
+/** How long a stopping node waits for its leadership transfers. */
 const HANDOVER_MS = 1500;
 const HANDOVER_STEP_MS = 25;
-/** How long a node that stands aside goes on for, so that Prophet hears why it falls silent. */
+/**
+ * How long a node that is out of space keeps writing, so that it can report the reason to Prophet.
+ */
 const LAST_WORD_MS = 300;
 
-/**
- * Reads who the data directory belongs to, and builds the node. Throws before anything is changed.
- */
+/** Checks the identity of the data directory and builds the node. Throws before any change. */
 export async function build(ports: NodePorts, config: NodeConfig): Promise<Node> {
   const { engine, random } = ports;
   if (readIdent(engine)?.facts.membership === undefined) checkProphetMembers(engine, config);
@@ -88,7 +88,7 @@ function supportedBy(config: NodeConfig): number {
 }
 
 export class Node {
-  /** What users and operators ask of the cluster, at whichever node. */
+  /** The services for clients and administrators. Every node provides them. */
   readonly kv: KvService & PlaceService;
   readonly admin: AdminService;
   /** The memory budget for requests and responses, shared by all protocols. */
@@ -116,7 +116,7 @@ export class Node {
     const { clock, observer, transport } = ports;
     const random = fork(ports.random);
 
-    // Who this node is, and where the others are.
+    // The identity of this node and the addresses of the others.
     const addressBook = new AddressBook(config.prophetMembers);
     addressBook.learnMembership(ident.facts.membership);
     const identity = this.#buildIdentity(ident);
@@ -131,12 +131,12 @@ export class Node {
       onLeftBehind: (error) => this.#fatal(error),
     });
 
-    // The replicas, and the disk under them.
+    // The replicas and their disk.
     const machine = config.roles.isProphet ? new ProphetMachine() : undefined;
     this.#disk = this.#buildDiskWatch();
     this.#store = this.#buildStore(machine);
 
-    // Prophet: its member here, the way to its leader, and what the store and it tell each other.
+    // Prophet: the local member, the client for its leader, and the store's heartbeats.
     this.#prophet = machine && this.#buildProphet(machine);
     const local = this.#prophet && { name: config.name, prophet: this.#prophet.service };
     const prophet = createProphetClient({
@@ -146,10 +146,10 @@ export class Node {
     this.#client = prophet;
     this.#link = this.#buildLink(prophet);
 
-    // What users and operators ask, answered here or at another node.
+    // Client and admin requests, which are served locally or forwarded.
     const localStore = (): LocalStore | undefined => this.#localStore();
     const shared = { clock, random, observer, localStore, transport, addressBook, prophet };
-    // Names of sessions must never repeat: they need real chance, not what was forked off it.
+    // Session ids must never repeat, so the router gets real randomness, not a forked generator.
     const limits = { requestsInFlight: config.requestsMax };
     this.kv = new Router({ ...shared, random: ports.random, limits });
     this.admission = new Admission(serverLimits(config), ports);
@@ -161,7 +161,7 @@ export class Node {
       health: () => this.#health.report(),
     });
 
-    // What looks after addresses and replicas in the background.
+    // Background maintenance of addresses and replicas.
     this.#addresses = new AddressRefresh(shared);
     this.#stale = new StaleReplicas(shared);
     this.#hashes = new ConsistencyChecker({
@@ -175,8 +175,8 @@ export class Node {
   }
 
   /**
-   * Opens the replicas on disk and begins to talk and to serve. Resolves before the node has joined
-   * its cluster: that may take until the others are there; `admin.health()` tells.
+   * Opens the replicas on disk and starts the transport. Resolves before the node has joined its
+   * cluster, which may have to wait for other nodes. `admin.health()` reports the progress.
    */
   async start(): Promise<void> {
     const { transport } = this.#ports;
@@ -187,7 +187,7 @@ export class Node {
     await this.#introductions.begin();
     await this.#store.start();
     await transport.start(this.#handlers());
-    // Whoever was asked before has called back in vain, and would wait before the next attempt.
+    // Peers that were contacted earlier failed to connect back, and would otherwise back off.
     this.#identity.announce();
     this.#identity.startRenewing();
     this.#introductions.start();
@@ -208,8 +208,8 @@ export class Node {
   }
 
   /**
-   * Before a stop: not ready any more, and every leadership handed to a follower that is up to
-   * date, while this node still answers. Idempotent.
+   * Prepares a shutdown: fails readiness and transfers every leadership to an up-to-date follower
+   * while the node still serves. Idempotent.
    */
   async leave(): Promise<void> {
     if (this.#isLeaving) return;
@@ -218,7 +218,7 @@ export class Node {
     await this.#handOver();
   }
 
-  /** Leaves, then stops talking. The engine is closed by its owner. Idempotent. */
+  /** Leaves, then stops all components. The engine is closed by its owner. Idempotent. */
   async stop(): Promise<void> {
     if (this.#isStopped) return;
     await this.leave();
@@ -235,7 +235,7 @@ export class Node {
     await this.#ports.transport.close();
   }
 
-  /** The membership counts for addresses at once, and for everything else when it is durable. */
+  /** A membership applies to addresses immediately, and to everything else once it is durable. */
   #learn({ clusterVersion, membership }: ClusterFacts): Promise<void> {
     this.#addressBook.learnMembership(membership);
     return this.#identity.learn({ clusterVersion, membership: this.#addressBook.membership });
@@ -246,7 +246,7 @@ export class Node {
     return { clusterVersion, supportedVersion: supportedBy(this.#config) };
   }
 
-  /** Gets the store its id, once, and ties it to Prophet. */
+  /** Registers the store with Prophet, which assigns its id once, and starts the heartbeats. */
   async #join(): Promise<void> {
     const { storeId, initialShards } = await this.#link.register();
     if (this.#isStopped) return;
@@ -300,7 +300,7 @@ export class Node {
     else this.#store.resume();
   }
 
-  /** Tells Prophet, hands over, and then writes nothing more: the disk must not fail in a write. */
+  /** Notifies Prophet, transfers leaderships, and stops writing before a write can hit ENOSPC. */
   async #standAside(): Promise<void> {
     await Promise.all([this.#handOver(), sleep(this.#ports.clock, LAST_WORD_MS)]);
     if (this.#disk.isOutOfSpace) this.#store.hold();
@@ -319,7 +319,7 @@ export class Node {
     work.catch((error: unknown) => this.#fatal(error));
   }
 
-  /** A member of Prophet outlives its store: losing it with the store would endanger the quorum. */
+  /** A Prophet member outlives its store, because losing it too would endanger the quorum. */
   #storeEnded(error: unknown): void {
     const isRemoved = error instanceof MatrixError && error.code === 'STORE_REMOVED';
     if (!isRemoved || this.#prophet === undefined) {
@@ -345,7 +345,7 @@ export class Node {
     else onFatal(error);
   }
 
-  // ---- parts with many options, in the order of the constructor --------------------------------
+  // ---- components with many options, in constructor order --------------------------------------
 
   #buildIdentity(ident: Ident): OwnIdentity {
     const { clock, random, transport } = this.#ports;

@@ -1,4 +1,4 @@
-// What a node says about itself: its logs, and the metrics of its own table.
+// A node's logger and metrics registry.
 
 import {
   type ObserverOptions,

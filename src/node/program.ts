@@ -1,5 +1,5 @@
-// What the node program does: reads its configuration, opens the real ports, builds the node and
-// serves until it is told to stop. The process around it is main.ts.
+// The node program: opens the real storage and network, builds the node, and serves until a
+// shutdown is requested. main.ts provides the process around it.
 
 import { readFile } from 'node:fs/promises';
 import { SystemClock } from '../kernel/clock.ts';
@@ -22,14 +22,14 @@ import { TcpWire } from './transport/tcp-wire.ts';
 
 /** The process that the node runs in. */
 export interface Host {
-  /** How many files it may have open, connections among them; Infinity where nobody counts. */
+  /** The limit on open files, including sockets; Infinity if there is none. */
   readonly openFilesMax: number;
-  /** The memory limit of its control group; undefined if it has none. */
+  /** The memory limit of its cgroup; undefined if it has none. */
   readonly memoryBytesMax?: number | undefined;
   readonly v8Version?: string;
-  /** Ends the process and says why. */
+  /** Prints the reason and exits the process. */
   readonly die: (error: unknown) => never;
-  /** Until this is called, whoever wants the node to stop may end the process. */
+  /** Reports that the storage is open. Until then, a stop request exits the process immediately. */
   readonly hasOpened: () => void;
   readonly stopWanted: Promise<void>;
 }
@@ -40,7 +40,7 @@ async function readVersion(): Promise<string> {
   return version;
 }
 
-/** Resolves when the node has stopped as it was told to. */
+/** Resolves after a graceful shutdown. */
 export async function runNode(
   config: Config,
   { observed, host }: { readonly observed: NodeObserver; readonly host: Host },
@@ -124,7 +124,10 @@ interface Serving {
   readonly grpc: KvServiceHandle | undefined;
 }
 
-/** Kept connections, leaderships, then requests in flight: clients notice as little as can be. */
+/**
+ * Drains keep-alive connections, transfers leaderships, and then finishes in-flight requests. This
+ * order disturbs clients the least.
+ */
 async function stopServing({ node, http, grpc }: Serving): Promise<void> {
   await http.drain();
   await node.leave();

@@ -1,4 +1,4 @@
-// `mkv shards`, `stores`, `status`: how the cluster is.
+// `mkv shards`, `mkv stores` and `mkv status`: inspect the cluster and drain stores.
 
 import type { Command } from 'commander';
 import { describeBytes } from '../../kernel/bytes.ts';
@@ -151,7 +151,7 @@ function storeRow(store: JsonObject): (string | number)[] {
     numberIn(store, 'leaders'),
     formatSize(numberIn(store, 'sizeBytes')),
     describeDisk(store),
-    // Nobody listens for a removed store, so that there is no honest number.
+    // A removed store sends no heartbeats, so the age is meaningless.
     state === 'removed' ? '' : `${formatDuration(numberIn(store, 'lastHeartbeatMs'))} ago`,
   ];
 }
@@ -180,7 +180,7 @@ async function runDrain(
   );
 }
 
-/** By id, or by name; a node that joined again has left removed stores of its name behind. */
+/** Finds a store by id or name. A node that rejoined shares its name with its removed stores. */
 function findStore(stores: readonly JsonObject[], wanted: string): JsonObject | undefined {
   const named = stores.filter(({ name }) => name === wanted);
   return (

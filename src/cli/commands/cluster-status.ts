@@ -1,4 +1,4 @@
-// The cluster in a few lines, and the verdict: healthy, or every reason why not.
+// Summarizes the cluster for `mkv status` and lists every reason why it is not healthy.
 
 import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
 import { describeUsed } from '../../kernel/disk-level.ts';
@@ -14,18 +14,18 @@ import { counted } from '../../kernel/quantity.ts';
 import { membersOf } from '../http/listed-members.ts';
 import { formatTable } from '../output/table.ts';
 
-/** More are only counted: a disk that went bad may have damaged hundreds. */
+/** Further corrupt replicas are only counted, because a bad disk can corrupt hundreds. */
 const DAMAGE_TOLD_MAX = 10;
 const SILENT_TOLD_MAX = 4;
 /**
- * Stores speak once a second. Prophet counts one as up for ten seconds more, in case that it comes
- * back.
+ * Stores send a heartbeat every second. Prophet still counts a store as up for ten seconds, in case
+ * it returns.
  */
 const SILENT_MS = 3_000;
-/** Enough where its member of Prophet is silent, too. */
+/** A shorter limit for a node whose Prophet member is unreachable too. */
 const SILENT_NODE_MS = 1_500;
 
-/** In the order in which to look at them; empty when all is well. */
+/** Returns the problems, most important first; empty if the cluster is healthy. */
 export function findProblems(
   cluster: JsonObject,
   stores: readonly JsonObject[],
@@ -55,7 +55,7 @@ export function findProblems(
   return [...problems, ...describeCorruption(cluster, stores)];
 }
 
-/** ` (5, 7, ...)`; nodes of older releases only count. */
+/** Formats the ids as ` (5, 7, ...)`. Older releases report only a count. */
 function which(cluster: JsonObject): string {
   const ids = cluster['underReplicatedShardIds'];
   if (!Array.isArray(ids) || ids.length === 0) return '';
@@ -63,7 +63,7 @@ function which(cluster: JsonObject): string {
   return ` (${ids.map(String).join(', ')}${isAll ? '' : ', ...'})`;
 }
 
-/** Out of service, as a record is damaged; nodes of older releases say nothing about it. */
+/** The number of quarantined replicas. Older releases do not report it. */
 export function corruptReplicasOn(store: JsonObject): number {
   return store['damagedReplicas'] === undefined ? 0 : numberIn(store, 'damagedReplicas');
 }
@@ -86,7 +86,7 @@ function describeCorruption(cluster: JsonObject, stores: readonly JsonObject[]):
   return more > 0 ? [...texts, `${counted(more, 'more damaged replica')}`] : texts;
 }
 
-/** `91 % full`; nodes of older releases say nothing about their disks. */
+/** For example `91 % full`. Older releases do not report disk usage. */
 export function describeDisk(store: JsonObject): string {
   if (store['diskLevel'] === undefined || numberIn(store, 'capacityBytes') === 0) return '';
   const capacityBytes = numberIn(store, 'capacityBytes');
@@ -105,7 +105,9 @@ function describeFullDisk(store: JsonObject): string {
   }
 }
 
-/** `3 of 4 up; node3 is silent`: a node that was killed a moment ago is not told as up. */
+/**
+ * For example `3 of 4 up; node3 is unreachable`. A node that was just killed is not shown as up.
+ */
 function describeStores(cluster: JsonObject, stores: readonly JsonObject[]): string {
   const members = objectsIn(objectIn(cluster, 'prophet'), 'members');
   const lost = members.filter(({ isUp }) => isUp === false).map(({ name }) => name);
@@ -121,7 +123,7 @@ function describeStores(cluster: JsonObject, stores: readonly JsonObject[]): str
   return `${text}; ${names.join(', ')}${more} ${silent.length === 1 ? 'is' : 'are'} silent`;
 }
 
-/** Nodes of older releases report none, and run only in clusters of the first version. */
+/** Older releases report no cluster version, and run only in clusters of the first version. */
 function describeClusterVersion(cluster: JsonObject): string {
   if (cluster['clusterVersion'] === undefined) return `cluster version ${FIRST_CLUSTER_VERSION}`;
   const text = `cluster version ${numberIn(cluster, 'clusterVersion')}`;

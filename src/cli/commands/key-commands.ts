@@ -1,4 +1,4 @@
-// `mkv set`, `get`, `delete`: one key.
+// `mkv set`, `mkv get` and `mkv delete`: the single-key commands.
 
 import { type Command, Option } from 'commander';
 import type { Precondition, WriteResult } from '../../client/connect.ts';
@@ -108,7 +108,7 @@ async function runGet(key: string, options: GlobalOptions, context: CommandConte
     return;
   }
   terminal.out(value);
-  // A person's prompt belongs on a new line; a script gets the bytes as they are.
+  // In a terminal, the prompt should start on a new line. Scripts get the exact bytes.
   if (terminal.isInteractive && value.at(-1) !== 0x0a) terminal.out('\n');
 }
 
@@ -126,7 +126,7 @@ async function runDelete(
   else terminal.out(existed ? 'OK, deleted\n' : 'OK, it was not there\n');
 }
 
-/** To a script a condition that did not hold is a failure, which its exit code tells. */
+/** Turns a failed precondition into an error, so that scripts see it in the exit code. */
 function applied(result: WriteResult): WriteResult {
   if (result.applied) return result;
   const text = `Nothing was written as ${describeVersion(result.version)}`;

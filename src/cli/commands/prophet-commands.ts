@@ -150,7 +150,7 @@ async function runRetire(
   );
 }
 
-/** During a replacement the name is listed twice, and the successor is meant. */
+/** During a replacement the name is listed twice. Returns the successor in that case. */
 function findMember(members: readonly ListedMember[], name: string): ListedMember {
   const named = members.filter((member) => member.name === name);
   const member = named.find(({ state }) => state !== 'leaving') ?? named[0];
@@ -158,7 +158,7 @@ function findMember(members: readonly ListedMember[], name: string): ListedMembe
   throw new CliError('notFound', `Prophet has no member ${name}: \`mkv prophet list\` lists them`);
 }
 
-/** Resolves with the members once none of this name is leaving. */
+/** Resolves with the member list once no member with this name is leaving. */
 async function waitUntilLeft(
   api: Api,
   { name, timeoutMs }: { readonly name: string; readonly timeoutMs: number },
@@ -167,7 +167,7 @@ async function waitUntilLeft(
   const isLeaving = (member: ListedMember): boolean =>
     member.name === name && member.state === 'leaving';
   do {
-    // A leader that is removed hands over first, so a read may fail in between.
+    // A leader that is being removed transfers its leadership first, so a read may fail.
     const members = await readMembers(api).catch((error: unknown) => {
       if (!(error instanceof MatrixError)) throw error;
     });

@@ -1,5 +1,5 @@
-// `mkv recover` opens databases, which the command line knows nothing of: it starts the program
-// that does, hands on everything behind `recover`, and ends as it ends.
+// `mkv recover` opens databases, and the CLI does not load the storage code. It therefore starts a
+// separate program, passes it all arguments after `recover`, and exits with its exit code.
 
 import { spawn } from 'node:child_process';
 import type { Command } from 'commander';
@@ -11,7 +11,7 @@ export function addRecoverCommand(program: Command): void {
     .command('recover')
     .description('bring a cluster back whose majority is lost, from the disks that are left')
     .argument('[arguments...]')
-    // It prints its own help.
+    // The program prints its own help.
     .helpOption(false)
     .allowUnknownOption()
     .action((_arguments: unknown, _options: unknown, command: Command) => run(command.args));

@@ -1,5 +1,5 @@
-// `mkv scan`: keys in order, page after page. Printed piece by piece, so that a scan of
-// everything never holds more than two pages in memory.
+// `mkv scan`: lists keys in order. The output is streamed, so even a full scan holds at most two
+// pages in memory.
 
 import { type Command, Option } from 'commander';
 import type { CallOptions, Client, Item } from '../../client/connect.ts';
@@ -11,7 +11,7 @@ import { bytesToJson } from '../output/byte-json.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 
-/** Of one table: columns are as wide as its rows need. */
+/** Rows per printed table. Each table computes its own column widths. */
 const TABLE_ROWS_MAX = 1_000;
 const SHOWN_LENGTH_MAX = 60;
 
@@ -81,7 +81,7 @@ interface ItemScan {
   readonly options: ScanOptions;
 }
 
-/** Whether there are more than were wanted. Ends early when `print` returns false. */
+/** Returns whether more keys exist beyond the limit. Stops early if `print` returns false. */
 async function eachItem(
   { kv, call, prefix, options }: ItemScan,
   print: (item: Item) => Promise<boolean>,
@@ -94,7 +94,7 @@ async function eachItem(
   );
   const itemsMax = limit === 0 ? Number.POSITIVE_INFINITY : limit;
   let count = 0;
-  // One more than wanted is asked for: only so it is known whether it is there.
+  // Fetch one extra item to find out whether there are more.
   for await (const item of kv.scan({ ...range, ...call, reverse, keysOnly, limit: itemsMax + 1 })) {
     if (count === itemsMax) return true;
     count += 1;
@@ -108,7 +108,7 @@ interface Printer {
   finish(): void;
 }
 
-/** One JSON list, an element to a line. */
+/** Prints one JSON array, with one element per line. */
 function jsonPrinter(terminal: Terminal, keysOnly: boolean): Printer {
   let before = '[\n';
   return {
@@ -121,7 +121,7 @@ function jsonPrinter(terminal: Terminal, keysOnly: boolean): Printer {
   };
 }
 
-/** Rows are gathered: columns that jump every few lines cannot be read. */
+/** Buffers rows, because columns that shift every few lines are hard to read. */
 function tablePrinter(terminal: Terminal, keysOnly: boolean): Printer {
   let heads = keysOnly ? ['KEY', 'VERSION'] : ['KEY', 'VERSION', 'VALUE'];
   let rows: string[][] = [];
@@ -144,7 +144,7 @@ function tablePrinter(terminal: Terminal, keysOnly: boolean): Printer {
   };
 }
 
-/** Bytes in a column: text as it is, cut where it is long. */
+/** Formats bytes for a table cell and truncates long values. */
 function shown(bytes: Uint8Array): string {
   if (bytes.length === 0) return '""';
   const head = bytes.subarray(0, SHOWN_LENGTH_MAX * 4);

@@ -44,7 +44,7 @@ export class Api {
     return decode(() => stringIn(json, 'address'));
   }
 
-  /** The id keeps a repeated request from affecting the member's successor. */
+  /** The id prevents a retry from affecting the member's successor. */
   async retireMember(request: {
     readonly action: 'remove' | 'replace';
     readonly name: string;
@@ -66,7 +66,9 @@ export class Api {
   }
 }
 
-/** An answer of another shape comes from something that is no MatrixKV node of this time. */
+/**
+ * Reports a response of an unexpected shape, which means that the server is not a compatible node.
+ */
 export function decode<T>(read: () => T): T {
   try {
     return read();

@@ -1,14 +1,14 @@
-// Which nodes a command talks to. Any node answers any request, so a list is only about who is up.
+// The nodes that a command contacts. Any node serves any request, so a list only provides failover.
 
 import { CliError } from '../exit-codes.ts';
 
-/** The nodes of a local cluster as `npm start` makes it: one of them down is no reason to fail. */
+/** All nodes of the default local cluster, so that commands work while one is down. */
 export const DEFAULT_ENDPOINTS =
   'http://127.0.0.1:8080,http://127.0.0.1:8081,http://127.0.0.1:8082,http://127.0.0.1:8083';
 
 const ENDPOINTS_MAX = 64;
 
-/** From `--endpoint` or MKV_ENDPOINT: a list with commas; `http://` may be left away. */
+/** Parses the comma-separated list of `--endpoint` or MKV_ENDPOINT. `http://` is optional. */
 export function parseEndpoints(text: string): readonly string[] {
   const endpoints = text.split(',').map((part) => parseEndpoint(part.trim()));
   if (endpoints.length <= ENDPOINTS_MAX) return endpoints;

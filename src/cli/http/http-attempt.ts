@@ -1,16 +1,19 @@
-// One request to one node, made once: its answer, or what is known about a request that failed.
+// Sends one request to one node, without retries. Returns the response or a classified failure.
 
 import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import { exchange, type HttpAnswer } from './http-exchange.ts';
 
-/** The node answers its own time-out a little late; that answer knows more than ours. */
+/** Extra time to receive the node's own timeout error, which is more informative than ours. */
 const GRACE_MS = 1_000;
 const SERVER_TIMEOUT_MS_MAX = 60_000;
 
-/** System calls that come before the first byte is sent. The same codes may end a later one. */
+/**
+ * System calls that run before any byte is sent. The error code alone is not enough, because later
+ * calls can fail with the same codes.
+ */
 const CONNECTING: readonly string[] = ['connect', 'getaddrinfo'];
-/** Failures to connect that come from fetch itself. */
+/** Connection failures that fetch itself reports. */
 const NOT_CONNECTED_CODES: readonly string[] = ['UND_ERR_CONNECT_TIMEOUT'];
 
 export interface ApiRequest {
@@ -18,19 +21,19 @@ export interface ApiRequest {
   /** Path and query, encoded. */
   readonly path: string;
   readonly body?: string;
-  /** It may be sent again although an earlier attempt may have taken effect. */
+  /** The request may be retried even if an earlier attempt may have taken effect. */
   readonly isIdempotent?: boolean;
 }
 
 export interface Attempt {
   readonly endpoint: string;
-  /** Counts from the last part of the response that has arrived. */
+  /** Measured from the most recently received part of the response. */
   readonly timeoutMs: number;
-  /** For the whole attempt, however the response progresses. */
+  /** The limit for the entire attempt, regardless of progress. */
   readonly totalMs: number;
 }
 
-/** A failure, and whether another node may be asked the same. */
+/** A failure, and whether the request may be retried on another node. */
 export interface Failure {
   readonly error: MatrixError;
   readonly isSent: boolean;
@@ -96,14 +99,14 @@ function translateFailure(
   return { error: unknown, isSent: true, mayRepeat: false };
 }
 
-/** True when no byte of the request can have left: only then nothing can have happened. */
+/** True if no byte of the request can have been sent, so that it certainly had no effect. */
 export function wasNeverSent(error: unknown): boolean {
   const inner = innermost(error);
   const syscall = inner instanceof Error && 'syscall' in inner ? String(inner.syscall) : '';
   return CONNECTING.includes(syscall) || NOT_CONNECTED_CODES.includes(causeCode(inner));
 }
 
-/** The code of the innermost error, else its text. */
+/** The code of the innermost error, or its message if it has no code. */
 function causeCode(error: unknown): string {
   const inner = innermost(error);
   if (!(inner instanceof Error)) return String(inner);
@@ -112,14 +115,14 @@ function causeCode(error: unknown): string {
 
 function innermost(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
-  // Several addresses of one name were tried: they fail alike.
+  // The host name resolved to several addresses. The first failure represents them all.
   const inner: unknown = error instanceof AggregateError ? error.errors[0] : error.cause;
   return inner instanceof Error ? innermost(inner) : error;
 }
 
 /**
- * What the node said, or what its status says when something between answers in other words. A read
- * changes nothing, also where the node only knows that something took too long.
+ * Returns the node's error, or one derived from the HTTP status if a proxy responded instead. The
+ * outcome of a read is always `not-applied`, even after a timeout.
  */
 function errorOf(
   answer: HttpAnswer,
@@ -134,7 +137,7 @@ function errorOf(
   return new MatrixError('UNAVAILABLE', text, { outcome, retry: 'later' });
 }
 
-/** In the words of the node. */
+/** Rebuilds the error that the node returned. */
 function refusalOf(code: ErrorCode, { error, retry, outcome }: JsonObject): MatrixError {
   return new MatrixError(code, typeof error === 'string' ? error : code, {
     ...(retry === 'no' || retry === 'later' || retry === 'elsewhere' ? { retry } : {}),
@@ -147,6 +150,6 @@ function parseBody(body: Uint8Array): JsonObject {
     const json: unknown = JSON.parse(Buffer.from(body).toString('utf8'));
     return isObject(json) ? json : {};
   } catch {
-    return {}; // A proxy's page: the status has to do.
+    return {}; // Probably a proxy's error page. The caller falls back on the status.
   }
 }

@@ -1,6 +1,6 @@
-// One request to whichever node answers, within one deadline. What changes something is repeated
-// only when it is idempotent, or when it is certain that it did not happen: the node said so, or
-// the connection was never made.
+// Sends a request to the first node that responds, within one deadline. A mutating request is
+// retried only if it is idempotent or certainly had no effect: the node reported that, or the
+// connection was never established.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
@@ -18,7 +18,7 @@ export class HttpCaller {
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Throws MatrixError: the node's own, UNAVAILABLE, TIMEOUT or OUTCOME_UNKNOWN. */
+  /** Throws a MatrixError: the node's own error, UNAVAILABLE, TIMEOUT or OUTCOME_UNKNOWN. */
   async call(request: ApiRequest): Promise<HttpAnswer> {
     const deadline = performance.now() + this.#timeoutMs;
     // Once an attempt may have taken effect, no later failure may claim that nothing was changed.
@@ -59,12 +59,12 @@ export class HttpCaller {
   }
 }
 
-/** Every node that is there has sent us to the others: another round would hear the same. */
+/** Every reachable node advised trying another node, so a further round would not help. */
 function isLastWord(failures: readonly Failure[]): boolean {
   return failures.every(({ isSent, error }) => !isSent || error.retry === 'elsewhere');
 }
 
-/** What may be repeated leaves time for the next node; any other write must be waited for. */
+/** A retryable request leaves time for the next node. Any other write gets all remaining time. */
 function attemptTime(remainingMs: number, request: ApiRequest, isLast: boolean): number {
   const mayMoveOn = (request.method === 'GET' || request.isIdempotent === true) && !isLast;
   return Math.max(ATTEMPT_MS_MIN, Math.ceil(mayMoveOn ? remainingMs / 2 : remainingMs));

@@ -1,5 +1,6 @@
-// One HTTP request and its whole answer. `fetch` refuses ports that browsers keep for other
-// protocols, 10080 among them, but a node may listen there: then the request is made without it.
+// Sends one HTTP request and reads the complete response. `fetch` rejects ports that browsers
+// reserve for other protocols, such as 10080. A node may listen on one, so `node:http` is the
+// fallback.
 
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
@@ -13,19 +14,19 @@ export interface HttpRequest {
   readonly method: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Its reason is what the exchange fails with. */
+  /** An aborted exchange fails with the signal's reason. */
   readonly signal: AbortSignal;
   /** Called whenever a part of the body has arrived. */
   readonly onProgress?: () => void;
 }
 
-/** Throws what the system or `fetch` said when there is no answer. */
+/** Throws the error of the system or of `fetch` if there is no response. */
 export async function exchange(url: string, request: HttpRequest): Promise<HttpAnswer> {
   try {
     const response = await fetch(url, request);
     return { status: response.status, body: await readBody(response.body ?? [], request) };
   } catch (error) {
-    // It is said before anything is sent.
+    // fetch rejects a port before it sends anything.
     const isPortRefused =
       error instanceof Error && error.cause instanceof Error && error.cause.message === 'bad port';
     if (!isPortRefused) throw error;

@@ -1,6 +1,6 @@
-// DIR/cluster.json: which nodes a local cluster has. Written once per change, as a whole, so that a
-// crash leaves the old one or the new one. What is in it is kept; options change only what they
-// may.
+// DIR/cluster.json describes the nodes of a local cluster. The file is replaced atomically, so a
+// crash leaves either the old or the new version. Its settings persist across starts, and options
+// can change only some of them.
 
 import { createHash } from 'node:crypto';
 import { open, readFile, rename } from 'node:fs/promises';
@@ -44,7 +44,7 @@ export interface LocalCluster {
   readonly isJoining?: boolean;
 }
 
-/** What was asked for; undefined: as it is, or the default. */
+/** The requested settings. An undefined setting keeps its stored value or gets the default. */
 export interface ClusterWish {
   readonly nodes?: number | undefined;
   readonly port?: number | undefined;
@@ -53,7 +53,7 @@ export interface ClusterWish {
 
 export const CLUSTER_DEFAULTS = { nodes: 4, port: 8080, shardCapacityBytes: 64 * 2 ** 20 } as const;
 
-/** The cluster to run: a new one, or the existing one with the changes that are possible. */
+/** Returns a new cluster, or the existing one with the requested changes. */
 export function planCluster(wish: ClusterWish, existing: LocalCluster | undefined): LocalCluster {
   const known = existing?.nodes ?? [];
   const count = wish.nodes ?? (known.length || CLUSTER_DEFAULTS.nodes);
@@ -71,7 +71,7 @@ export function planCluster(wish: ClusterWish, existing: LocalCluster | undefine
       `--port ${port} is too high: each node also uses the port ${PEER_PORT_OFFSET} above`,
     );
   }
-  // Only the nodes of a new cluster found Prophet: later nodes hold data only.
+  // Only the nodes of a new cluster found Prophet. Nodes added later only hold data.
   const prophetCount = Math.min(PROPHET_NODES_MAX, known.length === 0 ? count : known.length);
   const nodes = Array.from({ length: count }, (_, index) => ({
     name: `node${index}`,
@@ -101,7 +101,7 @@ export function founderNamesOf(nodes: readonly LocalNode[]): readonly string[] {
   return nodes.filter(isFounder).map(({ name }) => name);
 }
 
-/** A new cluster in the place of another, of which it keeps the options and nothing else. */
+/** Returns a new cluster that keeps only the options of the former one. */
 export function replaceCluster(wish: ClusterWish, former: LocalCluster | undefined): LocalCluster {
   const kept = {
     nodes: wish.nodes ?? former?.nodes.length,
@@ -111,7 +111,7 @@ export function replaceCluster(wish: ClusterWish, former: LocalCluster | undefin
   return planCluster(kept, undefined);
 }
 
-/** Unlike any other, not secret: it keeps the nodes of two clusters apart. */
+/** The id is unique but not secret. It keeps the nodes of different clusters apart. */
 function newClusterId(): string {
   const moment = `${hostname()} ${process.pid} ${Date.now()} ${process.hrtime.bigint()}`;
   return `local-${createHash('sha256').update(moment).digest('hex').slice(0, 12)}`;
@@ -121,12 +121,12 @@ export function clusterFileOf(directory: string): string {
   return join(directory, 'cluster.json');
 }
 
-/** Undefined when there is none; a CliError when it cannot be understood. */
+/** Returns undefined if the file does not exist. Throws a CliError if it is invalid. */
 export function readCluster(directory: string): Promise<LocalCluster | undefined> {
   return readClusterFile(directory, decodeCluster);
 }
 
-/** Edits of the file that have no effect, and that the next start overwrites. One line for each. */
+/** Describes the edits that have no effect and that the next start overwrites, one per line. */
 export async function findIgnoredEdits(
   directory: string,
   { port }: ClusterWish,
@@ -161,7 +161,7 @@ function decodeCluster(json: JsonObject): LocalCluster {
   if (format !== FORMAT) throw new Error(`its format is ${format}, this program knows ${FORMAT}`);
   const nodes = objectsIn(json, 'nodes').map((node, index) => {
     const name = stringIn(node, 'name');
-    // Names become paths: nothing but the ones that were given out is taken back.
+    // Names become paths, so only the generated names are accepted.
     if (name !== `node${index}`) throw new Error(`node ${index} is called ${name}`);
     return {
       name,
@@ -200,7 +200,7 @@ function portIn(node: JsonObject, name: string): number {
   throw new Error(`"${name}" of ${node['name']} is ${port}, not a port from 1 to ${PORT_MAX}`);
 }
 
-/** People edit the roles during a recovery, so any case and any separator is accepted. */
+/** Users edit the roles during a recovery, so any case and any separator is accepted. */
 function rolesIn(node: JsonObject): readonly string[] {
   const text = stringIn(node, 'roles');
   const roles = text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];
@@ -256,7 +256,7 @@ export function rolesOf(node: Pick<LocalNode, 'isProphet'>): string {
   return node.isProphet ? 'prophet,data' : 'data';
 }
 
-/** Replaces a file so that at any moment the old or the new content is there. */
+/** Replaces a file atomically: readers see either the old or the new content. */
 export async function writeWhole(path: string, text: string): Promise<void> {
   const temporary = `${path}.new`;
   const file = await open(temporary, 'w');

@@ -1,5 +1,6 @@
-// How `mkv local stop node3` reaches the running `mkv local`: a Unix socket in the directory, one
-// JSON line in, one out. Only who holds the directory's lock listens on it.
+// The channel from commands such as `mkv local stop node3` to the running `mkv local`: a Unix
+// socket that carries one JSON line in each direction. Only the holder of the directory lock
+// listens on it.
 
 import { createHash } from 'node:crypto';
 import { chmodSync } from 'node:fs';
@@ -11,7 +12,7 @@ import { type JsonObject, parseObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import { reasonOf } from './cluster-file.ts';
 
-/** The kernel's limit is 104 to 108 bytes, by system. */
+/** The kernel limit is 104 to 108 bytes, depending on the system. */
 const SOCKET_PATH_BYTES_MAX = 100;
 const CONNECTIONS_MAX = 16;
 const LINE_BYTES_MAX = 64 * 1024;
@@ -20,7 +21,10 @@ const ANSWER_MS_MAX = 60_000;
 
 export type ControlHandler = (request: JsonObject) => Promise<JsonObject>;
 
-/** In the directory itself where the system allows it, else a short name made from its path. */
+/**
+ * The candidate paths: in the directory if that path is short enough, then a hashed name in the
+ * temporary directory.
+ */
 export function socketPathsOf(directory: string): readonly string[] {
   const absolute = resolve(directory);
   const inside = join(absolute, 'control.sock');
@@ -33,7 +37,7 @@ export interface ControlServer {
   close(): Promise<void>;
 }
 
-/** Refuses when another supervisor listens for this directory. */
+/** Throws if another supervisor is listening for this directory. */
 export async function openControl(
   directory: string,
   handler: ControlHandler,
@@ -41,7 +45,7 @@ export async function openControl(
   const problems: string[] = [];
   for (const path of socketPathsOf(directory)) {
     if (await isAnswered(path)) throw alreadyRunning(directory);
-    // Nobody answers there: it is left over from a supervisor that was killed.
+    // A socket without a listener is left over from a killed supervisor.
     await rm(path, { force: true }).catch(() => {});
     try {
       return await listen(path, handler);
@@ -69,7 +73,7 @@ export async function isRunning(directory: string): Promise<boolean> {
   return false;
 }
 
-/** Undefined when no supervisor runs for this directory. */
+/** Returns undefined if no supervisor is running for this directory. */
 export async function askControl(
   directory: string,
   request: JsonObject,
@@ -109,7 +113,7 @@ function listen(path: string, handler: ControlHandler): Promise<ControlServer> {
     const server = createServer((socket) => {
       sockets.add(socket);
       socket.once('close', () => sockets.delete(socket));
-      socket.on('error', () => {}); // The asker went away: there is no one to tell.
+      socket.on('error', () => {}); // The client disconnected.
       readLine(socket)
         .then(async (line) => writeAnswer(socket, await handleLine(line, handler)))
         .catch(() => socket.destroy());
@@ -153,7 +157,7 @@ async function exchange(socket: Socket, request: JsonObject): Promise<JsonObject
   }
 }
 
-/** The first line, at most LINE_BYTES_MAX long. */
+/** Reads the first line, up to LINE_BYTES_MAX. */
 function readLine(socket: Socket): Promise<string> {
   return new Promise((resolve, reject) => {
     let text = '';
@@ -169,9 +173,7 @@ function readLine(socket: Socket): Promise<string> {
   });
 }
 
-/**
- * An answer that is on its way has a moment to get out; whoever only holds a connection has none.
- */
+/** Flushes responses that are already written, and closes idle connections immediately. */
 async function closeServer(server: Server, sockets: ReadonlySet<Socket>): Promise<void> {
   const closed = new Promise<void>((resolve) => {
     server.close(() => resolve());

@@ -1,4 +1,4 @@
-// What the running `mkv local` does for `mkv local stop`, `start`, `restart` and `status`.
+// Handles `mkv local stop`, `start`, `restart` and `status` inside the running `mkv local`.
 
 import { unreachable } from '../../kernel/assert.ts';
 import type { JsonObject } from '../../kernel/json-reader.ts';
@@ -14,7 +14,7 @@ const COMMANDS: readonly ControlCommand[] = ['start', 'stop', 'restart', 'status
 
 export interface ControlOptions {
   readonly supervisor: Supervisor;
-  /** Stops the whole local cluster, as Ctrl-C does. */
+  /** Stops the entire local cluster, like Ctrl-C. */
   shutDown(): void;
 }
 
@@ -54,7 +54,7 @@ export interface NodeDescription {
   readonly roles: string;
 }
 
-/** A node as `status` shows it. */
+/** Describes a node for `status`. */
 export function describeNode(node: LocalNode, state: string, pid?: number): NodeDescription {
   return { name: node.name, state, pid, http: httpAddressOf(node), roles: rolesOf(node) };
 }
@@ -69,7 +69,7 @@ function describeNodes(supervisor: Supervisor): Promise<readonly NodeDescription
   );
 }
 
-/** Empty when none is named, which means all. */
+/** An empty list means all nodes. */
 function namesIn(request: JsonObject): readonly string[] {
   const names: unknown = request['nodes'] ?? [];
   if (!Array.isArray(names)) throw new CliError('usage', 'The nodes are no list of names');

@@ -1,11 +1,11 @@
-// One supervisor for a directory, also when two start at the same instant. The lock is that of an
-// empty SQLite database: the system holds it for this process and drops it when the process ends,
-// however it ends. (A process id in a file could belong to a stranger by then, in a container it
-// often does.)
+// Ensures one supervisor per directory, even if two start simultaneously. It uses the file lock of
+// an empty SQLite database, which the operating system releases when the process exits for any
+// reason. A PID file would not work, because the PID may have been reused, which is common in
+// containers.
 //
-// Where Node has no SQLite (before 22.13) there is no such lock. Then the control socket keeps out
-// whoever comes later, and of two that start at the same instant one fails, as ports and databases
-// belong to the other.
+// Node has no SQLite before 22.13, so there is no lock there. The control socket then keeps out
+// later supervisors. If two start simultaneously, one fails because the other owns the ports and
+// databases.
 
 import { rm, stat, writeFile } from 'node:fs/promises';
 import type { DatabaseSync } from 'node:sqlite';
@@ -15,7 +15,7 @@ import { alreadyRunning } from './control-channel.ts';
 import { cannotWrite, isExisting, lockFileOf } from './directory.ts';
 
 const SQLITE_BUSY = 5;
-/** Each try fails only when another process gave the lock back in that very moment. */
+/** An attempt fails only if another process releases the lock at the same moment. */
 const TRIES_MAX = 10;
 
 type Sqlite = typeof import('node:sqlite');
@@ -24,7 +24,7 @@ export interface DirectoryLock {
   release(): Promise<void>;
 }
 
-/** Of a directory that is there. Refuses when another supervisor has it. */
+/** The directory must exist. Throws if another supervisor holds the lock. */
 export async function lockDirectory(directory: string): Promise<DirectoryLock> {
   const sqlite = await loadSqlite();
   if (sqlite === undefined) return { release: async () => {} };
@@ -33,7 +33,7 @@ export async function lockDirectory(directory: string): Promise<DirectoryLock> {
     await makeFile(directory);
     const before = await inodeOf(path);
     const database = lockFile(directory, sqlite);
-    // Its last owner may have removed the file meanwhile: then this lock keeps nobody out.
+    // If the previous owner deleted the file in the meantime, this lock excludes no one.
     if (before !== undefined && before === (await inodeOf(path))) {
       return { release: () => release(database, path) };
     }
@@ -46,11 +46,11 @@ async function loadSqlite(): Promise<Sqlite | undefined> {
   try {
     return await import('node:sqlite');
   } catch {
-    return undefined; // This Node is too old for it.
+    return undefined; // This Node version has no SQLite.
   }
 }
 
-/** Opens no file that is there: to close it again would drop a lock that this process has on it. */
+/** Never opens an existing file, because closing it would release this process's lock on it. */
 async function makeFile(directory: string): Promise<void> {
   try {
     await writeFile(lockFileOf(directory), '', { flag: 'wx' });
@@ -89,9 +89,10 @@ function lockFile(directory: string, sqlite: Sqlite): DatabaseSync {
 }
 
 /**
- * The file goes first: whoever makes it anew finds no lock on it, and nobody trusts the old one.
+ * Deletes the file before unlocking it. The next supervisor creates a new file, and one that locks
+ * the old file notices the changed inode.
  */
 async function release(database: DatabaseSync, path: string): Promise<void> {
-  await rm(path, { force: true }).catch(() => {}); // A file without a lock does no harm.
+  await rm(path, { force: true }).catch(() => {}); // An unlocked file is harmless.
   database.close();
 }

@@ -1,5 +1,5 @@
-// The directory of a local cluster: which paths are in it, and that nothing in it or beside it is
-// harmed. A directory with other people's files is never used, and never emptied by --reset.
+// The directory of a local cluster: its layout, and the checks that protect unrelated files. A
+// directory that contains other files is never used, and --reset never empties it.
 
 import { mkdir, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
@@ -28,12 +28,12 @@ export function runFileOf(directory: string): string {
   return join(directory, 'run.json');
 }
 
-/** The file by which a supervisor has the directory for itself. */
+/** The file that a supervisor locks for exclusive use of the directory. */
 export function lockFileOf(directory: string): string {
   return join(directory, LOCK_FILE);
 }
 
-/** Makes the directory where it is missing; refuses one that belongs to others. */
+/** Creates the directory if it is missing. Rejects one that contains unrelated files. */
 export async function openDirectory(directory: string): Promise<LocalCluster | undefined> {
   const cluster = await readExisting(directory);
   try {
@@ -44,7 +44,7 @@ export async function openDirectory(directory: string): Promise<LocalCluster | u
   return cluster;
 }
 
-/** Opens the directory and proves that it can be written, before anything starts. */
+/** Opens the directory and verifies that it is writable, before any node starts. */
 export async function claimDirectory(directory: string): Promise<LocalCluster | undefined> {
   const cluster = await openDirectory(directory);
   try {
@@ -65,8 +65,8 @@ export function cannotWrite(directory: string, error: unknown): CliError {
 }
 
 /**
- * With its parents. (The recursive mkdir of Node never ends where the system says ENOENT although
- * the parent is there, as under /proc.)
+ * Creates the directory and its parents. Node's recursive mkdir loops forever if the system returns
+ * ENOENT although the parent exists, which happens under /proc.
  */
 async function makeDirectory(path: string): Promise<void> {
   try {
@@ -89,17 +89,17 @@ async function isThere(path: string): Promise<boolean> {
     await stat(path);
     return true;
   } catch {
-    return false; // Why it is not there, the mkdir that follows says better.
+    return false; // The following mkdir reports the cause.
   }
 }
 
-/** Undefined for a directory that is missing or empty. */
+/** Returns undefined if the directory is missing or empty. */
 async function readExisting(directory: string): Promise<LocalCluster | undefined> {
   const entries = await listEntries(directory);
   if (entries.length === 0) return undefined;
   const cluster = await readCluster(directory);
   if (cluster !== undefined) return cluster;
-  // Leftovers of a first start that was cut short are ours.
+  // An interrupted first start may have left some of our own files.
   const isOwn = (entry: string): boolean => entry === LOCK_FILE || OWN_LEFTOVERS.includes(entry);
   const foreign = entries.find((entry) => !isOwn(entry) && !isSystemEntry(entry));
   if (foreign === undefined) return undefined;
@@ -144,8 +144,8 @@ async function listEntries(directory: string): Promise<readonly string[]> {
 }
 
 /**
- * Deletes the data of a node that does not run. First it gets another name, at one stroke: a
- * deletion that is cut short must not leave half a store where the node looks for a whole one.
+ * Deletes the data of a stopped node. The directory is renamed first, so that an interrupted
+ * deletion cannot leave a partial store where the node expects a complete one.
  */
 export async function deleteData(directory: string, name: string): Promise<void> {
   const discarded = discardedDataOf(directory, name);
@@ -164,8 +164,8 @@ function discardedDataOf(directory: string, name: string): string {
 }
 
 /**
- * Deletes what belongs to the local cluster, and nothing else; the lock stays, as long as it is
- * held. cluster.json goes last: a reset that was cut short can be repeated.
+ * Deletes the files of the local cluster and nothing else. The lock file stays while it is held.
+ * cluster.json is deleted last, so that an interrupted reset can be repeated.
  */
 export async function resetDirectory(directory: string): Promise<void> {
   const cluster = await readExisting(directory);
@@ -180,6 +180,6 @@ export async function resetDirectory(directory: string): Promise<void> {
   } catch (error) {
     throw new CliError('failed', `Cannot reset ${directory}: ${reasonOf(error)}`);
   }
-  // Something that is not ours keeps the directory alive, which is right.
+  // The directory stays if it still contains other files.
   await rmdir(directory).catch(() => {});
 }

@@ -1,5 +1,5 @@
-// What a node said last, from the end of its log: a sentence on standard error (bare text), or else
-// the last line of JSON that is an error.
+// Extracts a node's exit message from the end of its log: the last plain-text line from standard
+// error, or else the last JSON line with an error level.
 
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { isObject } from '../../kernel/json-reader.ts';
@@ -11,13 +11,13 @@ export function logSize(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** Looks only behind `start`, where this run began. Empty when nothing telling was said. */
+/** Reads only from `start`, the offset at which this run began. Empty if there is no message. */
 export function lastWords(path: string, start: number): string {
   let tail: string;
   try {
     tail = readTail(path, start);
   } catch {
-    return ''; // The log was removed under the node: then there is nothing to quote.
+    return ''; // The log file was deleted while the node ran.
   }
   const lines = tail.split('\n').filter((line) => line.trim() !== '');
   const sentence = lines.findLast(
@@ -48,6 +48,6 @@ function errorIn(line: string): string {
     const detail = isObject(cause) ? `: ${String(cause['message'])}` : '';
     return `${String(json['msg'])}${detail}`;
   } catch {
-    return ''; // Half a line, as the tail begins anywhere.
+    return ''; // The tail may begin in the middle of a line.
   }
 }

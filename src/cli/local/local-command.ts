@@ -1,4 +1,4 @@
-// `mkv local` and what comes under it, as the command line sees them.
+// Defines `mkv local` and its subcommands.
 
 import { type Command, type HelpConfiguration, InvalidArgumentError, Option } from 'commander';
 import { type JsonObject, objectsIn } from '../../kernel/json-reader.ts';
@@ -73,7 +73,7 @@ export function addLocalCommand(program: Command, context: CommandContext): void
     );
 }
 
-/** Of the options that commands inherit, help shows those that mean something here. */
+/** The help shows only the inherited options that apply to these commands. */
 const LOCAL_HELP_STYLE: HelpConfiguration = {
   showGlobalOptions: true,
   visibleGlobalOptions: (command) =>
@@ -126,7 +126,7 @@ function addNodeCommand(local: Command, { name, description, context }: NodeComm
 async function startLocal(options: LocalOptions, { terminal }: CommandContext): Promise<void> {
   // A stopped terminal or a full pipe must not stop the supervisor.
   terminal.neverBlock();
-  // Most commands have no use for it, and should not wait until it is loaded.
+  // Loaded on demand, so that other commands start faster.
   const { runLocal } = await import('./local-run.ts');
   const interrupts = listenForInterrupts(process, () => performance.now());
   const wish = {
@@ -137,7 +137,7 @@ async function startLocal(options: LocalOptions, { terminal }: CommandContext): 
     isReset: options.reset === true,
   };
   try {
-    // The clock of performance.now() began when this process did.
+    // performance.now() counts from the start of this process.
     await runLocal(wish, { terminal, interrupts, program: NODE_PROGRAM, startedAt: 0 });
   } finally {
     interrupts.close();
@@ -174,7 +174,9 @@ async function showStatus(options: LocalOptions, { terminal }: CommandContext): 
   if (answer === undefined) throw await notRunning(options.dir);
 }
 
-/** Nobody supervises them; a node that answers nevertheless would be someone else's. */
+/**
+ * Without a supervisor all nodes count as stopped. A node that responds belongs to another cluster.
+ */
 async function stoppedNodes(directory: string): Promise<readonly JsonObject[]> {
   const cluster = await readCluster(directory);
   return (cluster?.nodes ?? []).map((node) => ({ ...describeNode(node, 'stopped') }));

@@ -1,5 +1,5 @@
-// `mkv local` in the foreground: checks everything first, starts all nodes at once, says when they
-// are ready, reports what happens to them, and stops them all when asked to.
+// Runs `mkv local` in the foreground: validates the setup, starts all nodes in parallel, reports
+// when they are ready or exit, and stops them on request.
 
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
@@ -34,7 +34,7 @@ import { waitUntilReady } from './readiness.ts';
 import { waitForLeftovers } from './run-file.ts';
 import { STOP_GRACE_MS, Supervisor } from './supervisor.ts';
 
-/** After this long, say what is missing: until then it is only starting. */
+/** If the start takes longer than this, report what it is waiting for. */
 const PATIENCE_MS = 10_000;
 
 export interface LocalWish extends ClusterWish {
@@ -47,18 +47,20 @@ export interface LocalPorts {
   readonly interrupts: Interrupts;
   /** The program that each node runs. */
   readonly program: string;
-  /** Since when the user waits, on the clock of `performance.now()`. */
+  /** When the user started the command, on the clock of `performance.now()`. */
   readonly startedAt: number;
 }
 
-/** How it goes, as the nodes' exits and the waiting tell. */
+/** The state of the start, updated by the readiness check and by node exits. */
 interface Progress {
   isReady: boolean;
-  /** Why the start failed; then everything is stopped again. */
+  /** Why the start failed. All nodes are stopped in that case. */
   failure: CliError | undefined;
 }
 
-/** Resolves after a clean stop; throws CliError when the start failed, with all nodes stopped. */
+/**
+ * Resolves after a graceful shutdown. If the start fails, stops all nodes and throws a CliError.
+ */
 export async function runLocal(wish: LocalWish, ports: LocalPorts): Promise<void> {
   await openDirectory(wish.directory);
   const lock = await lockDirectory(wish.directory);
@@ -77,8 +79,8 @@ async function runLocked(wish: LocalWish, ports: LocalPorts): Promise<void> {
   const stop = AbortSignal.any([ports.interrupts.stop, shutdown.signal, failed.signal]);
   const onExit = (node: LocalNode, exit: NodeExit): void => {
     if (stop.aborted) return;
-    // A node that was drained, left behind or wiped has no part in the cluster, which is no failure
-    // of the others.
+    // A node that was drained, left behind or wiped is not part of the cluster, so its exit does
+    // not fail the start.
     if (progress.isReady || exit.isWanted || supervisor.isOut(node.name)) {
       ports.terminal.note(exitLine(run, node, exit));
       return;
@@ -110,7 +112,7 @@ async function runLocked(wish: LocalWish, ports: LocalPorts): Promise<void> {
   ports.terminal.note(`Stopped. The data stays in ${directory}: \`${again}\` brings it back`);
 }
 
-/** Every check that can be made before a process starts. Changes nothing that it refuses. */
+/** Runs every check that is possible before a node starts. Rejected settings are not stored. */
 async function prepare(wish: LocalWish, terminal: Terminal): Promise<LocalRun> {
   const { directory } = wish;
   if (await isRunning(directory)) throw alreadyRunning(directory);
@@ -196,7 +198,7 @@ function untilAborted(signal: AbortSignal): Promise<void> {
   });
 }
 
-/** All nodes at once, with patience; none after a second Ctrl-C. */
+/** Stops all nodes gracefully and in parallel. A second Ctrl-C kills them. */
 async function stopAll(
   supervisor: Supervisor,
   { ports, isQuiet }: { readonly ports: LocalPorts; readonly isQuiet: boolean },
@@ -205,7 +207,7 @@ async function stopAll(
   if (!isQuiet) ports.terminal.note('\nStopping ... (Ctrl-C again ends the nodes at once)');
   const closed = supervisor.close(force.aborted ? 0 : STOP_GRACE_MS);
   const onForce = (): void => {
-    // The same nodes, ended: `closed` resolves with them.
+    // `closed` resolves when the killed nodes have exited.
     supervisor.kill();
   };
   force.addEventListener('abort', onForce, { once: true });

@@ -1,5 +1,5 @@
-// What `mkv local` says: the banner when the cluster is ready, and one line for each node that
-// ends.
+// The messages of `mkv local`: the banner for a ready cluster, and one line for each node that
+// exits.
 
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { formatTable } from '../output/table.ts';
@@ -17,7 +17,7 @@ import { httpAddressOf } from './readiness.ts';
 
 export interface LocalRun {
   readonly cluster: LocalCluster;
-  /** As the user wrote it. */
+  /** The path as the user typed it. */
   readonly directory: string;
   readonly isNew: boolean;
 }
@@ -31,7 +31,7 @@ export function startingLine({ cluster, directory, isNew }: LocalRun): string {
 export interface ReadyDetails {
   readonly tookMs: number;
   pidOf(name: string): number | undefined;
-  /** Of a node without a process. */
+  /** The state of a node that is not running. */
   stateOf(name: string): string;
   strong(text: string): string;
 }
@@ -77,7 +77,7 @@ function commandsToTry(
   ];
 }
 
-/** One line for a node that ended while the others go on. */
+/** Describes a node that exited while the others keep running. */
 export function exitLine(run: LocalRun, node: LocalNode, exit: NodeExit): string {
   const final = finalText(run.directory, { node, exit });
   if (final !== undefined) return final;
@@ -93,7 +93,7 @@ export function exitLine(run: LocalRun, node: LocalNode, exit: NodeExit): string
   return `${node.name} ${how}. Start it again: ${startCommand(run.directory, node.name)}`;
 }
 
-/** For a node that ends whenever it is started with its disk as it is; undefined for any other. */
+/** Describes a node that cannot start with its current data directory; otherwise undefined. */
 export function finalText(
   directory: string,
   { node, exit }: { readonly node: LocalNode; readonly exit: NodeExit },
@@ -113,12 +113,12 @@ export function leftBehindText(directory: string, name: string): string {
   );
 }
 
-/** Without a name it starts all nodes that are stopped. */
+/** Without a node name, the command starts all stopped nodes. */
 export function startCommand(directory: string, ...words: readonly string[]): string {
   return `npx mkv local ${['start', ...words].join(' ')}${directoryFlag(directory)}`;
 }
 
-/** Behind a command, so that it finds this cluster; nothing when it does by default. */
+/** The suffix that makes a command find this cluster; empty for the default directory. */
 export function directoryFlag(directory: string): string {
   if (directory === DEFAULT_DIRECTORY) return '';
   return ` --dir ${/^[\w./-]+$/.test(directory) ? directory : `'${directory.replaceAll("'", "'\\''")}'`}`;
@@ -128,7 +128,7 @@ function httpAddress(cluster: LocalCluster): string {
   return httpAddressOf({ httpPort: cluster.nodes[0]?.httpPort ?? CLUSTER_DEFAULTS.port });
 }
 
-/** Nothing for the cluster that commands find by themselves. */
+/** Empty for the cluster that commands find by default. */
 function endpointFlag(cluster: LocalCluster, directory: string): string {
   return directory === DEFAULT_DIRECTORY
     ? ''

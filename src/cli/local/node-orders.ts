@@ -1,5 +1,4 @@
-// Starting and stopping nodes of the running local cluster, one or many at once, and what there is
-// to say about each.
+// Starts and stops nodes of the running local cluster, and reports the result for each.
 
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { formatDuration } from '../../kernel/quantity.ts';
@@ -12,12 +11,12 @@ import type { Supervisor } from './supervisor.ts';
 
 const READY_WAIT_MS = 15_000;
 /**
- * No node can become ready without Prophet: then it is only to be seen that it does not end at
- * once.
+ * No node can become ready without a Prophet quorum. In that case, wait only long enough to see
+ * that the node does not exit immediately.
  */
 const ALONE_WAIT_MS = 3_000;
 
-/** What became of one node. */
+/** The result for one node. */
 interface Outcome {
   readonly name: string;
   readonly pid: number | undefined;
@@ -26,8 +25,8 @@ interface Outcome {
 }
 
 /**
- * Starts these nodes at once, or all that are stopped and not drained when none is named. A node
- * that runs and waits for others is started as ordered; a node that ends again is a failure.
+ * Starts the named nodes in parallel, or without names all stopped nodes that are not drained. A
+ * node that runs but waits for others counts as started. A node that exits is a failure.
  */
 export async function startNodes(
   supervisor: Supervisor,
@@ -42,7 +41,7 @@ export async function startNodes(
   if (nodes.length === 0) return { message: 'All nodes were running', nodes: [] };
   const startedAt = performance.now();
   const stopped = nodes.filter(({ name }) => !supervisor.isRunning(name));
-  // All before waiting for any: they may need each other to become ready.
+  // Start all nodes before waiting for any, because they may need each other to become ready.
   for (const { name } of stopped) supervisor.start(name);
   const outcomes = await Promise.all(
     nodes.map((node) =>
@@ -56,7 +55,7 @@ export async function startNodes(
   return answerWith(outcomes);
 }
 
-/** Starts one node that was drained as a new store: it begins with no data. */
+/** Deletes the data of one drained node and starts it as a new store. */
 export async function startFresh(
   supervisor: Supervisor,
   names: readonly string[],
@@ -69,7 +68,7 @@ export async function startFresh(
   return await startNodes(supervisor, [name]);
 }
 
-/** Stops these nodes at once, or all when none is named. */
+/** Stops the named nodes in parallel, or all nodes if `names` is empty. */
 export async function stopNodes(
   supervisor: Supervisor,
   { names, graceMs }: { readonly names: readonly string[]; readonly graceMs: number },
@@ -113,7 +112,7 @@ async function awaitStart(
   return outcomeOf(supervisor, { node, state: 'not ready', how });
 }
 
-/** Empty when a majority of Prophet's members runs; else for whom every node waits. */
+/** Names the stopped members if Prophet lacks a majority; otherwise empty. */
 function describeLonely(supervisor: Supervisor): string {
   const prophets = supervisor.cluster.nodes.filter(({ isProphet }) => isProphet);
   const members = prophets.map(({ name }) => name);
@@ -127,7 +126,7 @@ function describeLonely(supervisor: Supervisor): string {
 interface Running {
   readonly node: LocalNode;
   readonly state: Outcome['state'];
-  /** Behind its name. */
+  /** The text that follows the node's name. */
   readonly how: string;
 }
 

@@ -1,5 +1,5 @@
-// One node as a child process. It writes to its own log file and holds the read end of a pipe: when
-// the supervisor is gone, however it went, the pipe closes and the node stops itself.
+// Runs one node as a child process. The node writes to its own log file and holds the read end of a
+// pipe. When the supervisor exits for any reason, the pipe closes and the node shuts down.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -14,14 +14,14 @@ import { lastWords, logSize } from './exit-message.ts';
 import { LOCAL_HOST } from './ports.ts';
 
 const MAX_REPLICAS = 3;
-/** As the published demo: a killed node's replicas move after seconds, not minutes. */
+/** Short delays for demos: the replicas of a killed node are re-replicated within seconds. */
 const STORE_DOWN_AFTER = '10s';
 const PREPARE_AFTER = '10s';
-/** Options that are the same for all nodes of a local cluster, and that it has no word for. */
+/** Node variables that are passed on, because `mkv local` has no option for them. */
 const SHARED_VARIABLES: readonly string[] = ['MATRIXKV_HTTP_NAMES'];
 /**
- * All nodes share the disk of somebody's machine, which may well be nine tenths full: they begin to
- * refuse late, and take no space for ballast.
+ * All nodes share a developer's disk, which may well be 90% full. They therefore get high
+ * thresholds and no ballast.
  */
 const DISK_FLAGS = {
   'disk-crowded-percent': '97',
@@ -33,9 +33,9 @@ const DISK_FLAGS = {
 export interface NodeExit {
   readonly code: number | undefined;
   readonly signal: string | undefined;
-  /** What it said last: the reason, when there is one. */
+  /** The node's exit message, if it printed one. */
   readonly reason: string;
-  /** True when the supervisor had asked it to stop. */
+  /** Whether the supervisor requested the stop. */
   readonly isWanted: boolean;
 }
 
@@ -73,7 +73,7 @@ function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'progr
 export class NodeProcess {
   readonly #child: ChildProcess;
   #isStopWanted = false;
-  /** Resolves once the process is gone; never rejects. */
+  /** Resolves when the process has exited; never rejects. */
   readonly exited: Promise<NodeExit>;
 
   constructor(options: NodeProcessOptions) {
@@ -89,7 +89,7 @@ export class NodeProcess {
       },
     );
     closeSync(log);
-    // The node may be gone before the pipe is closed; its exit says all there is to say.
+    // The pipe fails if the node exits first, and `exited` reports that.
     this.#child.stdin?.on('error', () => {});
     this.exited = new Promise((resolve) => {
       const finish = (exit: Pick<NodeExit, 'code' | 'signal'>, reason?: string): void => {
@@ -106,18 +106,18 @@ export class NodeProcess {
     });
   }
 
-  /** Undefined when it could not be started at all. */
+  /** Undefined if the process could not be spawned. */
   get pid(): number | undefined {
     return this.#child.pid;
   }
 
-  /** Ends it without asking. */
+  /** Sends SIGKILL. */
   kill(): void {
     this.#isStopWanted = true;
     this.#child.kill('SIGKILL');
   }
 
-  /** Asks it to stop, and ends it when it has not stopped after `graceMs`; 0 asks nothing. */
+  /** Sends SIGTERM, and SIGKILL after `graceMs`. With 0, sends only SIGKILL. */
   async stop(graceMs: number): Promise<NodeExit> {
     this.#isStopWanted = true;
     this.#child.kill(graceMs === 0 ? 'SIGKILL' : 'SIGTERM');
@@ -129,32 +129,33 @@ export class NodeProcess {
 }
 
 /**
- * The cluster has removed its store for good: the node ends whenever it is started with this disk.
- * A member of Prophet goes on without its store, so its exit never says this.
+ * The store was decommissioned, so the node exits whenever it starts with this data directory. A
+ * Prophet member keeps running without its store and never exits for this reason.
  */
 export function isDrained({ isProphet }: Pick<LocalNode, 'isProphet'>, exit: NodeExit): boolean {
   return !isProphet && exit.code === NODE_EXIT_CODES.storeRemoved;
 }
 
 /**
- * A recovery went on without this disk (ADR 0017). Unlike a drained one it may hold the last copy
- * of something, as the plan may just have been forgotten here: its data is never deleted.
+ * The cluster was recovered without this data directory (ADR 0017). It may hold the last copy of
+ * some data, because the user may only have forgotten to apply the plan here. Unlike a drained
+ * directory, it is never deleted.
  */
 export function isLeftBehind(exit: NodeExit): boolean {
   return exit.code === NODE_EXIT_CODES.leftBehind;
 }
 
-/** A member of Prophet lost its disk: it starts again after `mkv prophet replace`. */
+/** A Prophet member lost its disk. It can start again after `mkv prophet replace`. */
 export function needsReplacement(exit: NodeExit): boolean {
   return exit.code === NODE_EXIT_CODES.forgottenMember;
 }
 
-/** Another start ends alike: what the node said last tells the way out. */
+/** A restart would fail the same way. The node's exit message contains the remedy. */
 export function hasUnfitDisk(exit: NodeExit): boolean {
   return exit.code === NODE_EXIT_CODES.foreign || exit.code === NODE_EXIT_CODES.damaged;
 }
 
-/** For people: why a node is gone. */
+/** Describes why a node exited. */
 export function describeExit(exit: NodeExit): string {
   const how =
     exit.signal === undefined
@@ -171,7 +172,7 @@ function openLog(path: string): number {
   }
 }
 
-/** What is set for another node must not change these. */
+/** Removes MATRIXKV_ variables, so that settings meant for another node do not affect these. */
 function withoutOwnVariables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(environment).filter(
@@ -180,7 +181,7 @@ function withoutOwnVariables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv 
   );
 }
 
-/** The nodes share the cache of compiled code that this command uses, where Node has one. */
+/** Lets the nodes share this command's compile cache, if Node has one. */
 function compileCache(): { readonly NODE_COMPILE_CACHE?: string } {
   const directory = module.getCompileCacheDir?.();
   return directory === undefined ? {} : { NODE_COMPILE_CACHE: directory };

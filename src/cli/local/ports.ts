@@ -1,5 +1,5 @@
-// Whether the ports of a local cluster are free: asked before anything starts, as one sentence now
-// is better than a node that fails later.
+// Checks that the ports of a local cluster are free before any node starts, because an early error
+// is clearer than a node that fails later.
 
 import { createServer } from 'node:net';
 import { CliError } from '../exit-codes.ts';
@@ -26,7 +26,7 @@ export async function checkPorts(cluster: LocalCluster): Promise<void> {
   );
 }
 
-/** Undefined when this process can listen there. */
+/** Returns the error code, or undefined if this process can listen on the port. */
 function tryPort(port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const server = createServer();

@@ -11,7 +11,7 @@ export interface CheckedMembers {
   readonly warning?: string;
 }
 
-/** Throws CliError for an edit that is certainly wrong. `path` is that of cluster.json. */
+/** Throws a CliError for an edit that is certainly wrong. `path` is the path of cluster.json. */
 export function checkProphetMembers(cluster: LocalCluster, path: string): CheckedMembers {
   const { nodes, clusterId, prophetMembers: recorded } = cluster;
   const members = founderNamesOf(nodes);

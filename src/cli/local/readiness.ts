@@ -1,5 +1,5 @@
-// Waits for nodes to be ready by asking them, as any user could: /readyz of each node, and whether
-// the cluster has made its first shards.
+// Waits for nodes through the public API: polls /readyz on each node, and then checks that the
+// cluster has created its first shard.
 
 import { isObject } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
@@ -13,11 +13,11 @@ const NAMES_MAX = 4;
 const REASON_LENGTH_MAX = 80;
 
 export interface Waiting {
-  /** Ends the waiting without a result. */
+  /** Cancels the wait. */
   readonly signal: AbortSignal;
-  /** Asked in each round: a node that is gone is not waited for. */
+  /** Called in each round. A node that is gone is not waited for. */
   isGone?(node: LocalNode): boolean;
-  /** Called with what it waits for, in a few words, each time that this changed. */
+  /** Called with a short description of what is missing, whenever that changes. */
   onProgress?(problem: string): void;
 }
 
@@ -26,8 +26,8 @@ export function httpAddressOf(node: Pick<LocalNode, 'httpPort'>): string {
 }
 
 /**
- * True when all nodes that are there are ready and serve; false when the signal came first, or none
- * is there.
+ * Returns true when all remaining nodes are ready and the cluster has bootstrapped. Returns false
+ * if the signal aborts first or no node remains.
  */
 export async function waitUntilReady(
   nodes: readonly LocalNode[],
@@ -48,7 +48,7 @@ export async function waitUntilReady(
   return false;
 }
 
-/** Asks those that were not ready before; empty when all are. */
+/** Probes the nodes that were not ready before. Returns an empty string if all are ready. */
 async function findProblems(
   nodes: readonly LocalNode[],
   { ready, signal }: { readonly ready: Set<LocalNode>; readonly signal: AbortSignal },
@@ -73,7 +73,7 @@ interface WaitingNode {
   readonly reason: string;
 }
 
-/** One short line: who is waited for, and why for the first; the others mostly say the same. */
+/** Names the pending nodes, with only the first one's reason, because the rest usually match. */
 function describeWaiting(waiting: readonly WaitingNode[]): string {
   const [first] = waiting;
   if (first === undefined) return '';
@@ -85,12 +85,12 @@ function describeWaiting(waiting: readonly WaitingNode[]): string {
   return `${names} (${first.name}: ${first.reason})`;
 }
 
-/** Why it is not ready; empty when it is. */
+/** Returns why the node is not ready, or an empty string if it is. */
 async function problemOf(node: LocalNode, signal: AbortSignal): Promise<string> {
   const answer = await ask(`${httpAddressOf(node)}/readyz`, signal);
   if (answer === undefined) return 'no answer yet';
   if (answer.status === 200) return '';
-  // Of the failed checks the first one: it is what the others wait for, more often than not.
+  // Report the first failed check, because the others usually depend on it.
   const said = /^\[-\] \w+: (.*)$/m.exec(answer.text)?.[1] ?? '';
   return said === '' ? `HTTP status ${answer.status}` : said.slice(0, REASON_LENGTH_MAX);
 }
@@ -108,7 +108,7 @@ async function clusterProblem(nodes: readonly LocalNode[], signal: AbortSignal):
   }
 }
 
-/** The state of one node in a word, for `status`. */
+/** Returns the state of one node for `status`. */
 export async function probeNode(node: LocalNode): Promise<'ready' | 'not ready' | 'no answer'> {
   const answer = await ask(`${httpAddressOf(node)}/readyz`, new AbortController().signal);
   if (answer === undefined) return 'no answer';
@@ -124,7 +124,7 @@ async function ask(
     const { status, body } = await exchange(url, { method: 'GET', signal: limit });
     return { status, text: Buffer.from(body).toString('utf8') };
   } catch {
-    return undefined; // Not listening yet, or too slow: both mean not ready.
+    return undefined; // The node is not listening yet or is too slow, so it is not ready.
   }
 }
 

@@ -1,5 +1,5 @@
-// DIR/run.json: the process ids of the present run. The next run reads it to wait for nodes that
-// outlive a supervisor that was killed; people read it to find a process.
+// DIR/run.json lists the process ids of the current run. The next run reads it to wait for nodes
+// that outlive a killed supervisor, and users read it to find a process.
 
 import { readFile } from 'node:fs/promises';
 import { numberIn, objectIn, parseObject } from '../../kernel/json-reader.ts';
@@ -12,7 +12,7 @@ const LEFTOVER_WAIT_MS_MAX = 10_000;
 
 export interface RunState {
   readonly supervisorPid: number;
-  /** Node name to process id, of nodes that run. */
+  /** The process id of each running node, by name. */
   readonly nodes: Readonly<Record<string, number>>;
 }
 
@@ -33,13 +33,13 @@ export async function readRunState(directory: string): Promise<RunState | undefi
       nodes: Object.fromEntries(Object.keys(nodes).map((name) => [name, numberIn(nodes, name)])),
     };
   } catch {
-    return undefined; // Missing or half-written: it only helps, nothing depends on it.
+    return undefined; // The file is advisory, so a missing or invalid one is ignored.
   }
 }
 
 /**
- * Waits for nodes of a run whose supervisor died: they stop by themselves within moments. Answers
- * the names of those that are still there in the end.
+ * Waits for the nodes of a dead supervisor, which shut down by themselves. Returns the names of
+ * those that are still running after the timeout.
  */
 export async function waitForLeftovers(
   directory: string,
@@ -59,13 +59,13 @@ export async function waitForLeftovers(
   return alive;
 }
 
-/** Whether a process of this user has the id. It may be a stranger that was given it again. */
+/** Whether a process of this user has the id. The id may have been reused. */
 export function isAlive(pid: number): boolean {
   if (pid <= 0) return false;
   try {
     process.kill(pid, 0);
     return true;
   } catch {
-    return false; // ESRCH: gone; EPERM: a stranger's.
+    return false; // ESRCH: exited. EPERM: the process belongs to another user.
   }
 }

@@ -1,5 +1,5 @@
-// `mkv local stop` from outside: it returns when nothing writes to the directory any more, so that
-// the next command may copy it or start the cluster again.
+// `mkv local stop` without node names. It returns only when no process writes to the directory any
+// more, so that the next command can copy the data or start the cluster again.
 
 import { stat } from 'node:fs/promises';
 import type { JsonObject } from '../../kernel/json-reader.ts';
@@ -12,11 +12,12 @@ import { isAlive, waitForLeftovers } from './run-file.ts';
 import { STOP_GRACE_MS } from './supervisor.ts';
 
 const POLL_MS = 30;
-/** Nodes that are still there after their grace are killed: the rest is time to be rid of them. */
+/** Nodes are killed after the grace period. The second half leaves time for them to exit. */
 const STOP_MS_MAX = 2 * STOP_GRACE_MS;
 
 /**
- * Undefined when no cluster runs there. Throws CliError when it is not over after twenty seconds.
+ * Returns undefined if no cluster is running there. Throws a CliError if it has not stopped after
+ * 20 seconds.
  */
 export async function stopCluster(
   directory: string,
@@ -30,13 +31,13 @@ export async function stopCluster(
     if (performance.now() >= deadline) throw stillThere(directory, `pid ${supervisorPid}`);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
-  // There are none, unless somebody killed the supervisor meanwhile.
+  // Nodes remain only if the supervisor was killed in the meantime.
   const left = await waitForLeftovers(directory, () => {});
   if (left.length > 0) throw stillThere(directory, left.join(', '));
   return { message: `The local cluster is stopped. Its data stays in ${directory}` };
 }
 
-/** The supervisor gives its lock back as the last thing, when all nodes have ended. */
+/** The supervisor releases its lock last, after all nodes have exited. */
 async function isSupervised(directory: string, supervisorPid: number): Promise<boolean> {
   if (!isAlive(supervisorPid)) return false;
   try {

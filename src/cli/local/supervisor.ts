@@ -1,5 +1,5 @@
-// Owns the node processes of one local cluster. Invariants: at most one process per node; every
-// process it started is its child; run.json names the processes that run now.
+// Owns the node processes of one local cluster. Invariants: each node has at most one process,
+// every process is a child of the supervisor, and run.json lists the running processes.
 
 import { rm } from 'node:fs/promises';
 import { CliError } from '../exit-codes.ts';
@@ -24,18 +24,18 @@ export interface SupervisorOptions {
   readonly program: string;
   /** Called once for each process that was started. */
   onStart(node: LocalNode, pid: number): void;
-  /** Called once for each process that ended. */
+  /** Called once for each process that exited. */
   onExit(node: LocalNode, exit: NodeExit): void;
 }
 
 export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #running = new Map<string, NodeProcess>();
-  /** How each node ended last. */
+  /** The most recent exit of each node. */
   readonly #lastExits = new Map<string, NodeExit>();
-  /** The last write of run.json: the next one waits for it. */
+  /** The most recent write of run.json. The next write waits for it. */
   #saved: Promise<void> = Promise.resolve();
-  /** Whose data is being deleted: they must not run meanwhile. */
+  /** Nodes whose data is being deleted. They must not start in the meantime. */
   readonly #emptying = new Set<string>();
   #isClosing = false;
 
@@ -51,7 +51,7 @@ export class Supervisor {
     return this.#options.directory;
   }
 
-  /** Refuses a name that the cluster does not have. */
+  /** Throws if the cluster has no node with this name. */
   nodeNamed(name: string): LocalNode {
     const { nodes } = this.cluster;
     const node = nodes.find((candidate) => candidate.name === name);
@@ -64,39 +64,40 @@ export class Supervisor {
     return this.#running.has(name);
   }
 
-  /** Undefined when the node does not run. */
+  /** Undefined if the node is not running. */
   pidOf(name: string): number | undefined {
     return this.#running.get(name)?.pid;
   }
 
-  /** Undefined as long as the node never ended. */
+  /** Undefined if the node has never exited. */
   lastExitOf(name: string): NodeExit | undefined {
     return this.#lastExits.get(name);
   }
 
-  /** It does not run, and has nothing to come back to: the cluster removed its store for good. */
+  /** The node is stopped, and the cluster has decommissioned its store. */
   isDrained(name: string): boolean {
     const exit = this.#lastExits.get(name);
     return exit !== undefined && !this.isRunning(name) && isDrained(this.nodeNamed(name), exit);
   }
 
-  /** It does not run, and cannot before the plan of a recovery is applied to its disk. */
+  /** The node is stopped, and cannot start until the recovery plan is applied to its disk. */
   isLeftBehind(name: string): boolean {
     const exit = this.#lastExits.get(name);
     return exit !== undefined && !this.isRunning(name) && isLeftBehind(exit);
   }
 
   /**
-   * The others start without it: it was drained or left behind. A member of Prophet that was left
-   * behind is none of these, as the others may need it: its end is a failure of the start.
-   * A member that lost its disk is out too, because only a running cluster can replace it.
+   * Whether the cluster can start without this node, which is true if it was drained or left
+   * behind. The exception is a Prophet member that was left behind: the others may need it, so its
+   * exit fails the start. A member that lost its disk is out too, because only a running cluster
+   * can replace it.
    */
   isOut(name: string): boolean {
     if (this.isDrained(name) || this.#isReplaceable(name)) return true;
     return this.isLeftBehind(name) && !this.nodeNamed(name).isProphet;
   }
 
-  /** It lost its disk, and most members of Prophet did not. */
+  /** The node lost its disk, but a majority of Prophet's members did not. */
   #isReplaceable(name: string): boolean {
     const prophets = this.cluster.nodes.filter(({ isProphet }) => isProphet);
     const lost = prophets.filter((node) => {
@@ -106,7 +107,7 @@ export class Supervisor {
     return lost.some((node) => node.name === name) && 2 * lost.length < prophets.length;
   }
 
-  /** In a word, of a node that does not run. */
+  /** The state of a node that is not running. */
   stateOf(name: string): 'drained' | 'left behind' | 'stopped' {
     if (this.isLeftBehind(name)) return 'left behind';
     return this.isDrained(name) ? 'drained' : 'stopped';
@@ -116,7 +117,7 @@ export class Supervisor {
     for (const { name } of this.cluster.nodes) this.start(name);
   }
 
-  /** Does nothing when the node runs. */
+  /** Does nothing if the node is running. */
   start(name: string): void {
     const node = this.nodeNamed(name);
     if (this.#isClosing) throw new CliError('failed', 'The local cluster is stopping');
@@ -135,15 +136,14 @@ export class Supervisor {
         this.#options.onExit(node, exit);
       })
       .catch((error: unknown) => {
-        // A failing report must not pass silently for a healthy node.
+        // A swallowed error would make the node look healthy.
         process.emitWarning(error instanceof Error ? error : String(error));
       });
   }
 
   /**
-   * Deletes the data of a node whose store is gone for good: its next start makes a new store.
-   * Refuses whatever could cost data, as long as the cluster has not said that nothing is left
-   * there.
+   * Deletes the data of a node whose store was decommissioned, so that its next start creates a new
+   * store. Throws unless the cluster has confirmed that the store holds no replicas.
    */
   async empty(name: string): Promise<void> {
     const problem = this.#whyKeep(name);
@@ -157,7 +157,7 @@ export class Supervisor {
     }
   }
 
-  /** Why the data of a node must stay; empty when it may go. */
+  /** Returns why the node's data must be kept, or an empty string if it may be deleted. */
   #whyKeep(name: string): string {
     if (this.nodeNamed(name).isProphet) {
       return `${name} has the role prophet, and --fresh is for nodes with data alone: if its disk is lost, see \`mkv prophet replace --help\``;
@@ -174,18 +174,18 @@ export class Supervisor {
     );
   }
 
-  /** Undefined when the node did not run. */
+  /** Returns undefined if the node was not running. */
   async stop(name: string, graceMs: number): Promise<NodeExit | undefined> {
     this.nodeNamed(name);
     return await this.#running.get(name)?.stop(graceMs);
   }
 
-  /** Ends all nodes at once. */
+  /** Kills all nodes. */
   kill(): void {
     for (const child of this.#running.values()) child.kill();
   }
 
-  /** Stops all nodes; none can be started any more. */
+  /** Stops all nodes and prevents further starts. */
   async close(graceMs: number): Promise<void> {
     this.#isClosing = true;
     await Promise.all([...this.#running.values()].map((child) => child.stop(graceMs)));
@@ -197,7 +197,7 @@ export class Supervisor {
     const nodes: Record<string, number> = {};
     for (const [name, { pid }] of this.#running) if (pid !== undefined) nodes[name] = pid;
     const state = { supervisorPid: process.pid, nodes };
-    // run.json only helps: a disk that is full must not end nodes that run.
+    // run.json is advisory, so a full disk must not stop running nodes.
     this.#saved = this.#saved
       .then(() => writeRunState(this.#options.directory, state))
       .catch(() => {});

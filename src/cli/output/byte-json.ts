@@ -1,5 +1,5 @@
-// Bytes in JSON, as the HTTP API writes them: text where the bytes are text, else base64 with
-// `"encoding":"base64"` beside it; for the fields of one object together.
+// Encodes bytes in JSON like the HTTP API: as text if they are valid UTF-8, otherwise as base64
+// with `"encoding":"base64"`. All fields of one object use the same encoding.
 
 import { isUtf8 } from 'node:buffer';
 import { view } from '../../kernel/bytes.ts';
@@ -13,7 +13,7 @@ export function bytesToJson(fields: Readonly<Record<string, Uint8Array>>): Recor
   return isText ? json : { ...json, encoding: 'base64' };
 }
 
-/** The other way round, for an object that may say its encoding. */
+/** Decodes a field, given the `encoding` field of its object. */
 export function bytesFromJson(text: string, encoding: unknown): Uint8Array {
   return Buffer.from(text, encoding === 'base64' ? 'base64' : 'utf8');
 }

@@ -59,7 +59,7 @@ export class ProcessOutput implements Output {
     });
   }
 
-  /** `process.stdout` takes a partial write to a file for a complete one. */
+  /** `process.stdout` treats a partial write to a file as complete. */
   #writeToFile(data: string | Uint8Array): void {
     try {
       writeFileSync(STANDARD_OUTPUT, typeof data === 'string' ? Buffer.from(data) : data);

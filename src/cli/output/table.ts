@@ -1,4 +1,4 @@
-// Tables for people: columns under headings, no lines, as kubectl prints them.
+// Formats tables like kubectl: columns under headings, without borders.
 
 import Table from 'cli-table3';
 
@@ -20,7 +20,7 @@ const NO_LINES = {
   middle: '  ',
 } as const;
 
-/** Lines that end in a line break; without heads, only the rows. */
+/** Every line ends with a newline. If `heads` is empty, only the rows are printed. */
 export function formatTable(
   heads: readonly string[],
   rows: readonly (readonly (string | number)[])[],
@@ -35,7 +35,7 @@ export function formatTable(
   return lines.map((line) => `${line.trimEnd()}\n`).join('');
 }
 
-/** A cell must not break the table or drive the terminal, whatever a key or an address holds. */
+/** Replaces control characters, so that a key or address cannot break the table or the terminal. */
 function oneLine(text: string): string {
   const clean = text.replaceAll(/\p{Cc}/gu, '\ufffd');
   return clean === '' ? '-' : clean;

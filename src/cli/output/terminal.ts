@@ -1,25 +1,26 @@
-// Where `mkv` reads and writes, as a port: the process's streams in main.ts, strings in tests.
+// The interface for the input and output of `mkv`: the process streams in main.ts, strings in
+// tests.
 
 export interface Output {
-  /** Results: what a script would read. */
+  /** Writes results to standard output. */
   out(data: string | Uint8Array): void;
-  /** Words about the work: what a script would throw away. */
+  /** Writes a diagnostic line to standard error. */
   note(line: string): void;
   /**
    * Waits until all results are written. Returns the error if a write failed; later results are
    * discarded then.
    */
   flush(): Promise<Error | undefined>;
-  /** For a command that serves others: from now on, output is dropped rather than waited for. */
+  /** For long-running commands: from now on, output that would block is dropped. */
   neverBlock(): void;
 }
 
 export interface Terminal extends Output {
   /** All of standard input. */
   readInput(): Promise<Uint8Array>;
-  /** A person looks at the results. */
+  /** Whether standard output is a terminal. */
   readonly isInteractive: boolean;
-  /** Emphasis, where the terminal can show it. */
+  /** Makes the text bold if the terminal supports it. */
   strong(text: string): string;
 }
 

@@ -1,4 +1,4 @@
-// `mkv verify --clean RUN`: removes the keys of a run that ended without being able to.
+// `mkv verify --clean RUN`: deletes the keys that a run left behind.
 
 import { SystemClock } from '../../kernel/clock.ts';
 import { CliError } from '../exit-codes.ts';
@@ -7,7 +7,7 @@ import { type FindNodes, LiveNodes } from './live-nodes.ts';
 import { SWEEP_TIMEOUTS } from './live-run.ts';
 import { prefixOf } from './run-id.ts';
 
-/** Throws when keys are left. */
+/** Throws if keys remain. */
 export async function cleanRun(options: FindNodes & { readonly runId: string }): Promise<void> {
   const nodes = await LiveNodes.find(options);
   const kv = await nodes.connect();

@@ -1,7 +1,6 @@
-// A node under test, asked through the client library, which goes to this one node and to no other.
-// The library may repeat a write on its way: the session of the client makes one of all its
-// attempts, so a call is one operation from its begin to its last word. If sessions were broken,
-// the history would show it.
+// A node under test, reached through a client that connects to this node only. The client library
+// may retry a write, but its session deduplicates the attempts, so each call is one operation from
+// invocation to final result. Broken sessions would show up in the history.
 
 import { type Client, connect } from '../../client/connect.ts';
 import { keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
@@ -13,7 +12,7 @@ import type {
 } from '../../verify/checked-node.ts';
 import type { Result } from '../../verify/history.ts';
 
-/** As people are told of it. */
+/** The node's name in the output. */
 export function nameOf(endpoint: string): string {
   return endpoint.replace(/^http:\/\//, '');
 }
@@ -27,7 +26,7 @@ export class ClientNode implements CheckedNode {
     this.#kv = kv;
   }
 
-  /** Throws when the node does not answer. */
+  /** Throws if the node does not respond. */
   static async open(endpoint: string, timeoutMs: number): Promise<ClientNode> {
     const alone = { discover: false, waitForReady: false } as const;
     const kv = await connect({ endpoints: [endpoint], timeoutMs, ...alone });
@@ -50,8 +49,8 @@ export class ClientNode implements CheckedNode {
   }
 
   /**
-   * The key of the last item says where the next page begins. One item more tells whether there is
-   * one.
+   * The last key of a page marks the start of the next. One extra item shows whether a next page
+   * exists.
    */
   async scan({ prefix, isReverse, limit, next, timeoutMs }: CheckedScan): Promise<CheckedPage> {
     const start = next === undefined || isReverse ? utf8(prefix) : keyAfter(utf8(next));

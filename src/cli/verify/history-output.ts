@@ -1,13 +1,12 @@
-// The file that a history is recorded into. It is opened before the run, so that a path that cannot
-// be written is refused before anything is asked of the cluster. A later failure is kept in
-// `failure` and not thrown, because it must not cost the verdict.
+// The file that records a history. It is opened before the run, so that an unwritable path is
+// rejected before any request is sent. A later failure is kept in `failure` and not thrown, because
+// it must not prevent the verdict.
 
 import { type FileHandle, open } from 'node:fs/promises';
 import type { Operation } from '../../verify/history.ts';
 import { headerLine, operationLine } from '../../verify/history-file.ts';
 import { CliError } from '../exit-codes.ts';
 
-/** Lines that are written in one go. */
 const LINES_PER_WRITE = 5_000;
 
 export class HistoryOutput {

@@ -1,6 +1,6 @@
-// Takes away the keys of a checking run. Each key is deleted by its name, also when it seems
-// absent: a deletion that was answered stands behind every older write of that key, whatever became
-// of that.
+// Deletes the keys of a verification run. Each key is deleted by name, even if it appears absent,
+// because an acknowledged delete is ordered after every earlier write of that key, whatever its
+// outcome.
 
 import type { Client } from '../../client/connect.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
@@ -11,7 +11,7 @@ const RETRY_MS = 500;
 export interface RemovalOptions {
   readonly clock: Clock;
   readonly kv: Client;
-  /** Nobody wants to wait for it any more. */
+  /** Cancels the cleanup. */
   readonly force?: AbortSignal;
 }
 
@@ -23,18 +23,19 @@ export class KeyRemoval {
     this.#options = options;
   }
 
-  /** Why the last try failed. */
+  /** Why the last attempt failed. */
   get lastError(): string {
     return this.#lastError;
   }
 
-  /** Tries once; what is left is for `sweep`. */
+  /** Makes one attempt. `sweep` deletes the remaining keys. */
   async remove(keys: readonly string[]): Promise<void> {
     await this.#try((kv, call) => kv.deleteMany(keys, call));
   }
 
   /**
-   * Until nothing is under the prefix, or the time is over; how many keys are left then, if known.
+   * Deletes until the prefix is empty or the time is up. Returns the number of keys that the last
+   * pass found, or undefined if it failed.
    */
   async sweep(prefix: string, withinMs: number): Promise<number | undefined> {
     const { clock, force } = this.#options;

@@ -1,7 +1,7 @@
-// The nodes of a live cluster: those that were named, and those that the cluster itself names. An
-// address takes part only once it has said that it belongs to the same cluster; two clusters judged
-// as one would be convicted of everything. A node that does not answer is left in peace for a
-// moment.
+// The nodes of a live cluster: those that the user specified and those that the cluster lists. An
+// address is used only after it has reported the same cluster id, because a history that mixes two
+// clusters would show false violations. A node that does not respond is skipped for a backoff
+// period.
 
 import { type Client, connect } from '../../client/connect.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
@@ -14,7 +14,7 @@ import { HttpCaller } from '../http/http-caller.ts';
 import { ClientNode, nameOf } from './client-node.ts';
 
 const NODES_MAX = 64;
-/** For one look at one address: is it there, and of which cluster? */
+/** The timeout for probing whether an address responds and which cluster it belongs to. */
 const LOOK_MS = 2_000;
 const PAUSE_MS_MAX = 1_000;
 const FIRST_PAUSE_MS = 50;
@@ -23,13 +23,13 @@ export interface NodeCounts {
   readonly node: string;
   readonly answered: number;
   readonly failed: number;
-  /** The last failure in words, empty when there was none. */
+  /** The message of the last failure; empty if there was none. */
   readonly lastError: string;
 }
 
 interface Member {
   readonly endpoint: string;
-  /** Once it has said that it is of this cluster, and answers. */
+  /** Set once the node has reported this cluster's id and accepted a connection. */
   node: ClientNode | undefined;
   pausedUntil: number;
   failuresInRow: number;
@@ -40,7 +40,7 @@ interface Member {
 
 export interface FindNodes {
   readonly endpoints: readonly string[];
-  /** The addresses were chosen by a person, who must hear when they do not fit together. */
+  /** The user specified the addresses, so a cluster mismatch is an error. */
   readonly isExplicit: boolean;
   readonly timeoutMs: number;
 }
@@ -55,7 +55,7 @@ export class LiveNodes implements NodeSource {
     this.#timeoutMs = options.timeoutMs;
   }
 
-  /** Throws when nobody answers, or when the addresses belong to different clusters. */
+  /** Throws if no node responds, or if the addresses belong to different clusters. */
   static async find({ endpoints, isExplicit, timeoutMs }: FindNodes): Promise<LiveNodes> {
     const cluster = await new Api(new HttpCaller({ endpoints, timeoutMs })).cluster();
     const clusterId = decode(() => stringIn(cluster, 'clusterId'));
@@ -68,7 +68,7 @@ export class LiveNodes implements NodeSource {
           `${endpoint} is of cluster ${other}, another one of ${clusterId}: name nodes of one cluster`,
         );
       }
-      // What a person named may be down now and come back; a default address is only a guess.
+      // A specified node may be down now and return later. A default address is only a guess.
       return other === clusterId || (isExplicit && other === undefined);
     });
     if (members.length === 0) throw allGone(clusterId);
@@ -80,7 +80,7 @@ export class LiveNodes implements NodeSource {
     throw allGone(clusterId);
   }
 
-  /** A client for what is not under test: it knows all nodes, and goes to whichever answers. */
+  /** Returns a client for work outside the test. It uses any node that responds. */
   connect(): Promise<Client> {
     const endpoints = this.#known().map(({ endpoint }) => endpoint);
     return connect({ endpoints, timeoutMs: this.#timeoutMs });
@@ -90,7 +90,7 @@ export class LiveNodes implements NodeSource {
     await Promise.all(this.#members.map(({ node }) => node?.close()));
   }
 
-  /** Looks again at addresses that did not answer, and learns of new ones. */
+  /** Probes the addresses that did not respond, and discovers new ones. */
   async refresh(): Promise<void> {
     await this.#lookAtStrangers();
     try {
@@ -135,7 +135,7 @@ export class LiveNodes implements NodeSource {
       member.failed += 1;
       member.lastError = `${error.code}: ${error.text}`;
     }
-    // Who says a last word is there.
+    // A final error also proves that the node is reachable.
     if (error === undefined || isFinal(error)) {
       member.failuresInRow = 0;
       return;
@@ -175,7 +175,7 @@ function allGone(clusterId: string): MatrixError {
   return new MatrixError('UNAVAILABLE', `No node of cluster ${clusterId} answers any more`);
 }
 
-/** The cluster that an address belongs to; undefined when it does not say. */
+/** Returns the cluster id that an address reports, or undefined if it reports none. */
 async function lookAt(endpoint: string): Promise<string | undefined> {
   try {
     const caller = new HttpCaller({ endpoints: [endpoint], timeoutMs: LOOK_MS });

@@ -1,5 +1,5 @@
-// `mkv verify` against a live cluster: finds its nodes, runs the checking workload with keys of its
-// own, tells how it goes, and takes the keys away again, whatever the end.
+// `mkv verify` against a live cluster: discovers the nodes, runs the workload on its own keys,
+// reports progress, and always deletes the keys afterwards.
 
 import type { Client } from '../../client/connect.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -20,7 +20,7 @@ const CALL_MS_MIN = 300;
 const CALL_MS_MAX = 3_000;
 const PAUSE_MS_MAX = 10;
 const PROGRESS_MS = 5_000;
-/** Of the time-out of a call: how long the removal of keys is tried in the end. */
+/** How long the final cleanup is retried, as a multiple of the call timeout. */
 export const SWEEP_TIMEOUTS = 3;
 
 export interface LiveWish {
@@ -41,7 +41,7 @@ export interface LivePorts {
   readonly random: Random;
 }
 
-/** Throws when no node answers at all, or when the history file cannot be created. */
+/** Throws if no node responds, or if the history file cannot be created. */
 export async function verifyLive(wish: LiveWish, ports: LivePorts): Promise<VerifyOutcome> {
   const nodes = await LiveNodes.find(wish);
   const runId = drawRunId(ports.random);
@@ -62,7 +62,7 @@ interface LiveRunOptions {
   readonly wish: LiveWish;
   readonly ports: LivePorts;
   readonly nodes: LiveNodes;
-  /** Takes the keys away. */
+  /** The client that deletes the keys. */
   readonly kv: Client;
   readonly runId: string;
   readonly history: HistoryOutput | undefined;

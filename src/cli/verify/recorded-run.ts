@@ -1,4 +1,4 @@
-// `mkv verify --check FILE`: judges a history that was recorded before, by whatever program.
+// `mkv verify --check FILE`: checks a history that any program recorded earlier.
 
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -12,7 +12,7 @@ import { FileText } from '../file-text.ts';
 import { reasonOf } from '../local/cluster-file.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 
-/** More than for a live run: there is no cluster that waits. */
+/** Higher than for a live run, because no workload is waiting for the checker. */
 const STEPS_MAX_PER_KEY = 2_000_000;
 
 export async function judgeFile(path: string): Promise<VerifyOutcome> {
@@ -40,7 +40,7 @@ async function readHistory(path: string): Promise<readonly Operation[]> {
   }
 }
 
-/** The text of a file, of which there may be more than fits into one piece of memory. */
+/** Streams the text of a file, which may be too large for one string. */
 async function* piecesOf(path: string): AsyncGenerator<string> {
   const text = new FileText();
   try {
@@ -51,7 +51,7 @@ async function* piecesOf(path: string): AsyncGenerator<string> {
   }
 }
 
-/** What nobody ended is counted where it began; the reads of one scan are one call. */
+/** An operation without an end is counted at its start. The reads of one scan count as one call. */
 function availabilityOf(operations: readonly Operation[]): AvailabilitySummary {
   const scans = new Set<number>();
   const endings: { readonly atMs: number; readonly fate: Fate }[] = [];

@@ -1,9 +1,9 @@
-// The names of checking runs and of their keys.
+// The ids of verification runs and the prefixes of their keys.
 
 import { toHex } from '../../kernel/bytes.ts';
 import { generateBytes, type Random } from '../../kernel/random.ts';
 
-/** All keys of all runs begin with this; then comes the id of the run. */
+/** The keys of every run start with this prefix, followed by the run id. */
 const RESERVED_PREFIX = 'mkv-verify/';
 const RUN_ID_BYTES = 6;
 export const RUN_ID_PATTERN = /^[0-9a-f]{12}$/;

@@ -1,5 +1,5 @@
-// What `mkv verify` does: runs or reads, judges, prints and keeps the evidence. Loaded when it is
-// wanted.
+// Implements `mkv verify`: runs a workload or reads a history, checks it, prints the verdict and
+// saves the evidence. Loaded on demand.
 
 import { writeFile } from 'node:fs/promises';
 import { SystemClock } from '../../kernel/clock.ts';
@@ -70,7 +70,7 @@ async function nodesOf(options: VerifyOptions, context: CommandContext) {
   return { ...(await endpointsOf(options, context)), timeoutMs: options.timeout };
 }
 
-/** A violation may never show again: what proves it is written even when nobody asked for it. */
+/** A violation may never recur, so its evidence is saved even if the user did not request it. */
 async function keepEvidence(
   outcome: VerifyOutcome,
   { options, context }: { readonly options: VerifyOptions; readonly context: CommandContext },
@@ -80,7 +80,7 @@ async function keepEvidence(
   const name = options.check ?? `mkv-verify-${String(outcome.details['run'])}`;
   const report = options.report ?? (isViolation ? `${name}.html` : undefined);
   const { historyFailure } = outcome;
-  // A live run has written the history that was asked for while it went on.
+  // A live run has already streamed the requested history to its file.
   const recorded = historyFailure === undefined ? options.history : undefined;
   const failures = historyFailure === undefined ? [] : [historyFailure.message];
   const keep = async (path: string, write: (path: string) => Promise<void>): Promise<void> => {
@@ -98,7 +98,7 @@ async function keepEvidence(
   }
   if (report !== undefined) await keep(report, (path) => writeFile(path, outcomePage(outcome)));
   if (failures.length === 0) return;
-  // The verdict is more important than its picture.
+  // The verdict matters more than the report, so it decides the exit code.
   if (outcomeError(outcome) === undefined) throw new CliError('failed', failures.join('; '));
   for (const text of failures) terminal.note(text);
 }

@@ -1,4 +1,4 @@
-// `mkv verify` as the command line sees it.
+// Defines `mkv verify` and its options.
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../kernel/quantity.ts';
@@ -7,7 +7,7 @@ import { RUN_ID_PATTERN } from './run-id.ts';
 import type { VerifyOptions } from './run-verify.ts';
 
 const DAY_MS = 86_400_000;
-/** They mean nothing where nobody asks a cluster. */
+/** These options apply only to a run against a live cluster. */
 const WORKLOAD_OPTIONS = ['duration', 'clients', 'keys', 'seed', 'history'];
 
 export function addVerifyCommand(program: Command, context: CommandContext): void {

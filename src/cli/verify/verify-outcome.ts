@@ -1,4 +1,4 @@
-// What became of a checked run, for people, for scripts and for the exit code.
+// Presents the result of a verification as text, JSON, an HTML report and an exit code.
 
 import { formatDuration } from '../../kernel/quantity.ts';
 import type { AvailabilitySummary } from '../../verify/availability.ts';
@@ -10,12 +10,12 @@ import { formatTable } from '../output/table.ts';
 
 export interface VerifyOutcome {
   readonly verdict: Verdict;
-  /** In which the verdict was found. */
+  /** The operations that the verdict is based on. */
   readonly operations: readonly Operation[];
   readonly availability: AvailabilitySummary;
-  /** What else there is to say of the run, for people. */
+  /** Additional rows for the text output and the report. */
   readonly facts: readonly (readonly [string, string])[];
-  /** The same for scripts. */
+  /** Additional fields for the JSON output. */
   readonly details: Readonly<Record<string, unknown>>;
   /** Why the file of `--history` is incomplete. */
   readonly historyFailure?: CliError | undefined;
@@ -58,7 +58,7 @@ export function outcomePage(outcome: VerifyOutcome): string {
   return reportPage({ verdict, operations, availability, facts: factsOf(outcome) });
 }
 
-/** The end of the command, when it is not a good one. */
+/** Returns the error that the command exits with, or undefined on success. */
 export function outcomeError({ verdict, availability }: VerifyOutcome): CliError | undefined {
   if (verdict.type === 'violation') {
     return new CliError(
@@ -97,7 +97,7 @@ function factsOf({ availability, facts }: VerifyOutcome): readonly (readonly [st
   ];
 }
 
-/** Seconds with three digits. */
+/** Converts to seconds with three decimals. */
 function round(milliseconds: number): number {
   return Math.round(milliseconds) / 1_000;
 }

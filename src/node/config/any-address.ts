@@ -1,11 +1,10 @@
-// `[::]` means every address of the machine, of both families. Where the kernel has no IPv6 at all,
-// nothing can listen there, although `0.0.0.0` would mean the same: pods are told `[::]` without
-// knowing on what they will run.
+// `[::]` listens on every IPv4 and IPv6 address, but fails on a kernel without IPv6, where
+// `0.0.0.0` is equivalent. The operator gives pods `[::]` without knowing where they will run.
 
 import { createServer } from 'node:net';
 import type { HostPort } from '../../kernel/quantity.ts';
 
-/** The address itself, or the same of IPv4 where the other family is missing. */
+/** Replaces `[::]` with `0.0.0.0` if IPv6 is unavailable. Returns other addresses unchanged. */
 export async function anyAddressOf(
   address: HostPort,
   hasIpv6: () => Promise<boolean> = canListenOnIpv6,

@@ -1,5 +1,5 @@
-// Where the values of the options come from (flags, environment, defaults), and readers that turn
-// one value into a checked one or refuse with a sentence. config.ts puts the Config together.
+// Collects option values from flags, environment variables and defaults, and validates single
+// values. config.ts assembles the Config.
 
 import { parseArgs } from 'node:util';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -13,7 +13,7 @@ export function refuse(text: string): never {
   throw new MatrixError('INVALID_ARGUMENT', text);
 }
 
-/** The options as text, with readers that check and refuse. */
+/** The raw option values. Each reader validates a value and throws if it is invalid. */
 export class OptionSource {
   readonly #values: ReadonlyMap<OptionName, string>;
 
@@ -104,8 +104,9 @@ export function readSource(argv: readonly string[], environment: Environment): O
 }
 
 /**
- * A file of variables that was saved on Windows leaves the end of the line behind each value. Only
- * in a path may it belong there: a node that was started so has its data in that directory.
+ * Trims the value, because an environment file saved on Windows leaves a carriage return after each
+ * one. The data directory is not trimmed: a node that was started that way keeps its data under
+ * that exact name.
  */
 function asWritten(name: OptionName, value: string): string {
   return name === 'data-dir' ? value : value.trim();
@@ -118,14 +119,14 @@ function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> 
   try {
     return parseArgs({ args: [...argv], options, strict: true, allowPositionals: false }).values;
   } catch (error) {
-    // The text of parseArgs names the flag; its advice about `--` does not fit here.
+    // The parseArgs message names the flag, but its advice about `--` does not apply here.
     const text = error instanceof Error ? (error.message.split('. ')[0] ?? '') : String(error);
     return refuse(`${text}: see --help for all options`);
   }
 }
 
 function optionNames(): OptionName[] {
-  // Object.keys forgets the key type; the table has exactly these keys.
+  // Object.keys loses the key type; the table has exactly these keys.
   return Object.keys(OPTIONS) as OptionName[];
 }
 

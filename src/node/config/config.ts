@@ -1,5 +1,6 @@
-// Flags and environment become one frozen, checked Config, or one sentence that says which value is
-// wrong and what to write instead. Flags win over MATRIXKV_<NAME> variables, those over defaults.
+// Turns flags and environment variables into a frozen, validated Config, or into one sentence that
+// names the invalid value and the remedy. Flags override MATRIXKV_<NAME> variables, which override
+// defaults.
 
 import type { DiskThresholds } from '../../kernel/disk-level.ts';
 import { NODE_NAME, readHostPort } from '../../kernel/node-names.ts';
@@ -14,7 +15,7 @@ export type LogFormat = 'auto' | 'json' | 'pretty';
 
 export interface ProphetMember {
   readonly name: string;
-  /** `host:port` where peers reach it. */
+  /** The `host:port` at which peers reach the member. */
   readonly address: string;
 }
 
@@ -23,54 +24,54 @@ export interface Config {
   readonly dataDirectory: string;
   readonly clusterId: string;
   readonly roles: { readonly isProphet: boolean; readonly isData: boolean };
-  /** Where gRPC for peers and clients listens. */
+  /** The peer port. It also accepts the native protocol and gRPC from clients. */
   readonly listen: HostPort;
-  /** `host:port` where peers reach this node. */
+  /** The `host:port` at which peers reach this node. */
   readonly advertise: string;
   readonly http: HostPort;
-  /** `host:port` where users reach this node over HTTP. */
+  /** The `host:port` at which clients reach this node. */
   readonly httpAdvertise: string;
-  /** In lower case: what proxies call this node, and sites whose pages may use it. */
+  /** Host names that proxies use for this node, and allowed browser origins; in lower case. */
   readonly httpNames?: readonly string[];
-  /** Ascending by name: every node derives the same replica ids from it. */
+  /** Sorted by name, so that every node derives the same replica ids. */
   readonly prophetMembers: readonly ProphetMember[];
   readonly isJoining: boolean;
   readonly maxReplicas: number;
-  /** How many stores must register before the first shards are made. */
+  /** The number of stores that must register before the first shard is created. */
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;
   readonly replicaLimits: {
-    /** Of one shard's log, before it is cut (ADR 0004). */
+    /** The length at which a shard's Raft log is truncated (ADR 0004). */
     readonly logEntriesMax: number;
   };
   readonly diskThresholds: DiskThresholds;
-  /** Undefined: a share of the disk. */
+  /** If undefined, a fraction of the disk size. */
   readonly ballastBytes: number | undefined;
   readonly storeDownAfterMs: number;
-  /** How long a new Prophet leader gathers heartbeats, at most, before it moves anything. */
+  /** The longest time that a new Prophet leader collects heartbeats before it moves replicas. */
   readonly prepareAfterMs: number;
   readonly copyBytesPerSecond: number;
   readonly hashCheckIntervalMs: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly valueBytesMax: number;
-  /** Requests in flight at this node before it answers OVERLOADED. */
+  /** The limit on in-flight requests, above which this node returns OVERLOADED. */
   readonly requestsMax: number;
   /** Replaces the memory limit of the process as the basis of the budget. */
   readonly memoryBytes?: number;
   readonly log: { readonly level: LogLevel; readonly format: LogFormat };
-  /** Stop when standard input ends: the local supervisor holds the other end. */
+  /** Shut down when standard input ends. A supervisor holds the other end of the pipe. */
   readonly exitWithParent: boolean;
 }
 
-/** A name, and how often the cluster was recovered (kernel/cluster-lineage.ts). */
+/** A name, optionally followed by the number of recoveries (kernel/cluster-lineage.ts). */
 const CLUSTER_ID = /^[a-z0-9][a-z0-9._-]{0,63}(?:-recovered-\d{1,6})?$/i;
 
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9._-]{0,251}[a-z0-9])?$/;
 
-/** As long as the name of a machine may be in Kubernetes. */
+/** A label value may be as long as the name of a Kubernetes Node. */
 const LABEL = /^[a-z0-9._-]{0,253}$/i;
 
-/** Throws MatrixError INVALID_ARGUMENT; its `text` is the sentence to print. */
+/** Throws a MatrixError with the code INVALID_ARGUMENT, whose `text` is the message to print. */
 export function parseConfig(argv: readonly string[], environment: Environment): Config {
   const source = readSource(argv, environment);
   const name = source.matching('name', NODE_NAME, 'node0');
@@ -145,9 +146,7 @@ function readRoles(source: OptionSource): Config['roles'] {
 
 type Addresses = Pick<Config, 'listen' | 'advertise' | 'http' | 'httpAdvertise'>;
 
-/**
- * Others must be able to call a node: an address that means "everywhere" is no address to give out.
- */
+/** Rejects a wildcard as an advertised address, because other hosts cannot connect to it. */
 function readAddresses(source: OptionSource, memberAddress: string | undefined): Addresses {
   const listen = source.address('listen');
   const http = source.address('http');
@@ -212,8 +211,8 @@ function readDiskThresholds(source: OptionSource): DiskThresholds {
 }
 
 /**
- * An empty one counts as none: Kubernetes fills in nothing for a label that its node or pod does
- * not have.
+ * A label with an empty value is dropped, because Kubernetes substitutes an empty string for a
+ * label that the Node or pod does not have.
  */
 function readLabels(source: OptionSource): Readonly<Record<string, string>> {
   const value = source.text('labels') ?? '';
