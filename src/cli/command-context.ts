@@ -71,7 +71,7 @@ export function printJson(terminal: Terminal, value: unknown): void {
   terminal.out(`${JSON.stringify(value, undefined, 2)}\n`);
 }
 
-export function parseWhole(range: { readonly min: number; readonly max: number }) {
+export function parseInteger(range: { readonly min: number; readonly max: number }) {
   return (text: string): number => {
     const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= range.min && value <= range.max) return value;

@@ -6,11 +6,11 @@ import { MatrixError } from '../kernel/errors.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
 
 /** Calls `work` with a connected client and the remainder of the command's timeout. */
-export async function withClient<Answer>(
+export async function withClient<Value>(
   options: GlobalOptions,
   context: CommandContext,
-  work: (kv: Client, call: CallOptions) => Promise<Answer>,
-): Promise<Answer> {
+  work: (kv: Client, call: CallOptions) => Promise<Value>,
+): Promise<Value> {
   const { endpoints } = await endpointsOf(options, context);
   const { connect } = await import('../client/connect.ts');
   const deadline = performance.now() + options.timeout;

@@ -13,7 +13,7 @@ import { isOlderNode } from './programs.ts';
 import { areTextAsTyped } from './text-arguments.ts';
 
 /** Time for connections to close gracefully before the process is forced to exit. */
-const GOODBYE_MS = 1_000;
+const EXIT_DELAY_MS = 1_000;
 /** The upper limit of `--value-bytes-max`: no cluster accepts a larger value. */
 const INPUT_BYTES_MAX = 8 * 2 ** 20;
 
@@ -52,4 +52,4 @@ process.exitCode = await runProgram(process.argv.slice(2), {
   areTextAsTyped: () => areTextAsTyped(process.env),
 });
 // A pending connection to an unreachable host would keep the process alive for two minutes.
-setTimeout(() => process.exit(), GOODBYE_MS).unref();
+setTimeout(() => process.exit(), EXIT_DELAY_MS).unref();

@@ -35,7 +35,7 @@ function mkv(args: readonly string[]): Promise<Result> {
   return runMkv(args, { environment: { MKV_ENDPOINT: endpoint } });
 }
 
-function answer(status: number, body: unknown): void {
+function response(status: number, body: unknown): void {
   handler = (_request, response) => {
     response.writeHead(status).end(JSON.stringify(body));
   };
@@ -191,7 +191,7 @@ test('stores and shards are tables; a store is drained by its name', async () =>
     sizeBytes: 100,
     keys: 7,
   };
-  answer(200, { shards: [shard] });
+  response(200, { shards: [shard] });
   const shards = await mkv(['shards', '--local']);
   assert.match(shards.out, /^1 +\(first key\) +0x00ff +1 +1,4 \(learner\) +7 +100 B +2\.3$/m);
   assert.equal(seen.at(-1), 'GET /v1/shards?local=true');
@@ -204,7 +204,7 @@ test('nobody has just seen a store that was removed', async () => {
 
 test('a name means the store that is there, not a removed one of the same name', async () => {
   const stores = [{ ...STORE, id: 3, state: 'removed' }, STORE, { ...STORE, id: 5, name: '3' }];
-  answer(200, { stores });
+  response(200, { stores });
   const drained = await mkv(['stores', 'drain', 'node3']);
   assert.equal(seen.at(-1), 'POST /v1/stores/4/drain');
   assert.match(drained.out, /store 4 is draining: .* removed for good\n$/);
@@ -337,7 +337,7 @@ test('the next node is tried when one is away, and a refusal that may pass is tr
 
 test('only a command that changes something says that it may have happened', async () => {
   const late = { error: 'Nobody answered in time', retry: 'no', outcome: 'unknown' };
-  answer(504, { ...late, code: 'TIMEOUT' });
+  response(504, { ...late, code: 'TIMEOUT' });
   for (const command of ['status', 'stores', 'shards']) {
     const { code, notes } = await mkv([command]);
     assert.equal(code, 3, command);
@@ -356,7 +356,7 @@ test('only a command that changes something says that it may have happened', asy
 
 test('when every node that is there names another one, that is the last word', async () => {
   const refusal = { error: 'Prophet has no majority', code: 'UNAVAILABLE', outcome: 'not-applied' };
-  answer(503, { ...refusal, retry: 'elsewhere' });
+  response(503, { ...refusal, retry: 'elsewhere' });
   const { code, notes } = await mkv(['-e', `${endpoint},${endpoint}`, 'stores']);
   assert.equal(code, 3);
   assert.match(notes, /Prophet has no majority/);
@@ -364,7 +364,7 @@ test('when every node that is there names another one, that is the last word', a
 });
 
 test('wrong usage has exit code 2 and asks nothing of the cluster', async () => {
-  answer(200, {});
+  response(200, {});
   for (const args of [
     [],
     ['fly'],

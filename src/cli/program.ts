@@ -106,7 +106,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
 }
 
 /** Positional arguments that other tools take as named options, each with an example. */
-const STANDING_ALONE: ReadonlyMap<string, string> = new Map([
+const POSITIONAL_EXAMPLES: ReadonlyMap<string, string> = new Map([
   ['key', 'mkv get greeting, mkv set greeting hello'],
   ['value', 'mkv set greeting hello'],
   ['prefix', 'mkv scan user:'],
@@ -115,7 +115,7 @@ const STANDING_ALONE: ReadonlyMap<string, string> = new Map([
 
 function hintFor(error: string): string {
   const name = /^error: unknown option '--(\w+)/.exec(error)?.[1] ?? '';
-  const example = STANDING_ALONE.get(name);
+  const example = POSITIONAL_EXAMPLES.get(name);
   return example === undefined ? '' : `(The ${name} stands alone: ${example})\n`;
 }
 

@@ -16,7 +16,7 @@ import { type CallOptions, toNumber } from './item.ts';
 import type { ClientLimits } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';
 import type { Nodes } from './nodes.ts';
-import type { Question } from './requests.ts';
+import type { TypedRequest } from './requests.ts';
 
 interface CallContext {
   readonly clock: Clock;
@@ -66,25 +66,25 @@ export class Calls {
     this.#semaphore = new Semaphore({ clock, callsMax: callsInFlight });
   }
 
-  ask<Answer>(question: Question<Answer>, options: CallOptions, isWrite = false): Promise<Answer> {
+  send<Value>(typed: TypedRequest<Value>, options: CallOptions, isWrite = false): Promise<Value> {
     if (this.#closing !== undefined) {
       throw new MatrixError('UNAVAILABLE', 'The client is closed', { retry: 'no' });
     }
-    checkFitsInFrame(question);
+    checkFitsInFrame(typed);
     const { clock, limits } = this.#context;
     const { timeoutMs = limits.timeoutMs, signal } = options;
     const deadline = clock.now() + Math.min(toNumber('timeoutMs', timeoutMs), TIMER_MS_MAX);
-    const { key, request, bytes } = question;
+    const { key, request, bytes } = typed;
     const operation = { key, request, bytes, deadline, signal };
-    const turn = this.#semaphore.acquire(deadline);
-    const answer =
-      turn === undefined
-        ? this.#run(question, operation, isWrite)
-        : turn.then(() => this.#run(question, operation, isWrite));
-    if (signal === undefined) return answer;
+    const slot = this.#semaphore.acquire(deadline);
+    const response =
+      slot === undefined
+        ? this.#run(typed, operation, isWrite)
+        : slot.then(() => this.#run(typed, operation, isWrite));
+    if (signal === undefined) return response;
     // A call whose signal is already aborted is never sent.
     const outcome = isWrite && !signal.aborted ? 'unknown' : 'not-applied';
-    return unlessAborted(answer, signal, () => {
+    return unlessAborted(response, signal, () => {
       const { reason: cause } = signal;
       return new MatrixError('CANCELLED', 'Call was ended by its signal', { outcome, cause });
     });
@@ -96,11 +96,11 @@ export class Calls {
     return this.#closing;
   }
 
-  #run<Answer>(
-    { read }: Question<Answer>,
+  #run<Value>(
+    { read }: TypedRequest<Value>,
     operation: Operation,
     isWrite: boolean,
-  ): Promise<Answer> {
+  ): Promise<Value> {
     const context = this.#context;
     const result = isWrite
       ? promised(() =>
@@ -123,7 +123,7 @@ export class Calls {
 }
 
 /** Nodes enforce their own, smaller limits. A call above this one would break each connection. */
-function checkFitsInFrame({ request, bytes }: Question<unknown>): void {
+function checkFitsInFrame({ request, bytes }: TypedRequest<unknown>): void {
   const writes = request.case === 'batch' ? (request.value.writes?.length ?? 0) : 0;
   const callBytes = bytes + CALL_OVERHEAD_BYTES + writes * BATCH_WRITE_OVERHEAD_BYTES;
   if (callBytes <= MESSAGE_BYTES_MAX) return;
@@ -131,7 +131,7 @@ function checkFitsInFrame({ request, bytes }: Question<unknown>): void {
   throw new MatrixError('TOO_LARGE', text);
 }
 
-const NOBODY: ReadonlySet<string> = new Set();
+const NO_NODES: ReadonlySet<string> = new Set();
 
 class NodeSearch implements RetryPolicy<NodeStream, Result> {
   readonly request: Operation;
@@ -139,7 +139,7 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   readonly #context: CallContext;
   readonly #session: SessionStamp | undefined;
   /** Nodes that failed this call since the last backoff. */
-  #tried = NOBODY;
+  #tried = NO_NODES;
 
   constructor(context: CallContext, operation: Operation, session?: SessionStamp) {
     this.request = operation;
@@ -167,25 +167,25 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     return code === 'OVERLOADED';
   }
 
-  async wait(retry: Retry<NodeStream, Result>, refusal: MatrixError | undefined): Promise<void> {
+  async wait(retry: Retry<NodeStream, Result>, rejection: MatrixError | undefined): Promise<void> {
     const { clock, nodes, waitForReady } = this.#context;
-    const mayWait = refusal !== undefined || waitForReady || !nodes.areAllAway;
-    if (!mayWait) retry.end(new MatrixError('UNAVAILABLE', nodes.absence));
+    const mayWait = rejection !== undefined || waitForReady || !nodes.areAllUnreachable;
+    if (!mayWait) retry.end(new MatrixError('UNAVAILABLE', nodes.unreachableMessage));
     // The backoff has jitter, so that calls that were rejected together do not retry together.
     const delayMs = retry.nextBackoffMs() + (retry.lastError?.retryAfterMs ?? 0);
-    if (refusal !== undefined) {
-      this.#tried = NOBODY;
+    if (rejection !== undefined) {
+      this.#tried = NO_NODES;
       return retry.sleep(delayMs);
     }
     // Every connected node has failed this call. Wait for a new connection, or try them again.
     const leftMs = Math.max(0, this.request.deadline - clock.now());
     const hasNews = await nodes.change(Math.min(delayMs, leftMs));
-    if (!hasNews) this.#tried = NOBODY;
+    if (!hasNews) this.#tried = NO_NODES;
   }
 
   timeout(options: MatrixErrorOptions): MatrixError {
     const { cause } = options;
-    const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.trouble;
+    const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.failureReason;
     return new MatrixError('TIMEOUT', `No node carried out the call in time: ${reason}`, options);
   }
 }

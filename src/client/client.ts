@@ -29,16 +29,16 @@ import {
 } from './item.ts';
 import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
 import { deletePages, settleAll, settleWrites } from './many-calls.ts';
-import { refuseMisnamedCondition } from './misnamed-fields.ts';
+import { rejectMisnamedCondition } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
 import {
-  batchQuestion,
-  countQuestion,
-  getQuestion,
-  placesQuestion,
-  scanQuestion,
-  writeQuestion,
+  batchRequest,
+  countRequest,
+  getRequest,
+  placesRequest,
+  scanRequest,
+  writeRequest,
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
 
@@ -112,12 +112,12 @@ export class Client implements AsyncDisposable {
 
   /** Resolves when a node has responded. */
   async ready(options: CallOptions = {}): Promise<void> {
-    await this.#calls.ask(placesQuestion(toKeyRange({}), 1), options);
+    await this.#calls.send(placesRequest(toKeyRange({}), 1), options);
   }
 
   /** Returns the current value of a key, or undefined if the key does not exist. */
   get(key: Bytes, options: CallOptions = {}): Promise<Item | undefined> {
-    return promised(() => this.#calls.ask(getQuestion(toBytes(key)), options));
+    return promised(() => this.#calls.send(getRequest(toBytes(key)), options));
   }
 
   /**
@@ -155,7 +155,7 @@ export class Client implements AsyncDisposable {
    * All keys must belong to the same shard; otherwise the call fails with INVALID_ARGUMENT.
    */
   async batch(writes: readonly Write[], options: CallOptions = {}): Promise<BatchResult> {
-    return await this.#calls.ask(batchQuestion(Array.from(writes, toKeyWrite)), options, true);
+    return await this.#calls.send(batchRequest(Array.from(writes, toKeyWrite)), options, true);
   }
 
   /**
@@ -183,7 +183,7 @@ export class Client implements AsyncDisposable {
     await scanInParallel({
       range,
       parts: toNumber('parts', parts),
-      places: await this.#calls.ask(placesQuestion(range, 0), options),
+      places: await this.#calls.send(placesRequest(range, 0), options),
       pages: (part) => scanPages(this.#scanOf({ ...part, ...endless }, options)),
       visit,
     });
@@ -197,7 +197,7 @@ export class Client implements AsyncDisposable {
     let keys = 0;
     let rest: KeyRange | undefined = toKeyRange(options);
     while (rest !== undefined) {
-      const { count, next }: CountResult = await this.#calls.ask(countQuestion(rest), options);
+      const { count, next }: CountResult = await this.#calls.send(countRequest(rest), options);
       keys += count;
       rest = next && { ...rest, start: next };
     }
@@ -217,7 +217,7 @@ export class Client implements AsyncDisposable {
     const keys = { limit: Number.POSITIVE_INFINITY, reverse: false, keysOnly: true };
     return await deletePages({
       pages: scanPages(this.#scanOf({ ...range, ...keys }, options)),
-      deleteTogether: (writes) => this.#calls.ask(batchQuestion(writes), options, true),
+      deleteTogether: (writes) => this.#calls.send(batchRequest(writes), options, true),
     });
   }
 
@@ -258,13 +258,13 @@ export class Client implements AsyncDisposable {
     return {
       scan,
       pageItems: this.#pageItems,
-      fetch: (page) => this.#calls.ask(scanQuestion(page), options),
+      fetch: (page) => this.#calls.send(scanRequest(page), options),
     };
   }
 
   #write(write: Write, options: WriteOptions): Promise<WriteResult> {
-    refuseMisnamedCondition(options);
+    rejectMisnamedCondition(options);
     const { onlyIf } = options;
-    return this.#calls.ask(writeQuestion(toKeyWrite({ ...write, onlyIf })), options, true);
+    return this.#calls.send(writeRequest(toKeyWrite({ ...write, onlyIf })), options, true);
   }
 }

@@ -24,8 +24,8 @@ export function toAddress(text: string): string {
   if (url?.protocol === 'https:') {
     throw invalid(endpoint, `asks for TLS, which nodes do not speak yet: ${REMEDY}`);
   }
-  const isPlain = url?.protocol === 'http:' && url.href === `http://${url.host}/`;
-  if (!isPlain) throw invalid(endpoint, `is no address: ${REMEDY}`);
+  const isBareUrl = url?.protocol === 'http:' && url.href === `http://${url.host}/`;
+  if (!isBareUrl) throw invalid(endpoint, `is no address: ${REMEDY}`);
   return `${url.hostname}:${url.port === '' ? 80 : url.port}`;
 }
 

@@ -4,7 +4,7 @@ import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { KeyWrite, Precondition } from '../kernel/kv-types.ts';
-import { refuseMisnamedBounds, refuseMisnamedCondition } from './misnamed-fields.ts';
+import { rejectMisnamedBounds, rejectMisnamedCondition } from './misnamed-fields.ts';
 
 export interface CallOptions {
   /** The timeout in milliseconds, including retries. Defaults to the client's `timeoutMs`. */
@@ -95,7 +95,7 @@ export function toKeyWrite(write: Write): KeyWrite {
     const remedy = "use { type: 'put', key, value } or { type: 'delete', key }";
     throw invalid(`${describe(write)} is no write: ${remedy}`);
   }
-  refuseMisnamedCondition(write);
+  rejectMisnamedCondition(write);
   const { key, onlyIf } = write;
   const condition = onlyIf === undefined ? {} : { precondition: toPrecondition(onlyIf) };
   const fields = { key: toBytes(key), ...condition };
@@ -124,7 +124,7 @@ export function toKeyRange(range: Range): KeyRange {
   }
   const { prefix, start, end } = range;
   if (prefix === undefined) {
-    refuseMisnamedBounds(range);
+    rejectMisnamedBounds(range);
     return { start: toBytes(start ?? EMPTY), end: toBytes(end ?? EMPTY) };
   }
   if (start !== undefined || end !== undefined) {

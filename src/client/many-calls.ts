@@ -5,19 +5,19 @@ import { MatrixError } from '../kernel/errors.ts';
 import type { BatchResult, KeyWrite } from '../kernel/kv-types.ts';
 import type { Item } from './item.ts';
 
-export async function settleAll<Answer>(
-  calls: readonly Promise<Answer>[],
-): Promise<readonly Answer[]> {
-  const { answers, errors } = await settle(calls);
+export async function settleAll<Value>(
+  calls: readonly Promise<Value>[],
+): Promise<readonly Value[]> {
+  const { values: answers, errors } = await settle(calls);
   if (errors[0] !== undefined) throw errors[0];
   return answers;
 }
 
 /** Like `settleAll`, but reports the outcome `not-applied` only if that is true of every write. */
-export async function settleWrites<Answer>(
-  writes: readonly Promise<Answer>[],
-): Promise<readonly Answer[]> {
-  const { answers, errors } = await settle(writes);
+export async function settleWrites<Value>(
+  writes: readonly Promise<Value>[],
+): Promise<readonly Value[]> {
+  const { values: answers, errors } = await settle(writes);
   const [first] = errors;
   if (first === undefined) return answers;
   const isNothingWritten =
@@ -72,14 +72,14 @@ function inPart(error: MatrixError): MatrixError {
   return new MatrixError(code, text, { outcome: 'unknown', retry, cause: error });
 }
 
-async function settle<Answer>(
-  calls: readonly Promise<Answer>[],
-): Promise<{ readonly answers: readonly Answer[]; readonly errors: readonly MatrixError[] }> {
-  const answers: Answer[] = [];
+async function settle<Value>(
+  calls: readonly Promise<Value>[],
+): Promise<{ readonly values: readonly Value[]; readonly errors: readonly MatrixError[] }> {
+  const values: Value[] = [];
   const errors: MatrixError[] = [];
   for (const settled of await Promise.allSettled(calls)) {
-    if (settled.status === 'fulfilled') answers.push(settled.value);
+    if (settled.status === 'fulfilled') values.push(settled.value);
     else errors.push(MatrixError.from(settled.reason));
   }
-  return { answers, errors };
+  return { values, errors };
 }

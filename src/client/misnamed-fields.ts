@@ -20,24 +20,24 @@ const CONDITION: Field = { name: 'onlyIf', aliases: ['if', 'ifversion', 'ifabsen
 const USUAL: ReadonlySet<string> = new Set(['type', 'key', 'value', 'timeoutMs', 'signal']);
 
 /** Throws INVALID_ARGUMENT if a range without a prefix appears to have a misspelled bound. */
-export function refuseMisnamedBounds(range: object): void {
+export function rejectMisnamedBounds(range: object): void {
   for (const [name, value] of Object.entries(range)) {
     if (typeof value !== 'string' && !types.isUint8Array(value)) continue;
-    for (const field of [PREFIX, START, END]) refuseInPlaceOf(field, { name, given: range });
+    for (const field of [PREFIX, START, END]) rejectInPlaceOf(field, { name, given: range });
   }
 }
 
 /** Throws INVALID_ARGUMENT if a write appears to have a misspelled condition. */
-export function refuseMisnamedCondition(write: object): void {
+export function rejectMisnamedCondition(write: object): void {
   for (const name in write) {
-    if (!USUAL.has(name)) refuseInPlaceOf(CONDITION, { name, given: write });
+    if (!USUAL.has(name)) rejectInPlaceOf(CONDITION, { name, given: write });
   }
 }
 
-function refuseInPlaceOf(field: Field, { name, given }: { name: string; given: object }): void {
+function rejectInPlaceOf(field: Field, { name, given }: { name: string; given: object }): void {
   if (field.name in Object(given)) return;
-  const plain = name.toLowerCase().replaceAll(/[-_]/g, '');
-  if (!field.aliases.includes(plain) && !isTypoOf(field, plain)) return;
+  const normalized = name.toLowerCase().replaceAll(/[-_]/g, '');
+  if (!field.aliases.includes(normalized) && !isTypoOf(field, normalized)) return;
   const text = `Field ${JSON.stringify(name)} is unknown: did you mean "${field.name}"?`;
   throw new MatrixError('INVALID_ARGUMENT', text);
 }

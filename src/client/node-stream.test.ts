@@ -4,7 +4,7 @@ import { utf8 } from '../kernel/bytes.ts';
 import { letOthersGoOn, SystemClock } from '../kernel/clock.ts';
 import { CLIENT_LIMITS } from './limits.ts';
 import { NodeStream } from './node-stream.ts';
-import { getQuestion, writeQuestion } from './requests.ts';
+import { getRequest, writeRequest } from './requests.ts';
 
 const KEY = utf8('key');
 const STAMP = { clientId: new Uint8Array(16), sequence: 1, acknowledgedBelow: 1 };
@@ -16,7 +16,7 @@ function greetedStream() {
   const link = { isFree: true };
   const stream = new NodeStream({
     ...{ address: 'node:1', clock, limits: CLIENT_LIMITS, clusterId: '' },
-    ...{ onGreeting() {}, onPlaces() {}, onClose() {} },
+    ...{ onHandshake() {}, onPlaces() {}, onClose() {} },
     dial: () => ({
       ...{ end() {}, destroy() {}, pause() {}, resume() {} },
       write: ({ operations }) => {
@@ -28,7 +28,7 @@ function greetedStream() {
   stream.onFrame({ clusterId: 'cluster', answers: [], places: [], receivingAfter: undefined });
   const call = (kind: 'read' | 'write', times: number): void => {
     const isRead = kind === 'read';
-    const { request } = isRead ? getQuestion(KEY) : writeQuestion({ type: 'delete', key: KEY });
+    const { request } = isRead ? getRequest(KEY) : writeRequest({ type: 'delete', key: KEY });
     const options = {
       attempt: { deadline: clock.now() + 60_000, call: undefined, interrupt() {} },
       bytes: 0,

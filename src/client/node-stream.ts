@@ -32,7 +32,7 @@ export interface NodeStreamOptions {
   /** The cluster id that the client has learned; empty before the first handshake. */
   readonly clusterId: string;
   /** Called when the node has completed the handshake and reported its cluster id. */
-  readonly onGreeting: (clusterId: string) => void;
+  readonly onHandshake: (clusterId: string) => void;
   readonly onPlaces: (places: readonly Place[]) => void;
   readonly onClose: (error: MatrixError) => void;
 }
@@ -59,11 +59,11 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   readonly #calls: OpenCalls<Result>;
   readonly #queue: FrameQueue<Waiting>;
   /** The timeout for the node's handshake, or for the end of its side of the stream. */
-  #patience: Timer;
+  #handshakeTimer: Timer;
   #pingTimer: Timer | undefined;
-  #isSilent = false;
+  #isUnresponsive = false;
   #readsInRow = 0;
-  #hasGreeted = false;
+  #hasHandshake = false;
   #isClosed = false;
 
   constructor(options: NodeStreamOptions) {
@@ -77,7 +77,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
       write: (waiting) => this.#send(waiting),
     });
     this.#link = dial(address, this);
-    this.#patience = this.#expect('greeting');
+    this.#handshakeTimer = this.#expect('greeting');
     this.#link.write({ clusterId });
   }
 
@@ -87,12 +87,12 @@ export class NodeStream implements LinkEvents<OperateResponse> {
 
   /** The handshake has completed and the stream is open. */
   get isConnected(): boolean {
-    return this.#hasGreeted && !this.#isClosed;
+    return this.#hasHandshake && !this.#isClosed;
   }
 
   /** Nothing has arrived since the last ping. */
-  get isSilent(): boolean {
-    return this.#isSilent;
+  get isUnresponsive(): boolean {
+    return this.#isUnresponsive;
   }
 
   /**
@@ -122,16 +122,16 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     return answer;
   }
 
-  /** Calls `onSilence` unless something arrives in time. */
-  ping(onSilence: () => void): void {
+  /** Calls `onTimeout` unless something arrives in time. */
+  ping(onTimeout: () => void): void {
     const { clock, limits } = this.#options;
     if (!this.isConnected || this.#pingTimer !== undefined) return;
     // An operation without a request, which nodes of every release reject at once.
-    if (!this.#isSilent) this.#link.write({ operations: [{}] });
-    this.#isSilent = true;
+    if (!this.#isUnresponsive) this.#link.write({ operations: [{}] });
+    this.#isUnresponsive = true;
     this.#pingTimer = clock.after(limits.pingTimeoutMs, () => {
       this.#pingTimer = undefined;
-      onSilence();
+      onTimeout();
     });
   }
 
@@ -149,9 +149,9 @@ export class NodeStream implements LinkEvents<OperateResponse> {
    * disconnected after a timeout.
    */
   close(): void {
-    if (this.#hasGreeted && !this.#isSilent) {
+    if (this.#hasHandshake && !this.#isUnresponsive) {
       this.#link.end();
-      this.#patience = this.#expect('end');
+      this.#handshakeTimer = this.#expect('end');
     } else {
       this.destroy();
     }
@@ -160,10 +160,10 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   onFrame(frame: OperateResponse): void {
     const { clusterId, answers, places } = frame;
     this.#endPing();
-    if (!this.#hasGreeted) {
-      this.#hasGreeted = true;
-      this.#patience.cancel();
-      this.#options.onGreeting(clusterId);
+    if (!this.#hasHandshake) {
+      this.#hasHandshake = true;
+      this.#handshakeTimer.cancel();
+      this.#options.onHandshake(clusterId);
     }
     if (places.length > 0) this.#options.onPlaces(places);
     this.#calls.noteResponse(frame);
@@ -186,7 +186,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   onClose(error: MatrixError | undefined): void {
     const { address, onClose } = this.#options;
     this.#isClosed = true;
-    this.#patience.cancel();
+    this.#handshakeTimer.cancel();
     this.#endPing();
     this.#queue.clear();
     const text = `Cannot reach ${address}: ${error?.text ?? 'the node ended the connection'}`;
@@ -199,7 +199,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   #endPing(): void {
     this.#pingTimer?.cancel();
     this.#pingTimer = undefined;
-    this.#isSilent = false;
+    this.#isUnresponsive = false;
   }
 
   #expect(what: 'greeting' | 'end'): Timer {

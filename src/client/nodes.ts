@@ -79,32 +79,32 @@ export class Nodes {
   /** Resolves with true when a node connects or disconnects, or with false after the timeout. */
   change(timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const hear = (): void => {
+      const wake = (): void => {
         timer.cancel();
         resolve(true);
       };
       const timer = this.#options.clock.after(timeoutMs, () => {
-        this.#waiting.delete(hear);
+        this.#waiting.delete(wake);
         resolve(false);
       });
-      this.#waiting.add(hear);
+      this.#waiting.add(wake);
     });
   }
 
   /** Whether every address has failed and none has responded since. */
-  get areAllAway(): boolean {
+  get areAllUnreachable(): boolean {
     return this.#addresses.every((address) => this.#absences.has(address));
   }
 
   /** The error message for the case that all nodes are unreachable. */
-  get absence(): string {
+  get unreachableMessage(): string {
     const reasons = new Set([...this.#absences.values()].map(({ reason }) => reason));
     const named = this.#options.endpoints.slice(0, NAMED_MAX).join(', ');
     return `No node answers at ${named} (${[...reasons].slice(0, NAMED_MAX).join(', ')})`;
   }
 
   /** Why no node is connected. */
-  get trouble(): string {
+  get failureReason(): string {
     return this.#lastLoss?.text ?? `No greeting from ${[...this.#streams.keys()][0]}`;
   }
 
@@ -134,7 +134,7 @@ export class Nodes {
 
   /** Dials in the background, while the current call goes to another node. */
   #prepare(address: string | undefined): void {
-    if (address === undefined || this.#streams.has(address) || this.#isAway(address)) return;
+    if (address === undefined || this.#streams.has(address) || this.#isInBackoff(address)) return;
     this.#dial(address);
   }
 
@@ -146,7 +146,7 @@ export class Nodes {
   #dialNext(): void {
     const { clock, limits } = this.#options;
     const unused = this.#addresses.filter((address) => !this.#streams.has(address));
-    const present = unused.find((address) => !this.#isAway(address));
+    const present = unused.find((address) => !this.#isInBackoff(address));
     const next = present ?? unused[0];
     const isDialling = [...this.#streams.values()].some((stream) => !stream.isConnected);
     const isSlow = clock.now() - this.#dialledAt >= limits.dialDelayMs;
@@ -167,30 +167,30 @@ export class Nodes {
       dial,
       limits,
       clusterId: this.#clusterId,
-      onGreeting: (clusterId) => this.#greeted(stream, clusterId),
+      onHandshake: (clusterId) => this.#onHandshake(stream, clusterId),
       onPlaces: (places) => this.#learn(places),
       onClose: (error) => this.#lost(stream, error),
     });
     return stream;
   }
 
-  #isAway(address: string): boolean {
-    const absence = this.#absences.get(address);
-    return absence !== undefined && absence.until > this.#options.clock.now();
+  #isInBackoff(address: string): boolean {
+    const unreachableMessage = this.#absences.get(address);
+    return unreachableMessage !== undefined && unreachableMessage.until > this.#options.clock.now();
   }
 
-  #greeted(stream: NodeStream, clusterId: string): void {
+  #onHandshake(stream: NodeStream, clusterId: string): void {
     const { address } = stream;
     this.#clusterId = clusterId;
     this.#absences.delete(address);
     if (this.#spares.get(address) === stream) this.#replaceWith(stream);
-    this.#tellChange();
+    this.#notifyChange();
   }
 
   #replaceWith(spare: NodeStream): void {
     const { address } = spare;
     const old = this.#streams.get(address);
-    if (old?.isConnected === true && !old.isSilent) {
+    if (old?.isConnected === true && !old.isUnresponsive) {
       spare.destroy();
       return;
     }
@@ -227,13 +227,13 @@ export class Nodes {
     const delayMs = Math.min(redialBackoffMsMax, redialBackoffMs * 2 ** Math.min(failures - 1, 20));
     const reason = error.cause instanceof MatrixError ? error.cause.text : error.text;
     this.#absences.set(address, { until: clock.now() + delayMs, failures, reason });
-    this.#tellChange();
+    this.#notifyChange();
   }
 
-  #tellChange(): void {
+  #notifyChange(): void {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
-    for (const hear of waiting) hear();
+    for (const wake of waiting) wake();
   }
 
   #putLast(address: string): void {

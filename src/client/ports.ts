@@ -50,13 +50,13 @@ const STREAM = toStreamMethod<OperateRequest, OperateResponse>(
  * How long to wait for a reply before falling back to gRPC, because a proxy may silently drop an
  * unknown protocol. Shorter than the handshake timeout.
  */
-const SILENCE_MS = 1000;
+const FALLBACK_DELAY_MS = 1000;
 
 /** Dials with the native protocol, and falls back to gRPC if the other end does not speak it. */
 export function dialTcpOn(clock: Clock): Dial {
   return (address, events) => {
     const dial = (own: typeof events) => dialGrpc(address, own);
-    const target = { address, stream: STREAM, clock, silenceMs: SILENCE_MS, dialGrpc: dial };
+    const target = { address, stream: STREAM, clock, silenceMs: FALLBACK_DELAY_MS, dialGrpc: dial };
     return dialTcp(target, events);
   };
 }

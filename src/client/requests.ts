@@ -23,30 +23,30 @@ import {
 import { Item } from './item.ts';
 import type { Request, Result } from './node-stream.ts';
 
-export interface Question<Answer> {
+export interface TypedRequest<Value> {
   /** Any key in the target shard. */
   readonly key: Uint8Array;
   readonly request: Request;
   /** The approximate size of the keys and values. */
   readonly bytes: number;
   /** Throws if the response belongs to another kind of request. */
-  readonly read: (result: Result) => Answer;
+  readonly read: (result: Result) => Value;
 }
 
-export function getQuestion(key: Uint8Array): Question<Item | undefined> {
+export function getRequest(key: Uint8Array): TypedRequest<Item | undefined> {
   return {
     key,
     request: { case: 'get', value: { key } },
     bytes: key.length,
     read: (result) => {
       if (result.case !== 'get') return unexpected(result);
-      const answer = fromGetResponse(result.value);
-      return answer.found ? new Item({ key, ...answer }) : undefined;
+      const response = fromGetResponse(result.value);
+      return response.found ? new Item({ key, ...response }) : undefined;
     },
   };
 }
 
-export function writeQuestion(write: KeyWrite): Question<WriteResult> {
+export function writeRequest(write: KeyWrite): TypedRequest<WriteResult> {
   const request: Request =
     write.type === 'put'
       ? { case: 'put', value: toPutRequest(write) }
@@ -60,7 +60,7 @@ export function writeQuestion(write: KeyWrite): Question<WriteResult> {
   };
 }
 
-export function batchQuestion(writes: readonly KeyWrite[]): Question<BatchResult> {
+export function batchRequest(writes: readonly KeyWrite[]): TypedRequest<BatchResult> {
   return {
     key: writes[0]?.key ?? EMPTY,
     request: { case: 'batch', value: toBatchRequest(writes) },
@@ -69,7 +69,7 @@ export function batchQuestion(writes: readonly KeyWrite[]): Question<BatchResult
   };
 }
 
-export function scanQuestion(scan: ScanRequest): Question<ScanResult> {
+export function scanRequest(scan: ScanRequest): TypedRequest<ScanResult> {
   return {
     key: scan.reverse ? scan.end : scan.start,
     request: { case: 'scan', value: scan },
@@ -79,7 +79,7 @@ export function scanQuestion(scan: ScanRequest): Question<ScanResult> {
   };
 }
 
-export function countQuestion(range: KeyRange): Question<CountResult> {
+export function countRequest(range: KeyRange): TypedRequest<CountResult> {
   return {
     key: range.start,
     request: { case: 'count', value: range },
@@ -89,7 +89,7 @@ export function countQuestion(range: KeyRange): Question<CountResult> {
   };
 }
 
-export function placesQuestion(range: KeyRange, limit: number): Question<readonly Place[]> {
+export function placesRequest(range: KeyRange, limit: number): TypedRequest<readonly Place[]> {
   return {
     key: range.start,
     request: { case: 'places', value: { ...range, limit } },

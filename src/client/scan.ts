@@ -83,7 +83,7 @@ export async function* scanPages(
   while (rest !== undefined && coming !== undefined) {
     const { items, next } = await coming;
     left -= items.length;
-    rest = next === undefined || left < 1 ? undefined : restBehind(rest, next);
+    rest = next === undefined || left < 1 ? undefined : restAfter(rest, next);
     coming = fetchNext();
     if (items.length > 0) yield items.map((item) => new Item(item));
   }
@@ -96,7 +96,7 @@ function begin({ fetch }: ItemScan, page: ScanRequest): Promise<ScanResult> {
   return coming;
 }
 
-function restBehind(scan: ScanRequest, next: Uint8Array): ScanRequest {
+function restAfter(scan: ScanRequest, next: Uint8Array): ScanRequest {
   return scan.reverse ? { ...scan, end: next } : { ...scan, start: next };
 }
 

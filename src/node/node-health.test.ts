@@ -17,7 +17,7 @@ function healthOf(
   return new NodeHealth({
     roles: { isProphet, isData },
     disk: () => ({ level, space }),
-    damaged: () =>
+    corrupt: () =>
       damaged.map((id) => ({ meta: shardMeta(id, ['1@1']), replicaId: 1, reason: `page ${id}` })),
     hasProphetLeader: () => hasProphetLeader,
   });

@@ -24,13 +24,13 @@ export interface NodeHealthOptions {
   readonly roles: { readonly isProphet: boolean; readonly isData: boolean };
   /** Called for every report. */
   readonly disk: () => DiskState;
-  readonly damaged: () => readonly QuarantinedShard[];
+  readonly corrupt: () => readonly QuarantinedShard[];
   /** Whether the local Prophet member knows a leader of its group. */
   readonly hasProphetLeader: () => boolean;
 }
 
 /** The maximum number of corrupt replicas that a warning lists. */
-const DAMAGED_TOLD_MAX = 3;
+const CORRUPT_LISTED_MAX = 3;
 
 const LEADERLESS =
   'Prophet has no leader: data is served on, but no replica is replaced or moved until most members are there';
@@ -43,7 +43,7 @@ const NOT_VOTING = {
 export class NodeHealth {
   readonly #roles: NodeHealthOptions['roles'];
   readonly #disk: NodeHealthOptions['disk'];
-  readonly #damaged: NodeHealthOptions['damaged'];
+  readonly #corrupt: NodeHealthOptions['corrupt'];
   readonly #hasProphetLeader: NodeHealthOptions['hasProphetLeader'];
   #isOpen = false;
   #isRegistered = false;
@@ -51,10 +51,10 @@ export class NodeHealth {
   #isStopping = false;
   #isDraining = false;
 
-  constructor({ roles, disk, damaged, hasProphetLeader }: NodeHealthOptions) {
+  constructor({ roles, disk, corrupt: damaged, hasProphetLeader }: NodeHealthOptions) {
     this.#roles = roles;
     this.#disk = disk;
-    this.#damaged = damaged;
+    this.#corrupt = damaged;
     this.#hasProphetLeader = hasProphetLeader;
   }
 
@@ -89,7 +89,7 @@ export class NodeHealth {
   }
 
   report(): { readonly isLive: boolean; readonly checks: readonly HealthCheck[] } {
-    const damaged = this.#damaged();
+    const corrupt = this.#corrupt();
     const checks = [
       check('storage', this.#isOpen, 'the replicas on disk are still being opened'),
       check('stopping', !this.#isStopping, 'the node is stopping'),
@@ -98,17 +98,17 @@ export class NodeHealth {
     if (this.#roles.isData) {
       checks.push(check('store', this.#isRegistered, 'Prophet has not registered the store yet'));
       checks.push(check('draining', !this.#isDraining, 'the store is being emptied'));
-      checks.push(replicasCheck(damaged.filter(({ meta }) => meta.id !== PROPHET_SHARD)));
+      checks.push(replicasCheck(corrupt.filter(({ meta }) => meta.id !== PROPHET_SHARD)));
     }
     if (this.#roles.isProphet) {
-      checks.push(this.#memberCheck(damaged.find(({ meta }) => meta.id === PROPHET_SHARD)));
+      checks.push(this.#memberCheck(corrupt.find(({ meta }) => meta.id === PROPHET_SHARD)));
     }
     return { isLive: true, checks };
   }
 
-  #memberCheck(damaged: QuarantinedShard | undefined): HealthCheck {
+  #memberCheck(corrupt: QuarantinedShard | undefined): HealthCheck {
     const name = 'prophet';
-    if (damaged !== undefined) return { name, problem: '', warning: describeMember(damaged) };
+    if (corrupt !== undefined) return { name, problem: '', warning: describeMember(corrupt) };
     if (this.#member === 'waiting') {
       return { name, problem: 'waiting for a majority of the Prophet members' };
     }
@@ -128,14 +128,14 @@ function check(name: string, holds: boolean, problem: string): HealthCheck {
 }
 
 /** Only a warning: the other replicas keep serving, and Prophet replaces these (lesson 23). */
-function replicasCheck(damaged: readonly QuarantinedShard[]): HealthCheck {
-  const [first] = damaged;
+function replicasCheck(corrupt: readonly QuarantinedShard[]): HealthCheck {
+  const [first] = corrupt;
   if (first === undefined) return { name: 'replicas', problem: '' };
-  const told = damaged
-    .slice(0, DAMAGED_TOLD_MAX)
+  const listed = corrupt
+    .slice(0, CORRUPT_LISTED_MAX)
     .map(({ meta, reason }) => `shard ${meta.id} (${reason})`);
-  const more = damaged.length > told.length ? ` and ${damaged.length - told.length} more` : '';
-  const warning = `damaged and out of service until they are replaced: ${told.join(', ')}${more}`;
+  const more = corrupt.length > listed.length ? ` and ${corrupt.length - listed.length} more` : '';
+  const warning = `damaged and out of service until they are replaced: ${listed.join(', ')}${more}`;
   return { name: 'replicas', problem: '', warning };
 }
 

@@ -73,7 +73,7 @@ const HANDOVER_STEP_MS = 25;
 /**
  * How long a node that is out of space keeps writing, so that it can report the reason to Prophet.
  */
-const LAST_WORD_MS = 300;
+const FINAL_REPORT_MS = 300;
 
 /** Checks the identity of the data directory and builds the node. Throws before any change. */
 export async function build(ports: NodePorts, config: NodeConfig): Promise<Node> {
@@ -296,13 +296,13 @@ export class Node {
   }
 
   #diskIsOutOfSpace(isOut: boolean): void {
-    if (isOut) this.#inBackground(this.#standAside());
+    if (isOut) this.#inBackground(this.#stopWriting());
     else this.#store.resume();
   }
 
   /** Notifies Prophet, transfers leaderships, and stops writing before a write can hit ENOSPC. */
-  async #standAside(): Promise<void> {
-    await Promise.all([this.#handOver(), sleep(this.#ports.clock, LAST_WORD_MS)]);
+  async #stopWriting(): Promise<void> {
+    await Promise.all([this.#handOver(), sleep(this.#ports.clock, FINAL_REPORT_MS)]);
     if (this.#disk.isOutOfSpace) this.#store.hold();
   }
 
@@ -440,7 +440,7 @@ export class Node {
     return new NodeHealth({
       roles: this.#config.roles,
       disk: () => this.#disk,
-      damaged: () => this.#store.quarantined(),
+      corrupt: () => this.#store.quarantined(),
       hasProphetLeader: () => (this.#store.replica(PROPHET_SHARD)?.leader ?? NO_ID) !== NO_ID,
     });
   }

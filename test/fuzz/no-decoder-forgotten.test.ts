@@ -10,7 +10,7 @@ const IMPORT = /^import (?:\{([^}]*)\}|\* as (\w+)) from '([^']+)';/gm;
 /** Parts of others that are there, and two that take or make readers instead of input. */
 const REACHED_THROUGH_OTHERS: readonly string[] = [
   'src/cli/http/api.ts decode',
-  'src/cli/command-context.ts parseWhole',
+  'src/cli/command-context.ts parseInteger',
   'src/kernel/json-reader.ts parseObject',
   'src/node/server/routes/http-errors.ts parserErrorResponse',
   'src/node/shard/model/shard-meta-codec.ts decodeShardMeta',

@@ -131,9 +131,9 @@ async function runStores(options: GlobalOptions, context: CommandContext): Promi
   for (const store of stores) {
     const blockedBy = decode(() => stringIn(store, 'blockedBy'));
     if (blockedBy !== '') terminal.note(`${String(store['name'])} cannot be drained: ${blockedBy}`);
-    const damaged = decode(() => corruptReplicasOn(store));
-    if (damaged > 0) {
-      const text = `has ${damaged} damaged replicas out of service: \`mkv status\` tells which`;
+    const corrupt = decode(() => corruptReplicasOn(store));
+    if (corrupt > 0) {
+      const text = `has ${corrupt} damaged replicas out of service: \`mkv status\` tells which`;
       terminal.note(`${String(store['name'])} ${text}`);
     }
   }

@@ -15,15 +15,15 @@ import { membersOf } from '../http/listed-members.ts';
 import { formatTable } from '../output/table.ts';
 
 /** Further corrupt replicas are only counted, because a bad disk can corrupt hundreds. */
-const DAMAGE_TOLD_MAX = 10;
-const SILENT_TOLD_MAX = 4;
+const CORRUPT_LISTED_MAX = 10;
+const UNREACHABLE_LISTED_MAX = 4;
 /**
  * Stores send a heartbeat every second. Prophet still counts a store as up for ten seconds, in case
  * it returns.
  */
-const SILENT_MS = 3_000;
+const UNREACHABLE_MS = 3_000;
 /** A shorter limit for a node whose Prophet member is unreachable too. */
-const SILENT_NODE_MS = 1_500;
+const UNREACHABLE_NODE_MS = 1_500;
 
 /** Returns the problems, most important first; empty if the cluster is healthy. */
 export function findProblems(
@@ -43,8 +43,11 @@ export function findProblems(
   }
   const leaderless = numberIn(cluster, 'shardsWithoutLeader');
   if (leaderless > 0) problems.push(`${counted(leaderless, 'shard')} without a leader`);
-  const thin = numberIn(cluster, 'shardsUnderReplicated');
-  if (thin > 0) problems.push(`${counted(thin, 'shard')} with too few replicas${which(cluster)}`);
+  const underReplicated = numberIn(cluster, 'shardsUnderReplicated');
+  if (underReplicated > 0)
+    problems.push(
+      `${counted(underReplicated, 'shard')} with too few replicas${describeShardIds(cluster)}`,
+    );
   for (const store of stores) {
     const state = stringIn(store, 'state');
     const name = `store ${numberIn(store, 'id')} (${stringIn(store, 'name')})`;
@@ -56,7 +59,7 @@ export function findProblems(
 }
 
 /** Formats the ids as ` (5, 7, ...)`. Older releases report only a count. */
-function which(cluster: JsonObject): string {
+function describeShardIds(cluster: JsonObject): string {
   const ids = cluster['underReplicatedShardIds'];
   if (!Array.isArray(ids) || ids.length === 0) return '';
   const isAll = ids.length >= numberIn(cluster, 'shardsUnderReplicated');
@@ -70,19 +73,19 @@ export function corruptReplicasOn(store: JsonObject): number {
 
 function describeCorruption(cluster: JsonObject, stores: readonly JsonObject[]): readonly string[] {
   if (cluster['damagedReplicas'] === undefined) return [];
-  const told = objectsIn(cluster, 'damagedReplicas').slice(0, DAMAGE_TOLD_MAX);
-  const texts = told.map((damage) => {
-    const storeId = numberIn(damage, 'storeId');
+  const listed = objectsIn(cluster, 'damagedReplicas').slice(0, CORRUPT_LISTED_MAX);
+  const texts = listed.map((replica) => {
+    const storeId = numberIn(replica, 'storeId');
     const store = stores.find(({ id }) => id === storeId) ?? { name: '' };
     const where = `on store ${storeId} (${stringIn(store, 'name')})`;
-    const shardId = numberIn(damage, 'shardId');
+    const shardId = numberIn(replica, 'shardId');
     const who =
       shardId === 0 ? `the member of Prophet ${where}` : `shard ${shardId}: replica ${where}`;
-    const blockedBy = stringIn(damage, 'blockedBy');
+    const blockedBy = stringIn(replica, 'blockedBy');
     const fate = blockedBy === '' ? 'being replaced' : `cannot be replaced: ${blockedBy}`;
     return `${who} is damaged and ${fate}`;
   });
-  const more = stores.reduce((sum, store) => sum + corruptReplicasOn(store), 0) - told.length;
+  const more = stores.reduce((sum, store) => sum + corruptReplicasOn(store), 0) - listed.length;
   return more > 0 ? [...texts, `${counted(more, 'more damaged replica')}`] : texts;
 }
 
@@ -111,16 +114,18 @@ function describeFullDisk(store: JsonObject): string {
 function describeStores(cluster: JsonObject, stores: readonly JsonObject[]): string {
   const members = objectsIn(objectIn(cluster, 'prophet'), 'members');
   const lost = members.filter(({ isUp }) => isUp === false).map(({ name }) => name);
-  const silent = stores.filter((store) => {
-    const limitMs = lost.includes(store['name']) ? SILENT_NODE_MS : SILENT_MS;
+  const unreachable = stores.filter((store) => {
+    const limitMs = lost.includes(store['name']) ? UNREACHABLE_NODE_MS : UNREACHABLE_MS;
     return store['state'] === 'up' && numberIn(store, 'lastHeartbeatMs') >= limitMs;
   });
-  const count = Math.max(0, numberIn(cluster, 'storesUp') - silent.length);
+  const count = Math.max(0, numberIn(cluster, 'storesUp') - unreachable.length);
   const text = `${count} of ${numberIn(cluster, 'stores')} up`;
-  if (silent.length === 0) return text;
-  const names = silent.slice(0, SILENT_TOLD_MAX).map((store) => stringIn(store, 'name'));
-  const more = silent.length > names.length ? ', ...' : '';
-  return `${text}; ${names.join(', ')}${more} ${silent.length === 1 ? 'is' : 'are'} silent`;
+  if (unreachable.length === 0) return text;
+  const names = unreachable
+    .slice(0, UNREACHABLE_LISTED_MAX)
+    .map((store) => stringIn(store, 'name'));
+  const more = unreachable.length > names.length ? ', ...' : '';
+  return `${text}; ${names.join(', ')}${more} ${unreachable.length === 1 ? 'is' : 'are'} silent`;
 }
 
 /** Older releases report no cluster version, and run only in clusters of the first version. */

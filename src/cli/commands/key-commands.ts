@@ -7,7 +7,7 @@ import { describeVersion } from '../../kernel/kv-types.ts';
 import {
   type CommandContext,
   type GlobalOptions,
-  parseWhole,
+  parseInteger,
   printJson,
 } from '../command-context.ts';
 import { withClient } from '../key-client.ts';
@@ -68,7 +68,7 @@ function addConditions(command: Command): Command {
   return command
     .addOption(
       new Option('--if-version <version>', 'only if this is the version now').argParser(
-        parseWhole({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+        parseInteger({ min: 1, max: Number.MAX_SAFE_INTEGER }),
       ),
     )
     .addOption(

@@ -5,7 +5,7 @@ import { type Command, Option } from 'commander';
 import type { CallOptions, Client, Item } from '../../client/connect.ts';
 import { describeBytes, intersectRanges, prefixEnd, utf8 } from '../../kernel/bytes.ts';
 import { formatSize } from '../../kernel/quantity.ts';
-import { type CommandContext, type GlobalOptions, parseWhole } from '../command-context.ts';
+import { type CommandContext, type GlobalOptions, parseInteger } from '../command-context.ts';
 import { withClient } from '../key-client.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 import { formatTable } from '../output/table.ts';
@@ -32,7 +32,7 @@ export function addScanCommand(program: Command, context: CommandContext): void 
     .addOption(new Option('--end <key>', 'the end, exclusive').default('', 'none'))
     .addOption(
       new Option('--limit <n>', 'at most so many keys; 0: all')
-        .argParser(parseWhole({ min: 0, max: Number.MAX_SAFE_INTEGER }))
+        .argParser(parseInteger({ min: 0, max: Number.MAX_SAFE_INTEGER }))
         .default(100),
     )
     .option('--reverse', 'from the last key to the first')
@@ -149,7 +149,9 @@ function shown(bytes: Uint8Array): string {
   if (bytes.length === 0) return '""';
   const head = bytes.subarray(0, SHOWN_LENGTH_MAX * 4);
   const text = describeBytes(head);
-  const plain = text.startsWith('"') ? text.slice(1, -1) : text;
-  const isWhole = head.length === bytes.length && plain.length <= SHOWN_LENGTH_MAX;
-  return isWhole ? plain : `${plain.slice(0, SHOWN_LENGTH_MAX)}… (${formatSize(bytes.length)})`;
+  const unquoted = text.startsWith('"') ? text.slice(1, -1) : text;
+  const isComplete = head.length === bytes.length && unquoted.length <= SHOWN_LENGTH_MAX;
+  return isComplete
+    ? unquoted
+    : `${unquoted.slice(0, SHOWN_LENGTH_MAX)}… (${formatSize(bytes.length)})`;
 }

@@ -2,7 +2,7 @@ import { type JsonObject, objectsIn, parseObject, stringIn } from '../../kernel/
 import { CliError } from '../exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
 import type { HttpCaller } from './http-caller.ts';
-import type { HttpAnswer } from './http-exchange.ts';
+import type { HttpResponse } from './http-exchange.ts';
 
 const MEMBERS = '/v1/prophet/members';
 
@@ -61,8 +61,8 @@ export class Api {
   }
 
   async #json(request: ApiRequest): Promise<JsonObject> {
-    const answer: HttpAnswer = await this.#caller.call(request);
-    return decode(() => parseObject(Buffer.from(answer.body).toString('utf8')));
+    const response: HttpResponse = await this.#caller.call(request);
+    return decode(() => parseObject(Buffer.from(response.body).toString('utf8')));
   }
 }
 

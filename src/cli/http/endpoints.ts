@@ -18,8 +18,8 @@ export function parseEndpoints(text: string): readonly string[] {
 function parseEndpoint(text: string): string {
   const full = text.includes('://') ? text : `http://${text}`;
   const url = URL.canParse(full) ? new URL(full) : undefined;
-  const isPlain = url?.search === '' && url.hash === '' && url.username === '';
-  if (url === undefined || !isPlain || !['http:', 'https:'].includes(url.protocol)) {
+  const isBareUrl = url?.search === '' && url.hash === '' && url.username === '';
+  if (url === undefined || !isBareUrl || !['http:', 'https:'].includes(url.protocol)) {
     throw new CliError(
       'usage',
       `--endpoint ${text} is not an address: use http://HOST:PORT, such as http://127.0.0.1:8080`,

@@ -2,7 +2,7 @@
 
 import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
-import { exchange, type HttpAnswer } from './http-exchange.ts';
+import { exchange, type HttpResponse } from './http-exchange.ts';
 
 /** Extra time to receive the node's own timeout error, which is more informative than ours. */
 const GRACE_MS = 1_000;
@@ -37,21 +37,21 @@ export interface Attempt {
 export interface Failure {
   readonly error: MatrixError;
   readonly isSent: boolean;
-  readonly mayRepeat: boolean;
+  readonly mayRetry: boolean;
 }
 
 export async function attempt(
   request: ApiRequest,
   { endpoint, timeoutMs, totalMs }: Attempt,
-): Promise<HttpAnswer | Failure> {
+): Promise<HttpResponse | Failure> {
   const isRead = request.method === 'GET';
   const endsAt = performance.now() + Math.max(timeoutMs, totalMs);
   const controller = new AbortController();
   const timeOut = (): void => controller.abort(new DOMException('Timed out', 'TimeoutError'));
   let timer = setTimeout(timeOut, timeoutMs + GRACE_MS);
-  let answer: HttpAnswer;
+  let response: HttpResponse;
   try {
-    answer = await exchange(`${endpoint}${request.path}`, {
+    response = await exchange(`${endpoint}${request.path}`, {
       method: request.method,
       headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
       ...(request.body !== undefined && { body: request.body }),
@@ -69,10 +69,10 @@ export async function attempt(
   } finally {
     clearTimeout(timer);
   }
-  if (answer.status < 300) return answer;
-  const error = errorOf(answer, { endpoint, isRead });
+  if (response.status < 300) return response;
+  const error = errorOf(response, { endpoint, isRead });
   const isHarmless = error.outcome === 'not-applied';
-  return { error, isSent: true, mayRepeat: error.retry !== 'no' && isHarmless };
+  return { error, isSent: true, mayRetry: error.retry !== 'no' && isHarmless };
 }
 
 function translateFailure(
@@ -84,7 +84,7 @@ function translateFailure(
   if (!isTimeout && wasNeverSent(error)) {
     const text = code === 'ECONNREFUSED' ? 'connection refused' : code;
     const refused = new MatrixError('UNAVAILABLE', text, { cause: error });
-    return { error: refused, isSent: false, mayRepeat: true };
+    return { error: refused, isSent: false, mayRetry: true };
   }
   const what = isTimeout
     ? `${endpoint} gave no answer within ${timeoutMs} ms`
@@ -92,11 +92,11 @@ function translateFailure(
   if (isRead) {
     const options = { cause: error, outcome: 'not-applied' } as const;
     const lost = new MatrixError(isTimeout ? 'TIMEOUT' : 'UNAVAILABLE', what, options);
-    return { error: lost, isSent: true, mayRepeat: true };
+    return { error: lost, isSent: true, mayRetry: true };
   }
   const text = `${what}: what was asked for may have happened, or may yet`;
   const unknown = new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
-  return { error: unknown, isSent: true, mayRepeat: false };
+  return { error: unknown, isSent: true, mayRetry: false };
 }
 
 /** True if no byte of the request can have been sent, so that it certainly had no effect. */
@@ -125,20 +125,20 @@ function innermost(error: unknown): unknown {
  * outcome of a read is always `not-applied`, even after a timeout.
  */
 function errorOf(
-  answer: HttpAnswer,
+  response: HttpResponse,
   { endpoint, isRead }: { readonly endpoint: string; readonly isRead: boolean },
 ): MatrixError {
-  const body = parseBody(answer.body);
+  const body = parseBody(response.body);
   const details = isRead ? { ...body, outcome: 'not-applied' } : body;
   const { code } = details;
-  if (typeof code === 'string' && isErrorCode(code)) return refusalOf(code, details);
-  const text = `${endpoint} answered with HTTP status ${answer.status}, not as a MatrixKV node does`;
+  if (typeof code === 'string' && isErrorCode(code)) return rejectionOf(code, details);
+  const text = `${endpoint} answered with HTTP status ${response.status}, not as a MatrixKV node does`;
   const outcome = isRead ? 'not-applied' : 'unknown';
   return new MatrixError('UNAVAILABLE', text, { outcome, retry: 'later' });
 }
 
 /** Rebuilds the error that the node returned. */
-function refusalOf(code: ErrorCode, { error, retry, outcome }: JsonObject): MatrixError {
+function rejectionOf(code: ErrorCode, { error, retry, outcome }: JsonObject): MatrixError {
   return new MatrixError(code, typeof error === 'string' ? error : code, {
     ...(retry === 'no' || retry === 'later' || retry === 'elsewhere' ? { retry } : {}),
     ...(outcome === 'not-applied' || outcome === 'unknown' ? { outcome } : {}),

@@ -4,7 +4,7 @@
 
 import { MatrixError } from '../../kernel/errors.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
-import type { HttpAnswer } from './http-exchange.ts';
+import type { HttpResponse } from './http-exchange.ts';
 
 const ROUND_PAUSE_MS = 200;
 const ATTEMPT_MS_MIN = 500;
@@ -19,7 +19,7 @@ export class HttpCaller {
   }
 
   /** Throws a MatrixError: the node's own error, UNAVAILABLE, TIMEOUT or OUTCOME_UNKNOWN. */
-  async call(request: ApiRequest): Promise<HttpAnswer> {
+  async call(request: ApiRequest): Promise<HttpResponse> {
     const deadline = performance.now() + this.#timeoutMs;
     // Once an attempt may have taken effect, no later failure may claim that nothing was changed.
     let uncertain: MatrixError | undefined;
@@ -33,22 +33,22 @@ export class HttpCaller {
         if ('status' in result) return result;
         if (request.isIdempotent === true && result.error.outcome === 'unknown') {
           uncertain = result.error;
-        } else if (!result.mayRepeat) {
+        } else if (!result.mayRetry) {
           throw uncertain ?? result.error;
         }
         failures.push(result);
         if (performance.now() >= deadline) break;
       }
       const last = failures.findLast(({ isSent }) => isSent);
-      if (last === undefined) throw uncertain ?? this.#nobodyThere(failures);
-      if (isLastWord(failures) || performance.now() + ROUND_PAUSE_MS >= deadline) {
+      if (last === undefined) throw uncertain ?? this.#unreachableError(failures);
+      if (isRetryFutile(failures) || performance.now() + ROUND_PAUSE_MS >= deadline) {
         throw uncertain ?? last.error;
       }
       await new Promise((resolve) => setTimeout(resolve, ROUND_PAUSE_MS));
     }
   }
 
-  #nobodyThere(failures: readonly Failure[]): MatrixError {
+  #unreachableError(failures: readonly Failure[]): MatrixError {
     const reasons = [...new Set(failures.map(({ error }) => error.text))];
     const tried = this.#endpoints.slice(0, 4).join(', ');
     return new MatrixError(
@@ -60,7 +60,7 @@ export class HttpCaller {
 }
 
 /** Every reachable node advised trying another node, so a further round would not help. */
-function isLastWord(failures: readonly Failure[]): boolean {
+function isRetryFutile(failures: readonly Failure[]): boolean {
   return failures.every(({ isSent, error }) => !isSent || error.retry === 'elsewhere');
 }
 

@@ -5,7 +5,7 @@
 import { request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly body: Uint8Array;
 }
@@ -21,20 +21,20 @@ export interface HttpRequest {
 }
 
 /** Throws the error of the system or of `fetch` if there is no response. */
-export async function exchange(url: string, request: HttpRequest): Promise<HttpAnswer> {
+export async function exchange(url: string, request: HttpRequest): Promise<HttpResponse> {
   try {
     const response = await fetch(url, request);
     return { status: response.status, body: await readBody(response.body ?? [], request) };
   } catch (error) {
     // fetch rejects a port before it sends anything.
-    const isPortRefused =
+    const isPortBlocked =
       error instanceof Error && error.cause instanceof Error && error.cause.message === 'bad port';
-    if (!isPortRefused) throw error;
-    return await exchangePlainly(url, request);
+    if (!isPortBlocked) throw error;
+    return await exchangeWithoutFetch(url, request);
   }
 }
 
-function exchangePlainly(url: string, options: HttpRequest): Promise<HttpAnswer> {
+function exchangeWithoutFetch(url: string, options: HttpRequest): Promise<HttpResponse> {
   const { signal } = options;
   const start = url.startsWith('https:') ? requestHttps : requestHttp;
   return new Promise((resolve, reject) => {

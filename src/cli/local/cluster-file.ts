@@ -45,7 +45,7 @@ export interface LocalCluster {
 }
 
 /** The requested settings. An undefined setting keeps its stored value or gets the default. */
-export interface ClusterWish {
+export interface ClusterRequest {
   readonly nodes?: number | undefined;
   readonly port?: number | undefined;
   readonly shardCapacityBytes?: number | undefined;
@@ -54,9 +54,12 @@ export interface ClusterWish {
 export const CLUSTER_DEFAULTS = { nodes: 4, port: 8080, shardCapacityBytes: 64 * 2 ** 20 } as const;
 
 /** Returns a new cluster, or the existing one with the requested changes. */
-export function planCluster(wish: ClusterWish, existing: LocalCluster | undefined): LocalCluster {
+export function planCluster(
+  request: ClusterRequest,
+  existing: LocalCluster | undefined,
+): LocalCluster {
   const known = existing?.nodes ?? [];
-  const count = wish.nodes ?? (known.length || CLUSTER_DEFAULTS.nodes);
+  const count = request.nodes ?? (known.length || CLUSTER_DEFAULTS.nodes);
   if (count < known.length) {
     throw new CliError(
       'usage',
@@ -64,7 +67,7 @@ export function planCluster(wish: ClusterWish, existing: LocalCluster | undefine
         'leave --nodes away, choose another --dir, or start anew with --reset',
     );
   }
-  const port = wish.port ?? known[0]?.httpPort ?? CLUSTER_DEFAULTS.port;
+  const port = request.port ?? known[0]?.httpPort ?? CLUSTER_DEFAULTS.port;
   if (port + PEER_PORT_OFFSET + count > 65_536) {
     throw new CliError(
       'usage',
@@ -83,7 +86,7 @@ export function planCluster(wish: ClusterWish, existing: LocalCluster | undefine
   return {
     clusterId: existing?.clusterId ?? newClusterId(),
     shardCapacityBytes:
-      wish.shardCapacityBytes ??
+      request.shardCapacityBytes ??
       existing?.shardCapacityBytes ??
       CLUSTER_DEFAULTS.shardCapacityBytes,
     nodes,
@@ -102,11 +105,14 @@ export function founderNamesOf(nodes: readonly LocalNode[]): readonly string[] {
 }
 
 /** Returns a new cluster that keeps only the options of the former one. */
-export function replaceCluster(wish: ClusterWish, former: LocalCluster | undefined): LocalCluster {
+export function replaceCluster(
+  request: ClusterRequest,
+  former: LocalCluster | undefined,
+): LocalCluster {
   const kept = {
-    nodes: wish.nodes ?? former?.nodes.length,
-    port: wish.port ?? former?.nodes[0]?.httpPort,
-    shardCapacityBytes: wish.shardCapacityBytes ?? former?.shardCapacityBytes,
+    nodes: request.nodes ?? former?.nodes.length,
+    port: request.port ?? former?.nodes[0]?.httpPort,
+    shardCapacityBytes: request.shardCapacityBytes ?? former?.shardCapacityBytes,
   };
   return planCluster(kept, undefined);
 }
@@ -129,7 +135,7 @@ export function readCluster(directory: string): Promise<LocalCluster | undefined
 /** Describes the edits that have no effect and that the next start overwrites, one per line. */
 export async function findIgnoredEdits(
   directory: string,
-  { port }: ClusterWish,
+  { port }: ClusterRequest,
 ): Promise<readonly string[]> {
   return (await readClusterFile(directory, (json) => ignoredEditsIn(json, port))) ?? [];
 }
@@ -232,7 +238,7 @@ function ignoredEditsIn(json: JsonObject, port: number | undefined): readonly st
 
 export async function writeCluster(directory: string, cluster: LocalCluster): Promise<void> {
   const text = JSON.stringify(encodeCluster(cluster), undefined, 2);
-  await writeWhole(clusterFileOf(directory), `${text}\n`);
+  await writeAtomically(clusterFileOf(directory), `${text}\n`);
 }
 
 function encodeCluster(cluster: LocalCluster) {
@@ -257,7 +263,7 @@ export function rolesOf(node: Pick<LocalNode, 'isProphet'>): string {
 }
 
 /** Replaces a file atomically: readers see either the old or the new content. */
-export async function writeWhole(path: string, text: string): Promise<void> {
+export async function writeAtomically(path: string, text: string): Promise<void> {
   const temporary = `${path}.new`;
   const file = await open(temporary, 'w');
   try {

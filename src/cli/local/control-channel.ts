@@ -17,7 +17,7 @@ const SOCKET_PATH_BYTES_MAX = 100;
 const CONNECTIONS_MAX = 16;
 const LINE_BYTES_MAX = 64 * 1024;
 const CONNECT_MS_MAX = 2_000;
-const ANSWER_MS_MAX = 60_000;
+const RESPONSE_MS_MAX = 60_000;
 
 export type ControlHandler = (request: JsonObject) => Promise<JsonObject>;
 
@@ -44,7 +44,7 @@ export async function openControl(
 ): Promise<ControlServer> {
   const problems: string[] = [];
   for (const path of socketPathsOf(directory)) {
-    if (await isAnswered(path)) throw alreadyRunning(directory);
+    if (await hasListener(path)) throw alreadyRunning(directory);
     // A socket without a listener is left over from a killed supervisor.
     await rm(path, { force: true }).catch(() => {});
     try {
@@ -69,7 +69,7 @@ export function alreadyRunning(directory: string): CliError {
 }
 
 export async function isRunning(directory: string): Promise<boolean> {
-  for (const path of socketPathsOf(directory)) if (await isAnswered(path)) return true;
+  for (const path of socketPathsOf(directory)) if (await hasListener(path)) return true;
   return false;
 }
 
@@ -85,7 +85,7 @@ export async function askControl(
   return undefined;
 }
 
-async function isAnswered(path: string): Promise<boolean> {
+async function hasListener(path: string): Promise<boolean> {
   const socket = await connect(path);
   socket?.destroy();
   return socket !== undefined;
@@ -115,7 +115,7 @@ function listen(path: string, handler: ControlHandler): Promise<ControlServer> {
       socket.once('close', () => sockets.delete(socket));
       socket.on('error', () => {}); // The client disconnected.
       readLine(socket)
-        .then(async (line) => writeAnswer(socket, await handleLine(line, handler)))
+        .then(async (line) => writeResponse(socket, await handleLine(line, handler)))
         .catch(() => socket.destroy());
     });
     server.maxConnections = CONNECTIONS_MAX;
@@ -136,17 +136,17 @@ async function handleLine(line: string, handler: ControlHandler): Promise<JsonOb
   }
 }
 
-function writeAnswer(socket: Socket, answer: JsonObject): void {
-  socket.end(`${JSON.stringify(answer)}\n`);
+function writeResponse(socket: Socket, response: JsonObject): void {
+  socket.end(`${JSON.stringify(response)}\n`);
 }
 
 async function exchange(socket: Socket, request: JsonObject): Promise<JsonObject> {
-  const timer = setTimeout(() => socket.destroy(), ANSWER_MS_MAX);
+  const timer = setTimeout(() => socket.destroy(), RESPONSE_MS_MAX);
   try {
     socket.write(`${JSON.stringify(request)}\n`);
-    const answer = parseObject(await readLine(socket));
-    const { error, code } = answer;
-    if (typeof error !== 'string') return answer;
+    const response = parseObject(await readLine(socket));
+    const { error, code } = response;
+    if (typeof error !== 'string') return response;
     throw new CliError(code === 'INVALID_ARGUMENT' ? 'usage' : 'failed', error);
   } catch (error) {
     if (error instanceof CliError) throw error;

@@ -10,7 +10,7 @@ import {
   type LocalCluster,
   readCluster,
   reasonOf,
-  writeWhole,
+  writeAtomically,
 } from './cluster-file.ts';
 
 export const DEFAULT_DIRECTORY = './.matrixkv';
@@ -49,7 +49,7 @@ export async function claimDirectory(directory: string): Promise<LocalCluster | 
   const cluster = await openDirectory(directory);
   try {
     const probe = join(directory, '.probe');
-    await writeWhole(probe, '');
+    await writeAtomically(probe, '');
     await rm(probe);
   } catch (error) {
     throw cannotWrite(directory, error);

@@ -12,7 +12,7 @@ export function logSize(path: string): number {
 }
 
 /** Reads only from `start`, the offset at which this run began. Empty if there is no message. */
-export function lastWords(path: string, start: number): string {
+export function readExitMessage(path: string, start: number): string {
   let tail: string;
   try {
     tail = readTail(path, start);
@@ -23,8 +23,8 @@ export function lastWords(path: string, start: number): string {
   const sentence = lines.findLast(
     (line) => !line.startsWith('{') && !/^\s+at |^\s|^Node\.js v/.test(line),
   );
-  const said = sentence ?? lines.map(errorIn).findLast((text) => text !== '') ?? '';
-  return said.slice(0, SENTENCE_LENGTH_MAX).trim();
+  const message = sentence ?? lines.map(errorIn).findLast((text) => text !== '') ?? '';
+  return message.slice(0, SENTENCE_LENGTH_MAX).trim();
 }
 
 function readTail(path: string, start: number): string {

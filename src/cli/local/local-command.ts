@@ -6,7 +6,7 @@ import { parseSize } from '../../kernel/quantity.ts';
 import {
   type CommandContext,
   type GlobalOptions,
-  parseWhole,
+  parseInteger,
   printJson,
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
@@ -41,13 +41,13 @@ export function addLocalCommand(program: Command, context: CommandContext): void
       new Option(
         '--nodes <n>',
         'how many nodes; the first three are also Prophet (default: 4)',
-      ).argParser(parseWhole({ min: 1, max: NODES_MAX })),
+      ).argParser(parseInteger({ min: 1, max: NODES_MAX })),
     )
     .addOption(
       new Option(
         '--port <port>',
         'HTTP port of node0, the others count up; peers use the ports 1000 above (default: 8080)',
-      ).argParser(parseWhole({ min: 1, max: 64_000 })),
+      ).argParser(parseInteger({ min: 1, max: 64_000 })),
     )
     .addOption(
       new Option(
@@ -129,7 +129,7 @@ async function startLocal(options: LocalOptions, { terminal }: CommandContext): 
   // Loaded on demand, so that other commands start faster.
   const { runLocal } = await import('./local-run.ts');
   const interrupts = listenForInterrupts(process, () => performance.now());
-  const wish = {
+  const request = {
     directory: options.dir,
     nodes: options.nodes,
     port: options.port,
@@ -138,7 +138,7 @@ async function startLocal(options: LocalOptions, { terminal }: CommandContext): 
   };
   try {
     // performance.now() counts from the start of this process.
-    await runLocal(wish, { terminal, interrupts, program: NODE_PROGRAM, startedAt: 0 });
+    await runLocal(request, { terminal, interrupts, program: NODE_PROGRAM, startedAt: 0 });
   } finally {
     interrupts.close();
   }
@@ -152,26 +152,26 @@ async function orderNodes(
   const force = options.force === true;
   const isShutdown = name === 'stop' && nodes.length === 0;
   const fresh = options.fresh === true;
-  const answer = isShutdown
+  const response = isShutdown
     ? await stopCluster(options.dir, { force })
     : await askControl(options.dir, { command: name, nodes, force, fresh });
-  if (answer === undefined) throw await notRunning(options.dir);
-  if (options.output === 'json') printJson(terminal, answer);
-  else terminal.out(`${String(answer['message'])}\n`);
+  if (response === undefined) throw await notRunning(options.dir);
+  if (options.output === 'json') printJson(terminal, response);
+  else terminal.out(`${String(response['message'])}\n`);
 }
 
 async function showStatus(options: LocalOptions, { terminal }: CommandContext): Promise<void> {
-  const answer = await askControl(options.dir, { command: 'status' });
+  const response = await askControl(options.dir, { command: 'status' });
   const nodes: readonly JsonObject[] =
-    answer === undefined ? await stoppedNodes(options.dir) : objectsIn(answer, 'nodes');
+    response === undefined ? await stoppedNodes(options.dir) : objectsIn(response, 'nodes');
   if (options.output === 'json') {
-    printJson(terminal, answer ?? { supervisorPid: null, nodes });
+    printJson(terminal, response ?? { supervisorPid: null, nodes });
   } else if (nodes.length > 0) {
     const keys = ['name', 'state', 'pid', 'http', 'roles'];
     const rows = nodes.map((node) => keys.map((key) => String(node[key] ?? '')));
     terminal.out(formatTable(['NODE', 'STATE', 'PID', 'HTTP', 'ROLES'], rows));
   }
-  if (answer === undefined) throw await notRunning(options.dir);
+  if (response === undefined) throw await notRunning(options.dir);
 }
 
 /**

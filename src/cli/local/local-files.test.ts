@@ -15,7 +15,7 @@ import {
   logFileOf,
   resetDirectory,
 } from './directory.ts';
-import { lastWords, logSize } from './exit-message.ts';
+import { logSize, readExitMessage } from './exit-message.ts';
 import { checkPorts } from './ports.ts';
 
 let directory = '';
@@ -238,7 +238,7 @@ test('the control socket moves to a short path when the directory is too deep', 
   assert.equal(socketPathsOf('/a')[0], '/a/control.sock');
 });
 
-test('lastWords() prefers the sentence on standard error to the last error in JSON', async () => {
+test('readExitMessage() prefers the sentence on standard error to the last error in JSON', async () => {
   const log = join(directory, 'node0.log');
   await writeFile(log, 'Old news\n');
   const start = logSize(log);
@@ -248,11 +248,11 @@ test('lastWords() prefers the sentence on standard error to the last error in JS
     '{"level":"info","msg":"Stopped"}',
   ];
   await writeFile(log, `Old news\n${lines.join('\n')}\n`);
-  assert.equal(lastWords(log, start), 'Disk failed: EIO');
+  assert.equal(readExitMessage(log, start), 'Disk failed: EIO');
   await writeFile(log, `Old news\n${lines.join('\n')}\nThe data belongs to cluster b\n`);
-  assert.equal(lastWords(log, start), 'The data belongs to cluster b');
-  assert.equal(lastWords(log, logSize(log)), '');
-  assert.equal(lastWords(join(directory, 'gone.log'), 0), '');
+  assert.equal(readExitMessage(log, start), 'The data belongs to cluster b');
+  assert.equal(readExitMessage(log, logSize(log)), '');
+  assert.equal(readExitMessage(join(directory, 'gone.log'), 0), '');
 });
 
 test('interrupts count signals within a second as one press', () => {

@@ -162,8 +162,8 @@ test('nodes are stopped, started, restarted and listed from outside', async () =
   await ready;
   try {
     const ask = async (command: string, ...nodes: readonly string[]): Promise<string> => {
-      const answer = await askControl(path, { command, nodes, force: nodes.includes('node0') });
-      return String(answer?.['message'] ?? JSON.stringify(answer));
+      const response = await askControl(path, { command, nodes, force: nodes.includes('node0') });
+      return String(response?.['message'] ?? JSON.stringify(response));
     };
     assert.match(await ask('stop', 'node1'), /^node1 \(pid \d+\) is stopped$/);
     assert.match(await ask('stop', 'node1'), /^node1 was not running$/);
@@ -191,8 +191,8 @@ test('many nodes are ordered at once, and without a name all of them', async () 
   const { path, ready, ended } = await run();
   await ready;
   const ask = async (command: string, ...nodes: readonly string[]): Promise<string[]> => {
-    const answer = await askControl(path, { command, nodes });
-    return String(answer?.['message']).split('\n');
+    const response = await askControl(path, { command, nodes });
+    return String(response?.['message']).split('\n');
   };
   const both = (how: string): RegExp => new RegExp(`^node0 ${how}.*\nnode1 ${how}.*$`);
   try {
@@ -237,8 +237,8 @@ test('stop returns when all nodes are gone and the directory is free again', asy
   const first = await run();
   await first.ready;
   const pids = await pidsOf(first.path);
-  const answer = await stopCluster(first.path, { force: false });
-  assert.match(String(answer?.['message']), /^The local cluster is stopped\./);
+  const response = await stopCluster(first.path, { force: false });
+  assert.match(String(response?.['message']), /^The local cluster is stopped\./);
   assert.deepEqual(pids.filter(isAlive), []);
   assert.ok(!(await readdir(first.path)).includes('supervisor.lock'));
   const second = await run();
@@ -289,9 +289,11 @@ test('a node that is killed is reported and does not end the others', async () =
   const [, pid] = await pidsOf(path);
   process.kill(pid, 'SIGKILL');
   // The supervisor has seen the exit when the node can be started again.
-  let answer = '';
-  while (!answer.includes('is ready')) {
-    answer = String((await askControl(path, { command: 'start', nodes: ['node1'] }))?.['message']);
+  let response = '';
+  while (!response.includes('is ready')) {
+    response = String(
+      (await askControl(path, { command: 'start', nodes: ['node1'] }))?.['message'],
+    );
   }
   await askControl(path, { command: 'shutdown' });
   await ended;
@@ -412,8 +414,8 @@ test('a second start in the same directory is refused and leaves the first alone
   await first.ready;
   const second = await run();
   await assert.rejects(second.ended, /A local cluster runs in .* already/);
-  const answer = await askControl(first.path, { command: 'status' });
-  assert.ok(answer !== undefined);
+  const response = await askControl(first.path, { command: 'status' });
+  assert.ok(response !== undefined);
   first.interrupt();
   await first.ended;
 });
@@ -426,8 +428,8 @@ test('of two starts at the same instant one runs and the other is refused', asyn
   const winner = both[first?.status === 'fulfilled' ? 0 : 1];
   const loser = both[first?.status === 'fulfilled' ? 1 : 0];
   await assert.rejects(loser?.ended ?? Promise.resolve(), /A local cluster runs in .* already/);
-  const answer = await askControl(join(directory, 'local'), { command: 'status' });
-  assert.equal(answer?.['supervisorPid'], process.pid);
+  const response = await askControl(join(directory, 'local'), { command: 'status' });
+  assert.equal(response?.['supervisorPid'], process.pid);
   winner?.interrupt();
   await winner?.ended;
   assert.ok(!(await readdir(join(directory, 'local'))).includes('supervisor.lock'));

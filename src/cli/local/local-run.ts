@@ -6,7 +6,7 @@ import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../output/terminal.ts';
 import {
-  type ClusterWish,
+  type ClusterRequest,
   clusterFileOf,
   findIgnoredEdits,
   type LocalNode,
@@ -35,9 +35,9 @@ import { waitForLeftovers } from './run-file.ts';
 import { STOP_GRACE_MS, Supervisor } from './supervisor.ts';
 
 /** If the start takes longer than this, report what it is waiting for. */
-const PATIENCE_MS = 10_000;
+const PROGRESS_DELAY_MS = 10_000;
 
-export interface LocalWish extends ClusterWish {
+export interface LocalRequest extends ClusterRequest {
   readonly directory: string;
   readonly isReset: boolean;
 }
@@ -61,18 +61,18 @@ interface Progress {
 /**
  * Resolves after a graceful shutdown. If the start fails, stops all nodes and throws a CliError.
  */
-export async function runLocal(wish: LocalWish, ports: LocalPorts): Promise<void> {
-  await openDirectory(wish.directory);
-  const lock = await lockDirectory(wish.directory);
+export async function runLocal(request: LocalRequest, ports: LocalPorts): Promise<void> {
+  await openDirectory(request.directory);
+  const lock = await lockDirectory(request.directory);
   try {
-    await runLocked(wish, ports);
+    await runLocked(request, ports);
   } finally {
     await lock.release();
   }
 }
 
-async function runLocked(wish: LocalWish, ports: LocalPorts): Promise<void> {
-  const run = await prepare(wish, ports.terminal);
+async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void> {
+  const run = await prepare(request, ports.terminal);
   const progress: Progress = { isReady: false, failure: undefined };
   const shutdown = new AbortController();
   const failed = new AbortController();
@@ -113,8 +113,8 @@ async function runLocked(wish: LocalWish, ports: LocalPorts): Promise<void> {
 }
 
 /** Runs every check that is possible before a node starts. Rejected settings are not stored. */
-async function prepare(wish: LocalWish, terminal: Terminal): Promise<LocalRun> {
-  const { directory } = wish;
+async function prepare(request: LocalRequest, terminal: Terminal): Promise<LocalRun> {
+  const { directory } = request;
   if (await isRunning(directory)) throw alreadyRunning(directory);
   const left = await waitForLeftovers(directory, (names) => {
     terminal.note(`Waiting for ${names.join(', ')} of the last run to end ...`);
@@ -125,20 +125,22 @@ async function prepare(wish: LocalWish, terminal: Terminal): Promise<LocalRun> {
     );
   }
   const existing = await claimDirectory(directory);
-  const planned = wish.isReset ? replaceCluster(wish, existing) : planCluster(wish, existing);
+  const planned = request.isReset
+    ? replaceCluster(request, existing)
+    : planCluster(request, existing);
   const { prophetMembers, warning } = checkProphetMembers(planned, clusterFileOf(directory));
   if (warning !== undefined) terminal.note(warning);
   const cluster = { ...planned, prophetMembers };
-  const edits = wish.isReset ? [] : await findIgnoredEdits(directory, wish);
+  const edits = request.isReset ? [] : await findIgnoredEdits(directory, request);
   for (const edit of edits) terminal.note(`${clusterFileOf(directory)}: ${edit}`);
   await checkPorts(cluster);
-  if (wish.isReset) await resetDirectory(directory);
+  if (request.isReset) await resetDirectory(directory);
   try {
     await writeCluster(directory, cluster);
   } catch (error) {
     throw new CliError('failed', `Cannot write to ${directory}: ${reasonOf(error)}`);
   }
-  return { cluster, directory, isNew: wish.isReset || existing === undefined };
+  return { cluster, directory, isNew: request.isReset || existing === undefined };
 }
 
 function startFailure({ directory }: LocalRun, node: LocalNode, exit: NodeExit): CliError {
@@ -161,7 +163,7 @@ async function waitForStart(
   const timer = setTimeout(() => {
     isPatient = false;
     tell();
-  }, PATIENCE_MS);
+  }, PROGRESS_DELAY_MS);
   const onProgress = (problem: string): void => {
     missing = problem;
     if (!isPatient) tell();

@@ -7,7 +7,7 @@ import { CLUSTER_DEFAULTS, type LocalCluster, type LocalNode, rolesOf } from './
 import { DEFAULT_DIRECTORY, dataDirectoryOf } from './directory.ts';
 import {
   describeExit,
-  hasUnfitDisk,
+  hasUnusableDisk,
   isDrained,
   isLeftBehind,
   type NodeExit,
@@ -88,7 +88,7 @@ export function exitLine(run: LocalRun, node: LocalNode, exit: NodeExit): string
       `\`${replace}\`. Then: ${startCommand(run.directory, node.name)}`
     );
   }
-  if (hasUnfitDisk(exit)) return `${node.name} ${describeExit(exit)}`;
+  if (hasUnusableDisk(exit)) return `${node.name} ${describeExit(exit)}`;
   const how = exit.isWanted ? 'is stopped' : describeExit(exit);
   return `${node.name} ${how}. Start it again: ${startCommand(run.directory, node.name)}`;
 }

@@ -14,7 +14,7 @@ const READY_WAIT_MS = 15_000;
  * No node can become ready without a Prophet quorum. In that case, wait only long enough to see
  * that the node does not exit immediately.
  */
-const ALONE_WAIT_MS = 3_000;
+const NO_QUORUM_WAIT_MS = 3_000;
 
 /** The result for one node. */
 interface Outcome {
@@ -52,7 +52,7 @@ export async function startNodes(
   );
   const ended = outcomes.filter(({ state }) => state === 'ended');
   if (ended.length > 0) throw new CliError('failed', linesOf(ended).join('; '));
-  return answerWith(outcomes);
+  return responseWith(outcomes);
 }
 
 /** Deletes the data of one drained node and starts it as a new store. */
@@ -84,7 +84,7 @@ export async function stopNodes(
       return { name, pid, state: 'stopped', message };
     }),
   );
-  return answerWith(outcomes);
+  return responseWith(outcomes);
 }
 
 async function awaitStart(
@@ -92,9 +92,9 @@ async function awaitStart(
   { node, startedAt }: { readonly node: LocalNode; readonly startedAt: number },
 ): Promise<Outcome> {
   let missing = '';
-  const isAlone = describeLonely(supervisor) !== '';
+  const lacksQuorum = describeMissingQuorum(supervisor) !== '';
   const isReady = await waitUntilReady([node], {
-    signal: AbortSignal.timeout(isAlone ? ALONE_WAIT_MS : READY_WAIT_MS),
+    signal: AbortSignal.timeout(lacksQuorum ? NO_QUORUM_WAIT_MS : READY_WAIT_MS),
     isGone: () => !supervisor.isRunning(node.name),
     onProgress: (problem) => {
       missing = problem;
@@ -106,14 +106,16 @@ async function awaitStart(
     const how = `is ready after ${took}: ${httpAddressOf(node)}`;
     return outcomeOf(supervisor, { node, state: 'ready', how });
   }
-  const lonely = describeLonely(supervisor);
+  const missingQuorum = describeMissingQuorum(supervisor);
   const how =
-    lonely === '' ? `runs, but still waits after ${took} for ${missing}` : `runs ${lonely}`;
+    missingQuorum === ''
+      ? `runs, but still waits after ${took} for ${missing}`
+      : `runs ${missingQuorum}`;
   return outcomeOf(supervisor, { node, state: 'not ready', how });
 }
 
 /** Names the stopped members if Prophet lacks a majority; otherwise empty. */
-function describeLonely(supervisor: Supervisor): string {
+function describeMissingQuorum(supervisor: Supervisor): string {
   const prophets = supervisor.cluster.nodes.filter(({ isProphet }) => isProphet);
   const members = prophets.map(({ name }) => name);
   const stopped = members.filter((name) => !supervisor.isRunning(name));
@@ -149,7 +151,7 @@ function linesOf(outcomes: readonly Outcome[]): readonly string[] {
   return outcomes.map(({ message }) => message);
 }
 
-function answerWith(outcomes: readonly Outcome[]): JsonObject {
+function responseWith(outcomes: readonly Outcome[]): JsonObject {
   const nodes = outcomes.map(({ name, pid, state }) => ({ name, pid, state }));
   return { message: linesOf(outcomes).join('\n'), nodes };
 }

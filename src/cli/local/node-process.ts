@@ -10,7 +10,7 @@ import { PROGRAM_FLAGS } from '../programs.ts';
 import { RUNTIME_FLAGS } from '../runtime-flags.ts';
 import { isFounder, type LocalCluster, type LocalNode, reasonOf, rolesOf } from './cluster-file.ts';
 import { dataDirectoryOf, logFileOf } from './directory.ts';
-import { lastWords, logSize } from './exit-message.ts';
+import { logSize, readExitMessage } from './exit-message.ts';
 import { LOCAL_HOST } from './ports.ts';
 
 const MAX_REPLICAS = 3;
@@ -93,8 +93,8 @@ export class NodeProcess {
     this.#child.stdin?.on('error', () => {});
     this.exited = new Promise((resolve) => {
       const finish = (exit: Pick<NodeExit, 'code' | 'signal'>, reason?: string): void => {
-        const said = reason ?? lastWords(logFile, logStart);
-        resolve({ ...exit, reason: said, isWanted: this.#isStopWanted });
+        const message = reason ?? readExitMessage(logFile, logStart);
+        resolve({ ...exit, reason: message, isWanted: this.#isStopWanted });
       };
       this.#child.once('exit', (code, signal) => {
         finish({ code: code ?? undefined, signal: signal ?? undefined });
@@ -151,7 +151,7 @@ export function needsReplacement(exit: NodeExit): boolean {
 }
 
 /** A restart would fail the same way. The node's exit message contains the remedy. */
-export function hasUnfitDisk(exit: NodeExit): boolean {
+export function hasUnusableDisk(exit: NodeExit): boolean {
   return exit.code === NODE_EXIT_CODES.foreign || exit.code === NODE_EXIT_CODES.damaged;
 }
 

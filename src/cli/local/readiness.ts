@@ -8,7 +8,7 @@ import type { LocalNode } from './cluster-file.ts';
 import { LOCAL_HOST } from './ports.ts';
 
 const POLL_MS = 60;
-const ANSWER_MS_MAX = 2_000;
+const RESPONSE_MS_MAX = 2_000;
 const NAMES_MAX = 4;
 const REASON_LENGTH_MAX = 80;
 
@@ -87,21 +87,21 @@ function describeWaiting(waiting: readonly WaitingNode[]): string {
 
 /** Returns why the node is not ready, or an empty string if it is. */
 async function problemOf(node: LocalNode, signal: AbortSignal): Promise<string> {
-  const answer = await ask(`${httpAddressOf(node)}/readyz`, signal);
-  if (answer === undefined) return 'no answer yet';
-  if (answer.status === 200) return '';
+  const response = await ask(`${httpAddressOf(node)}/readyz`, signal);
+  if (response === undefined) return 'no answer yet';
+  if (response.status === 200) return '';
   // Report the first failed check, because the others usually depend on it.
-  const said = /^\[-\] \w+: (.*)$/m.exec(answer.text)?.[1] ?? '';
-  return said === '' ? `HTTP status ${answer.status}` : said.slice(0, REASON_LENGTH_MAX);
+  const message = /^\[-\] \w+: (.*)$/m.exec(response.text)?.[1] ?? '';
+  return message === '' ? `HTTP status ${response.status}` : message.slice(0, REASON_LENGTH_MAX);
 }
 
 async function clusterProblem(nodes: readonly LocalNode[], signal: AbortSignal): Promise<string> {
   const [node] = nodes;
   if (node === undefined) return '';
-  const answer = await ask(`${httpAddressOf(node)}/v1/cluster`, signal);
-  if (answer?.status !== 200) return 'a leader of Prophet';
+  const response = await ask(`${httpAddressOf(node)}/v1/cluster`, signal);
+  if (response?.status !== 200) return 'a leader of Prophet';
   try {
-    const json: unknown = JSON.parse(answer.text);
+    const json: unknown = JSON.parse(response.text);
     return isObject(json) && json['bootstrapped'] === true ? '' : 'the first shard';
   } catch {
     return `${node.name} (its answer is no JSON)`;
@@ -110,9 +110,9 @@ async function clusterProblem(nodes: readonly LocalNode[], signal: AbortSignal):
 
 /** Returns the state of one node for `status`. */
 export async function probeNode(node: LocalNode): Promise<'ready' | 'not ready' | 'no answer'> {
-  const answer = await ask(`${httpAddressOf(node)}/readyz`, new AbortController().signal);
-  if (answer === undefined) return 'no answer';
-  return answer.status === 200 ? 'ready' : 'not ready';
+  const response = await ask(`${httpAddressOf(node)}/readyz`, new AbortController().signal);
+  if (response === undefined) return 'no answer';
+  return response.status === 200 ? 'ready' : 'not ready';
 }
 
 async function ask(
@@ -120,7 +120,7 @@ async function ask(
   signal: AbortSignal,
 ): Promise<{ status: number; text: string } | undefined> {
   try {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]);
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_MS_MAX)]);
     const { status, body } = await exchange(url, { method: 'GET', signal: limit });
     return { status, text: Buffer.from(body).toString('utf8') };
   } catch {

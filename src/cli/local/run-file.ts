@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { numberIn, objectIn, parseObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
-import { reasonOf, writeWhole } from './cluster-file.ts';
+import { reasonOf, writeAtomically } from './cluster-file.ts';
 import { runFileOf } from './directory.ts';
 
 const POLL_MS = 50;
@@ -18,7 +18,7 @@ export interface RunState {
 
 export async function writeRunState(directory: string, state: RunState): Promise<void> {
   try {
-    await writeWhole(runFileOf(directory), `${JSON.stringify(state, undefined, 2)}\n`);
+    await writeAtomically(runFileOf(directory), `${JSON.stringify(state, undefined, 2)}\n`);
   } catch (error) {
     throw new CliError('failed', `Cannot write ${runFileOf(directory)}: ${reasonOf(error)}`);
   }

@@ -23,9 +23,9 @@ export async function stopCluster(
   directory: string,
   { force }: { readonly force: boolean },
 ): Promise<JsonObject | undefined> {
-  const answer = await askControl(directory, { command: 'shutdown', force });
-  if (answer === undefined) return undefined;
-  const supervisorPid = Number(answer['supervisorPid']);
+  const response = await askControl(directory, { command: 'shutdown', force });
+  if (response === undefined) return undefined;
+  const supervisorPid = Number(response['supervisorPid']);
   const deadline = performance.now() + STOP_MS_MAX;
   while (await isSupervised(directory, supervisorPid)) {
     if (performance.now() >= deadline) throw stillThere(directory, `pid ${supervisorPid}`);

@@ -47,9 +47,9 @@ export class KeyRemoval {
     }
   }
 
-  async #try<Answer>(
-    work: (kv: Client, call: { readonly signal?: AbortSignal }) => Promise<Answer>,
-  ): Promise<Answer | undefined> {
+  async #try<Value>(
+    work: (kv: Client, call: { readonly signal?: AbortSignal }) => Promise<Value>,
+  ): Promise<Value | undefined> {
     const { kv, force } = this.#options;
     try {
       return await work(kv, force === undefined ? {} : { signal: force });

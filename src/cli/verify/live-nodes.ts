@@ -15,7 +15,7 @@ import { ClientNode, nameOf } from './client-node.ts';
 
 const NODES_MAX = 64;
 /** The timeout for probing whether an address responds and which cluster it belongs to. */
-const LOOK_MS = 2_000;
+const PROBE_MS = 2_000;
 const PAUSE_MS_MAX = 1_000;
 const FIRST_PAUSE_MS = 50;
 
@@ -59,7 +59,7 @@ export class LiveNodes implements NodeSource {
   static async find({ endpoints, isExplicit, timeoutMs }: FindNodes): Promise<LiveNodes> {
     const cluster = await new Api(new HttpCaller({ endpoints, timeoutMs })).cluster();
     const clusterId = decode(() => stringIn(cluster, 'clusterId'));
-    const found = await Promise.all(endpoints.map(lookAt));
+    const found = await Promise.all(endpoints.map(probeClusterId));
     const members = endpoints.filter((endpoint, index) => {
       const other = found[index];
       if (isExplicit && other !== undefined && other !== clusterId) {
@@ -92,7 +92,7 @@ export class LiveNodes implements NodeSource {
 
   /** Probes the addresses that did not respond, and discovers new ones. */
   async refresh(): Promise<void> {
-    await this.#lookAtStrangers();
+    await this.#probeUnconnected();
     try {
       const endpoints = this.#known().map(({ endpoint }) => endpoint);
       const api = new Api(new HttpCaller({ endpoints, timeoutMs: this.#timeoutMs }));
@@ -104,18 +104,18 @@ export class LiveNodes implements NodeSource {
     } catch (error) {
       if (!(error instanceof MatrixError || error instanceof CliError)) throw error;
     }
-    await this.#lookAtStrangers();
+    await this.#probeUnconnected();
   }
 
-  async #lookAtStrangers(): Promise<void> {
-    const strangers = this.#members.filter(({ node }) => node === undefined);
-    await Promise.all(strangers.map((member) => this.#greet(member)));
+  async #probeUnconnected(): Promise<void> {
+    const unconnected = this.#members.filter(({ node }) => node === undefined);
+    await Promise.all(unconnected.map((member) => this.#connectTo(member)));
   }
 
-  async #greet(member: Member): Promise<void> {
-    if ((await lookAt(member.endpoint)) !== this.clusterId) return;
+  async #connectTo(member: Member): Promise<void> {
+    if ((await probeClusterId(member.endpoint)) !== this.clusterId) return;
     try {
-      member.node = await ClientNode.open(member.endpoint, LOOK_MS);
+      member.node = await ClientNode.open(member.endpoint, PROBE_MS);
     } catch (error) {
       member.lastError = MatrixError.from(error).text;
     }
@@ -176,9 +176,9 @@ function allGone(clusterId: string): MatrixError {
 }
 
 /** Returns the cluster id that an address reports, or undefined if it reports none. */
-async function lookAt(endpoint: string): Promise<string | undefined> {
+async function probeClusterId(endpoint: string): Promise<string | undefined> {
   try {
-    const caller = new HttpCaller({ endpoints: [endpoint], timeoutMs: LOOK_MS });
+    const caller = new HttpCaller({ endpoints: [endpoint], timeoutMs: PROBE_MS });
     const cluster = await new Api(caller).cluster();
     return decode(() => stringIn(cluster, 'clusterId'));
   } catch (error) {

@@ -13,7 +13,7 @@ import type { Terminal } from '../output/terminal.ts';
 import { HistoryOutput } from './history-output.ts';
 import { KeyRemoval } from './key-removal.ts';
 import { LiveNodes, type NodeCounts } from './live-nodes.ts';
-import { drawRunId, prefixOf } from './run-id.ts';
+import { generateRunId, prefixOf } from './run-id.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 
 const CALL_MS_MIN = 300;
@@ -23,7 +23,7 @@ const PROGRESS_MS = 5_000;
 /** How long the final cleanup is retried, as a multiple of the call timeout. */
 export const SWEEP_TIMEOUTS = 3;
 
-export interface LiveWish {
+export interface LiveRequest {
   readonly endpoints: readonly string[];
   readonly isExplicit: boolean;
   readonly timeoutMs: number;
@@ -42,15 +42,15 @@ export interface LivePorts {
 }
 
 /** Throws if no node responds, or if the history file cannot be created. */
-export async function verifyLive(wish: LiveWish, ports: LivePorts): Promise<VerifyOutcome> {
-  const nodes = await LiveNodes.find(wish);
-  const runId = drawRunId(ports.random);
+export async function verifyLive(request: LiveRequest, ports: LivePorts): Promise<VerifyOutcome> {
+  const nodes = await LiveNodes.find(request);
+  const runId = generateRunId(ports.random);
   let kv: Client | undefined;
   let history: HistoryOutput | undefined;
   try {
     kv = await nodes.connect();
-    if (wish.historyPath !== undefined) history = await HistoryOutput.open(wish.historyPath);
-    const outcome = await new LiveRun({ wish, ports, nodes, kv, runId, history }).run();
+    if (request.historyPath !== undefined) history = await HistoryOutput.open(request.historyPath);
+    const outcome = await new LiveRun({ request, ports, nodes, kv, runId, history }).run();
     await history?.close();
     return { ...outcome, historyFailure: history?.failure };
   } finally {
@@ -59,7 +59,7 @@ export async function verifyLive(wish: LiveWish, ports: LivePorts): Promise<Veri
 }
 
 interface LiveRunOptions {
-  readonly wish: LiveWish;
+  readonly request: LiveRequest;
   readonly ports: LivePorts;
   readonly nodes: LiveNodes;
   /** The client that deletes the keys. */
@@ -80,13 +80,13 @@ class LiveRun {
   constructor(options: LiveRunOptions) {
     this.#options = options;
     const { clock, random, interrupts } = options.ports;
-    this.#seed = options.wish.seed ?? random.below(2 ** 31);
+    this.#seed = options.request.seed ?? random.below(2 ** 31);
     this.#startedMs = clock.now();
     this.#removal = new KeyRemoval({ clock, kv: options.kv, force: interrupts.force });
   }
 
   async run(): Promise<VerifyOutcome> {
-    const { wish, ports, nodes, runId } = this.#options;
+    const { request: wish, ports, nodes, runId } = this.#options;
     ports.terminal.note(
       `Verifying cluster ${nodes.clusterId} for ${wish.durationMs / 1_000} s with ${loadOf(wish)} ` +
         `under ${prefixOf(runId)} (seed ${this.#seed})`,
@@ -104,7 +104,7 @@ class LiveRun {
   }
 
   async #check(): Promise<CheckRunResult> {
-    const { wish, ports, nodes, runId, history } = this.#options;
+    const { request: wish, ports, nodes, runId, history } = this.#options;
     const { clock, interrupts } = ports;
     try {
       return await checkRun({
@@ -126,7 +126,7 @@ class LiveRun {
   }
 
   async #sweep(): Promise<void> {
-    const { ports, runId, wish } = this.#options;
+    const { ports, runId, request: wish } = this.#options;
     const withinMs = SWEEP_TIMEOUTS * wish.timeoutMs;
     this.#keysLeft = await this.#removal.sweep(prefixOf(runId), withinMs);
     if (this.#keysLeft === 0) return;
@@ -152,7 +152,7 @@ class LiveRun {
   }
 
   #outcome({ verdict, operations, rounds }: CheckRunResult): VerifyOutcome {
-    const { wish, nodes, runId } = this.#options;
+    const { request: wish, nodes, runId } = this.#options;
     const counts = nodes.counts();
     return {
       verdict,
@@ -179,7 +179,7 @@ class LiveRun {
   }
 }
 
-function loadOf({ clients, keys }: Pick<LiveWish, 'clients' | 'keys'>): string {
+function loadOf({ clients, keys }: Pick<LiveRequest, 'clients' | 'keys'>): string {
   return `${counted(clients, 'client')} on ${counted(keys, 'key')}`;
 }
 

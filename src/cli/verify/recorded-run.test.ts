@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { judgeFile } from './recorded-run.ts';
+import { checkFile } from './recorded-run.ts';
 
 const PUT = {
   ...{ process: 1, key: 'ключ', operation: 'put', arguments: { value: 'Zürich' } },
@@ -30,7 +30,7 @@ after(() => rm(join(path, '..'), { recursive: true }));
 test('a history is judged alike however it was saved', async () => {
   for (const encoding of ['utf8', 'utf16le'] as const) {
     await writeFile(path, `\ufeff${TEXT}`, encoding);
-    const { operations, verdict } = await judgeFile(path);
+    const { operations, verdict } = await checkFile(path);
     assert.equal(operations.length, 1001, encoding);
     assert.equal(verdict.type, 'linearizable', encoding);
     assert.deepEqual([...new Set(operations.map(({ key }) => key))], ['ключ'], encoding);
@@ -39,7 +39,7 @@ test('a history is judged alike however it was saved', async () => {
 
 test('a history of a code page that nobody knows is refused, with the cause', async () => {
   await writeFile(path, TEXT.replaceAll('ключ', 'key'), 'latin1');
-  await assert.rejects(judgeFile(path), /^CliError: Cannot read .*no UTF-8 text/);
+  await assert.rejects(checkFile(path), /^CliError: Cannot read .*no UTF-8 text/);
   await writeFile(path, TEXT, 'utf16le');
-  await assert.rejects(judgeFile(path), /^CliError: Cannot read .*without a byte-order mark/);
+  await assert.rejects(checkFile(path), /^CliError: Cannot read .*without a byte-order mark/);
 });

@@ -15,7 +15,7 @@ import type { VerifyOutcome } from './verify-outcome.ts';
 /** Higher than for a live run, because no workload is waiting for the checker. */
 const STEPS_MAX_PER_KEY = 2_000_000;
 
-export async function judgeFile(path: string): Promise<VerifyOutcome> {
+export async function checkFile(path: string): Promise<VerifyOutcome> {
   const operations = await readHistory(path);
   const verdict = checkLinearizable(operations, { stepsMaxPerKey: STEPS_MAX_PER_KEY });
   return {

@@ -8,7 +8,7 @@ const RESERVED_PREFIX = 'mkv-verify/';
 const RUN_ID_BYTES = 6;
 export const RUN_ID_PATTERN = /^[0-9a-f]{12}$/;
 
-export function drawRunId(random: Random): string {
+export function generateRunId(random: Random): string {
   return toHex(generateBytes(random, RUN_ID_BYTES));
 }
 

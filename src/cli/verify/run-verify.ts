@@ -14,7 +14,7 @@ import { listenForInterrupts } from '../interrupts.ts';
 import { cleanRun } from './clean-run.ts';
 import { HistoryOutput } from './history-output.ts';
 import { verifyLive } from './live-run.ts';
-import { judgeFile } from './recorded-run.ts';
+import { checkFile } from './recorded-run.ts';
 import {
   formatOutcome,
   outcomeError,
@@ -43,7 +43,7 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
     return;
   }
   const outcome =
-    options.check === undefined ? await runLive(options, context) : await judgeFile(options.check);
+    options.check === undefined ? await runLive(options, context) : await checkFile(options.check);
   if (options.output === 'json') printJson(terminal, outcomeToJson(outcome));
   else terminal.out(formatOutcome(outcome));
   await keepEvidence(outcome, { options, context });
@@ -54,11 +54,11 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
 async function runLive(options: VerifyOptions, context: CommandContext): Promise<VerifyOutcome> {
   const interrupts = listenForInterrupts(process, () => performance.now());
   const { duration, clients, keys, seed, history } = options;
-  const wish = { durationMs: duration, clients, keys, seed, historyPath: history };
+  const request = { durationMs: duration, clients, keys, seed, historyPath: history };
   const { terminal, random } = context;
   try {
     return await verifyLive(
-      { ...wish, ...(await nodesOf(options, context)) },
+      { ...request, ...(await nodesOf(options, context)) },
       { terminal, interrupts, clock: new SystemClock(), random },
     );
   } finally {

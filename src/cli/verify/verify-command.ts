@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../kernel/quantity.ts';
-import { type CommandContext, parseWhole } from '../command-context.ts';
+import { type CommandContext, parseInteger } from '../command-context.ts';
 import { RUN_ID_PATTERN } from './run-id.ts';
 import type { VerifyOptions } from './run-verify.ts';
 
@@ -21,17 +21,17 @@ export function addVerifyCommand(program: Command, context: CommandContext): voi
     )
     .addOption(
       new Option('--clients <n>', 'that ask at the same time')
-        .argParser(parseWhole({ min: 1, max: 256 }))
+        .argParser(parseInteger({ min: 1, max: 256 }))
         .default(8),
     )
     .addOption(
       new Option('--keys <n>', 'that they share: fewer means more conflicts on each')
-        .argParser(parseWhole({ min: 1, max: 1_000 }))
+        .argParser(parseInteger({ min: 1, max: 1_000 }))
         .default(16),
     )
     .addOption(
       new Option('--seed <n>', 'of what the clients do (default: drawn, and printed)').argParser(
-        parseWhole({ min: 0, max: 2 ** 32 - 1 }),
+        parseInteger({ min: 0, max: 2 ** 32 - 1 }),
       ),
     )
     .option('--history <file>', 'record every operation, as lines of JSON')

@@ -9,7 +9,7 @@ import { OPTIONS, type Option, type OptionName } from './config-options.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-export function refuse(text: string): never {
+export function reject(text: string): never {
   throw new MatrixError('INVALID_ARGUMENT', text);
 }
 
@@ -27,7 +27,7 @@ export class OptionSource {
 
   required(name: OptionName): string {
     const value = this.text(name) ?? '';
-    return value === '' ? refuse(`--${name} is missing: ${option(name).help}`) : value;
+    return value === '' ? reject(`--${name} is missing: ${option(name).help}`) : value;
   }
 
   isSet(name: OptionName): boolean {
@@ -37,7 +37,7 @@ export class OptionSource {
   matching(name: OptionName, pattern: RegExp, example: string): string {
     const value = this.required(name);
     if (pattern.test(value)) return value;
-    return refuse(
+    return reject(
       `--${name} ${value} is not a name: use at most 63 letters, digits, dots and dashes, ` +
         `such as ${example}`,
     );
@@ -46,14 +46,14 @@ export class OptionSource {
   oneOf<T extends string>(name: OptionName, allowed: readonly T[]): T {
     const value = this.required(name);
     const found = allowed.find((candidate) => candidate === value);
-    return found ?? refuse(`--${name} ${value} is not known: use one of ${allowed.join(', ')}`);
+    return found ?? reject(`--${name} ${value} is not known: use one of ${allowed.join(', ')}`);
   }
 
   integer(name: OptionName, range: { min: number; max: number }): number {
     const value = this.required(name);
     const number = /^\d{1,15}$/.test(value) ? Number(value) : Number.NaN;
     if (number >= range.min && number <= range.max) return number;
-    return refuse(
+    return reject(
       `--${name} ${value} is out of range: use a whole number from ${range.min} to ${range.max}`,
     );
   }
@@ -62,7 +62,7 @@ export class OptionSource {
     const value = this.required(name);
     const bytes = parseSize(value);
     if (bytes !== undefined && bytes >= range.min && bytes <= range.max) return bytes;
-    return refuse(
+    return reject(
       `--${name} ${value} is not a size from ${formatSize(range.min)} to ${formatSize(range.max)}: ` +
         'use bytes or a unit, such as 64MiB',
     );
@@ -74,7 +74,7 @@ export class OptionSource {
     if (milliseconds !== undefined && milliseconds >= range.min && milliseconds <= 2 ** 31 - 1) {
       return milliseconds;
     }
-    return refuse(
+    return reject(
       `--${name} ${value} is not a duration from ${range.min} ms to 24 days: ` +
         'use a number and ms, s, m or h, such as 5m',
     );
@@ -84,7 +84,7 @@ export class OptionSource {
     const value = this.required(name);
     return (
       readHostPort(value) ??
-      refuse(`--${name} ${value} is not an address: use HOST:PORT, such as 127.0.0.1:8080`)
+      reject(`--${name} ${value} is not an address: use HOST:PORT, such as 127.0.0.1:8080`)
     );
   }
 }
@@ -121,7 +121,7 @@ function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> 
   } catch (error) {
     // The parseArgs message names the flag, but its advice about `--` does not apply here.
     const text = error instanceof Error ? (error.message.split('. ')[0] ?? '') : String(error);
-    return refuse(`${text}: see --help for all options`);
+    return reject(`${text}: see --help for all options`);
   }
 }
 

@@ -7,7 +7,7 @@ import { NODE_NAME, readHostPort } from '../../kernel/node-names.ts';
 import type { HostPort } from '../../kernel/quantity.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
 import type { OptionName } from './config-options.ts';
-import { type Environment, type OptionSource, readSource, refuse } from './config-source.ts';
+import { type Environment, type OptionSource, readSource, reject } from './config-source.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 /** `auto` is `pretty` on a terminal and `json` elsewhere. */
@@ -80,14 +80,14 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
   const ownMember = prophetMembers.find((member) => member.name === name);
   const isJoining = source.isSet('join');
   if (roles.isProphet && ownMember === undefined && !isJoining) {
-    refuse(
+    reject(
       `--roles names prophet, but --initial-prophet has no member ${name}: ` +
         `add ${name}=HOST:PORT to it on every node, or use --roles data, ` +
         'or --join for a member that is added to a running cluster',
     );
   }
   if (!roles.isProphet && ownMember !== undefined) {
-    refuse(`--initial-prophet names ${name}, but --roles does not: add prophet to its roles`);
+    reject(`--initial-prophet names ${name}, but --roles does not: add prophet to its roles`);
   }
   const maxReplicas = source.integer('max-replicas', { min: 1, max: 7 });
   const addresses = readAddresses(source, ownMember?.address);
@@ -139,7 +139,7 @@ function readRoles(source: OptionSource): Config['roles'] {
   const value = source.required('roles');
   const roles = value.split(',').map((role) => role.trim());
   if (roles.some((role) => role !== 'prophet' && role !== 'data')) {
-    refuse(`--roles ${value} is not known: use prophet, data or prophet,data`);
+    reject(`--roles ${value} is not known: use prophet, data or prophet,data`);
   }
   return { isProphet: roles.includes('prophet'), isData: roles.includes('data') };
 }
@@ -151,7 +151,7 @@ function readAddresses(source: OptionSource, memberAddress: string | undefined):
   const listen = source.address('listen');
   const http = source.address('http');
   if (listen.port === http.port && listen.host === http.host) {
-    refuse(`--http and --listen are both ${formatHostPort(http)}: give them different ports`);
+    reject(`--http and --listen are both ${formatHostPort(http)}: give them different ports`);
   }
   const given = (name: OptionName): string | undefined =>
     source.text(name) === undefined ? undefined : formatHostPort(source.address(name));
@@ -159,7 +159,7 @@ function readAddresses(source: OptionSource, memberAddress: string | undefined):
   const httpAdvertise = given('http-advertise') ?? formatHostPort(http);
   for (const [name, address] of Object.entries({ advertise, 'http-advertise': httpAdvertise })) {
     if (!/^(?:0\.0\.0\.0|\[::\]):/.test(address)) continue;
-    refuse(`${address} reaches no particular node: give --${name} HOST:PORT that others can call`);
+    reject(`${address} reaches no particular node: give --${name} HOST:PORT that others can call`);
   }
   return { listen, advertise, http, httpAdvertise };
 }
@@ -169,7 +169,7 @@ function readHttpNames(source: OptionSource): Pick<Config, 'httpNames'> {
   if (value === '') return {};
   const httpNames = value.split(',').map((name) => name.trim().toLowerCase());
   if (httpNames.every((name) => HOST_NAME.test(name))) return { httpNames };
-  return refuse(
+  return reject(
     `--http-names ${value} is not a list of names: ` +
       'use NAME,NAME without http:// and port, such as kv.example.com',
   );
@@ -180,18 +180,18 @@ function readProphetMembers(source: OptionSource): readonly ProphetMember[] {
   const members = splitPairs(value).map(([name, address]) => {
     const parsed = readHostPort(address ?? '');
     if (name === '' || parsed === undefined) {
-      refuse(
+      reject(
         `--initial-prophet ${value} is not a list of members: ` +
           'use NAME=HOST:PORT,NAME=HOST:PORT, such as node0=127.0.0.1:9080',
       );
     }
     return { name, address: formatHostPort(parsed) };
   });
-  if (members.length > 7) refuse(`--initial-prophet has ${members.length} members: use at most 7`);
+  if (members.length > 7) reject(`--initial-prophet has ${members.length} members: use at most 7`);
   for (const key of ['name', 'address'] as const) {
     const seen = new Set(members.map((member) => member[key]));
     if (seen.size === members.length) continue;
-    refuse(`--initial-prophet ${value} has the same ${key} twice: give each member its own`);
+    reject(`--initial-prophet ${value} has the same ${key} twice: give each member its own`);
   }
   return members.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -204,7 +204,7 @@ function readDiskThresholds(source: OptionSource): DiskThresholds {
   if (crowdedPercent < fullPercent && fullPercent < exhaustedPercent) {
     return { crowdedPercent, fullPercent, exhaustedPercent };
   }
-  return refuse(
+  return reject(
     `--disk-crowded-percent ${crowdedPercent}, --disk-full-percent ${fullPercent} and ` +
       `--disk-exhausted-percent ${exhaustedPercent} do not rise: give each more than the one before`,
   );
@@ -220,14 +220,14 @@ function readLabels(source: OptionSource): Readonly<Record<string, string>> {
   const pairs = splitPairs(value).map(([key, label]): [string, string] => {
     const isGood = /^[a-z0-9][a-z0-9./_-]{0,62}$/i.test(key);
     if (!isGood || label === undefined || !LABEL.test(label)) {
-      refuse(`--labels ${value} is not a list of labels: use KEY=VALUE, such as zone=a,rack=r1`);
+      reject(`--labels ${value} is not a list of labels: use KEY=VALUE, such as zone=a,rack=r1`);
     }
     return [key, label];
   });
-  if (pairs.length > 32) refuse(`--labels has ${pairs.length} labels: use at most 32`);
+  if (pairs.length > 32) reject(`--labels has ${pairs.length} labels: use at most 32`);
   const labels = Object.fromEntries(pairs.filter(([, label]) => label !== ''));
   if (new Set(pairs.map(([key]) => key)).size < pairs.length) {
-    refuse(`--labels ${value} has the same key twice: give each key once`);
+    reject(`--labels ${value} has the same key twice: give each key once`);
   }
   return labels;
 }
