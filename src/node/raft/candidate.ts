@@ -5,7 +5,7 @@ import type { ReplicaId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
 import type { Message, PreVoteResponse, VoteResponse } from './messages.ts';
-import { tally } from './quorum.ts';
+import { voteResult } from './quorum.ts';
 
 export class Candidate {
   readonly role: 'pre-candidate' | 'candidate';
@@ -34,7 +34,7 @@ export class Candidate {
 
   step(message: Message): Transition | undefined {
     if (message.type !== 'vote-response' && message.type !== 'pre-vote-response') return undefined;
-    if (!this.#isAnswer(message)) return undefined;
+    if (!this.#isCurrentResponse(message)) return undefined;
     // The first answer of each voter counts: a repeated message changes nothing.
     if (!this.#votes.has(message.from)) this.#votes.set(message.from, message.granted);
     return this.#count();
@@ -61,14 +61,14 @@ export class Candidate {
   }
 
   /** Answers to an earlier attempt, or to the other sort of question, count for nothing. */
-  #isAnswer(message: VoteResponse | PreVoteResponse): boolean {
+  #isCurrentResponse(message: VoteResponse | PreVoteResponse): boolean {
     if (this.role === 'candidate') return message.type === 'vote-response';
     if (message.type !== 'pre-vote-response') return false;
     return !message.granted || message.term === this.#core.term + 1;
   }
 
   #count(): Transition | undefined {
-    switch (tally(this.#core.conf.voters, this.#votes)) {
+    switch (voteResult(this.#core.conf.voters, this.#votes)) {
       case 'pending':
         return undefined;
       case 'lost':

@@ -188,7 +188,7 @@ class ElectionTimer {
 
   constructor(options: RaftOptions) {
     this.#options = options;
-    this.redraw();
+    this.reset();
   }
 
   /** True while the leader was heard within one election time-out. */
@@ -197,7 +197,7 @@ class ElectionTimer {
   }
 
   /** A new role begins: a new time-out, and no lease. */
-  redraw(): void {
+  reset(): void {
     const ticks = this.#options.electionTicks;
     this.#timeout = between(this.#options.random, ticks, 2 * ticks - 1);
     this.#remaining = this.#timeout;
@@ -209,7 +209,7 @@ class ElectionTimer {
     this.#remaining = this.#timeout;
   }
 
-  heardLeader(): void {
+  leaderContacted(): void {
     this.restart();
     this.#lease = this.#options.electionTicks;
   }

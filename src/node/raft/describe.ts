@@ -56,7 +56,7 @@ function describeDetails(message: Message): string {
       return `last=${describeId(message.last)}${message.isTransfer ? ' transfer' : ''}`;
     case 'pre-vote-response':
     case 'vote-response':
-      return message.granted ? 'granted' : 'refused';
+      return message.granted ? 'granted' : 'rejected';
     case 'append': {
       const entries = message.entries.map(describeEntry).join(', ');
       return `previous=${describeId(message.previous)} commit=${message.commit} [${entries}]`;
@@ -64,7 +64,7 @@ function describeDetails(message: Message): string {
     case 'append-response':
       return message.hint === undefined
         ? `index=${message.index}`
-        : `refused=${message.index} hint=${describeId(message.hint)}`;
+        : `rejected=${message.index} hint=${describeId(message.hint)}`;
     case 'heartbeat':
       return `commit=${message.commit} read=${message.readSequence}${message.maySleep === true ? ' may-sleep' : ''}`;
     case 'heartbeat-response':

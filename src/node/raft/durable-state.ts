@@ -29,16 +29,16 @@ export function checkDurableState(state: RaftState): void {
   const last = lastOf(truncated, state.entries);
   const numbers = [term, vote, commit, applied, truncated.term, truncated.index];
   const members = [...conf.voters, ...conf.learners];
-  const isWhole = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
-  refuseIf(!numbers.every(isWhole), 'A number of the stored state is not a whole number');
-  refuseIf(last.term > term, `Last term ${last.term} is above term ${term}`);
-  refuseIf(
+  const isNatural = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
+  rejectIf(!numbers.every(isNatural), 'A number of the stored state is not a whole number');
+  rejectIf(last.term > term, `Last term ${last.term} is above term ${term}`);
+  rejectIf(
     applied < truncated.index,
     `Applied index ${applied} is below truncated index ${truncated.index}`,
   );
-  refuseIf(applied > commit, `Applied index ${applied} is above commit index ${commit}`);
-  refuseIf(commit > last.index, `Commit index ${commit} is above last index ${last.index}`);
-  refuseIf(new Set(members).size < members.length, `Members ${members.join()} repeat themselves`);
+  rejectIf(applied > commit, `Applied index ${applied} is above commit index ${commit}`);
+  rejectIf(commit > last.index, `Commit index ${commit} is above last index ${last.index}`);
+  rejectIf(new Set(members).size < members.length, `Members ${members.join()} repeat themselves`);
 }
 
 /** Checks on the way that the entries follow each other. */
@@ -55,6 +55,6 @@ function lastOf(truncated: EntryId, entries: readonly Entry[]): EntryId {
   return last;
 }
 
-function refuseIf(isWrong: boolean, message: string): void {
-  if (isWrong) throw new RaftStateError(message);
+function rejectIf(isInvalid: boolean, message: string): void {
+  if (isInvalid) throw new RaftStateError(message);
 }

@@ -40,17 +40,17 @@ export class Follower {
   step(message: Message): Transition | undefined {
     switch (message.type) {
       case 'append':
-        this.#hear(message.from);
+        this.#acceptLeader(message.from);
         this.#append(message);
         return undefined;
       case 'heartbeat':
-        this.#hear(message.from);
+        this.#acceptLeader(message.from);
         this.#heartbeat(message);
         return undefined;
       case 'snapshot':
-        this.#hear(message.from);
+        this.#acceptLeader(message.from);
         this.#restore(message);
-        this.#answer(message.from, this.#core.log.commit);
+        this.#acknowledge(message.from, this.#core.log.commit);
         return undefined;
       case 'timeout-now':
         return this.#core.canCampaign() ? { to: 'candidate', isTransfer: true } : undefined;
@@ -81,12 +81,12 @@ export class Follower {
    */
   restoreLate(message: SnapshotRequest): void {
     this.#restore(message);
-    if (this.#leader !== NO_ID) this.#answer(this.#leader, this.#core.log.commit);
+    if (this.#leader !== NO_ID) this.#acknowledge(this.#leader, this.#core.log.commit);
   }
 
-  #hear(leader: ReplicaId): void {
+  #acceptLeader(leader: ReplicaId): void {
     this.#leader = leader;
-    this.#core.timer.heardLeader();
+    this.#core.timer.leaderContacted();
   }
 
   #append(message: AppendRequest): void {
@@ -94,7 +94,7 @@ export class Follower {
     const { previous, entries } = message;
     if (previous.index < log.commit) {
       // Committed entries equal the leader's: tell how far it may go on from.
-      this.#answer(message.from, log.commit);
+      this.#acknowledge(message.from, log.commit);
       return;
     }
     if (!this.#core.isInitialised || !log.holds(previous)) {
@@ -107,15 +107,15 @@ export class Follower {
     if (!isWellFormed(message) || !log.accept(entries)) return;
     const last = previous.index + entries.length;
     log.commitTo(Math.min(message.commit, last));
-    this.#answer(message.from, last);
+    this.#acknowledge(message.from, last);
   }
 
   #heartbeat(message: HeartbeatRequest): void {
     const { log } = this.#core;
     // A correct leader names only what this log has confirmed to hold.
     if (message.commit <= log.last.index) log.commitTo(message.commit);
-    const hasAll = log.applied === log.last.index && log.applied === message.commit;
-    this.#isHibernating = hasAll && message.maySleep === true;
+    const isCaughtUp = log.applied === log.last.index && log.applied === message.commit;
+    this.#isHibernating = isCaughtUp && message.maySleep === true;
     this.#core.send({
       ...this.#core.header(message.from),
       type: 'heartbeat-response',
@@ -146,7 +146,7 @@ export class Follower {
     return snapshot.conf.voters.includes(id) || snapshot.conf.learners.includes(id);
   }
 
-  #answer(to: ReplicaId, index: number): void {
+  #acknowledge(to: ReplicaId, index: number): void {
     this.#core.send({ ...this.#core.header(to), type: 'append-response', index });
   }
 }

@@ -33,7 +33,7 @@ export class Leader {
   #isHeartbeatDue = false;
   #heartbeatTicks = 0;
   /** The last read round went to a quorum only. */
-  #hasAskedFew = false;
+  #isRoundThrifty = false;
   /** Since followers were last counted (check quorum). */
   #checkTicks = 0;
   /** Who is to lead next, or NO_ID: meanwhile no proposals are taken. */
@@ -70,11 +70,11 @@ export class Leader {
 
   /** Nothing happens, and no member waits for a heartbeat: every one of them hibernates. */
   get isHibernating(): boolean {
-    return this.#isQuiet && this.#hibernation.haveAll(this.#core.peers());
+    return this.#isQuiet && this.#hibernation.areAllHibernating(this.#core.peers());
   }
 
   get #isQuiet(): boolean {
-    return this.#hibernation.hasLasted(() => this.#activity());
+    return this.#hibernation.isQuiet(() => this.#activity());
   }
 
   /** Grows with all that happens in the group; undefined while something is under way. */
@@ -89,11 +89,11 @@ export class Leader {
   }
 
   wake(): void {
-    this.#hibernation.disturb();
+    this.#hibernation.reset();
   }
 
   broadcastHeartbeat(): void {
-    this.#hibernation.forgetAnswers();
+    this.#hibernation.clearResponses();
     this.#heartbeatTicks = 0;
     this.#isHeartbeatDue = true;
   }
@@ -138,14 +138,14 @@ export class Leader {
   step(message: Message): Transition | undefined {
     switch (message.type) {
       case 'append-response':
-        this.replication.answered(message);
+        this.replication.handleAppendResponse(message);
         this.#advanceCommit();
         if (message.from === this.#transferee) this.#sendTimeoutNow();
         return undefined;
       case 'heartbeat-response':
         if (this.replication.follower(message.from) === undefined) return undefined;
-        this.replication.heard(message.from);
-        this.#reads.answered(message.from, message.readSequence);
+        this.replication.handleHeartbeatResponse(message.from);
+        this.#reads.recordAck(message.from, message.readSequence);
         this.#confirmReads();
         this.#noteHibernation(message);
         return undefined;
@@ -159,7 +159,7 @@ export class Leader {
     this.replication.broadcastCommit(this.#core.log.commit);
     this.#hibernation.tick(this.#activity());
     this.#heartbeatTicks += 1;
-    const isReadLate = this.#hasAskedFew && !this.#reads.isIdle;
+    const isReadLate = this.#isRoundThrifty && !this.#reads.isIdle;
     if (this.#heartbeatTicks >= heartbeatTicks || isReadLate) {
       this.#heartbeatTicks = 0;
       this.#isHeartbeatDue = true;
@@ -169,7 +169,7 @@ export class Leader {
     this.#checkTicks += 1;
     if (this.#checkTicks < electionTicks) return undefined;
     this.#checkTicks = 0;
-    this.#hibernation.forgetAnswers();
+    this.#hibernation.clearResponses();
     return this.replication.checkQuorum() ? undefined : STEP_DOWN;
   }
 
@@ -189,7 +189,7 @@ export class Leader {
     this.#isHeartbeatDue = false;
     // Whatever heartbeats to all are sent for, the next are due as long after them.
     if (to === undefined) this.#heartbeatTicks = 0;
-    this.#hasAskedFew = to !== undefined;
+    this.#isRoundThrifty = to !== undefined;
     this.#reads.begin(this.#core.log.commit);
     const maySleep = this.#isQuiet;
     const readSequence = this.#reads.newest;
@@ -206,7 +206,7 @@ export class Leader {
     // The change is committed by now: a leader that it removes has nothing more to do (thesis
     // 4.2.2).
     if (!this.#core.isVoter(this.#core.id)) return STEP_DOWN;
-    this.replication.followMembers();
+    this.replication.syncMembers();
     this.#reads.keepOnly(new Set(this.#core.peers()));
     if (!this.#core.isVoter(this.#transferee)) this.#transferee = NO_ID;
     this.#advanceCommit();
@@ -222,11 +222,11 @@ export class Leader {
 
   #noteHibernation({ from, isAsleep = false }: HeartbeatResponse): void {
     const wasHibernating = this.isHibernating;
-    this.#hibernation.answered(from, isAsleep);
+    this.#hibernation.recordResponse(from, isAsleep);
     if (wasHibernating || !this.isHibernating) return;
     // However long it lasts: whoever wakes has a whole time-out to be heard in.
     this.#checkTicks = 0;
-    this.replication.trustAll();
+    this.replication.markAllActive();
   }
 
   #append(entries: readonly Entry[]): void {
@@ -276,32 +276,32 @@ class Hibernation {
   }
 
   /** True when this is all that ever happened, and has been for long enough. */
-  hasLasted(activity: () => number | undefined): boolean {
+  isQuiet(activity: () => number | undefined): boolean {
     return this.#ticks >= this.#ticksMin && this.#activity === activity();
   }
 
   tick(activity: number | undefined): void {
-    if (activity === undefined || activity !== this.#activity) this.disturb();
+    if (activity === undefined || activity !== this.#activity) this.reset();
     else this.#ticks += 1;
     this.#activity = activity;
   }
 
-  disturb(): void {
+  reset(): void {
     this.#ticks = 0;
     this.#hibernating.clear();
   }
 
-  answered(id: ReplicaId, isHibernating: boolean): void {
+  recordResponse(id: ReplicaId, isHibernating: boolean): void {
     if (isHibernating) this.#hibernating.add(id);
     else this.#hibernating.delete(id);
   }
 
   /** A new time-out begins, within which everybody has to answer anew. */
-  forgetAnswers(): void {
+  clearResponses(): void {
     this.#hibernating.clear();
   }
 
-  haveAll(ids: readonly ReplicaId[]): boolean {
+  areAllHibernating(ids: readonly ReplicaId[]): boolean {
     return ids.every((id) => this.#hibernating.has(id));
   }
 }

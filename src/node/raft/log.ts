@@ -130,12 +130,12 @@ export class Log {
    * has checked that they have no gap, and that the log holds the entry before the first of them.
    */
   accept(entries: readonly Entry[]): boolean {
-    const fresh = entries.findIndex((entry) => !this.holds(entry));
-    const first = entries[fresh];
+    const firstNew = entries.findIndex((entry) => !this.holds(entry));
+    const first = entries[firstNew];
     if (first === undefined) return true;
     if (first.index <= this.#commit) return false;
-    this.#cutBack(first.index - 1);
-    this.append(entries.slice(fresh));
+    this.#truncateAfter(first.index - 1);
+    this.append(entries.slice(firstNew));
     return true;
   }
 
@@ -223,8 +223,8 @@ export class Log {
       () => `Cannot compact to ${to} as only ${this.#applied} is applied`,
     );
     const term = must(this.term(to), () => `Entry ${to} is not in the window`);
-    const gone = this.#entries.splice(0, to - this.#truncated.index);
-    this.#bytes -= sizeOf(gone);
+    const removed = this.#entries.splice(0, to - this.#truncated.index);
+    this.#bytes -= sizeOf(removed);
     this.#truncated = { term, index: to };
   }
 
@@ -269,9 +269,9 @@ export class Log {
   }
 
   /** Takes off the end of the log, behind `last`. */
-  #cutBack(last: LogIndex): void {
-    const gone = this.#entries.splice(last - this.#truncated.index);
-    this.#bytes -= sizeOf(gone);
+  #truncateAfter(last: LogIndex): void {
+    const removed = this.#entries.splice(last - this.#truncated.index);
+    this.#bytes -= sizeOf(removed);
     this.#storing = Math.min(this.#storing, last);
     this.#stable = Math.min(this.#stable, last);
   }

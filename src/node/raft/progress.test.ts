@@ -26,7 +26,7 @@ test('a new follower is probed once, and again only after a sign of life', () =>
   assert.ok(progress.wantsAppend(10, 10));
   progress.sent([], 10);
   assert.equal(progress.wantsAppend(12, 10), false);
-  progress.heard(12);
+  progress.heartbeatResponded(12);
   assert.ok(progress.wantsAppend(12, 10));
 });
 
@@ -74,7 +74,7 @@ test('a sign of life of a follower that lacks something lets one append through'
   const progress = replicating();
   progress.sent(entries(11, 1), 10);
   progress.sent(entries(12, 1), 10);
-  progress.heard(12);
+  progress.heartbeatResponded(12);
   assert.ok(progress.wantsAppend(12, 10));
   progress.sent([], 10);
   assert.equal(progress.wantsAppend(12, 10), false);
@@ -83,30 +83,30 @@ test('a sign of life of a follower that lacks something lets one append through'
 test('a sign of life of a follower that has everything changes nothing', () => {
   const progress = replicating();
   progress.sent([], 10);
-  progress.heard(10);
+  progress.heartbeatResponded(10);
   assert.equal(progress.wantsAppend(10, 10), false);
 });
 
 test('a refusal sends a stream back to probing behind what is confirmed', () => {
   const progress = replicating();
   progress.sent(entries(11, 3), 10);
-  progress.refused(13, 12);
+  progress.rejected(13, 12);
   assert.deepEqual([progress.state, progress.next], ['probe', 11]);
 });
 
 test('a refusal of what was accepted since is old news', () => {
   const progress = replicating();
-  progress.refused(9, 5);
+  progress.rejected(9, 5);
   assert.deepEqual([progress.state, progress.next], ['replicate', 11]);
 });
 
 test('a refused probe goes back to where the logs may agree, but not behind what is confirmed', () => {
   const progress = new Progress(20, LIMITS);
-  progress.refused(19, 12);
+  progress.rejected(19, 12);
   assert.equal(progress.next, 13);
-  progress.refused(19, 3);
+  progress.rejected(19, 3);
   assert.equal(progress.next, 13, 'the answer to an older probe');
-  progress.refused(12, 40);
+  progress.rejected(12, 40);
   assert.equal(progress.next, 12, 'always at least one step back');
 });
 
@@ -120,7 +120,7 @@ test('a follower waits for its snapshot until it has caught up with the log', ()
   const progress = new Progress(5, LIMITS);
   progress.becomeSnapshot(30);
   assert.equal(progress.wantsAppend(30, 30), false);
-  progress.refused(4, 2);
+  progress.rejected(4, 2);
   progress.accepted(10, 20);
   assert.equal(progress.state, 'snapshot', 'entries between 10 and 20 are gone');
   progress.accepted(19, 20);
@@ -136,7 +136,7 @@ test('a delivered snapshot is followed up after the next sign of life, a failed 
     progress.becomeSnapshot(30);
     progress.snapshotEnded(index);
     assert.deepEqual([progress.state, progress.next, progress.isPaused], ['probe', next, true]);
-    progress.heard(30);
+    progress.heartbeatResponded(30);
     assert.equal(progress.isPaused, false);
   }
 });
@@ -157,10 +157,10 @@ test('an unreachable follower is probed from what is confirmed', () => {
 test('a follower that lost what it had confirmed is sent it again', () => {
   const progress = replicating();
   // Nothing is under way: the next sign of life lets an append behind 10 through.
-  progress.refused(10, 4);
+  progress.rejected(10, 4);
   assert.deepEqual([progress.state, progress.match, progress.next], ['probe', 10, 11]);
   progress.sent([], 10);
-  progress.refused(10, 4);
+  progress.rejected(10, 4);
   assert.deepEqual([progress.state, progress.match, progress.next], ['probe', 4, 5]);
   progress.accepted(10, 1);
   assert.deepEqual([progress.state, progress.match, progress.next], ['replicate', 10, 11]);
@@ -169,13 +169,13 @@ test('a follower that lost what it had confirmed is sent it again', () => {
 test('a follower that has committed what its leader lacks is asked once for each sign of life', () => {
   const progress = new Progress(31, LIMITS);
   for (let beat = 0; beat < 5; beat += 1) {
-    progress.heard(30);
+    progress.heartbeatResponded(30);
     let appends = 0;
     for (; progress.wantsAppend(30, 30) && appends < 10; appends += 1) {
       const previous = progress.next - 1;
       progress.sent(progress.isPaused ? [] : entries(progress.next, 31 - progress.next), 30);
       if (previous < 20) progress.accepted(20, 1);
-      else progress.refused(previous, 5);
+      else progress.rejected(previous, 5);
     }
     assert.ok(appends < 5, `${appends} appends`);
   }

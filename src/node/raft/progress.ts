@@ -36,7 +36,7 @@ export class Progress {
   #isProbeSent = false;
   #isProbeRepeated = false;
   /** An answer came although entries are missing: one append has to find out what is lost. */
-  #isNudged = false;
+  #needsEmptyAppend = false;
   #pendingSnapshot: LogIndex = 0;
   readonly #inflight: { last: LogIndex; bytes: number }[] = [];
   #inflightBytes = 0;
@@ -79,14 +79,14 @@ export class Progress {
   wantsAppend(last: LogIndex, commit: LogIndex): boolean {
     if (this.#state === 'probe') return !this.#isProbeSent;
     if (this.#state === 'snapshot') return false;
-    if (this.#isNudged || (!this.#isFull() && this.#next <= last)) return true;
+    if (this.#needsEmptyAppend || (!this.#isFull() && this.#next <= last)) return true;
     return Math.min(commit, this.#next - 1) > this.#sentCommit;
   }
 
   /** An append with these entries behind `next - 1` and this commit index is on its way. */
   sent(entries: readonly Entry[], commit: LogIndex): void {
     const last = entries.at(-1);
-    this.#isNudged = false;
+    this.#needsEmptyAppend = false;
     if (this.#state === 'probe') {
       // Whether it fits is not known yet: `next` stays, and nothing else goes out.
       this.#isProbeSent = true;
@@ -105,15 +105,15 @@ export class Progress {
   accepted(index: LogIndex, first: LogIndex): void {
     // A leader has at least one entry to offer: 0 is how a replica only tells its term.
     if (index === 0) return;
-    const isNews = index > this.#match;
-    if (isNews) {
+    const hasAdvanced = index > this.#match;
+    if (hasAdvanced) {
       this.#match = index;
       this.#next = Math.max(this.#next, index + 1);
       this.#isProbeSent = false;
     }
     this.#freeTo(index);
     if (this.#state === 'probe' && index === this.#match) this.#becomeReplicate();
-    else if (this.#state === 'snapshot' && isNews && this.#match + 1 >= first) {
+    else if (this.#state === 'snapshot' && hasAdvanced && this.#match + 1 >= first) {
       this.#becomeReplicate();
     }
   }
@@ -124,15 +124,15 @@ export class Progress {
    * as missing then, and are sent again. A refusal that comes late, or twice, costs no more than
    * that.
    */
-  refused(refused: LogIndex, matchHint: LogIndex): void {
+  rejected(rejected: LogIndex, matchHint: LogIndex): void {
     if (this.#state === 'snapshot') return;
     if (this.#state === 'replicate') {
       // Refusals overtaken by a later acceptance are old.
-      if (refused >= this.#match) this.becomeProbe(this.#match + 1);
+      if (rejected >= this.#match) this.becomeProbe(this.#match + 1);
       return;
     }
-    if (refused !== this.#next - 1) return;
-    const next = Math.min(refused, matchHint + 1);
+    if (rejected !== this.#next - 1) return;
+    const next = Math.min(rejected, matchHint + 1);
     const isLoss = next <= this.#match;
     this.#match = Math.min(this.#match, next - 1);
     this.becomeProbe(next);
@@ -142,12 +142,12 @@ export class Progress {
   }
 
   /** A sign of life: a lost probe is repeated, and lost appends are found out about. */
-  heard(last: LogIndex): void {
+  heartbeatResponded(last: LogIndex): void {
     this.isRecentlyActive = true;
     if (this.#state === 'probe') {
       this.#isProbeRepeated ||= this.#isProbeSent;
       this.#isProbeSent = false;
-    } else if (this.#state === 'replicate' && this.#match < last) this.#isNudged = true;
+    } else if (this.#state === 'replicate' && this.#match < last) this.#needsEmptyAppend = true;
   }
 
   unreachable(): void {
@@ -155,7 +155,7 @@ export class Progress {
   }
 
   becomeSnapshot(pending: LogIndex): void {
-    this.#leave('snapshot');
+    this.#resetState('snapshot');
     this.#pendingSnapshot = pending;
   }
 
@@ -170,7 +170,7 @@ export class Progress {
   }
 
   becomeProbe(next: LogIndex): void {
-    this.#leave('probe');
+    this.#resetState('probe');
     this.#next = next;
     this.#sentCommit = Math.min(this.#sentCommit, next - 1);
   }
@@ -188,15 +188,15 @@ export class Progress {
   }
 
   #becomeReplicate(): void {
-    this.#leave('replicate');
+    this.#resetState('replicate');
     this.#next = this.#match + 1;
   }
 
-  #leave(state: ProgressState): void {
+  #resetState(state: ProgressState): void {
     this.#state = state;
     this.#isProbeSent = false;
     this.#isProbeRepeated = false;
-    this.#isNudged = false;
+    this.#needsEmptyAppend = false;
     this.#pendingSnapshot = 0;
     this.#inflight.length = 0;
     this.#inflightBytes = 0;

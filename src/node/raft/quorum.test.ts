@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { majority, reachedByMajority, tally } from './quorum.ts';
+import { majority, reachedByMajority, voteResult } from './quorum.ts';
 
 test('a majority is more than half', () => {
   assert.deepEqual([1, 2, 3, 4, 5].map(majority), [1, 2, 2, 3, 3]);
@@ -23,12 +23,12 @@ test('an election is won, lost or pending by the voters alone', () => {
     { granted: [1], refused: [8, 9], result: 'pending' },
   ];
   for (const { granted, refused, result } of cases) {
-    assert.equal(tally(voters, votes(granted, refused)), result);
+    assert.equal(voteResult(voters, votes(granted, refused)), result);
   }
 });
 
 test('nobody wins an election without voters', () => {
-  assert.equal(tally([], new Map([[1, true]])), 'lost');
+  assert.equal(voteResult([], new Map([[1, true]])), 'lost');
 });
 
 test('a majority has reached the middle number', () => {

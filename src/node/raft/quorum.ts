@@ -2,7 +2,7 @@
 
 import type { ReplicaId } from '../../kernel/ids.ts';
 
-export type Tally = 'won' | 'lost' | 'pending';
+export type VoteResult = 'won' | 'lost' | 'pending';
 
 /** How many of `count` voters make a majority. */
 export function majority(count: number): number {
@@ -10,12 +10,15 @@ export function majority(count: number): number {
 }
 
 /** The result of an election as far as the votes that came in decide it. */
-export function tally(voters: readonly ReplicaId[], votes: ReadonlyMap<ReplicaId, boolean>): Tally {
+export function voteResult(
+  voters: readonly ReplicaId[],
+  votes: ReadonlyMap<ReplicaId, boolean>,
+): VoteResult {
   const needed = majority(voters.length);
   const granted = voters.filter((id) => votes.get(id) === true).length;
   if (granted >= needed) return 'won';
-  const refused = voters.filter((id) => votes.get(id) === false).length;
-  return voters.length - refused >= needed ? 'pending' : 'lost';
+  const rejected = voters.filter((id) => votes.get(id) === false).length;
+  return voters.length - rejected >= needed ? 'pending' : 'lost';
 }
 
 /** The highest number that a majority of the voters has reached; 0 when there are no voters. */

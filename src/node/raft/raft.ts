@@ -79,7 +79,7 @@ export interface RaftStatus {
 const TERM_MAX = 2 ** 52;
 
 /** What a Ready in flight will have made durable. */
-interface Flight {
+interface InflightReady {
   readonly hardState: HardState;
   readonly last: EntryId;
 }
@@ -137,7 +137,7 @@ export class Raft {
   #role: Follower | Candidate | Leader;
   /** As the owner was given it last: a Ready brings it again when it has changed. */
   #reported: HardState;
-  #flight: Flight | undefined;
+  #inflight: InflightReady | undefined;
 
   /** Throws RaftStateError when the durable state contradicts itself. */
   constructor(options: RaftOptions, state: RaftState) {
@@ -157,7 +157,7 @@ export class Raft {
     if (message.to !== this.#core.id || message.from === this.#core.id) return;
     if (message.term > TERM_MAX) return;
     if (wakes(message)) this.wake(0);
-    if (message.term < this.#core.term) this.#answerOlderTerm(message);
+    if (message.term < this.#core.term) this.#stepStaleTerm(message);
     else if (this.#passesLease(message)) this.#stepInTerm(message);
   }
 
@@ -254,7 +254,7 @@ export class Raft {
   }
 
   hasReady(): boolean {
-    if (this.#flight !== undefined) return false;
+    if (this.#inflight !== undefined) return false;
     const { log, outbox } = this.#core;
     if (log.hasUnstable() || log.hasCommitted() || !outbox.isEmpty) return true;
     if (!isSame(this.#reported, this.#core.hardState)) return true;
@@ -263,7 +263,7 @@ export class Raft {
 
   /** Takes all that there is to do. The next one comes only after `persisted`. */
   ready(): Ready {
-    assert(this.#flight === undefined, 'The previous Ready is not persisted yet');
+    assert(this.#inflight === undefined, 'The previous Ready is not persisted yet');
     if (this.#role.role === 'leader') this.#role.flush();
     const { log, outbox, hardState, options } = this.#core;
     const content = outbox.take();
@@ -277,16 +277,16 @@ export class Raft {
     const mustSync = isElection || isInstalling || entries.length > 0;
     this.#reported = hardState;
     this.#core.isInstalling = isInstalling;
-    this.#flight = { hardState, last: log.last };
+    this.#inflight = { hardState, last: log.last };
     const ready = { ...content, entries, committed, mustSync };
     return isSame(before, hardState) ? ready : { ...ready, hardState };
   }
 
   /** The last Ready is durable, or need not be (`mustSync`). */
   persisted(): void {
-    assert(this.#flight !== undefined, 'No Ready is being persisted');
-    const { hardState, last } = this.#flight;
-    this.#flight = undefined;
+    assert(this.#inflight !== undefined, 'No Ready is being persisted');
+    const { hardState, last } = this.#inflight;
+    this.#inflight = undefined;
     this.#core.isInstalling = false;
     this.#core.saved(hardState);
     this.#core.log.stableTo(last);
@@ -396,7 +396,7 @@ export class Raft {
    * A sender that is behind learns the present term. Without an answer, a replica with a higher
    * term and a leader that ignores it could keep each other from ever making progress (etcd#8243).
    */
-  #answerOlderTerm(message: Message): void {
+  #stepStaleTerm(message: Message): void {
     if (message.type === 'snapshot' && this.#role.role === 'follower') {
       this.#role.restoreLate(message);
     }
@@ -430,7 +430,7 @@ export class Raft {
       this.#become({ to: 'follower', leader: NO_ID });
     }
     if (message.type === 'pre-vote' || message.type === 'vote') {
-      this.#answerCandidate(message);
+      this.#handleVoteRequest(message);
       return;
     }
     const isFromLeader =
@@ -447,10 +447,10 @@ export class Raft {
    * voters already, and then the election can depend on them. The sender's term is not older than
    * ours, and for a vote it has been entered.
    */
-  #answerCandidate(request: PreVoteRequest | VoteRequest): void {
+  #handleVoteRequest(request: PreVoteRequest | VoteRequest): void {
     const core = this.#core;
-    const isLogGoodEnough = isUpToDate(request.last, core.log.last);
-    const granted = isLogGoodEnough && this.#isVoteFree(request);
+    const isLogUpToDate = isUpToDate(request.last, core.log.last);
+    const granted = isLogUpToDate && this.#canVoteFor(request);
     const header = core.header(request.from);
     if (request.type === 'pre-vote') {
       // A grant speaks of the term that would be campaigned in, a refusal tells our own.
@@ -465,7 +465,7 @@ export class Raft {
     core.send({ ...header, type: 'vote-response', granted });
   }
 
-  #isVoteFree(request: PreVoteRequest | VoteRequest): boolean {
+  #canVoteFor(request: PreVoteRequest | VoteRequest): boolean {
     const { term, vote } = this.#core;
     if (vote === request.from && request.term === term) return true;
     if (request.type === 'pre-vote' && request.term > term) return true;
@@ -493,7 +493,7 @@ export class Raft {
 
   #become(transition: Transition): Transition | undefined {
     const core = this.#core;
-    core.timer.redraw();
+    core.timer.reset();
     switch (transition.to) {
       case 'follower':
         this.#role = new Follower(core, transition.leader);

@@ -15,7 +15,7 @@ export class Reads {
   #isOpen = false;
   /** Rounds on their way, oldest first. */
   readonly #waiting: ReadState[] = [];
-  readonly #answered = new Map<ReplicaId, number>();
+  readonly #acks = new Map<ReplicaId, number>();
   #quorum: readonly ReplicaId[] | undefined;
 
   constructor(sequence: number) {
@@ -63,22 +63,22 @@ export class Reads {
     this.#waiting.push({ sequence: this.#sequence, index: commit });
   }
 
-  answered(id: ReplicaId, sequence: number): void {
+  recordAck(id: ReplicaId, sequence: number): void {
     // Nobody can confirm a round that has not begun, and such a number would stand for all later
     // ones.
     if (sequence > (this.#isOpen ? this.#sequence - 1 : this.#sequence)) return;
-    this.#answered.set(id, Math.max(this.#answered.get(id) ?? 0, sequence));
+    this.#acks.set(id, Math.max(this.#acks.get(id) ?? 0, sequence));
   }
 
   /** Takes out what a majority has confirmed; the leader itself agrees with all. */
   takeConfirmed(voters: readonly ReplicaId[], self: ReplicaId): ReadState[] {
     const confirmed = reachedByMajority(voters, (id) =>
-      id === self ? this.#sequence : (this.#answered.get(id) ?? 0),
+      id === self ? this.#sequence : (this.#acks.get(id) ?? 0),
     );
     const later = this.#waiting.findIndex((round) => round.sequence > confirmed);
     const rounds = this.#waiting.splice(0, later < 0 ? this.#waiting.length : later);
     if (rounds.length > 0) {
-      this.#quorum = voters.filter((id) => (this.#answered.get(id) ?? -1) >= confirmed);
+      this.#quorum = voters.filter((id) => (this.#acks.get(id) ?? -1) >= confirmed);
     }
     return rounds;
   }
@@ -94,6 +94,6 @@ export class Reads {
   /** Forgets members that left. */
   keepOnly(members: ReadonlySet<ReplicaId>): void {
     this.#quorum = undefined;
-    for (const id of this.#answered.keys()) if (!members.has(id)) this.#answered.delete(id);
+    for (const id of this.#acks.keys()) if (!members.has(id)) this.#acks.delete(id);
   }
 }

@@ -19,11 +19,11 @@ export class Replication {
 
   constructor(core: Core) {
     this.#core = core;
-    this.followMembers();
+    this.syncMembers();
   }
 
   /** Begins with members that came and forgets those that left. */
-  followMembers(): void {
+  syncMembers(): void {
     const peers = this.#core.peers();
     for (const id of this.#followers.keys()) if (!peers.includes(id)) this.#followers.delete(id);
     for (const id of peers) {
@@ -47,11 +47,11 @@ export class Replication {
   /** Whether a majority was heard of since the last call. */
   checkQuorum(): boolean {
     const { conf, id: self } = this.#core;
-    const heard = reachedByMajority(conf.voters, (id) =>
+    const handleHeartbeatResponse = reachedByMajority(conf.voters, (id) =>
       id === self || this.#followers.get(id)?.isRecentlyActive === true ? 1 : 0,
     );
     for (const progress of this.#followers.values()) progress.isRecentlyActive = false;
-    return heard === 1;
+    return handleHeartbeatResponse === 1;
   }
 
   /** True when every member is known to have the whole log. */
@@ -64,15 +64,15 @@ export class Replication {
   }
 
   /** Nobody is held to be dead before there was a chance to answer. */
-  trustAll(): void {
+  markAllActive(): void {
     for (const progress of this.#followers.values()) progress.isRecentlyActive = true;
   }
 
-  heard(id: ReplicaId): void {
-    this.#followers.get(id)?.heard(this.#core.log.last.index);
+  handleHeartbeatResponse(id: ReplicaId): void {
+    this.#followers.get(id)?.heartbeatResponded(this.#core.log.last.index);
   }
 
-  answered(message: AppendResponse): void {
+  handleAppendResponse(message: AppendResponse): void {
     const { log } = this.#core;
     const progress = this.#followers.get(message.from);
     if (progress === undefined || message.index > log.last.index) return;
@@ -90,7 +90,7 @@ export class Replication {
       return;
     }
     const matchHint = hint.term === 0 ? hint.index : log.findConflictByTerm(hint).index;
-    progress.refused(message.index, matchHint);
+    progress.rejected(message.index, matchHint);
   }
 
   broadcastCommit(commit: LogIndex): void {

@@ -30,7 +30,7 @@ export function transferLocally(store: LocalStore, transfer: LeaderTransfer): vo
   if (target.replicaId === shard.replicaId) return;
   const { epoch } = shard.meta;
   const taken = store.takeStep({ type: 'transfer-leader', shardId, epoch, to: target.replicaId });
-  if (taken.type === 'refused') throw taken.error;
+  if (taken.type === 'rejected') throw taken.error;
 }
 
 function notLeader({ meta, term, leaderReplicaId }: LocalShard): MatrixError {

@@ -65,19 +65,20 @@ export function changedMeta(
   change: ConfChange,
 ):
   | { readonly type: 'changed'; readonly meta: ShardMeta }
-  | { readonly type: 'refused'; readonly reason: string } {
+  | { readonly type: 'rejected'; readonly reason: string } {
   if (change.epoch.confVersion !== meta.epoch.confVersion) {
-    return refused(
+    return rejected(
       `members are at version ${meta.epoch.confVersion}, not ${change.epoch.confVersion}`,
     );
   }
   const existing = replicaById(meta, change.replicaId);
   switch (change.type) {
     case 'add-learner': {
-      if (existing !== undefined) return refused(`replica ${change.replicaId} is a member already`);
+      if (existing !== undefined)
+        return rejected(`replica ${change.replicaId} is a member already`);
       const other = replicaOn(meta, change.storeId);
       if (other !== undefined)
-        return refused(`store ${change.storeId} holds replica ${other.replicaId}`);
+        return rejected(`store ${change.storeId} holds replica ${other.replicaId}`);
       const learner = {
         replicaId: change.replicaId,
         storeId: change.storeId,
@@ -86,14 +87,15 @@ export function changedMeta(
       return changed(meta, [...meta.replicas, learner]);
     }
     case 'promote':
-      if (existing?.role !== 'learner') return refused(`replica ${change.replicaId} is no learner`);
+      if (existing?.role !== 'learner')
+        return rejected(`replica ${change.replicaId} is no learner`);
       return changed(meta, [
         ...meta.replicas.filter((replica) => replica !== existing),
         { ...existing, role: 'voter' },
       ]);
     case 'remove':
-      if (existing === undefined) return refused(`replica ${change.replicaId} is no member`);
-      if (isOnlyVoter(meta, change.replicaId)) return refused('it is the last voter');
+      if (existing === undefined) return rejected(`replica ${change.replicaId} is no member`);
+      if (isOnlyVoter(meta, change.replicaId)) return rejected('it is the last voter');
       return changed(
         meta,
         meta.replicas.filter((replica) => replica !== existing),
@@ -151,6 +153,6 @@ function changed(
   return { type: 'changed', meta: { ...meta, epoch, replicas: sorted } };
 }
 
-function refused(reason: string): { readonly type: 'refused'; readonly reason: string } {
-  return { type: 'refused', reason };
+function rejected(reason: string): { readonly type: 'rejected'; readonly reason: string } {
+  return { type: 'rejected', reason };
 }

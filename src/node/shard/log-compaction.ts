@@ -6,7 +6,7 @@
 import type { LogIndex, ShardId } from '../../kernel/ids.ts';
 import type { RaftLimits } from '../raft/core.ts';
 import type { Raft, RaftStatus } from '../raft/raft.ts';
-import { forgetEntries } from './log-store.ts';
+import { deleteEntries } from './log-store.ts';
 import type { Turn } from './turn.ts';
 
 export interface LogLimits extends RaftLimits {
@@ -83,7 +83,7 @@ export class LogCompactor {
     const to = Math.max(outgrown ?? 0, Math.min(this.#goal, index + limits.cutEntriesMax));
     if (to <= index) return false;
     const bytes = raft.logBytesBetween(index, to);
-    forgetEntries(turn.batch, shardId, { from: index + 1, to });
+    deleteEntries(turn.batch, shardId, { from: index + 1, to });
     raft.compact(to);
     this.#dueBytes = Math.max(0, this.#dueBytes - bytes);
     turn.effect({ type: 'log-cut', shardId, bytes });

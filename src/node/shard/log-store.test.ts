@@ -6,7 +6,7 @@ import type { Entry, EntryKind } from '../raft/messages.ts';
 import { applyStateKey, hardStateKey, logKey, logRange } from '../storage/keys.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
 import { MemoryEngine } from '../storage/testing/memory-engine.ts';
-import { forgetEntries, putEntries, readLog } from './log-store.ts';
+import { deleteEntries, putEntries, readLog } from './log-store.ts';
 import { putApplyState, putHardState } from './shard-records.ts';
 
 const SHARD = 3;
@@ -131,10 +131,10 @@ test('a shorter rewritten suffix leaves no old tail (Raft 5.3)', async () => {
   assert.deepEqual(await rig.indexes(), [1, 2, 3, 4, 5, 6, 7]);
 });
 
-test('forgetEntries() removes both ends of its range', async () => {
+test('deleteEntries() removes both ends of its range', async () => {
   const rig = new LogRig();
   await rig.put(entriesOf(1, 1, 6));
-  await rig.write((batch) => forgetEntries(batch, SHARD, { from: 2, to: 4 }));
+  await rig.write((batch) => deleteEntries(batch, SHARD, { from: 2, to: 4 }));
   assert.deepEqual(await rig.indexes(), [1, 5, 6]);
 });
 
@@ -143,7 +143,7 @@ test('a gap in the log is refused, at its start and inside', async () => {
     const rig = new LogRig();
     await rig.put(entriesOf(1, 1, 5));
     await rig.state({ commit: 5 });
-    await rig.write((batch) => forgetEntries(batch, SHARD, { from: index, to: index }));
+    await rig.write((batch) => deleteEntries(batch, SHARD, { from: index, to: index }));
     assert.match(await rig.refusal(), /gap/);
   }
 });
@@ -152,9 +152,9 @@ test('a lost tail is refused when it was committed, accepted when it was not', a
   const rig = new LogRig();
   await rig.put(entriesOf(1, 1, 5));
   await rig.state({ commit: 4 });
-  await rig.write((batch) => forgetEntries(batch, SHARD, { from: 5, to: 5 }));
+  await rig.write((batch) => deleteEntries(batch, SHARD, { from: 5, to: 5 }));
   assert.equal((await readLog(rig.engine, SHARD)).entries.length, 4);
-  await rig.write((batch) => forgetEntries(batch, SHARD, { from: 4, to: 4 }));
+  await rig.write((batch) => deleteEntries(batch, SHARD, { from: 4, to: 4 }));
   assert.match(await rig.refusal(), /Commit index 4/);
 });
 

@@ -59,7 +59,7 @@ export function putEntries(
  * Removes the entries `from` to `to`, both inclusive, once the state that has come of them is on
  * disk: until then a crash would need them again.
  */
-export function forgetEntries(
+export function deleteEntries(
   batch: ApplyBatch,
   shardId: ShardId,
   range: { readonly from: LogIndex; readonly to: LogIndex },

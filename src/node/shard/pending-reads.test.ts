@@ -21,12 +21,12 @@ class Heard {
 test('readers go when their round is confirmed and its index applied', () => {
   const heard = new Heard();
   const reads = new PendingReads();
-  reads.ask(heard.waiter('a'));
+  reads.add(heard.waiter('a'));
   reads.startRound(1);
-  reads.ask(heard.waiter('b'));
-  assert.equal(reads.hasAsked, true);
+  reads.add(heard.waiter('b'));
+  assert.equal(reads.hasQueued, true);
   reads.startRound(2);
-  assert.equal(reads.hasAsked, false);
+  assert.equal(reads.hasQueued, false);
   const isFlushed = true;
   reads.serve(100, { isFlushed });
   assert.deepEqual(heard.said, [], 'nothing is confirmed');
@@ -46,8 +46,8 @@ test('readers go when their round is confirmed and its index applied', () => {
 test('who reads the disk waits for it, and nobody else does', () => {
   const heard = new Heard();
   const reads = new PendingReads();
-  reads.ask({ ...heard.waiter('pages'), wantsEngine: true });
-  reads.ask(heard.waiter('record'));
+  reads.add({ ...heard.waiter('pages'), wantsEngine: true });
+  reads.add(heard.waiter('record'));
   reads.startRound(1);
   reads.confirm(1, 7);
   reads.serve(7, { isFlushed: false });
@@ -59,9 +59,9 @@ test('who reads the disk waits for it, and nobody else does', () => {
 test('two rounds may share a number', () => {
   const heard = new Heard();
   const reads = new PendingReads();
-  reads.ask(heard.waiter('a'));
+  reads.add(heard.waiter('a'));
   reads.startRound(1);
-  reads.ask(heard.waiter('b'));
+  reads.add(heard.waiter('b'));
   reads.startRound(1);
   reads.confirm(1, 7);
   reads.serve(7, { isFlushed: true });
@@ -71,9 +71,9 @@ test('two rounds may share a number', () => {
 test('all readers are turned away together, asked or on their way, once', () => {
   const heard = new Heard();
   const reads = new PendingReads();
-  reads.ask(heard.waiter('a'));
+  reads.add(heard.waiter('a'));
   reads.startRound(1);
-  reads.ask(heard.waiter('b'));
+  reads.add(heard.waiter('b'));
   assert.equal(reads.size, 2);
   reads.abandon(GONE);
   reads.abandon(GONE);
@@ -86,11 +86,11 @@ test('all readers are turned away together, asked or on their way, once', () => 
 test('readers expire at their own deadlines, the others of their round go on', () => {
   const heard = new Heard();
   const reads = new PendingReads();
-  reads.ask(heard.waiter('a', 10));
-  reads.ask(heard.waiter('b', 20));
+  reads.add(heard.waiter('a', 10));
+  reads.add(heard.waiter('b', 20));
   reads.startRound(1);
   reads.confirm(1, 3);
-  reads.ask(heard.waiter('c', 10));
+  reads.add(heard.waiter('c', 10));
   reads.expire(10);
   assert.deepEqual(heard.said.sort(), ['a: TIMEOUT not-applied', 'c: TIMEOUT not-applied']);
   assert.equal(reads.size, 1);

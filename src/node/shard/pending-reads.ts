@@ -18,26 +18,26 @@ interface WaitingRound {
 }
 
 export class PendingReads {
-  #asked: Reader[] = [];
+  #queued: Reader[] = [];
   #rounds: WaitingRound[] = [];
 
   /** Readers that no round has taken in yet. */
-  get hasAsked(): boolean {
-    return this.#asked.length > 0;
+  get hasQueued(): boolean {
+    return this.#queued.length > 0;
   }
 
   get size(): number {
-    return this.#rounds.reduce((sum, round) => sum + round.waiters.length, this.#asked.length);
+    return this.#rounds.reduce((sum, round) => sum + round.waiters.length, this.#queued.length);
   }
 
-  ask(reader: Reader): void {
-    this.#asked.push(reader);
+  add(reader: Reader): void {
+    this.#queued.push(reader);
   }
 
   /** All readers that have asked so far share this round. */
   startRound(sequence: number): void {
-    this.#rounds.push({ sequence, index: undefined, waiters: this.#asked });
-    this.#asked = [];
+    this.#rounds.push({ sequence, index: undefined, waiters: this.#queued });
+    this.#queued = [];
   }
 
   confirm(sequence: number, index: LogIndex): void {
@@ -66,16 +66,16 @@ export class PendingReads {
 
   /** A read has no outcome to worry about: it may simply be asked again elsewhere. */
   abandon(error: MatrixError): void {
-    for (const waiter of this.#asked) waiter.reject(error);
+    for (const waiter of this.#queued) waiter.reject(error);
     for (const round of this.#rounds) {
       for (const waiter of round.waiters) waiter.reject(error);
     }
-    this.#asked = [];
+    this.#queued = [];
     this.#rounds = [];
   }
 
   expire(now: number): void {
-    this.#asked = keepLive(this.#asked, now);
+    this.#queued = keepLive(this.#queued, now);
     this.#rounds = this.#rounds
       .map((round) => ({ ...round, waiters: keepLive(round.waiters, now) }))
       .filter((round) => round.waiters.length > 0);

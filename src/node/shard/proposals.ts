@@ -86,8 +86,8 @@ export class Proposals {
     const bytes = this.#queuedBytes + proposal.bytes.length;
     // A turn may last as long as the disk hangs, so the bytes are bounded as well (lesson 18). What
     // is too large on its own goes through alone: a limit is no dead end.
-    const hasRoom = this.#queue.length === 0 || bytes <= queueBytesMax(limits);
-    if (this.size < limits.proposalsMax && hasRoom) {
+    const fits = this.#queue.length === 0 || bytes <= queueBytesMax(limits);
+    if (this.size < limits.proposalsMax && fits) {
       this.#queue.push(proposal);
       this.#queuedBytes = bytes;
       return;
@@ -98,13 +98,13 @@ export class Proposals {
 
   /** Appends one turn's share of the queue in as few entries as hold it, or rejects that share. */
   proposeQueued(): void {
-    const queue = this.#takeShare();
+    const queue = this.#takeForTurn();
     if (queue.length === 0) return;
     const { raft, limits } = this.#options;
     const entries = splitIntoEntries(queue, limits.messageBytesMax / ENTRIES_PER_MESSAGE);
     const result = raft.propose(entries.map(dataOf));
     if (result.type !== 'accepted') {
-      const error = this.#refusal(result);
+      const error = this.#rejection(result);
       for (const { waiter } of queue) waiter.reject(error);
       return;
     }
@@ -173,17 +173,17 @@ export class Proposals {
   }
 
   /** The oldest proposals that fit in `proposeBytesMax`, and at least one. */
-  #takeShare(): Proposal[] {
+  #takeForTurn(): Proposal[] {
     const { proposeBytesMax } = this.#options.limits;
     if (this.#queuedBytes <= proposeBytesMax) return this.#takeQueue();
     let count = 0;
-    let shareBytes = 0;
+    let takenBytes = 0;
     for (const { bytes } of this.#queue) {
-      if (count > 0 && shareBytes + bytes.length > proposeBytesMax) break;
+      if (count > 0 && takenBytes + bytes.length > proposeBytesMax) break;
       count += 1;
-      shareBytes += bytes.length;
+      takenBytes += bytes.length;
     }
-    this.#queuedBytes -= shareBytes;
+    this.#queuedBytes -= takenBytes;
     return this.#queue.splice(0, count);
   }
 
@@ -223,7 +223,7 @@ export class Proposals {
     return entry;
   }
 
-  #refusal(result: Exclude<ProposeResult, { type: 'accepted' }>): MatrixError {
+  #rejection(result: Exclude<ProposeResult, { type: 'accepted' }>): MatrixError {
     const { shardId, notLeader } = this.#options;
     if (result.type === 'not-leader') return notLeader();
     return new MatrixError('OVERLOADED', `Shard ${shardId} takes no writes at the moment`);

@@ -172,7 +172,7 @@ export class Replica {
       );
       return;
     }
-    this.#reads.ask(waiter);
+    this.#reads.add(waiter);
   }
 
   proposeSplit(command: SplitCommand, waiter: Waiter<Uint8Array>): void {
@@ -264,9 +264,9 @@ export class Replica {
 
   hasWork(): boolean {
     if (this.#isInstalling || this.#isClosed || this.#applier.isRemoved) return false;
-    const canAsk = this.#reads.hasAsked && !this.#readsWait;
+    const canRead = this.#reads.hasQueued && !this.#readsWait;
     const hasOwn = this.#proposals.areQueued || this.#log.isDue || this.#flushes.isDue;
-    return canAsk || hasOwn || this.#raft.hasReady();
+    return canRead || hasOwn || this.#raft.hasReady();
   }
 
   /**
@@ -275,7 +275,7 @@ export class Replica {
    */
   collect(turn: Turn): boolean {
     this.#proposals.proposeQueued();
-    if (this.#reads.hasAsked) this.#askReads();
+    if (this.#reads.hasQueued) this.#startReadRound();
     this.#noticeLeader(turn);
     if (!this.#raft.hasReady()) return this.#flushIfDue(turn);
     const taken = this.#raft.ready();
@@ -318,7 +318,7 @@ export class Replica {
     this.#reads.serve(this.#flushed.index, { isFlushed: true });
   }
 
-  #askReads(): void {
+  #startReadRound(): void {
     const round = this.#raft.readIndex();
     if (round.type === 'accepted') this.#reads.startRound(round.sequence);
     else if (round.type === 'not-leader') this.#reads.abandon(this.notLeader());
@@ -376,7 +376,7 @@ export class Replica {
   #isFlushDue(): boolean {
     if (!this.#flushes.isUnflushed) return false;
     const { type, machine } = this.machine;
-    const isFull = type === 'data' && machine.freshBytes >= FLUSH_BYTES;
+    const isFull = type === 'data' && machine.unflushedBytes >= FLUSH_BYTES;
     const isRead = this.#reads.wantEngine(this.#applier.applied.index);
     return isFull || isRead || this.#flushes.isDue || this.#applier.wantsFlush;
   }
@@ -504,7 +504,7 @@ export class Replica {
   get pendingBytes(): number {
     const { type, machine } = this.machine;
     const unapplied = this.#raft.unapplied().reduce((sum, { data }) => sum + data.length, 0);
-    return this.#proposals.queuedBytes + unapplied + (type === 'data' ? machine.freshBytes : 0);
+    return this.#proposals.queuedBytes + unapplied + (type === 'data' ? machine.unflushedBytes : 0);
   }
 
   /** The refusal that names the leader, if one is known. */

@@ -14,7 +14,7 @@ import {
 } from '../storage/keys.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
 import { readPages } from '../storage/read-pages.ts';
-import { requireRemembered } from './replicas/forgotten-replicas.ts';
+import { requireAboveFence } from './replicas/forgotten-replicas.ts';
 import { type Quarantine, storedReplica } from './replicas/quarantine.ts';
 import type { SweepOptions } from './replicas/range-sweep.ts';
 import type { ReplicaFactory } from './replicas/replica-factory.ts';
@@ -53,7 +53,7 @@ async function openOrQuarantine(options: BootOptions, shardId: ShardId): Promise
 }
 
 async function openOne(options: BootOptions, shardId: ShardId): Promise<void> {
-  const record = await wholeMeta(options, shardId);
+  const record = await repairedMeta(options, shardId);
   if (record === undefined || record.state === 'tombstone') return;
   if (shardId === PROPHET_SHARD && !options.runsProphet) {
     options.observer.log.warn(
@@ -62,7 +62,7 @@ async function openOne(options: BootOptions, shardId: ShardId): Promise<void> {
     );
     return;
   }
-  requireRemembered(options.engine, record.replicaId);
+  requireAboveFence(options.engine, record.replicaId);
   const { meta } =
     record.state === 'applying'
       ? await installStaged(options, { shardId, replicaId: record.replicaId })
@@ -72,14 +72,14 @@ async function openOne(options: BootOptions, shardId: ShardId): Promise<void> {
 }
 
 /** The meta record, in two sound copies again if one of them is damaged. */
-async function wholeMeta(
+async function repairedMeta(
   { engine, submit, observer }: BootOptions,
   shardId: ShardId,
 ): Promise<MetaRecord | undefined> {
   const record = readMeta(engine, shardId);
-  const damage = metaCorruption(engine, shardId);
-  if (record === undefined || damage === undefined) return record;
-  const fields = { shard: shardId, reason: damage.message };
+  const corruption = metaCorruption(engine, shardId);
+  if (record === undefined || corruption === undefined) return record;
+  const fields = { shard: shardId, reason: corruption.message };
   observer.log.error(fields, 'Record of a replica was damaged and is written anew from its copy');
   const batch = new OverlayBatch(engine);
   putMeta(batch, record);
@@ -94,7 +94,7 @@ async function clearStagings(options: BootOptions): Promise<void> {
   const stagings = { ...stagingsRange(), limit: PAGE_SHARDS, bytesMax: PAGE_BYTES, keysOnly: true };
   for await (const page of readPages(options.engine, stagings)) {
     for (const shardId of new Set(page.map(({ key }) => shardIdOfStagingKey(key)))) {
-      if (!isLeftOfReplica(options, shardId)) await clearStaging(options, shardId);
+      if (!isUnfinishedInstall(options, shardId)) await clearStaging(options, shardId);
     }
   }
 }
@@ -103,7 +103,7 @@ async function clearStagings(options: BootOptions): Promise<void> {
  * What an installation could not finish stays with all else of its damaged replica, until that is
  * replaced. Prophet's replica keeps it only while it is not opened for lack of the role.
  */
-function isLeftOfReplica(
+function isUnfinishedInstall(
   { engine, quarantine, runsProphet }: BootOptions,
   shardId: ShardId,
 ): boolean {

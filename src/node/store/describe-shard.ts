@@ -7,11 +7,11 @@ import type { LocalShard, ReplicaHealth } from './local-store.ts';
 export interface DescribeOptions {
   readonly now: number;
   /** When a replica was last heard of, on the node's clock. */
-  readonly heardAt: (replicaId: ReplicaId) => number | undefined;
+  readonly lastContactAt: (replicaId: ReplicaId) => number | undefined;
 }
 
 /** Silence shorter than this is no news: a few lost heartbeats. */
-const SILENCE_MS = 2000;
+const DOWN_AFTER_MS = 2000;
 /** A follower this many entries behind cannot take over or be promoted yet. */
 const PENDING_ENTRIES = 64;
 
@@ -31,16 +31,16 @@ export function describeShard(replica: Replica, options: DescribeOptions): Local
   };
 }
 
-function healthOf(replica: Replica, { now, heardAt }: DescribeOptions): ReplicaHealth[] {
+function healthOf(replica: Replica, { now, lastContactAt }: DescribeOptions): ReplicaHealth[] {
   const status = replica.status();
   return replica.meta.replicas
     .filter(({ replicaId }) => replicaId !== replica.replicaId)
     .map(({ replicaId }) => {
       // Followers answer their leader alone: what somebody else last heard of them says nothing.
-      const silence = now - Math.max(heardAt(replicaId) ?? 0, replica.leaderSince);
+      const idleMs = now - Math.max(lastContactAt(replicaId) ?? 0, replica.leaderSince);
       const progress = status.progress?.get(replicaId);
       const isCaughtUp =
         progress?.state === 'replicate' && progress.match + PENDING_ENTRIES >= status.commit;
-      return { replicaId, downMs: silence > SILENCE_MS ? silence : 0, isPending: !isCaughtUp };
+      return { replicaId, downMs: idleMs > DOWN_AFTER_MS ? idleMs : 0, isPending: !isCaughtUp };
     });
 }

@@ -21,7 +21,7 @@ import type { StoreContext } from './store-context.ts';
 import type { TurnLoop } from './turn-loop.ts';
 
 export interface HibernationOptions extends Pick<StoreContext, 'host'> {
-  readonly messages: Pick<RaftMessages, 'resetSilence'>;
+  readonly messages: Pick<RaftMessages, 'resetContactTime'>;
   readonly loop: Pick<TurnLoop, 'enqueue'>;
   readonly timing: ReplicaTiming;
 }
@@ -33,15 +33,15 @@ interface Hibernating {
   /** The stores that it relies on: a leader on those of all others, a follower on its leader's. */
   readonly storeIds: readonly StoreId[];
   readonly description: LocalShard;
-  heardAt: number;
+  confirmedAt: number;
 }
 
 /** Whether a replica runs in the process that is gone. */
-export type IsThere = (shardId: ShardId, replica: ReplicaDescriptor) => boolean;
+export type IsLost = (shardId: ShardId, replica: ReplicaDescriptor) => boolean;
 
 /** Another store, for as long as somebody who hibernates here relies on it. */
 interface Neighbour {
-  silentTicks: number;
+  ticksSinceContact: number;
   /** In the order in which they began to hibernate. */
   readonly leaders: Set<Hibernating>;
   readonly followers: Set<Hibernating>;
@@ -50,11 +50,11 @@ interface Neighbour {
 /**
  * Each leader has its turn within ten times the quiet after which it hibernates: 30 s.
  */
-const TURN_QUIETS = 10;
+const ROTATION_QUIET_PERIODS = 10;
 /** A follower may miss one turn, but not the next. */
-const MISSED_TURNS = 2.25;
+const MISSED_ROTATIONS = 2.25;
 /** Election time-outs of silence after which those wake that nobody has asked for. */
-const SILENCES = 2;
+const PEER_TIMEOUT_ELECTIONS = 2;
 /**
  * Of those that rely on one silent store, and of those that this store starts with: 200 in a
  * second.
@@ -72,14 +72,14 @@ export class Hibernation {
   readonly #leaders = new Set<Hibernating>();
   /** Replicas of a store that has just started: no time has passed for them yet. */
   readonly #starting = new Set<Replica>();
-  readonly #turnTicks: number;
-  readonly #silenceTicks: number;
+  readonly #rotationTicks: number;
+  readonly #peerTimeoutTicks: number;
   #ticks = 0;
 
   constructor(options: HibernationOptions) {
     this.#options = options;
-    this.#turnTicks = TURN_QUIETS * (options.timing.quietTicks ?? 0);
-    this.#silenceTicks = SILENCES * options.timing.electionTicks;
+    this.#rotationTicks = ROTATION_QUIET_PERIODS * (options.timing.quietTicks ?? 0);
+    this.#peerTimeoutTicks = PEER_TIMEOUT_ELECTIONS * options.timing.electionTicks;
   }
 
   /**
@@ -99,8 +99,8 @@ export class Hibernation {
     const storeIds = meta.replicas
       .filter((member) => (isLeader ? member.replicaId !== replicaId : member.replicaId === leader))
       .map(({ storeId }) => storeId);
-    const description = describeShard(replica, { now: 0, heardAt: () => 0 });
-    const idle = { replica, isLeader, leader, storeIds, description, heardAt: this.#ticks };
+    const description = describeShard(replica, { now: 0, lastContactAt: () => 0 });
+    const idle = { replica, isLeader, leader, storeIds, description, confirmedAt: this.#ticks };
     this.#hibernating.set(replica.shardId, idle);
     if (isLeader && storeIds.length > 0) this.#leaders.add(idle);
     for (const storeId of storeIds) {
@@ -122,7 +122,7 @@ export class Hibernation {
     const idle = this.#hibernating.get(replica.shardId);
     if (idle === undefined) return;
     if (replica.isHibernating) this.#confirm(idle);
-    else if (this.#isLeaderSilent(idle)) this.#suspect(idle);
+    else if (this.#isLeaderUnreachable(idle)) this.#suspect(idle);
     else this.#wake(idle);
   }
 
@@ -135,30 +135,30 @@ export class Hibernation {
   /**
    * The process behind these replicas is gone: no need to wait for long whether it is heard again.
    */
-  peerLost(isThere: IsThere): void {
+  peerLost(isLost: IsLost): void {
     for (const { replica, storeIds } of this.#hibernating.values()) {
-      const lost = replica.meta.replicas.filter((peer) => isThere(replica.shardId, peer));
+      const lost = replica.meta.replicas.filter((peer) => isLost(replica.shardId, peer));
       for (const { storeId } of lost) {
         if (!storeIds.includes(storeId)) continue;
-        this.#neighbour(storeId).silentTicks = this.#silenceTicks;
+        this.#neighbour(storeId).ticksSinceContact = this.#peerTimeoutTicks;
       }
     }
   }
 
   /** A Raft message came from this store: its loop turns, and its disk writes (ADR 0012). */
-  heard(storeId: StoreId): void {
+  recordContact(storeId: StoreId): void {
     const neighbour = this.#neighbours.get(storeId);
-    if (neighbour !== undefined) neighbour.silentTicks = 0;
+    if (neighbour !== undefined) neighbour.ticksSinceContact = 0;
   }
 
   tick(): void {
     const { heartbeatTicks } = this.#options.timing;
     this.#ticks += 1;
     for (const neighbour of this.#neighbours.values()) {
-      neighbour.silentTicks += 1;
-      if (neighbour.silentTicks >= this.#silenceTicks) this.#fellSilent(neighbour);
+      neighbour.ticksSinceContact += 1;
+      if (neighbour.ticksSinceContact >= this.#peerTimeoutTicks) this.#wakeDependents(neighbour);
     }
-    if (this.#ticks % heartbeatTicks === 0) this.#takeTurns();
+    if (this.#ticks % heartbeatTicks === 0) this.#rotateHeartbeats();
     this.#wakeOverdue();
     for (const replica of [...this.#starting].slice(0, WOKEN_PER_TICK)) this.#start(replica);
   }
@@ -172,9 +172,9 @@ export class Hibernation {
    * So many leaders send a heartbeat that each has its turn in time, and one more for each store
    * that heard none of them.
    */
-  #takeTurns(): void {
+  #rotateHeartbeats(): void {
     const { heartbeatTicks } = this.#options.timing;
-    const turns = Math.ceil((this.#leaders.size * heartbeatTicks) / this.#turnTicks);
+    const count = Math.ceil((this.#leaders.size * heartbeatTicks) / this.#rotationTicks);
     const reached = new Set<StoreId>();
     const broadcast = (idle: Hibernating): void => {
       for (const storeId of idle.storeIds) reached.add(storeId);
@@ -182,29 +182,29 @@ export class Hibernation {
       this.#options.loop.enqueue(idle.replica);
       this.#wake(idle);
     };
-    for (const idle of [...this.#leaders].slice(0, turns)) broadcast(idle);
-    for (const [storeId, { leaders, silentTicks }] of this.#neighbours) {
+    for (const idle of [...this.#leaders].slice(0, count)) broadcast(idle);
+    for (const [storeId, { leaders, ticksSinceContact }] of this.#neighbours) {
       const [first] = leaders;
-      const isServed = reached.has(storeId) || silentTicks >= this.#silenceTicks;
+      const isServed = reached.has(storeId) || ticksSinceContact >= this.#peerTimeoutTicks;
       if (first !== undefined && !isServed) broadcast(first);
     }
   }
 
   /** Those without a leader first. */
-  #fellSilent({ leaders, followers }: Neighbour): void {
+  #wakeDependents({ leaders, followers }: Neighbour): void {
     const woken = [...followers, ...leaders].slice(0, WOKEN_PER_TICK);
     for (const idle of woken) this.#suspect(idle);
   }
 
-  #isLeaderSilent({ replica, isLeader, leader, storeIds }: Hibernating): boolean {
+  #isLeaderUnreachable({ replica, isLeader, leader, storeIds }: Hibernating): boolean {
     if (isLeader || replica.leader !== leader) return false;
     const { electionTicks } = this.#options.timing;
-    return storeIds.some((storeId) => this.#neighbour(storeId).silentTicks >= electionTicks);
+    return storeIds.some((storeId) => this.#neighbour(storeId).ticksSinceContact >= electionTicks);
   }
 
   #wakeOverdue(): void {
     for (const idle of this.#hibernating.values()) {
-      if (this.#ticks - idle.heardAt < MISSED_TURNS * this.#turnTicks) return;
+      if (this.#ticks - idle.confirmedAt < MISSED_ROTATIONS * this.#rotationTicks) return;
       // A leader that has had no turn has nobody to send a heartbeat to.
       if (idle.isLeader) this.#confirm(idle);
       else this.#suspect(idle);
@@ -212,7 +212,7 @@ export class Hibernation {
   }
 
   #confirm(idle: Hibernating): void {
-    idle.heardAt = this.#ticks;
+    idle.confirmedAt = this.#ticks;
     this.#hibernating.delete(idle.replica.shardId);
     this.#hibernating.set(idle.replica.shardId, idle);
   }
@@ -228,7 +228,7 @@ export class Hibernation {
     const { replica } = idle;
     this.#remove(idle);
     host.wake(replica);
-    messages.resetSilence(replica.meta.replicas.map(({ replicaId }) => replicaId));
+    messages.resetContactTime(replica.meta.replicas.map(({ replicaId }) => replicaId));
   }
 
   #remove(idle: Hibernating): void {
@@ -246,7 +246,7 @@ export class Hibernation {
     const known = this.#neighbours.get(storeId);
     if (known !== undefined) return known;
     const neighbour = {
-      silentTicks: 0,
+      ticksSinceContact: 0,
       leaders: new Set<Hibernating>(),
       followers: new Set<Hibernating>(),
     };

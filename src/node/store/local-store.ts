@@ -142,7 +142,7 @@ export interface LocalStore {
   /** Does a step if this replica leads and the epoch fits; otherwise says why not. */
   takeStep(
     step: StoreStep,
-  ): { readonly type: 'taken' } | { readonly type: 'refused'; readonly error: MatrixError };
+  ): { readonly type: 'taken' } | { readonly type: 'rejected'; readonly error: MatrixError };
   /** The newest members that a replica here has applied, be it one that was removed by that. */
   membersOf(shardId: ShardId): ShardMeta | undefined;
   /**

@@ -12,8 +12,8 @@ import { type ReplicaDescriptor, replicaById } from '../shard/model/shard-meta.t
 import type { Replica } from '../shard/replica.ts';
 import { minReplicaId } from '../shard/shard-records.ts';
 import type { Envelope } from '../transport/transport.ts';
-import { requireRemembered } from './replicas/forgotten-replicas.ts';
-import { NOWHERE, type Quarantine } from './replicas/quarantine.ts';
+import { requireAboveFence } from './replicas/forgotten-replicas.ts';
+import { NO_KEYS, type Quarantine } from './replicas/quarantine.ts';
 import type { ReplicaFactory } from './replicas/replica-factory.ts';
 import type { StoreContext } from './store-context.ts';
 
@@ -33,7 +33,7 @@ interface EarlyVote {
 
 interface Contact {
   readonly from: ReplicaDescriptor;
-  readonly heardAt: number;
+  readonly lastContactAt: number;
 }
 
 /** Vote requests that came before the split that creates their shard. */
@@ -95,17 +95,17 @@ export class RaftMessages {
   /** Who answered a moment ago knows the group, and whoever sent a heartbeat does. */
   #isKnownTo(message: SentMessage): boolean {
     if (message.type === 'heartbeat-response') return true;
-    const heardAt = this.heardAt(message.to);
-    return heardAt !== undefined && this.#options.clock.now() - heardAt < KNOWN_MS;
+    const lastContactAt = this.lastContactAt(message.to);
+    return lastContactAt !== undefined && this.#options.clock.now() - lastContactAt < KNOWN_MS;
   }
 
   /** When this replica was last heard of, on the node's clock. */
-  heardAt(replicaId: ReplicaId): number | undefined {
-    return this.#contacts.get(replicaId)?.heardAt;
+  lastContactAt(replicaId: ReplicaId): number | undefined {
+    return this.#contacts.get(replicaId)?.lastContactAt;
   }
 
   /** These said nothing because their group hibernated: their silence counts from now on. */
-  resetSilence(replicaIds: readonly ReplicaId[]): void {
+  resetContactTime(replicaIds: readonly ReplicaId[]): void {
     for (const replicaId of replicaIds) {
       const contact = this.#contacts.get(replicaId);
       if (contact !== undefined) this.#remember(contact.from);
@@ -146,7 +146,7 @@ export class RaftMessages {
     const { shardId, to, shard } = envelope;
     // A member of Prophet starts when it knows that it may vote, never because of a message.
     if (shardId === PROPHET_SHARD || envelope.isKnown === true) return undefined;
-    if (host.claimOf(shardId) === 'quarantine') this.#identifyDamaged(envelope);
+    if (host.claimOf(shardId) === 'quarantine') this.#identifyQuarantined(envelope);
     const conflict = host.conflict(shardId, shard);
     if (conflict !== undefined) {
       this.#keepVote(envelope);
@@ -155,7 +155,7 @@ export class RaftMessages {
     }
     try {
       if (to.replicaId < minReplicaId(engine, shardId)) return undefined;
-      requireRemembered(engine, to.replicaId);
+      requireAboveFence(engine, to.replicaId);
       const replica = factory.uninitialised(shardId, to.replicaId);
       host.add(replica);
       this.#uninitialised.add(replica);
@@ -163,23 +163,23 @@ export class RaftMessages {
       return replica;
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
-      this.#refuseDamaged(envelope, error);
+      this.#quarantineCorrupt(envelope, error);
       return undefined;
     }
   }
 
   /** The group addresses a replica that is out of service here. */
-  #identifyDamaged({ shardId, to, shard, from }: Envelope): void {
+  #identifyQuarantined({ shardId, to, shard, from }: Envelope): void {
     const { quarantine, maybeStale } = this.#options;
     const meta = { id: shardId, ...shard, replicas: [from, to] };
-    const isIt = quarantine.identify(shardId, { meta, replicaId: to.replicaId });
+    const isSameReplica = quarantine.identify(shardId, { meta, replicaId: to.replicaId });
     // The group counts a newer replica on this store: the damaged one is a member no more.
-    if (!isIt) maybeStale(shardId);
+    if (!isSameReplica) maybeStale(shardId);
   }
 
   /** What the disk remembers of this shard, a vote or a tombstone, is damaged: nobody may vote. */
-  #refuseDamaged({ shardId, from, to, shard }: Envelope, error: CorruptionError): void {
-    const meta = { id: shardId, ...NOWHERE, epoch: shard.epoch, replicas: [from, to] };
+  #quarantineCorrupt({ shardId, from, to, shard }: Envelope, error: CorruptionError): void {
+    const meta = { id: shardId, ...NO_KEYS, epoch: shard.epoch, replicas: [from, to] };
     this.#options.quarantine.add({ meta, replicaId: to.replicaId, reason: error.message });
   }
 
@@ -224,7 +224,7 @@ export class RaftMessages {
     const { replicaId } = from;
     // Taken out first, so that the map stays in the order in which peers were heard of.
     this.#contacts.delete(replicaId);
-    this.#contacts.set(replicaId, { from, heardAt: this.#options.clock.now() });
+    this.#contacts.set(replicaId, { from, lastContactAt: this.#options.clock.now() });
     forgetOldest(this.#contacts, CONTACTS_MAX);
   }
 }

@@ -45,9 +45,9 @@ export interface StoreContext {
   /** The replica of this shard takes part in nothing any more. */
   replicaDropped(shardId: ShardId): void;
   /** This replica has met damage, and the shard is what it was `before`: it goes out of service. */
-  replicaDamaged(replica: Replica, found: FoundCorruption): void;
+  replicaCorrupted(replica: Replica, found: FoundCorruption): void;
   /** A record that was read beside the turn does not fit its checksum. */
-  recordDamaged(shardId: ShardId, error: CorruptRecordError): void;
+  recordCorrupted(shardId: ShardId, error: CorruptRecordError): void;
   /** So many bytes of keys and values were deleted from the range. */
   deleted(range: KeyRange, bytes: number): void;
   /** The disk failed, or an invariant is broken: the process must end. */

@@ -26,7 +26,7 @@ import type { Envelope } from '../transport/transport.ts';
 import { openReplicas } from './boot.ts';
 import { describeShard } from './describe-shard.ts';
 import { HashChecks, type ReplicaHashes } from './hashes/hash-checks.ts';
-import { Hibernation, type IsThere } from './hibernation.ts';
+import { Hibernation, type IsLost } from './hibernation.ts';
 import type {
   LocalRoute,
   LocalShard,
@@ -35,7 +35,7 @@ import type {
   StoreStep,
 } from './local-store.ts';
 import { RaftMessages } from './raft-messages.ts';
-import { drawLine } from './replicas/forgotten-replicas.ts';
+import { establishFence } from './replicas/forgotten-replicas.ts';
 import { GarbageCollector } from './replicas/garbage-collector.ts';
 import { bestFollower, Lifecycle } from './replicas/lifecycle.ts';
 import { Quarantine, type QuarantinedReplica } from './replicas/quarantine.ts';
@@ -180,12 +180,14 @@ export class Store implements LocalStore {
     const parts = { quarantine: this.#quarantine, factory: this.#factory };
     await openReplicas({ ...context, ...parts, runsProphet });
     this.#hibernation.startLater(this.#host.all());
-    const drawing = drawLine(context);
-    if (drawing !== undefined) this.#timers.push(drawing);
+    const fencing = establishFence(context);
+    if (fencing !== undefined) this.#timers.push(fencing);
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
     this.#timers.push(this.#logs.start());
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context)));
-    this.#timers.push(every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#borders())));
+    this.#timers.push(
+      every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#boundaries())),
+    );
   }
 
   /** From now on this node is known under this id. */
@@ -210,11 +212,11 @@ export class Store implements LocalStore {
 
   // ---- requests --------------------------------------------------------------------------------
 
-  readonly get: LocalStore['get'] = (...asked) => this.#requests.get(...asked);
-  readonly scan: LocalStore['scan'] = (...asked) => this.#requests.scan(...asked);
-  readonly count: LocalStore['count'] = (...asked) => this.#requests.count(...asked);
-  readonly write: LocalStore['write'] = (...asked) => this.#requests.write(...asked);
-  readonly writeBatch: LocalStore['writeBatch'] = (...asked) => this.#requests.writeBatch(...asked);
+  readonly get: LocalStore['get'] = (...args) => this.#requests.get(...args);
+  readonly scan: LocalStore['scan'] = (...args) => this.#requests.scan(...args);
+  readonly count: LocalStore['count'] = (...args) => this.#requests.count(...args);
+  readonly write: LocalStore['write'] = (...args) => this.#requests.write(...args);
+  readonly writeBatch: LocalStore['writeBatch'] = (...args) => this.#requests.writeBatch(...args);
 
   shards(): readonly LocalShard[] {
     return this.#host.ordered().map((replica) => this.#describe(replica));
@@ -310,7 +312,7 @@ export class Store implements LocalStore {
   }
 
   /** Where the data of each shard begins in the engine, in ascending order. */
-  #borders(): Uint8Array[] {
+  #boundaries(): Uint8Array[] {
     return this.#host.ordered().map(({ meta }) => dataRange(meta).start);
   }
 
@@ -334,7 +336,7 @@ export class Store implements LocalStore {
 
   receive(envelope: Envelope): void {
     if (this.#isStopped) return;
-    this.#hibernation.heard(envelope.from.storeId);
+    this.#hibernation.recordContact(envelope.from.storeId);
     if (this.#appends.admits(envelope)) this.#messages.receive(envelope);
   }
 
@@ -346,17 +348,17 @@ export class Store implements LocalStore {
    * The process behind these replicas is gone or cannot be reached: nobody waits for a whole
    * time-out (ADR 0009).
    */
-  peerLost(isThere: IsThere): void {
+  peerLost(isLost: IsLost): void {
     for (const replica of this.#host.awake()) {
       for (const peer of replica.meta.replicas) {
-        if (peer.replicaId === replica.replicaId || !isThere(replica.shardId, peer)) continue;
+        if (peer.replicaId === replica.replicaId || !isLost(replica.shardId, peer)) continue;
         if (replica.leader === peer.replicaId) replica.leaderLost();
         else if (replica.isLeader) replica.peerUnreachable(peer.replicaId);
         else continue;
         this.enqueue(replica);
       }
     }
-    this.#hibernation.peerLost(isThere);
+    this.#hibernation.peerLost(isLost);
   }
 
   // ---- what drives the parts -------------------------------------------------------------------
@@ -438,8 +440,8 @@ export class Store implements LocalStore {
         const parts = [this.#logs, this.#splitter, this.#hibernation, this.#hashes];
         for (const part of [...parts, this.#appends, this.#incoming]) part.forget(shardId);
       },
-      replicaDamaged: (replica, found) => this.#lifecycle.quarantine(replica, found),
-      recordDamaged: (shardId, error) => this.#lifecycle.recordDamaged(shardId, error),
+      replicaCorrupted: (replica, found) => this.#lifecycle.quarantine(replica, found),
+      recordCorrupted: (shardId, error) => this.#lifecycle.recordCorrupted(shardId, error),
       deleted: (range, bytes) => this.#reclaimer.deleted(range, bytes),
       failed: (error) => {
         if (!this.#isStopped) listener.onFatal(error);
@@ -451,7 +453,7 @@ export class Store implements LocalStore {
     const hibernating = this.#hibernation.describe(replica.shardId);
     if (hibernating !== undefined) return hibernating;
     const now = this.#options.clock.now();
-    return describeShard(replica, { now, heardAt: (id) => this.#messages.heardAt(id) });
+    return describeShard(replica, { now, lastContactAt: (id) => this.#messages.lastContactAt(id) });
   }
 }
 
@@ -461,7 +463,7 @@ export class Store implements LocalStore {
  * That a record is damaged is another matter: then the read succeeded, and its reader notices.
  */
 function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engine {
-  const judge = (error: unknown): never => {
+  const rethrow = (error: unknown): never => {
     // An engine that is closed says UNAVAILABLE: the node is stopping anyhow.
     if (error instanceof MatrixError && error.code === 'INTERNAL') failed(error);
     throw error;
@@ -471,10 +473,10 @@ function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engin
       try {
         return engine.get(key);
       } catch (error) {
-        return judge(error);
+        return rethrow(error);
       }
     },
-    scan: (options) => engine.scan(options).catch(judge),
+    scan: (options) => engine.scan(options).catch(rethrow),
     write: (operations, survives) => engine.write(operations, survives),
     snapshot: (ranges) => engine.snapshot(ranges),
     compact: (range) => engine.compact(range),

@@ -16,7 +16,7 @@ export interface StepOptions extends Pick<StoreContext, 'host' | 'enqueue'> {
 
 export type StepResult =
   | { readonly type: 'taken' }
-  | { readonly type: 'refused'; readonly error: MatrixError };
+  | { readonly type: 'rejected'; readonly error: MatrixError };
 
 /** A learner this close to the leader's commit may become a voter. */
 const PROMOTE_LAG_MAX = 64;
@@ -25,12 +25,15 @@ const TAKEN: StepResult = { type: 'taken' };
 export function takeStep(step: StoreStep, { host, splitter, enqueue }: StepOptions): StepResult {
   const replica = host.userShard(step.shardId);
   if (replica === undefined) {
-    return refused('SHARD_NOT_FOUND', `Shard ${step.shardId} is not on this store`);
+    return rejected('SHARD_NOT_FOUND', `Shard ${step.shardId} is not on this store`);
   }
-  if (!replica.isLeader) return { type: 'refused', error: replica.notLeader() };
+  if (!replica.isLeader) return { type: 'rejected', error: replica.notLeader() };
   const epoch = step.type === 'conf-change' ? step.change.epoch : step.epoch;
   if (!sameEpoch(epoch, replica.meta.epoch)) {
-    return refused('EPOCH_NOT_MATCH', `Shard ${step.shardId} has moved on since the step was made`);
+    return rejected(
+      'EPOCH_NOT_MATCH',
+      `Shard ${step.shardId} has moved on since the step was made`,
+    );
   }
   const result = begin(step, replica, splitter);
   enqueue(replica);
@@ -42,7 +45,7 @@ function begin(step: StoreStep, replica: Replica, splitter: Splitter): StepResul
     case 'transfer-leader':
       return replica.transferLeader(step.to)
         ? TAKEN
-        : refused('UNAVAILABLE', `Replica ${step.to} cannot take over shard ${step.shardId}`);
+        : rejected('UNAVAILABLE', `Replica ${step.to} cannot take over shard ${step.shardId}`);
     case 'split':
       splitter.splitAt(replica, step.keys);
       return TAKEN;
@@ -53,11 +56,11 @@ function begin(step: StoreStep, replica: Replica, splitter: Splitter): StepResul
 
 export function changeMembers(replica: Replica, change: ConfChange): StepResult {
   const objection = objectionTo(replica, change);
-  if (objection !== undefined) return refused('PRECONDITION_FAILED', objection);
+  if (objection !== undefined) return rejected('PRECONDITION_FAILED', objection);
   const result = replica.proposeConf(change);
   if (result.type === 'accepted') return TAKEN;
-  if (result.type === 'not-leader') return { type: 'refused', error: replica.notLeader() };
-  return refused('OVERLOADED', `Another change of shard ${replica.shardId} is not finished`);
+  if (result.type === 'not-leader') return { type: 'rejected', error: replica.notLeader() };
+  return rejected('OVERLOADED', `Another change of shard ${replica.shardId} is not finished`);
 }
 
 /** Why the change must not be made now, in words. */
@@ -96,7 +99,7 @@ function quorumObjection(replica: Replica, removed: ReplicaId): string | undefin
   return `only ${active.length} of the ${voters.length} voters left would be answering`;
 }
 
-function refused(
+function rejected(
   code:
     | 'SHARD_NOT_FOUND'
     | 'EPOCH_NOT_MATCH'
@@ -105,5 +108,5 @@ function refused(
     | 'OVERLOADED',
   text: string,
 ): StepResult {
-  return { type: 'refused', error: new MatrixError(code, text) };
+  return { type: 'rejected', error: new MatrixError(code, text) };
 }

@@ -18,7 +18,7 @@ import type { StoreContext } from './store-context.ts';
 
 export interface TurnLoopOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'send'>,
-    Pick<StoreContext, 'replicaDamaged' | 'failed'> {
+    Pick<StoreContext, 'replicaCorrupted' | 'failed'> {
   readonly limits: Pick<StoreLimits, 'turnBytesMax'>;
   /**
    * The engine without a cache, for replicas that apply: what they need often they keep by
@@ -242,7 +242,7 @@ export class TurnLoop {
 
   /** All of a replica's part or nothing of it: damage that it meets is its own affair. */
   #collectFrom(replica: Replica, collected: Collected): boolean {
-    const { send, reserve, replicaDamaged } = this.#options;
+    const { send, reserve, replicaCorrupted } = this.#options;
     const { batch, effects } = collected;
     const own: Effect[] = [];
     const reserved: ShardMeta[] = [];
@@ -265,7 +265,7 @@ export class TurnLoop {
     } catch (error) {
       if (!(error instanceof CorruptionError)) throw error;
       batch.rollBack();
-      replicaDamaged(replica, { before, error });
+      replicaCorrupted(replica, { before, error });
       return false;
     }
   }

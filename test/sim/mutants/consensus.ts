@@ -128,7 +128,7 @@ export const CONSENSUS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/raft/reads.ts',
-        replace: '(this.#answered.get(id) ?? 0)',
+        replace: '(this.#acks.get(id) ?? 0)',
         by: 'this.#sequence',
       },
     ],

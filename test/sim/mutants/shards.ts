@@ -81,7 +81,7 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/requests/requests.ts',
-        replace: 'if (fresh !== undefined) return foundOf(fresh);',
+        replace: 'if (unflushed !== undefined) return foundOf(unflushed);',
         by: '',
       },
     ],
@@ -94,7 +94,7 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/shard/kv/kv-machine.ts',
-        replace: 'session?.answers.isNew(sequence, acknowledgedBelow) !== true',
+        replace: 'session?.results.isNew(sequence, acknowledgedBelow) !== true',
         by: 'session === undefined',
       },
     ],
@@ -107,7 +107,7 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/shard/kv/kv-machine.ts',
-        replace: 'command.generation !== meta.epoch.generation || !isHere',
+        replace: 'command.generation !== meta.epoch.generation || !isInRange',
         by: 'false',
       },
     ],
@@ -139,7 +139,7 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'heads-outlive-state',
     text: 'What is known by heart of values is not forgotten when a snapshot replaces them',
-    edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'this.#heads.clear();', by: '' }],
+    edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'this.#metadata.clear();', by: '' }],
     scenario: 'moves',
     runsMax: 12,
   },

@@ -5,7 +5,7 @@ import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { toMapKey, utf8 } from '../../../kernel/bytes.ts';
 import { deleteOf, putOf, stampOf } from '../testing/machine-harness.ts';
 import { type Command, decodeCommand, encodeCommand, isSplit } from './commands.ts';
-import { readPlainPut } from './fast-put.ts';
+import { readFastPut } from './fast-put.ts';
 
 const number = fc.maxSafeNat();
 const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Uint8Array.from(array));
@@ -151,7 +151,7 @@ function plainPutIn(bytes: Uint8Array): Command | undefined {
   }
 }
 
-test('readPlainPut() finds what decodeCommand() finds, in commands and in damaged ones', () => {
+test('readFastPut() finds what decodeCommand() finds, in commands and in damaged ones', () => {
   const change = fc.option(fc.tuple(fc.nat(), fc.nat(255)), { freq: 1 });
   const length = fc.option(fc.nat(), { freq: 1 });
   let found = 0;
@@ -160,7 +160,7 @@ test('readPlainPut() finds what decodeCommand() finds, in commands and in damage
       const bytes = Buffer.from(encodeCommand(one));
       if (changed !== null) bytes[changed[0] % bytes.length] = changed[1];
       const given = cutTo === null ? bytes : bytes.subarray(0, cutTo % bytes.length);
-      const read = readPlainPut(given);
+      const read = readFastPut(given);
       if (read !== undefined) found += 1;
       const { clientId, sequence, acknowledgedBelow, ...rest } = read ?? {};
       const session = { clientId, sequence, acknowledgedBelow };

@@ -90,7 +90,7 @@ function decodeKind(reader: ByteReader, kind: number): Command {
   switch (kind) {
     case KIND.put:
     case KIND.delete:
-      return addressed(decodeHeader(reader), decodeWrite(reader, kind));
+      return withHeader(decodeHeader(reader), decodeWrite(reader, kind));
     case KIND.split:
       return decodeSplit(reader);
     case KIND.batch:
@@ -114,7 +114,7 @@ function decodeHeader(reader: ByteReader): WriteHeader {
  * Most commands are plain puts: a literal is made several times as fast as a copy of unknown
  * fields.
  */
-function addressed({ generation, session }: WriteHeader, write: KeyWrite): WriteCommand {
+function withHeader({ generation, session }: WriteHeader, write: KeyWrite): WriteCommand {
   const { type, key, precondition } = write;
   if (type === 'put' && precondition === undefined) {
     return { type, generation, session, key, value: write.value };
@@ -205,9 +205,9 @@ export function isSplit(bytes: Uint8Array): boolean {
 }
 
 function estimate(command: Command): number {
-  const headBytes = 60;
-  if (command.type === 'split') return headBytes;
+  const headerBytes = 60;
+  if (command.type === 'split') return headerBytes;
   const writes = writesOf(command);
-  const frameBytes = 20;
-  return headBytes + writes.length * frameBytes + bytesOf(writes);
+  const overheadBytes = 20;
+  return headerBytes + writes.length * overheadBytes + bytesOf(writes);
 }

@@ -53,20 +53,20 @@ export function splitIntoEntries<Item extends { readonly bytes: Uint8Array }>(
   queue: readonly Item[],
   bytesMax: number,
 ): readonly (readonly Item[])[] {
-  const shares: Item[][] = [];
-  let share: Item[] = [];
-  let shareBytes = Number.POSITIVE_INFINITY;
+  const groups: Item[][] = [];
+  let group: Item[] = [];
+  let groupBytes = Number.POSITIVE_INFINITY;
   for (const item of queue) {
     const bytes = mustBeAlone(item.bytes) ? Number.POSITIVE_INFINITY : item.bytes.length;
-    if (shareBytes + bytes > bytesMax) {
-      share = [];
-      shareBytes = 0;
-      shares.push(share);
+    if (groupBytes + bytes > bytesMax) {
+      group = [];
+      groupBytes = 0;
+      groups.push(group);
     }
-    share.push(item);
-    shareBytes += bytes;
+    group.push(item);
+    groupBytes += bytes;
   }
-  return shares;
+  return groups;
 }
 
 /** What concerns the replica itself has a place in the log that others know it by. */

@@ -5,7 +5,7 @@ import { readU64 } from '../../../kernel/byte-codec.ts';
 import { CLIENT_ID_BYTES } from '../../../kernel/write-session.ts';
 import { COMMAND_VERSION, KIND, PRECONDITION } from './commands.ts';
 
-export interface PlainPut {
+export interface FastPut {
   readonly generation: number;
   readonly clientId: Uint8Array;
   readonly sequence: number;
@@ -24,7 +24,7 @@ const KEY_LENGTH_AT = PRECONDITION_AT + 1;
 const KEY_AT = KEY_LENGTH_AT + 4;
 
 /** Undefined for every other command, and for what is none. */
-export function readPlainPut(command: Buffer): PlainPut | undefined {
+export function readFastPut(command: Buffer): FastPut | undefined {
   if (command.length < KEY_AT + 4) return undefined;
   if (command[0] !== COMMAND_VERSION || command[1] !== KIND.put) return undefined;
   if (command[PRECONDITION_AT] !== PRECONDITION.none) return undefined;

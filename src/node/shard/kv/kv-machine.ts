@@ -25,7 +25,7 @@ import {
   type WriteCommand,
   writesOf,
 } from './commands.ts';
-import { type PlainPut, readPlainPut } from './fast-put.ts';
+import { type FastPut, readFastPut } from './fast-put.ts';
 import { decodeValue } from './record.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions.ts';
@@ -48,7 +48,7 @@ interface FoundKey {
 }
 
 const RECORD_VERSION = 1;
-const WRITE_REFUSED: Readonly<Record<string, CommandResult>> = {
+const SESSION_REJECTIONS: Readonly<Record<string, CommandResult>> = {
   stale: { type: 'stale-duplicate' },
   full: { type: 'session-full' },
 };
@@ -57,9 +57,9 @@ export class KvMachine implements StateMachine {
   readonly #shardId: ShardId;
   readonly #meta: () => ShardMeta;
   readonly #sessions: SessionTable;
-  readonly #heads: ValueMetadataCache;
+  readonly #metadata: ValueMetadataCache;
   /** By the user's keys. */
-  readonly #fresh = new UnflushedValues();
+  readonly #unflushed = new UnflushedValues();
   #lastVersion = 0;
   #sizeBytes = 0;
   #keys = 0;
@@ -70,11 +70,11 @@ export class KvMachine implements StateMachine {
    * `meta` gives the shard's range and epoch as of the entry being applied; `heads` are those of
    * the store.
    */
-  constructor(shardId: ShardId, meta: () => ShardMeta, heads = new ValueMetadataCache()) {
+  constructor(shardId: ShardId, meta: () => ShardMeta, metadata = new ValueMetadataCache()) {
     this.#shardId = shardId;
     this.#meta = meta;
     this.#sessions = new SessionTable(shardId);
-    this.#heads = heads;
+    this.#metadata = metadata;
   }
 
   get counters(): KvCounters {
@@ -82,18 +82,18 @@ export class KvMachine implements StateMachine {
   }
 
   /** What a flush would write of keys and values, or more. */
-  get freshBytes(): number {
-    return this.#fresh.bytes;
+  get unflushedBytes(): number {
+    return this.#unflushed.bytes;
   }
 
   /** What the engine does not have yet. */
-  fresh(key: Uint8Array): UnflushedValue | undefined {
-    return this.#fresh.get(key);
+  unflushed(key: Uint8Array): UnflushedValue | undefined {
+    return this.#unflushed.get(key);
   }
 
   /** The result of a call that was applied, as far as memory has it. */
   resultOf({ clientId, sequence }: SessionStamp): Uint8Array | undefined {
-    return this.#sessions.atWork(clientId)?.answers.get(sequence);
+    return this.#sessions.findLoaded(clientId)?.results.get(sequence);
   }
 
   /** What was deleted here since this was asked last: a wish to compact, lost by a restart. */
@@ -104,8 +104,8 @@ export class KvMachine implements StateMachine {
   }
 
   async load(reader: StateReader): Promise<void> {
-    this.#heads.clear();
-    this.#fresh.clear();
+    this.#metadata.clear();
+    this.#unflushed.clear();
     const key = machineStateKey(this.#shardId);
     const record = reader.get(key);
     const state = record === undefined ? undefined : decodeMachineState(key, record);
@@ -118,18 +118,18 @@ export class KvMachine implements StateMachine {
   }
 
   apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
-    const put = readPlainPut(view(bytes));
+    const put = readFastPut(view(bytes));
     return (put && this.#applyPut(put, batch)) ?? this.#applyAny(bytes, batch);
   }
 
   /** The short way of most writes. Undefined where `#applyAny` has to look closer. */
-  #applyPut(put: PlainPut, batch: ApplyBatch): Uint8Array | undefined {
+  #applyPut(put: FastPut, batch: ApplyBatch): Uint8Array | undefined {
     const { generation, clientId, sequence, acknowledgedBelow, key, value } = put;
     const meta = this.#meta();
     if (generation !== meta.epoch.generation || !rangeContains(meta, key)) return undefined;
-    const session = this.#sessions.atWork(clientId);
-    if (session?.answers.isNew(sequence, acknowledgedBelow) !== true) return undefined;
-    const current = this.#headOf(key, batch);
+    const session = this.#sessions.findLoaded(clientId);
+    if (session?.results.isNew(sequence, acknowledgedBelow) !== true) return undefined;
+    const current = this.#metadataOf(key, batch);
     this.#lastVersion += 1;
     this.#put(key, value, current);
     const existed = current !== undefined;
@@ -144,8 +144,8 @@ export class KvMachine implements StateMachine {
     if (command === undefined || command.type === 'split') {
       return encodeResult({ type: 'bad-command' });
     }
-    const refusal = this.#refuse(command, batch);
-    if (refusal !== undefined) return refusal;
+    const early = this.#precheck(command, batch);
+    if (early !== undefined) return early;
     const result = encodeResult(resultOf(command, this.#execute(writesOf(command), batch)));
     this.#sessions.record(command.session, result, batch);
     this.#isDirty = true;
@@ -154,7 +154,7 @@ export class KvMachine implements StateMachine {
 
   flush(batch: ApplyBatch): void {
     if (!this.#isDirty) return;
-    this.#fresh.flush(batch, this.#heads);
+    this.#unflushed.flush(batch, this.#metadata);
     this.#sessions.flush(batch);
     this.#writeState(this.#shardId, this.counters, batch);
     this.#isDirty = false;
@@ -189,29 +189,30 @@ export class KvMachine implements StateMachine {
   }
 
   /** The answer that ends the matter without executing anything, if there is one. */
-  #refuse(command: WriteCommand | BatchCommand, batch: ApplyBatch): Uint8Array | undefined {
+  #precheck(command: WriteCommand | BatchCommand, batch: ApplyBatch): Uint8Array | undefined {
     const meta = this.#meta();
     const writes = writesOf(command);
-    const isHere = writes[0] !== undefined && rangeContains(meta, writes[0].key);
-    if (command.generation !== meta.epoch.generation || !isHere) {
+    const isInRange = writes[0] !== undefined && rangeContains(meta, writes[0].key);
+    if (command.generation !== meta.epoch.generation || !isInRange) {
       return encodeResult({ type: 'epoch-not-match' });
     }
     const check = this.#sessions.check(command.session, batch);
     if (check.type === 'new') {
-      const isWhole = writes.length === 1 || writes.every(({ key }) => rangeContains(meta, key));
-      return isWhole ? undefined : encodeResult({ type: 'keys-apart' });
+      const areAllInRange =
+        writes.length === 1 || writes.every(({ key }) => rangeContains(meta, key));
+      return areAllInRange ? undefined : encodeResult({ type: 'keys-apart' });
     }
     if (check.type === 'duplicate') return check.result;
     if (check.type === 'expired') {
       return encodeResult({ type: 'session-expired', floor: this.#sessions.floor });
     }
-    return encodeResult(WRITE_REFUSED[check.type] ?? { type: 'bad-command' });
+    return encodeResult(SESSION_REJECTIONS[check.type] ?? { type: 'bad-command' });
   }
 
   /** All or nothing: every precondition is judged before anything is written. */
   #execute(writes: readonly KeyWrite[], batch: ApplyBatch): BatchResult {
     const found = writes.map((write): FoundKey => {
-      const current = this.#headOf(write.key, batch);
+      const current = this.#metadataOf(write.key, batch);
       return { write, current, conditionHeld: holds(write.precondition, current) };
     });
     const applied = found.every(({ conditionHeld }) => conditionHeld);
@@ -225,10 +226,11 @@ export class KvMachine implements StateMachine {
     return { applied, results };
   }
 
-  #headOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
-    const fresh = this.#fresh.get(key);
-    if (fresh === undefined) return this.#heads.get(key) ?? headIn(dataKey(key), batch);
-    const { version, value } = fresh;
+  #metadataOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
+    const unflushed = this.#unflushed.get(key);
+    if (unflushed === undefined)
+      return this.#metadata.get(key) ?? readMetadata(dataKey(key), batch);
+    const { version, value } = unflushed;
     return value === undefined ? undefined : { version, valueBytes: value.length };
   }
 
@@ -239,7 +241,7 @@ export class KvMachine implements StateMachine {
     } else if (current !== undefined) {
       const freedBytes = key.length + current.valueBytes;
       this.#count(-1, freedBytes);
-      this.#fresh.set(key, { version: this.#lastVersion, value: undefined });
+      this.#unflushed.set(key, { version: this.#lastVersion, value: undefined });
       this.#deletedBytes += freedBytes;
     }
   }
@@ -247,7 +249,7 @@ export class KvMachine implements StateMachine {
   #put(key: Uint8Array, value: Uint8Array, current: ValueMetadata | undefined): void {
     if (current !== undefined) this.#count(-1, key.length + current.valueBytes);
     this.#count(1, key.length + value.length);
-    this.#fresh.set(key, { version: this.#lastVersion, value });
+    this.#unflushed.set(key, { version: this.#lastVersion, value });
   }
 
   /**
@@ -289,7 +291,7 @@ function holds(
   }
 }
 
-function headIn(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
+function readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
   const record = batch.get(key);
   if (record === undefined) return undefined;
   const { version, value } = decodeValue(key, record);

@@ -12,10 +12,10 @@ export interface StoredValue {
 const RECORD_VERSION = 1;
 /** Room for what later releases store beside the value (an expiry, for example). */
 const NO_FLAGS = 0;
-const HEAD_BYTES = 9;
+const HEADER_BYTES = 9;
 
 export function encodeValue(dataKey: Uint8Array, stored: StoredValue): Uint8Array {
-  const writer = recordWriter(RECORD_VERSION, HEAD_BYTES + stored.value.length);
+  const writer = recordWriter(RECORD_VERSION, HEADER_BYTES + stored.value.length);
   return finishRecord(dataKey, writer.u8(NO_FLAGS).u64(stored.version).raw(stored.value));
 }
 

@@ -25,15 +25,15 @@ export const SESSION_BYTES_MAX = 256 * 1024;
 
 const FIRST_CAPACITY = 512;
 /** Before each answer: the number of its call, and its length. */
-const HEAD_BYTES = 8 + 4;
+const ITEM_HEADER_BYTES = 8 + 4;
 /** Before all of them: what is acknowledged, and how many there are. */
-const RECORD_HEAD_BYTES = 8 + 4;
+const RECORD_HEADER_BYTES = 8 + 4;
 
 /** Invariant: `#lines` holds from `#start` to `#end` what `#positions` names, in the same order. */
 export class SessionResults {
   /** Where the line of each call begins, counted from the first line that there ever was. */
   readonly #positions = new Map<number, number>();
-  #lines = Buffer.allocUnsafeSlow(FIRST_CAPACITY);
+  #buffer = Buffer.allocUnsafeSlow(FIRST_CAPACITY);
   /** The position of the first byte of `#lines`. */
   #origin = 0;
   #start = 0;
@@ -49,7 +49,7 @@ export class SessionResults {
     const position = this.#positions.get(sequence);
     if (position === undefined) return undefined;
     const at = position - this.#origin;
-    return Buffer.from(this.#lines.subarray(at + HEAD_BYTES, this.#endOfLine(at)));
+    return Buffer.from(this.#buffer.subarray(at + ITEM_HEADER_BYTES, this.#endOfItem(at)));
   }
 
   /** Nobody has the answer to this call, and there is room for it. */
@@ -58,14 +58,14 @@ export class SessionResults {
     return !isKnown && !this.isFull(acknowledgedBelow);
   }
 
-  add(sequence: number, answer: Uint8Array): void {
-    this.#makeRoom(HEAD_BYTES + answer.length);
+  add(sequence: number, result: Uint8Array): void {
+    this.#ensureCapacity(ITEM_HEADER_BYTES + result.length);
     this.#positions.set(sequence, this.#origin + this.#end);
-    const lines = this.#lines;
-    let at = writeU64(lines, sequence, this.#end);
-    at = lines.writeUInt32BE(answer.length, at);
-    lines.set(answer, at);
-    this.#end = at + answer.length;
+    const buffer = this.#buffer;
+    let at = writeU64(buffer, sequence, this.#end);
+    at = buffer.writeUInt32BE(result.length, at);
+    buffer.set(result, at);
+    this.#end = at + result.length;
   }
 
   acknowledge(below: number): void {
@@ -75,9 +75,9 @@ export class SessionResults {
       const sequence = this.#sequenceAt(this.#start);
       if (sequence >= below) break;
       this.#positions.delete(sequence);
-      this.#start = this.#endOfLine(this.#start);
+      this.#start = this.#endOfItem(this.#start);
     }
-    if (this.#isFull(this.#positions.size, this.#bytes)) this.#forgetAcknowledged();
+    if (this.#isFull(this.#positions.size, this.#bytes)) this.#dropAcknowledged();
   }
 
   /**
@@ -85,41 +85,41 @@ export class SessionResults {
    */
   isFull(acknowledgedBelow: number): boolean {
     if (!this.#isFull(this.#positions.size, this.#bytes)) return false;
-    const kept = this.#linesFrom(Math.max(acknowledgedBelow, this.#acknowledgedBelow));
+    const kept = this.#itemsFrom(Math.max(acknowledgedBelow, this.#acknowledgedBelow));
     return this.#isFull(
       kept.length,
-      kept.reduce((sum, { answer }) => sum + answer.length, 0),
+      kept.reduce((sum, { result }) => sum + result.length, 0),
     );
   }
 
   /** How much `write` writes. */
   get recordBytes(): number {
-    return RECORD_HEAD_BYTES + this.#end - this.#start;
+    return RECORD_HEADER_BYTES + this.#end - this.#start;
   }
 
   write(writer: ByteWriter): void {
     writer.u64(this.#acknowledgedBelow).u32(this.#positions.size);
-    writer.raw(this.#lines.subarray(this.#start, this.#end));
+    writer.raw(this.#buffer.subarray(this.#start, this.#end));
   }
 
   /** What `write` wrote. Keeps none of the bytes that are read. Throws DecodeError. */
   static read(reader: ByteReader, acknowledgedBelow: number): SessionResults {
-    const answers = new SessionResults();
-    answers.#acknowledgedBelow = acknowledgedBelow;
+    const results = new SessionResults();
+    results.#acknowledgedBelow = acknowledgedBelow;
     const count = reader.u32();
     for (let read = 0; read < count; read += 1) {
       const sequence = reader.u64();
-      if (answers.#positions.has(sequence)) {
+      if (results.#positions.has(sequence)) {
         throw new DecodeError(`Session has two answers to call ${sequence}`);
       }
-      answers.add(sequence, reader.bytes());
+      results.add(sequence, reader.bytes());
     }
-    return answers;
+    return results;
   }
 
   /** Of all answers. */
   get #bytes(): number {
-    return this.#end - this.#start - HEAD_BYTES * this.#positions.size;
+    return this.#end - this.#start - ITEM_HEADER_BYTES * this.#positions.size;
   }
 
   #isFull(count: number, bytes: number): boolean {
@@ -130,33 +130,33 @@ export class SessionResults {
    * Also what lies behind an answer that is still wanted: else one call with a high number would
    * keep all later ones.
    */
-  #forgetAcknowledged(): void {
-    const kept = this.#linesFrom(this.#acknowledgedBelow);
+  #dropAcknowledged(): void {
+    const kept = this.#itemsFrom(this.#acknowledgedBelow);
     this.#positions.clear();
     this.#start = this.#end;
-    for (const { sequence, answer } of kept) this.add(sequence, answer);
+    for (const { sequence, result } of kept) this.add(sequence, result);
   }
 
-  #linesFrom(below: number): readonly { readonly sequence: number; readonly answer: Uint8Array }[] {
+  #itemsFrom(below: number): readonly { readonly sequence: number; readonly result: Uint8Array }[] {
     const sequences = [...this.#positions.keys()].filter((sequence) => sequence >= below);
-    return sequences.map((sequence) => ({ sequence, answer: this.get(sequence) ?? EMPTY }));
+    return sequences.map((sequence) => ({ sequence, result: this.get(sequence) ?? EMPTY }));
   }
 
   #sequenceAt(at: number): number {
-    return readU64(this.#lines, at);
+    return readU64(this.#buffer, at);
   }
 
-  #endOfLine(at: number): number {
-    return at + HEAD_BYTES + this.#lines.readUInt32BE(at + 8);
+  #endOfItem(at: number): number {
+    return at + ITEM_HEADER_BYTES + this.#buffer.readUInt32BE(at + 8);
   }
 
-  #makeRoom(bytes: number): void {
-    if (this.#end + bytes <= this.#lines.length) return;
+  #ensureCapacity(bytes: number): void {
+    if (this.#end + bytes <= this.#buffer.length) return;
     const held = this.#end - this.#start;
-    const isHalfFree = held + bytes <= this.#lines.length / 2;
-    const lines = isHalfFree ? this.#lines : Buffer.allocUnsafeSlow(2 * (held + bytes));
-    this.#lines.copy(lines, 0, this.#start, this.#end);
-    this.#lines = lines;
+    const isHalfFree = held + bytes <= this.#buffer.length / 2;
+    const buffer = isHalfFree ? this.#buffer : Buffer.allocUnsafeSlow(2 * (held + bytes));
+    this.#buffer.copy(buffer, 0, this.#start, this.#end);
+    this.#buffer = buffer;
     this.#origin += this.#start;
     this.#start = 0;
     this.#end = held;

@@ -37,12 +37,12 @@ export type SessionCheck =
 interface Session {
   readonly clientId: Uint8Array;
   /** Undefined until somebody asks for one: the record has them. */
-  answers: SessionResults | undefined;
+  results: SessionResults | undefined;
 }
 
 export interface LoadedSession {
   readonly session: Session;
-  readonly answers: SessionResults;
+  readonly results: SessionResults;
 }
 
 interface Table {
@@ -50,7 +50,7 @@ interface Table {
   /** Their records are older than they are. */
   readonly dirty: Set<Session>;
   /** Their records are still there. */
-  readonly forgotten: Uint8Array[];
+  readonly evicted: Uint8Array[];
 }
 
 /** Records of version 1 also say when the session was used last. */
@@ -94,36 +94,36 @@ export class SessionTable {
     if (session === undefined) {
       return compareBytes(stamp.clientId, this.#floor) > 0 ? { type: 'new' } : { type: 'expired' };
     }
-    const answers = this.#answersOf(session, records);
-    if (stamp.sequence < answers.acknowledgedBelow) return { type: 'stale' };
-    const result = answers.get(stamp.sequence);
+    const results = this.#resultsOf(session, records);
+    if (stamp.sequence < results.acknowledgedBelow) return { type: 'stale' };
+    const result = results.get(stamp.sequence);
     if (result !== undefined) return { type: 'duplicate', result };
-    return answers.isFull(stamp.acknowledgedBelow) ? { type: 'full' } : { type: 'new' };
+    return results.isFull(stamp.acknowledgedBelow) ? { type: 'full' } : { type: 'new' };
   }
 
   /** The session of a client that is at work here; undefined when somebody has to look closer. */
-  atWork(clientId: Uint8Array): LoadedSession | undefined {
+  findLoaded(clientId: Uint8Array): LoadedSession | undefined {
     if (this.#latest === undefined || !equalBytes(this.#latest.clientId, clientId)) {
       this.#latest = this.#table?.sessions.get(clientId);
     }
-    const { answers } = this.#latest ?? {};
-    return this.#latest && answers && { session: this.#latest, answers };
+    const { results } = this.#latest ?? {};
+    return this.#latest && results && { session: this.#latest, results };
   }
 
   /** Remembers the answer of a call that `check` called new. */
   record(stamp: SessionStamp, result: Uint8Array, batch: ApplyBatch): void {
     const session = this.#open(stamp.clientId);
-    this.remember({ session, answers: this.#answersOf(session, batch) }, stamp, result);
+    this.remember({ session, results: this.#resultsOf(session, batch) }, stamp, result);
   }
 
   /** The same, for a session that is known. */
   remember(
-    { session, answers }: LoadedSession,
+    { session, results }: LoadedSession,
     { sequence, acknowledgedBelow }: Omit<SessionStamp, 'clientId'>,
     result: Uint8Array,
   ): void {
-    answers.add(sequence, result);
-    answers.acknowledge(acknowledgedBelow);
+    results.add(sequence, result);
+    results.acknowledge(acknowledgedBelow);
     this.#loaded().dirty.add(session);
   }
 
@@ -131,7 +131,7 @@ export class SessionTable {
    * Writes the sessions that changed since the last call, however many calls they had.
    */
   flush(batch: ApplyBatch): void {
-    const { dirty, forgotten } = this.#loaded();
+    const { dirty, evicted: forgotten } = this.#loaded();
     for (const clientId of forgotten.splice(0)) batch.delete(sessionKey(this.#shardId, clientId));
     for (const session of dirty) this.#write(this.#shardId, session, batch);
     dirty.clear();
@@ -145,7 +145,7 @@ export class SessionTable {
 
   /** Nobody has written for a while: the records have all that is to be remembered. */
   unload(): void {
-    if (this.#table === undefined || this.#table.dirty.size + this.#table.forgotten.length > 0)
+    if (this.#table === undefined || this.#table.dirty.size + this.#table.evicted.length > 0)
       return;
     this.#unloadTo([...this.#table.sessions.values()]);
   }
@@ -168,11 +168,11 @@ export class SessionTable {
     const table: Table = {
       sessions: new BytesMap<Session>(),
       dirty: new Set<Session>(),
-      forgotten: [],
+      evicted: [],
     };
     for (let at = 0; at < this.#ids.length; at += CLIENT_ID_BYTES) {
       const clientId = mapKeyBytes(this.#ids.slice(at, at + CLIENT_ID_BYTES));
-      table.sessions.set(clientId, { clientId, answers: undefined });
+      table.sessions.set(clientId, { clientId, results: undefined });
     }
     this.#ids = '';
     this.#table = table;
@@ -183,14 +183,14 @@ export class SessionTable {
     const { sessions } = this.#loaded();
     const known = sessions.get(clientId);
     if (known !== undefined) return known;
-    if (sessions.size >= SESSIONS_MAX) this.#forgetLowest();
-    const session: Session = { clientId: Uint8Array.from(clientId), answers: new SessionResults() };
+    if (sessions.size >= SESSIONS_MAX) this.#evictLowest();
+    const session: Session = { clientId: Uint8Array.from(clientId), results: new SessionResults() };
     sessions.set(session.clientId, session);
     return session;
   }
 
-  #forgetLowest(): void {
-    const { sessions, dirty, forgotten } = this.#loaded();
+  #evictLowest(): void {
+    const { sessions, dirty, evicted: forgotten } = this.#loaded();
     const [first, ...others] = sessions.values();
     assert(first !== undefined, 'A full session table has a first session');
     const lowest = others.reduce(
@@ -204,22 +204,22 @@ export class SessionTable {
     if (compareBytes(lowest.clientId, this.#floor) > 0) this.#floor = lowest.clientId;
   }
 
-  #answersOf(session: Session, records: Records): SessionResults {
-    if (session.answers !== undefined) return session.answers;
+  #resultsOf(session: Session, records: Records): SessionResults {
+    if (session.results !== undefined) return session.results;
     const key = sessionKey(this.#shardId, session.clientId);
     const record = records.get(key);
     if (record === undefined) throw new CorruptRecordError(key, 'it is missing');
-    const { answers } = decodeSession(key, record);
-    session.answers = answers;
-    return answers;
+    const { results } = decodeSession(key, record);
+    session.results = results;
+    return results;
   }
 
   #write(shardId: ShardId, session: Session, batch: ApplyBatch): void {
     const { clientId } = session;
-    const answers = this.#answersOf(session, batch);
+    const results = this.#resultsOf(session, batch);
     const key = sessionKey(shardId, clientId);
-    const writer = recordWriter(RECORD_VERSION, CLIENT_ID_BYTES + answers.recordBytes);
-    answers.write(writer.raw(clientId));
+    const writer = recordWriter(RECORD_VERSION, CLIENT_ID_BYTES + results.recordBytes);
+    results.write(writer.raw(clientId));
     batch.put(key, finishRecord(key, writer));
   }
 }
@@ -228,7 +228,7 @@ type Records = Pick<ApplyBatch, 'get'>;
 
 interface StoredSession {
   readonly clientId: Uint8Array;
-  readonly answers: SessionResults;
+  readonly results: SessionResults;
 }
 
 function decodeSession(key: Uint8Array, record: Uint8Array): StoredSession {
@@ -239,5 +239,5 @@ function readSession(reader: ByteReader, version: number): StoredSession {
   const clientId = Uint8Array.from(reader.raw(CLIENT_ID_BYTES));
   const acknowledgedBelow = reader.u64();
   if (version === 1) reader.u64();
-  return { clientId, answers: SessionResults.read(reader, acknowledgedBelow) };
+  return { clientId, results: SessionResults.read(reader, acknowledgedBelow) };
 }

@@ -45,15 +45,15 @@ export class UnflushedValues {
   }
 
   /** A key that was written many times goes to the batch once. */
-  flush(batch: ApplyBatch, heads: ValueMetadataCache): void {
+  flush(batch: ApplyBatch, metadata: ValueMetadataCache): void {
     for (const { key, version, value } of this.#entries.values()) {
-      const place = dataKey(key);
+      const engineKey = dataKey(key);
       if (value === undefined) {
-        batch.delete(place);
-        heads.delete(key);
+        batch.delete(engineKey);
+        metadata.delete(key);
       } else {
-        batch.put(place, encodeValue(place, { version, value }));
-        heads.put(key, { version, valueBytes: value.length });
+        batch.put(engineKey, encodeValue(engineKey, { version, value }));
+        metadata.put(key, { version, valueBytes: value.length });
       }
     }
     this.clear();

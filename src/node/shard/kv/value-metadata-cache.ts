@@ -19,29 +19,31 @@ const BYTES_MAX = 2 * 1024 * 1024;
 const LENGTH_AT = 8;
 
 export class ValueMetadataCache {
-  readonly #heads = new TwoGenerationLru(BYTES_MAX);
+  readonly #entries = new TwoGenerationLru(BYTES_MAX);
   readonly #scratch = Buffer.alloc(LENGTH_AT + 4);
 
   /** Undefined when nothing is known of this key: it may have a value all the same. */
   get(key: Uint8Array): ValueMetadata | undefined {
-    const head = this.#heads.get(key);
-    return head && { version: readU64(head, 0), valueBytes: head.readUInt32BE(LENGTH_AT) };
+    const metadata = this.#entries.get(key);
+    return (
+      metadata && { version: readU64(metadata, 0), valueBytes: metadata.readUInt32BE(LENGTH_AT) }
+    );
   }
 
   /** This value is written now. */
-  put(key: Uint8Array, head: ValueMetadata): void {
-    writeU64(this.#scratch, head.version, 0);
-    this.#scratch.writeUInt32BE(head.valueBytes, LENGTH_AT);
-    this.#heads.set(key, this.#scratch);
+  put(key: Uint8Array, metadata: ValueMetadata): void {
+    writeU64(this.#scratch, metadata.version, 0);
+    this.#scratch.writeUInt32BE(metadata.valueBytes, LENGTH_AT);
+    this.#entries.set(key, this.#scratch);
   }
 
   /** The key is deleted. */
   delete(key: Uint8Array): void {
-    this.#heads.delete(key);
+    this.#entries.delete(key);
   }
 
   /** Somebody else has changed the state. */
   clear(): void {
-    this.#heads.clear();
+    this.#entries.clear();
   }
 }

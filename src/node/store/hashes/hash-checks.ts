@@ -41,7 +41,7 @@ export interface HashClaim {
 
 export interface HashChecksOptions
   extends StateHashesOptions,
-    Pick<StoreContext, 'host' | 'enqueue' | 'replicaDamaged'> {}
+    Pick<StoreContext, 'host' | 'enqueue' | 'replicaCorrupted'> {}
 
 export class HashChecks implements ReplicaHashes {
   readonly #options: HashChecksOptions;
@@ -78,7 +78,7 @@ export class HashChecks implements ReplicaHashes {
     const replica = this.#options.host.get(shardId);
     if (own.type !== 'done' || equalBytes(own.hash, hash) || replica === undefined) return;
     const text = `State at index ${index} differs from that of a majority of the replicas`;
-    this.#options.replicaDamaged(replica, {
+    this.#options.replicaCorrupted(replica, {
       before: replica.meta,
       error: new CorruptionError(text),
     });

@@ -27,7 +27,7 @@ export type HashResult =
 
 export type StateHashesOptions = Pick<
   StoreContext,
-  'engine' | 'clock' | 'observer' | 'recordDamaged'
+  'engine' | 'clock' | 'observer' | 'recordCorrupted'
 >;
 
 /** Each holds a snapshot of the engine, and with it files that were deleted meanwhile. */
@@ -40,7 +40,7 @@ const UNKNOWN: HashResult = { type: 'unknown' };
 
 interface Computation {
   readonly index: LogIndex;
-  answer: HashResult;
+  result: HashResult;
 }
 
 export class StateHashes {
@@ -58,10 +58,10 @@ export class StateHashes {
    * later of this shard.
    */
   begin(meta: ShardMeta, index: LogIndex): void {
-    const computation: Computation = { index, answer: UNKNOWN };
+    const computation: Computation = { index, result: UNKNOWN };
     this.#newest.set(meta.id, computation);
     if (this.#running.size >= RUNNING_MAX || this.#isStopped) return;
-    computation.answer = { type: 'pending' };
+    computation.result = { type: 'pending' };
     const running = this.#compute(meta, computation).finally(() => this.#running.delete(running));
     this.#running.add(running);
   }
@@ -69,7 +69,7 @@ export class StateHashes {
   /** Of the replica here, as of exactly this index. */
   at(shardId: ShardId, index: LogIndex): HashResult {
     const computation = this.#newest.get(shardId);
-    return computation?.index === index ? computation.answer : UNKNOWN;
+    return computation?.index === index ? computation.result : UNKNOWN;
   }
 
   /** The replica went away. */
@@ -85,15 +85,15 @@ export class StateHashes {
   }
 
   async #compute(meta: ShardMeta, computation: Computation): Promise<void> {
-    const { engine, clock, recordDamaged, observer } = this.#options;
+    const { engine, clock, recordCorrupted, observer } = this.#options;
     const snapshot = engine.snapshot(stateRangesOf(meta));
     const isStopped = (): boolean => this.#newest.get(meta.id) !== computation;
     try {
       const hash = await hashState({ engine, clock, meta, snapshot, isStopped });
-      computation.answer = hash === undefined ? UNKNOWN : { type: 'done', hash };
+      computation.result = hash === undefined ? UNKNOWN : { type: 'done', hash };
     } catch (error) {
-      computation.answer = UNKNOWN;
-      if (error instanceof CorruptRecordError) recordDamaged(meta.id, error);
+      computation.result = UNKNOWN;
+      if (error instanceof CorruptRecordError) recordCorrupted(meta.id, error);
       else observer.log.warn({ shard: meta.id, error }, 'State of a shard could not be hashed');
     } finally {
       await snapshot.close();

@@ -10,12 +10,12 @@ import type { Engine } from '../../storage/engine.ts';
 import { lossRecord, readLoss } from '../../storage/loss-record.ts';
 import type { StoreContext } from '../store-context.ts';
 
-export type LineOptions = Pick<StoreContext, 'clock' | 'engine' | 'submit' | 'allocateIds'>;
+export type FenceOptions = Pick<StoreContext, 'clock' | 'engine' | 'submit' | 'allocateIds'>;
 
-const ASK_MS = 500;
+const RETRY_MS = 500;
 
 /** Throws CorruptionError when this replica may have been here before the disk lost writes. */
-export function requireRemembered(engine: Pick<Engine, 'get'>, replicaId: ReplicaId): void {
+export function requireAboveFence(engine: Pick<Engine, 'get'>, replicaId: ReplicaId): void {
   const loss = readLoss(engine);
   if (loss === undefined || (loss.before !== NO_ID && replicaId >= loss.before)) return;
   throw new CorruptionError(`The disk has lost synced writes: ${loss.reason}`);
@@ -24,20 +24,25 @@ export function requireRemembered(engine: Pick<Engine, 'get'>, replicaId: Replic
 /**
  * Draws the line as soon as Prophet gives an id that is new. Until then every replica is below it.
  */
-export function drawLine({ clock, engine, submit, allocateIds }: LineOptions): Timer | undefined {
+export function establishFence({
+  clock,
+  engine,
+  submit,
+  allocateIds,
+}: FenceOptions): Timer | undefined {
   const loss = readLoss(engine);
   if (loss === undefined || loss.before !== NO_ID) return undefined;
-  let isAsking = false;
-  const timer = every(clock, ASK_MS, () => {
-    if (isAsking) return;
-    isAsking = true;
+  let isPending = false;
+  const timer = every(clock, RETRY_MS, () => {
+    if (isPending) return;
+    isPending = true;
     allocateIds(1)
       .then((before) => submit([lossRecord({ ...loss, before })]))
       .then(
         () => timer.cancel(),
         // Prophet cannot be reached, or the node stops: asked again, or at the next start.
         () => {
-          isAsking = false;
+          isPending = false;
         },
       );
   });

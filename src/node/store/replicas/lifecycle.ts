@@ -28,7 +28,7 @@ import { type CorruptRecordError, openRecord } from '../../storage/checksum.ts';
 import { isDataKey, metaKey, userKeyOf } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
-import { requireRemembered } from './forgotten-replicas.ts';
+import { requireAboveFence } from './forgotten-replicas.ts';
 import type { GarbageCollector } from './garbage-collector.ts';
 import { type Quarantine, type QuarantinedReplica, storedReplica } from './quarantine.ts';
 import type { ReplicaFactory } from './replica-factory.ts';
@@ -93,7 +93,7 @@ export class Lifecycle {
     }
     this.reserve(meta);
     try {
-      requireRemembered(engine, local.replicaId);
+      requireAboveFence(engine, local.replicaId);
       // A vote of the uninitialised core that was here may be on its way to the disk: it must be
       // seen.
       await submit([]);
@@ -176,7 +176,7 @@ export class Lifecycle {
    * A record that was read beside the turn is damaged. Meanwhile it may have been written anew, or
    * belong to another shard.
    */
-  recordDamaged(shardId: ShardId, { key }: CorruptRecordError): void {
+  recordCorrupted(shardId: ShardId, { key }: CorruptRecordError): void {
     const { host, engine } = this.#options;
     const replica = isDataKey(key) ? host.at(userKeyOf(key)) : host.get(shardId);
     const record = engine.get(key);
@@ -206,7 +206,7 @@ export class Lifecycle {
     if (host.get(PROPHET_SHARD) !== undefined || host.claimOf(PROPHET_SHARD) !== undefined) return;
     try {
       if (replicaId < minReplicaId(engine, PROPHET_SHARD)) return;
-      requireRemembered(engine, replicaId);
+      requireAboveFence(engine, replicaId);
       host.add(factory.uninitialised(PROPHET_SHARD, replicaId));
     } catch (error) {
       this.#openFailed(emptyMeta(PROPHET_SHARD), replicaId, error);
@@ -247,9 +247,11 @@ export class Lifecycle {
   #isNamed(proof: ShardMeta): boolean {
     const { quarantine, storeId } = this.#options;
     const { replicaId = NO_ID } = replicaOn(proof, storeId()) ?? {};
-    const isOut = quarantine.get(proof.id) !== undefined;
+    const isQuarantined = quarantine.get(proof.id) !== undefined;
     return (
-      isOut && replicaId !== NO_ID && quarantine.identify(proof.id, { meta: proof, replicaId })
+      isQuarantined &&
+      replicaId !== NO_ID &&
+      quarantine.identify(proof.id, { meta: proof, replicaId })
     );
   }
 
@@ -260,9 +262,9 @@ export class Lifecycle {
     if (replica !== undefined) {
       return replica.isInitialised && !replica.isInstalling ? replica : undefined;
     }
-    const damaged = quarantine.get(shardId);
-    const isWaiting = host.claimOf(shardId) === 'quarantine' && damaged?.replicaId !== NO_ID;
-    return isWaiting ? damaged : undefined;
+    const corrupt = quarantine.get(shardId);
+    const isWaiting = host.claimOf(shardId) === 'quarantine' && corrupt?.replicaId !== NO_ID;
+    return isWaiting ? corrupt : undefined;
   }
 
   /** What a split or the bootstrap has written here cannot be read back. */

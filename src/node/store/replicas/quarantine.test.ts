@@ -9,7 +9,7 @@ import type { WriteOperation } from '../../storage/engine.ts';
 import { metaCopyKey, metaKey, quarantineKey } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import { MemoryEngine } from '../../storage/testing/memory-engine.ts';
-import { NOWHERE, Quarantine, storedReplica } from './quarantine.ts';
+import { NO_KEYS, Quarantine, storedReplica } from './quarantine.ts';
 import { ReplicaHost } from './replica-host.ts';
 
 const WIDE: ShardMeta = { ...WHOLE_SHARD, id: 9, start: utf8('b'), end: utf8('x') };
@@ -96,6 +96,6 @@ test('a replica whose range is lost keeps all that it may hold, whoever names it
   };
   assert.equal(await heldAfter(NARROW, range('a', 'b')), 'b-x', 'The sender has seen more splits');
   assert.equal(await heldAfter(WIDE, range('b', 'm')), 'm-x', 'The sender has seen fewer');
-  assert.equal(await heldAfter(NARROW, NOWHERE), 'a-x');
+  assert.equal(await heldAfter(NARROW, NO_KEYS), 'a-x');
   assert.equal(await heldAfter(WIDE, WIDE), 'nothing');
 });

@@ -32,7 +32,7 @@ export type QuarantineOptions = Pick<
 >;
 
 /** The range of a replica that holds no user data. */
-export const NOWHERE: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) };
+export const NO_KEYS: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) };
 
 const RECORD_VERSION = 1;
 const REASON_CHARACTERS_MAX = 500;
@@ -90,12 +90,12 @@ export class Quarantine {
    * What is deleted with a replica whose own range is lost. Splits move the start of a shard, and
    * the sender may have seen more or fewer of them: it is all before the end that nobody else has.
    */
-  #mayHold(told: ShardMeta): KeyRange {
+  #mayHold(reported: ShardMeta): KeyRange {
     const { host } = this.#options;
-    const free = host.freeBefore(told.id, told.end);
+    const free = host.freeBefore(reported.id, reported.end);
     if (free !== undefined) return free;
     // Another damaged replica may claim all keys, for the same reason.
-    return host.isHeldByOthers(told.id, told) ? NOWHERE : told;
+    return host.isHeldByOthers(reported.id, reported) ? NO_KEYS : reported;
   }
 
   /** Nothing is left of the replica on disk. */

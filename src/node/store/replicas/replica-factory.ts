@@ -33,7 +33,7 @@ const NOTHING = { term: 0, index: 0 };
 
 export class ReplicaFactory {
   readonly #options: ReplicaFactoryOptions;
-  readonly #heads = new ValueMetadataCache();
+  readonly #metadata = new ValueMetadataCache();
 
   constructor(options: ReplicaFactoryOptions) {
     this.#options = options;
@@ -74,10 +74,10 @@ export class ReplicaFactory {
   }): Replica {
     const { clock, random, observer, limits } = this.#options;
     // Prophet's group is the one that notices what goes on while the others sleep.
-    const isRestless = replica.shardId === PROPHET_SHARD;
+    const neverHibernates = replica.shardId === PROPHET_SHARD;
     const timing = {
       ...this.#options.timing,
-      ...(isRestless && { quietTicks: Number.POSITIVE_INFINITY }),
+      ...(neverHibernates && { quietTicks: Number.POSITIVE_INFINITY }),
     };
     const machine = (meta: () => ShardMeta): ReplicaMachine => this.#machine(replica.shardId, meta);
     return new Replica({
@@ -96,7 +96,7 @@ export class ReplicaFactory {
     if (shardId === PROPHET_SHARD && prophetMachine !== undefined) {
       return { type: 'prophet', machine: prophetMachine };
     }
-    return { type: 'data', machine: new KvMachine(shardId, meta, this.#heads) };
+    return { type: 'data', machine: new KvMachine(shardId, meta, this.#metadata) };
   }
 
   #storedHardState(shardId: ShardId): HardState {

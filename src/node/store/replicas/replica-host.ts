@@ -21,7 +21,7 @@ export type ClaimKind = 'opening' | 'snapshot' | 'garbage' | 'quarantine';
 interface Filling {
   readonly range: KeyRange;
   /** Somebody may have deleted a part of what came. */
-  isSpoilt: boolean;
+  isInvalidated: boolean;
 }
 
 export class ReplicaHost {
@@ -136,7 +136,7 @@ export class ReplicaHost {
     this.#claims.set(shardId, { kind, range });
     if (kind === 'snapshot') return;
     for (const [id, filling] of this.#fillings) {
-      if (id === shardId || rangesOverlap(filling.range, range)) filling.isSpoilt = true;
+      if (id === shardId || rangesOverlap(filling.range, range)) filling.isInvalidated = true;
     }
   }
 
@@ -154,7 +154,7 @@ export class ReplicaHost {
    * its claim, the range is nobody else's until `filled`.
    */
   filling(shardId: ShardId, range: KeyRange): void {
-    this.#fillings.set(shardId, { range, isSpoilt: false });
+    this.#fillings.set(shardId, { range, isInvalidated: false });
   }
 
   /** They are in service, or nothing is left of them. */
@@ -166,8 +166,8 @@ export class ReplicaHost {
    * Since it began, somebody else has claimed the shard or a part of the range: it must not go into
    * service.
    */
-  isSpoilt(shardId: ShardId): boolean {
-    return this.#fillings.get(shardId)?.isSpoilt === true;
+  isInvalidated(shardId: ShardId): boolean {
+    return this.#fillings.get(shardId)?.isInvalidated === true;
   }
 
   isFilling(shardId: ShardId): boolean {

@@ -41,8 +41,8 @@ export function putFilling({ meta, last }: Pick<Staging, 'meta' | 'last'>): Writ
 export function readStaging(engine: Pick<Engine, 'get'>, shardId: ShardId): Staging | undefined {
   const [header, copy] = copiesOf(shardId);
   const staging = read(engine, header);
-  const isWhole = staging?.isInPlace !== true || read(engine, copy) !== undefined;
-  return isWhole ? staging : undefined;
+  const isComplete = staging?.isInPlace !== true || read(engine, copy) !== undefined;
+  return isComplete ? staging : undefined;
 }
 
 /** Deletes all of it. Only for what is not accepted, or not wanted any more. Can be repeated. */

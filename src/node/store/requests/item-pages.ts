@@ -68,7 +68,7 @@ export class ItemPages {
     const changes = isKept ? this.#cache.watch() : undefined;
     let found: KnownRange | undefined;
     try {
-      const { entries, hasMore } = await this.#scanInTurn(wanted, {
+      const { entries, hasMore } = await this.#scanQueued(wanted, {
         ...range,
         // With the first item of the next page the cache can tell that there is one.
         limit: limit + 1,
@@ -91,7 +91,7 @@ export class ItemPages {
     }
   }
 
-  async #scanInTurn({ isLate, budget }: WantedPage, options: ScanOptions): Promise<ScanPage> {
+  async #scanQueued({ isLate, budget }: WantedPage, options: ScanOptions): Promise<ScanPage> {
     if (this.#waiting.length >= WAITING_MAX) {
       throw new MatrixError('OVERLOADED', `${WAITING_MAX} scans wait for the disk`);
     }

@@ -54,7 +54,7 @@ import type { WriteAdmission } from './write-admission.ts';
 export interface RequestsOptions
   extends Pick<
     StoreContext,
-    'host' | 'engine' | 'clock' | 'observer' | 'enqueue' | 'recordDamaged'
+    'host' | 'engine' | 'clock' | 'observer' | 'enqueue' | 'recordCorrupted'
   > {
   readonly loop: Pick<TurnLoop, 'read'>;
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
@@ -102,15 +102,15 @@ export class Requests {
   }
 
   /** `read` gives undefined for what says that the command was not applied. */
-  #execute<Answer>(
+  #execute<Result>(
     { shardId, command }: ShardWrite<WriteCommand | BatchCommand>,
     deadline: number,
-    read: (result: CommandResult) => Answer | undefined,
-  ): Promise<Answer> {
+    read: (result: CommandResult) => Result | undefined,
+  ): Promise<Result> {
     // The first key says which shard is meant; the others must lie there too.
     const key = writesOf(command)[0]?.key ?? EMPTY;
     const address = { shardId, generation: command.generation, range: pointRange(key) };
-    return new Promise<Answer>((resolve, reject) => {
+    return new Promise<Result>((resolve, reject) => {
       const replica = this.#leaderAt(address);
       this.#options.admission.check(replica, command);
       this.#propose(replica, command, {
@@ -119,10 +119,10 @@ export class Requests {
           this.#count('applied');
           settleInTurn({ resolve, reject }, () => {
             const result = decodeResult(bytes);
-            const answer = read(result);
-            if (answer !== undefined) return answer;
+            const response = read(result);
+            if (response !== undefined) return response;
             if (result.type === 'keys-apart') throw keysApart(writesOf(command), replica.meta);
-            throw this.#refusal(result, address);
+            throw this.#rejection(result, address);
           });
         },
         reject: (error) => {
@@ -169,8 +169,8 @@ export class Requests {
   }
 
   #readValue({ machine }: Replica, request: ShardGet): GetResult {
-    const fresh = machine.type === 'data' ? machine.machine.fresh(request.key) : undefined;
-    if (fresh !== undefined) return foundOf(fresh);
+    const unflushed = machine.type === 'data' ? machine.machine.unflushed(request.key) : undefined;
+    if (unflushed !== undefined) return foundOf(unflushed);
     const key = dataKey(request.key);
     const record = this.#options.loop.read(key);
     if (record === undefined) return { found: false };
@@ -205,11 +205,11 @@ export class Requests {
   }
 
   /** The pages are read later, but from the state of the turn in which the replica may be read. */
-  async #readPages<Answer>(
+  async #readPages<Result>(
     address: Address,
     deadline: number,
-    read: (meta: ShardMeta, snapshot: EngineSnapshot) => Promise<Answer>,
-  ): Promise<Answer> {
+    read: (meta: ShardMeta, snapshot: EngineSnapshot) => Promise<Result>,
+  ): Promise<Result> {
     const { meta, snapshot } = await this.#whenReadable(
       address,
       { deadline, wantsEngine: true },
@@ -228,19 +228,19 @@ export class Requests {
       return decodeValue(key, record);
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
-      this.#options.recordDamaged(shardId, error);
+      this.#options.recordCorrupted(shardId, error);
       const text = `Shard ${shardId} is damaged on this store`;
       throw new MatrixError('SHARD_NOT_FOUND', text, { cause: error });
     }
   }
 
   /** Reads in the turn in which what the replica has applied may be read. */
-  #whenReadable<Answer>(
+  #whenReadable<Result>(
     address: Address,
     options: { readonly deadline: number; readonly wantsEngine?: boolean },
-    read: (replica: Replica) => Answer | Promise<Answer>,
-  ): Promise<Answer> {
-    return new Promise<Answer>((resolve, reject) => {
+    read: (replica: Replica) => Result | Promise<Result>,
+  ): Promise<Result> {
+    return new Promise<Result>((resolve, reject) => {
       const replica = this.#leaderAt(address);
       const go = (): void =>
         settleInTurn({ resolve, reject }, () => {
@@ -283,7 +283,7 @@ export class Requests {
   }
 
   /** The command was not applied, and this is why. */
-  #refusal(result: CommandResult, address: Address): MatrixError {
+  #rejection(result: CommandResult, address: Address): MatrixError {
     switch (result.type) {
       case 'epoch-not-match': {
         const shards = this.#options.host.overlapping(address.range);
@@ -312,12 +312,12 @@ export class Requests {
  * For whoever is called in the middle of a turn, which nothing that is wrong with one answer must
  * end.
  */
-function settleInTurn<Answer>(
+function settleInTurn<Result>(
   {
     resolve,
     reject,
-  }: { resolve(answer: Answer | Promise<Answer>): void; reject(error: unknown): void },
-  read: () => Answer | Promise<Answer>,
+  }: { resolve(response: Result | Promise<Result>): void; reject(error: unknown): void },
+  read: () => Result | Promise<Result>,
 ): void {
   try {
     resolve(read());
@@ -336,8 +336,8 @@ function withoutValue({ key, version }: ScanItem): ScanItem {
 
 /** No batch reaches over the border of a shard: each shard has a log of its own. */
 function keysApart(writes: readonly KeyWrite[], meta: ShardMeta): MatrixError {
-  const keyOf = (isHere: boolean): string => {
-    const found = writes.find(({ key }) => rangeContains(meta, key) === isHere);
+  const keyOf = (isInRange: boolean): string => {
+    const found = writes.find(({ key }) => rangeContains(meta, key) === isInRange);
     return describeKey(found?.key ?? EMPTY);
   };
   const text =

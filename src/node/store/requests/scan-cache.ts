@@ -26,7 +26,7 @@ export interface KnownRange extends KeyRange {
   readonly items: readonly ScanItem[];
 }
 
-interface Stretch extends KeyRange {
+interface Span extends KeyRange {
   readonly items: ScanItem[];
   bytes: number;
   /** So many writes it still follows; a scan that reads it gives it new credit. */
@@ -42,10 +42,10 @@ const BYTES_MAX = 16 * 1024 * 1024;
 /** What an item takes beside its bytes, roughly. */
 const ITEM_BYTES = 400;
 /** The same for a stretch: many have nothing in them. */
-const STRETCH_BYTES = 400;
+const SPAN_BYTES = 400;
 /** Larger pages are read by those who go through everything, once. */
 const PAGE_BYTES_MAX = 256 * 1024;
-const STRETCH_ITEMS_MAX = 2048;
+const SPAN_ITEMS_MAX = 2048;
 const CREDIT_WHEN_NEW = 128;
 const CREDIT_WHEN_READ = 256;
 /** A page that was overtaken by more writes than that is not kept. */
@@ -57,7 +57,7 @@ const CHANGES_MAX = 4096;
  */
 export class ScanCache {
   readonly #bytesMax: number;
-  readonly #stretches = new RangeList<Stretch>();
+  readonly #spans = new RangeList<Span>();
   readonly #watched = new Set<Changes>();
   #bytes = 0;
 
@@ -73,20 +73,21 @@ export class ScanCache {
     const entries: ScanItem[] = [];
     let bytes = 0;
     for (let from = start; ; ) {
-      const stretch = this.#stretches.at(from);
-      bytes += stretch?.bytes ?? 0;
-      if (stretch === undefined || bytes > bytesMax) return undefined;
-      stretch.credit = CREDIT_WHEN_READ;
-      const { items } = stretch;
-      const isLast = equalBytes(earlierEnd(stretch.end, end), end);
+      const span = this.#spans.at(from);
+      bytes += span?.bytes ?? 0;
+      if (span === undefined || bytes > bytesMax) return undefined;
+      span.credit = CREDIT_WHEN_READ;
+      const { items } = span;
+      const isLast = equalBytes(earlierEnd(span.end, end), end);
       const behind = isLast && end.length > 0 ? lowerBound(items, end) : items.length;
       const first = lowerBound(items, from);
-      const room = limit - entries.length;
-      for (let at = first; at < Math.min(behind, first + room); at += 1) {
+      const remaining = limit - entries.length;
+      for (let at = first; at < Math.min(behind, first + remaining); at += 1) {
         entries.push(entryAt(items, at));
       }
-      if (isLast || behind > first + room) return { entries, hasMore: behind > first + room };
-      from = stretch.end;
+      if (isLast || behind > first + remaining)
+        return { entries, hasMore: behind > first + remaining };
+      from = span.end;
     }
   }
 
@@ -105,59 +106,59 @@ export class ScanCache {
     if (bytesOf(page.items) > PAGE_BYTES_MAX) return;
     if (changes.some((key) => rangeContains(page, key))) return;
     for (const gap of this.#gapsIn(page)) this.#add(gap, page.items);
-    this.#makeRoom();
+    this.#evict();
   }
 
   /** These are on disk now. */
   written(operations: readonly WriteOperation[]): void {
-    if (this.#watched.size === 0 && this.#stretches.size === 0) return;
+    if (this.#watched.size === 0 && this.#spans.size === 0) return;
     for (const operation of operations) {
       if (!isDataKey(operation.key)) continue;
       const key = userKeyOf(operation.key);
       for (const changes of this.#watched) {
         if (changes.push(key) > CHANGES_MAX) this.#watched.delete(changes);
       }
-      const stretch = this.#stretches.at(key);
-      if (stretch !== undefined) this.#changed(stretch, operation);
+      const span = this.#spans.at(key);
+      if (span !== undefined) this.#changed(span, operation);
     }
-    this.#makeRoom();
+    this.#evict();
   }
 
   /** What is written more often than it is read is not worth following. */
-  #changed(stretch: Stretch, operation: WriteOperation): void {
-    stretch.credit -= 1;
+  #changed(span: Span, operation: WriteOperation): void {
+    span.credit -= 1;
     try {
-      if (stretch.credit < 0 || stretch.items.length > STRETCH_ITEMS_MAX) this.#drop(stretch);
-      else this.#follow(stretch, operation);
+      if (span.credit < 0 || span.items.length > SPAN_ITEMS_MAX) this.#drop(span);
+      else this.#update(span, operation);
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
       // Whoever reads the record from the disk will say that it is damaged.
-      this.#drop(stretch);
+      this.#drop(span);
     }
   }
 
-  #follow(stretch: Stretch, operation: WriteOperation): void {
-    const { items } = stretch;
+  #update(span: Span, operation: WriteOperation): void {
+    const { items } = span;
     const key = userKeyOf(operation.key);
     const at = lowerBound(items, key);
-    const isThere = at < items.length && equalBytes(entryAt(items, at).key, key);
+    const exists = at < items.length && equalBytes(entryAt(items, at).key, key);
     const added = operation.type === 'put' ? [itemOf(operation.key, operation.value)] : [];
-    const removed = items.splice(at, isThere ? 1 : 0, ...added);
+    const removed = items.splice(at, exists ? 1 : 0, ...added);
     const grownBy = bytesOf(added) - bytesOf(removed);
-    stretch.bytes += grownBy;
+    span.bytes += grownBy;
     this.#bytes += grownBy;
   }
 
-  #drop(stretch: Stretch): void {
-    this.#stretches.replace(stretch, []);
-    this.#bytes -= stretch.bytes;
+  #drop(span: Span): void {
+    this.#spans.replace(span, []);
+    this.#bytes -= span.bytes;
   }
 
   /** The parts of a range that are not here yet. */
   #gapsIn(range: KeyRange): readonly KeyRange[] {
     const gaps: KeyRange[] = [];
     let { start } = range;
-    for (const known of this.#stretches.overlapping(range)) {
+    for (const known of this.#spans.overlapping(range)) {
       if (compareBytes(start, known.start) < 0) gaps.push({ start, end: known.start });
       if (known.end.length === 0) return gaps;
       start = known.end;
@@ -169,22 +170,22 @@ export class ScanCache {
   #add(gap: KeyRange, known: readonly ScanItem[]): void {
     const last = gap.end.length === 0 ? known.length : lowerBound(known, gap.end);
     const items = known.slice(lowerBound(known, gap.start), last).map(withOwnValue);
-    const bytes = STRETCH_BYTES + gap.start.length + gap.end.length + bytesOf(items);
+    const bytes = SPAN_BYTES + gap.start.length + gap.end.length + bytesOf(items);
     // The bounds may be views of a large message.
     const range = { start: copyOf(gap.start), end: copyOf(gap.end) };
-    this.#stretches.replace(gap, [{ ...range, items, bytes, credit: CREDIT_WHEN_NEW }]);
+    this.#spans.replace(gap, [{ ...range, items, bytes, credit: CREDIT_WHEN_NEW }]);
     this.#bytes += bytes;
   }
 
   /** What was read since the last time stays, unless that is too much by itself. */
-  #makeRoom(): void {
+  #evict(): void {
     if (this.#bytes <= this.#bytesMax) return;
     const bytesWanted = this.#bytesMax / 2;
     while (this.#bytes > bytesWanted) {
-      this.#stretches.removeAll((stretch) => {
-        const isDropped = stretch.credit <= CREDIT_WHEN_NEW && this.#bytes > bytesWanted;
-        if (isDropped) this.#bytes -= stretch.bytes;
-        stretch.credit = Math.min(stretch.credit, CREDIT_WHEN_NEW);
+      this.#spans.removeAll((span) => {
+        const isDropped = span.credit <= CREDIT_WHEN_NEW && this.#bytes > bytesWanted;
+        if (isDropped) this.#bytes -= span.bytes;
+        span.credit = Math.min(span.credit, CREDIT_WHEN_NEW);
         return isDropped;
       });
     }

@@ -16,7 +16,7 @@ import type { StoreContext } from '../store-context.ts';
 
 export interface WriteAdmissionOptions
   extends Pick<StoreContext, 'clock' | 'observer' | 'storeId'> {
-  readonly splitter: Pick<Splitter, 'refusal'>;
+  readonly splitter: Pick<Splitter, 'rejection'>;
   readonly space: SpaceAccount;
   /** How the other members respond to this leader. */
   readonly health: (leader: Replica) => readonly ReplicaHealth[];
@@ -27,7 +27,7 @@ export interface WriteAdmissionOptions
  * long: a follower that is really full stands aside by itself, one that has room must not be waited
  * for.
  */
-const WORD_COUNTS_MS = 10_000;
+const FULL_STORES_TTL_MS = 10_000;
 const RETRY_AFTER_MS = 1000;
 /** Admitted data reaches the disk within a few turns. */
 const RESERVED_RETRY_AFTER_MS = 50;
@@ -39,7 +39,7 @@ export class WriteAdmission {
   #ownDisk: DiskLevel = 'roomy';
   #isOutOfSpace = false;
   #fullStores: ReadonlySet<StoreId> = new Set();
-  #toldAt = Number.NEGATIVE_INFINITY;
+  #fullStoresAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: WriteAdmissionOptions) {
     this.#options = options;
@@ -62,7 +62,7 @@ export class WriteAdmission {
   /** All stores of the cluster that take no new data. */
   fullStores(storeIds: readonly StoreId[]): void {
     this.#fullStores = new Set(storeIds);
-    this.#toldAt = this.#options.clock.now();
+    this.#fullStoresAt = this.#options.clock.now();
   }
 
   /** Throws DISK_FULL or OVERLOADED for what must not be taken now. */
@@ -73,7 +73,7 @@ export class WriteAdmission {
       return;
     }
     this.#checkDisks(replica);
-    const tooLarge = this.#options.splitter.refusal(replica);
+    const tooLarge = this.#options.splitter.rejection(replica);
     if (tooLarge !== undefined) throw this.#counted(tooLarge, 'shard-too-large');
     const { space } = this.#options;
     if (space.check('write') !== 'free') throw this.#reserved(replica);
@@ -101,12 +101,12 @@ export class WriteAdmission {
   #isFull({ storeId }: ReplicaDescriptor): boolean {
     const { clock, storeId: ownId } = this.#options;
     if (storeId === ownId()) return this.isDiskFull;
-    return this.#fullStores.has(storeId) && clock.now() - this.#toldAt < WORD_COUNTS_MS;
+    return this.#fullStores.has(storeId) && clock.now() - this.#fullStoresAt < FULL_STORES_TTL_MS;
   }
 
   /** The node is about to stand aside, or does already: nothing is begun any more. */
   #exhausted(replica: Replica): MatrixError {
-    return this.#refusal(
+    return this.#rejection(
       `Shard ${replica.shardId} cannot be written as the disk of store ${this.#options.storeId()} ` +
         'is exhausted: enlarge the volume, or remove from it what is not of this node',
     );
@@ -125,13 +125,13 @@ export class WriteAdmission {
     const stores = full.map(({ storeId }) => storeId).join(', ');
     const owners =
       full.length === 1 ? `disk of store ${stores} is` : `disks of stores ${stores} are`;
-    return this.#refusal(
+    return this.#rejection(
       `Shard ${replica.shardId} takes no new data as the ${owners} nearly full: ` +
         'delete keys, add stores or enlarge the volumes',
     );
   }
 
-  #refusal(text: string): MatrixError {
+  #rejection(text: string): MatrixError {
     const error = new MatrixError('DISK_FULL', text, { retryAfterMs: RETRY_AFTER_MS });
     return this.#counted(error, 'disk-full');
   }

@@ -18,7 +18,7 @@ import { decodeHeader, decodePart, type SnapshotHeader } from '../../shard/snaps
 import { openRecord } from '../../storage/checksum.ts';
 import type { EngineEntry, WriteOperation } from '../../storage/engine.ts';
 import { stagingKey, stagingRange } from '../../storage/keys.ts';
-import { requireRemembered } from '../replicas/forgotten-replicas.ts';
+import { requireAboveFence } from '../replicas/forgotten-replicas.ts';
 import type { Lifecycle } from '../replicas/lifecycle.ts';
 import { type SweepOptions, sweepRanges } from '../replicas/range-sweep.ts';
 import { clearStaging, putFilling, putStaging } from '../replicas/staging.ts';
@@ -83,9 +83,9 @@ export class SnapshotReceiver {
 
   /** Undefined when one is free at once. */
   #acquireToken(header: SnapshotHeader): Promise<void> | undefined {
-    if (this.#tokens.waiting >= WAITING_MAX) throw refusal(header, NO_TOKEN);
+    if (this.#tokens.waiting >= WAITING_MAX) throw rejection(header, NO_TOKEN);
     return this.#tokens.acquire(this.#options.clock.now() + WAIT_MS)?.catch(() => {
-      throw refusal(header, NO_TOKEN);
+      throw rejection(header, NO_TOKEN);
     });
   }
 
@@ -113,9 +113,9 @@ export class SnapshotReceiver {
   #admit(header: SnapshotHeader): void {
     const { host } = this.#options;
     const { id } = header.meta;
-    if (this.#isStopped) throw refusal(header, 'the store is stopping');
+    if (this.#isStopped) throw rejection(header, 'the store is stopping');
     if (this.#incoming.has(id) || host.claimOf(id) !== undefined) {
-      throw refusal(header, 'the shard is busy here');
+      throw rejection(header, 'the shard is busy here');
     }
     this.#checkWanted(header);
   }
@@ -123,7 +123,7 @@ export class SnapshotReceiver {
   /** Asked before the first chunk and after the last: much may happen in between. */
   #checkWanted(header: SnapshotHeader): void {
     const objection = this.#objection(header);
-    if (objection !== undefined) throw refusal(header, objection);
+    if (objection !== undefined) throw rejection(header, objection);
   }
 
   #objection(header: SnapshotHeader): string | undefined {
@@ -143,7 +143,7 @@ export class SnapshotReceiver {
       return `replica ${replica.replicaId} is here`;
     }
     if (to < minReplicaId(engine, meta.id)) return `replica ${to} was removed from this store`;
-    if (replica === undefined) requireRemembered(engine, to);
+    if (replica === undefined) requireAboveFence(engine, to);
     return host.conflict(meta.id, meta);
   }
 
@@ -180,15 +180,15 @@ export class SnapshotReceiver {
     let receivedBytes = 0;
     const writes: Promise<void>[] = [];
     try {
-      for await (const part of wholeParts(header, chunks)) {
+      for await (const part of verifiedParts(header, chunks)) {
         if (writes.length >= WRITES_MAX) await writes.shift();
         // A removal takes the claim over.
         if (host.claimOf(header.meta.id) !== 'snapshot') {
-          throw refusal(header, 'the shard has moved on');
+          throw rejection(header, 'the shard has moved on');
         }
         receivedBytes += part.chunk.length;
         if (!admission.admitsChunk(header, { chunkBytes: part.chunk.length, receivedBytes })) {
-          throw refusal(header, 'the disk has no space for it');
+          throw rejection(header, 'the disk has no space for it');
         }
         const write = submit(operationsOf(part));
         write.catch(() => {}); // It is waited for when its turn comes, and in the end.
@@ -205,9 +205,9 @@ export class SnapshotReceiver {
     const { host, lifecycle, enqueue, nextTurn } = this.#options;
     const { meta } = header;
     this.#checkWanted(header);
-    if (host.isSpoilt(meta.id)) throw refusal(header, 'its range was cleared meanwhile');
+    if (host.isInvalidated(meta.id)) throw rejection(header, 'its range was cleared meanwhile');
     const replica = lifecycle.forSnapshot(meta.id, header.to);
-    if (replica === undefined) throw refusal(header, 'its replica is not wanted here');
+    if (replica === undefined) throw rejection(header, 'its replica is not wanted here');
     const message = {
       type: 'snapshot',
       from: header.from,
@@ -237,7 +237,7 @@ export class SnapshotReceiver {
  * Ends only with the last one. Throws DecodeError or CorruptRecordError for what cannot be the
  * snapshot.
  */
-async function* wholeParts(
+async function* verifiedParts(
   { meta }: SnapshotHeader,
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<ReceivedPart> {
@@ -274,7 +274,7 @@ function checkEntries(entries: readonly EngineEntry[], ranges: readonly KeyRange
   }
 }
 
-function refusal(header: SnapshotHeader, reason: string): MatrixError {
+function rejection(header: SnapshotHeader, reason: string): MatrixError {
   return new MatrixError(
     'UNAVAILABLE',
     `Snapshot of shard ${header.meta.id} is refused as ${reason}`,

@@ -25,7 +25,7 @@ export type SnapshotStream = (
 ) => Promise<void>;
 
 export interface SnapshotSenderOptions
-  extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'enqueue' | 'recordDamaged'> {
+  extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'enqueue' | 'recordCorrupted'> {
   readonly stream: SnapshotStream;
   readonly lifecycle: Pick<Lifecycle, 'splitAt' | 'snapshotDelivered'>;
 }
@@ -157,7 +157,7 @@ export class SnapshotSender {
       const options = { ...range, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES, snapshot };
       for await (const page of readPages(this.#options.engine, options)) {
         for (const entries of chunksOf(page)) {
-          this.#checkSeals(shardId, entries);
+          this.#verifyChecksums(shardId, entries);
           count += entries.length;
           yield encodePart({ type: 'entries', entries });
         }
@@ -167,11 +167,11 @@ export class SnapshotSender {
   }
 
   /** What is damaged here must not become sound elsewhere. */
-  #checkSeals(shardId: ShardId, entries: readonly EngineEntry[]): void {
+  #verifyChecksums(shardId: ShardId, entries: readonly EngineEntry[]): void {
     try {
       for (const { key, value } of entries) openRecord(key, value);
     } catch (error) {
-      if (error instanceof CorruptRecordError) this.#options.recordDamaged(shardId, error);
+      if (error instanceof CorruptRecordError) this.#options.recordCorrupted(shardId, error);
       throw error;
     }
   }

@@ -65,9 +65,9 @@ export class SpaceReclaimer {
    * Compacts all keys, range by range between these ascending borders, while space is short and
    * nothing else waits. Once per process, because what earlier ones deleted is not counted here.
    */
-  sweep(borders: () => readonly Uint8Array[]): void {
+  sweep(boundaries: () => readonly Uint8Array[]): void {
     if (!this.#isSpaceShort) return;
-    this.#unswept ??= [EMPTY, ...borders()]
+    this.#unswept ??= [EMPTY, ...boundaries()]
       .map((start, at, starts) => ({ start, end: starts[at + 1] ?? EMPTY }))
       .reverse();
     if (!this.#isRunning) void this.#run();

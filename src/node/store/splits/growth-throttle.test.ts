@@ -9,15 +9,15 @@ function throttleAt(clock: { now: () => number }): GrowthThrottle {
   return new GrowthThrottle({ clock, capacityBytes: 100 });
 }
 
-function shard(sizeBytes: number, generation = 1): Parameters<GrowthThrottle['refusal']>[0] {
+function shard(sizeBytes: number, generation = 1): Parameters<GrowthThrottle['rejection']>[0] {
   return { shardId: 7, generation, sizeBytes };
 }
 
 test('lesson 22: new data waits from twice the capacity on, while the shard is being split', () => {
   const throttle = throttleAt({ now: () => 0 });
-  assert.equal(throttle.refusal(shard(199), splitting), undefined);
-  assert.equal(throttle.refusal(shard(200), idle), undefined);
-  const error = throttle.refusal(shard(200), splitting);
+  assert.equal(throttle.rejection(shard(199), splitting), undefined);
+  assert.equal(throttle.rejection(shard(200), idle), undefined);
+  const error = throttle.rejection(shard(200), splitting);
   assert.equal(error?.code, 'OVERLOADED');
   assert.equal(error?.retry, 'later');
   assert.equal(error?.outcome, 'not-applied');
@@ -27,7 +27,7 @@ test('a split that takes for ever holds nobody up any more, and the next one doe
   let nowMs = 1000;
   const throttle = throttleAt({ now: () => nowMs });
   const isHeld = (generation: number): boolean =>
-    throttle.refusal(shard(300, generation), splitting) !== undefined;
+    throttle.rejection(shard(300, generation), splitting) !== undefined;
   assert.ok(isHeld(1));
   nowMs += 4999;
   assert.ok(isHeld(1));
@@ -36,6 +36,6 @@ test('a split that takes for ever holds nobody up any more, and the next one doe
   assert.ok(isHeld(2), 'the shard was split, and is too large already');
   nowMs += 5000;
   assert.ok(!isHeld(2));
-  throttle.refusal(shard(20, 2), splitting);
+  throttle.rejection(shard(20, 2), splitting);
   assert.ok(isHeld(2), 'deletes made it small, and it grew once more');
 });

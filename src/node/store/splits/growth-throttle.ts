@@ -44,7 +44,7 @@ export class GrowthThrottle {
    * Why new data must wait, if it must. `isSplitting` is asked only about a shard that is too
    * large.
    */
-  refusal(shard: GrowingShard, isSplitting: () => boolean): MatrixError | undefined {
+  rejection(shard: GrowingShard, isSplitting: () => boolean): MatrixError | undefined {
     const { shardId, sizeBytes } = shard;
     const { clock, capacityBytes } = this.#options;
     if (sizeBytes < CAPACITIES_MAX * capacityBytes) {

@@ -18,7 +18,7 @@ import { GrowthThrottle } from './growth-throttle.ts';
 
 export interface SplitterOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'allocateIds'>,
-    Pick<StoreContext, 'enqueue' | 'nextTurn' | 'recordDamaged'> {
+    Pick<StoreContext, 'enqueue' | 'nextTurn' | 'recordCorrupted'> {
   /** Bytes of keys and values at which a shard is split. */
   readonly capacityBytes: number;
 }
@@ -35,12 +35,12 @@ const RETRY_MS = 1000;
 const SPLITS_MAX = 16;
 
 /** Looking through a shard again is for nothing before it holds other keys or has grown so far. */
-type Whole =
+type Unsplittable =
   | { readonly type: 'single-key'; readonly keys: number }
-  | { readonly type: 'counted-too-large'; readonly untilBytes: number };
+  | { readonly type: 'overestimated'; readonly untilBytes: number };
 
 /** `waiting`: for ids, or for the next attempt after a failure. */
-type Phase = 'at-work' | 'waiting';
+type Phase = 'running' | 'waiting';
 
 export class Splitter {
   readonly #options: SplitterOptions;
@@ -49,7 +49,7 @@ export class Splitter {
   readonly #queued = new Set<ShardId>();
   readonly #throttle: GrowthThrottle;
   /** Shards that had no place to cut when they were last looked through. */
-  readonly #whole = new Map<ShardId, Whole>();
+  readonly #unsplittable = new Map<ShardId, Unsplittable>();
 
   constructor(options: SplitterOptions) {
     this.#options = options;
@@ -64,9 +64,9 @@ export class Splitter {
     const { machine } = replica.machine;
     const { sizeBytes, keys } = machine.counters;
     if (sizeBytes < this.#options.capacityBytes) return;
-    const whole = this.#whole.get(replica.shardId);
-    if (whole?.type === 'single-key' && whole.keys === keys) return;
-    if (whole?.type === 'counted-too-large' && sizeBytes < whole.untilBytes) return;
+    const unsplittable = this.#unsplittable.get(replica.shardId);
+    if (unsplittable?.type === 'single-key' && unsplittable.keys === keys) return;
+    if (unsplittable?.type === 'overestimated' && sizeBytes < unsplittable.untilBytes) return;
     if (this.#busy.size >= SPLITS_MAX) {
       this.#queued.add(replica.shardId);
       return;
@@ -75,14 +75,17 @@ export class Splitter {
   }
 
   /** Why new data must wait until this shard is split, if it must. */
-  refusal(replica: Replica): MatrixError | undefined {
+  rejection(replica: Replica): MatrixError | undefined {
     if (replica.machine.type !== 'data') return undefined;
     const { shardId, meta, machine } = replica;
     const { sizeBytes } = machine.machine.counters;
-    return this.#throttle.refusal({ shardId, generation: meta.epoch.generation, sizeBytes }, () => {
-      this.consider(replica);
-      return this.#busy.get(shardId) === 'at-work';
-    });
+    return this.#throttle.rejection(
+      { shardId, generation: meta.epoch.generation, sizeBytes },
+      () => {
+        this.consider(replica);
+        return this.#busy.get(shardId) === 'running';
+      },
+    );
   }
 
   /** Splits at given keys, at Prophet's wish. */
@@ -102,19 +105,19 @@ export class Splitter {
 
   forget(shardId: ShardId): void {
     this.#queued.delete(shardId);
-    this.#whole.delete(shardId);
+    this.#unsplittable.delete(shardId);
     this.#throttle.forget(shardId);
   }
 
   #run(replica: Replica, work: () => Promise<void>): void {
     const { clock, observer } = this.#options;
-    this.#busy.set(replica.shardId, 'at-work');
+    this.#busy.set(replica.shardId, 'running');
     const end = (): void => {
       this.#busy.delete(replica.shardId);
     };
     work().then(end, (error: unknown) => {
       const { shardId } = replica;
-      if (error instanceof CorruptRecordError) this.#options.recordDamaged(shardId, error);
+      if (error instanceof CorruptRecordError) this.#options.recordCorrupted(shardId, error);
       const reason = error instanceof Error ? error.message : String(error);
       observer.log.warn({ shard: shardId, reason }, 'Split was put off');
       this.#busy.set(shardId, 'waiting');
@@ -131,14 +134,14 @@ export class Splitter {
     const missingBytes = targetBytes - planner.measuredBytes;
     if (missingBytes > 0) {
       const untilBytes = sizeBytes + missingBytes;
-      this.#whole.set(replica.shardId, { type: 'counted-too-large', untilBytes });
+      this.#unsplittable.set(replica.shardId, { type: 'overestimated', untilBytes });
       return;
     }
     if (parts.length === 0) {
-      this.#whole.set(replica.shardId, { type: 'single-key', keys });
+      this.#unsplittable.set(replica.shardId, { type: 'single-key', keys });
       return;
     }
-    this.#whole.delete(replica.shardId);
+    this.#unsplittable.delete(replica.shardId);
     await this.#propose(replica, { parts, epoch });
   }
 
@@ -176,7 +179,7 @@ export class Splitter {
     const idsPerPart = 1 + replicas.length;
     this.#busy.set(replica.shardId, 'waiting');
     const first = await this.#options.allocateIds(plan.parts.length * idsPerPart);
-    this.#busy.set(replica.shardId, 'at-work');
+    this.#busy.set(replica.shardId, 'running');
     if (!replica.isLeader || !sameEpoch(replica.meta.epoch, plan.epoch)) return;
     const parts = plan.parts.map((part, position): SplitPart => {
       const shardId = first + position * idsPerPart;
