@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../kernel/bytes.ts';
-import { letOthersGoOn, SystemClock } from '../kernel/clock.ts';
+import { SystemClock, yieldToEventLoop } from '../kernel/clock.ts';
 import { CLIENT_LIMITS } from './limits.ts';
 import { NodeStream } from './node-stream.ts';
 import { getRequest, writeRequest } from './requests.ts';
@@ -40,7 +40,7 @@ function greetedStream() {
   return {
     ...{ stream, link, frames, call },
     sizes: () => frames.map(({ length }) => length),
-    endTurn: () => letOthersGoOn(clock),
+    endTurn: () => yieldToEventLoop(clock),
     [Symbol.dispose]: () => stream.onClose(undefined),
   };
 }

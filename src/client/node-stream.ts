@@ -109,7 +109,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   ): Promise<Result> {
     const { address } = this.#options;
     assert(this.isConnected, () => `${address} is called while it is not connected`);
-    const { id, answer } = this.#calls.open(options.attempt.deadline, options.attempt);
+    const { id, response: answer } = this.#calls.open(options.attempt.deadline, options.attempt);
     const waiting = { id, request, session: options.session };
     if (!this.#queue.push(waiting, OPERATION_BYTES + options.bytes)) {
       const text = `${this.#queue.bytes} bytes wait for ${address}`;

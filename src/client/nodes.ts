@@ -8,7 +8,7 @@
 // then the fault is in the connection, for example because a NAT dropped it, and not in the node.
 
 import { RangeList } from '../collections/range-list.ts';
-import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
+import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Place } from '../kernel/kv-types.ts';
@@ -282,6 +282,6 @@ function leftOf(place: Place | undefined, { start }: KeyRange): Place[] {
 }
 
 function rightOf(place: Place | undefined, { end }: KeyRange): Place[] {
-  if (place === undefined || end.length === 0 || !isBehind(place.end, end)) return [];
+  if (place === undefined || end.length === 0 || !endsAfter(place.end, end)) return [];
   return [{ ...place, start: end }];
 }

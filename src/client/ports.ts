@@ -56,7 +56,13 @@ const FALLBACK_DELAY_MS = 1000;
 export function dialTcpOn(clock: Clock): Dial {
   return (address, events) => {
     const dial = (own: typeof events) => dialGrpc(address, own);
-    const target = { address, stream: STREAM, clock, silenceMs: FALLBACK_DELAY_MS, dialGrpc: dial };
+    const target = {
+      address,
+      stream: STREAM,
+      clock,
+      prefaceTimeoutMs: FALLBACK_DELAY_MS,
+      dialGrpc: dial,
+    };
     return dialTcp(target, events);
   };
 }

@@ -1,6 +1,6 @@
 // Streams the items of a range. The next page is prefetched while the current one is consumed.
 
-import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
+import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../kernel/bytes.ts';
 import type { Place, ScanRequest, ScanResult } from '../kernel/kv-types.ts';
 import { Item } from './item.ts';
 
@@ -140,7 +140,8 @@ export async function scanInParallel(options: ParallelScan): Promise<void> {
  * Splits the range at the shard boundaries. The parts cover it exactly, even if `places` is stale.
  */
 function cut({ start, end }: KeyRange, places: readonly Place[]): KeyRange[] {
-  const isInside = (key: Uint8Array): boolean => compareBytes(key, start) > 0 && isBehind(end, key);
+  const isInside = (key: Uint8Array): boolean =>
+    compareBytes(key, start) > 0 && endsAfter(end, key);
   const borders = places
     .map((place) => place.start)
     .filter(isInside)

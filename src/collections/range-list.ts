@@ -1,6 +1,6 @@
 // Ranges of keys that do not overlap, in key order, each found by a key that it holds.
 
-import { isBehind, type KeyRange, rangeContains } from '../kernel/bytes.ts';
+import { endsAfter, type KeyRange, rangeContains } from '../kernel/bytes.ts';
 
 export class RangeList<Piece extends KeyRange> {
   #pieces: Piece[] = [];
@@ -14,19 +14,19 @@ export class RangeList<Piece extends KeyRange> {
   }
 
   at(key: Uint8Array): Piece | undefined {
-    const piece = this.#pieces[this.#firstEndingBehind(key)];
+    const piece = this.#pieces[this.#firstEndingAfter(key)];
     return piece !== undefined && rangeContains(piece, key) ? piece : undefined;
   }
 
   /** At most so many of them, from the first one on. */
   overlapping(range: KeyRange, limit = Number.POSITIVE_INFINITY): readonly Piece[] {
-    const from = this.#firstEndingBehind(range.start);
+    const from = this.#firstEndingAfter(range.start);
     return this.#pieces.slice(from, Math.min(this.#firstStartingAt(range.end), from + limit));
   }
 
   /** Puts others, in order, in the place of all that overlap the range. They must fit there. */
   replace(range: KeyRange, pieces: readonly Piece[]): void {
-    const from = this.#firstEndingBehind(range.start);
+    const from = this.#firstEndingAfter(range.start);
     this.#pieces.splice(from, this.#firstStartingAt(range.end) - from, ...pieces);
   }
 
@@ -34,18 +34,18 @@ export class RangeList<Piece extends KeyRange> {
     this.#pieces.splice(position, 1);
   }
 
-  removeAll(isMeant: (piece: Piece) => boolean): void {
-    this.#pieces = this.#pieces.filter((piece) => !isMeant(piece));
+  removeAll(matches: (piece: Piece) => boolean): void {
+    this.#pieces = this.#pieces.filter((piece) => !matches(piece));
   }
 
   /** Position of the first piece that ends behind the key: the one that holds it, or follows it. */
-  #firstEndingBehind(key: Uint8Array): number {
-    return this.#search((piece) => isBehind(piece.end, key));
+  #firstEndingAfter(key: Uint8Array): number {
+    return this.#search((piece) => endsAfter(piece.end, key));
   }
 
   /** Position of the first piece that starts at or behind the end of a range. */
   #firstStartingAt(end: Uint8Array): number {
-    return this.#search((piece) => !isBehind(end, piece.start));
+    return this.#search((piece) => !endsAfter(end, piece.start));
   }
 
   /** The first position from which on the condition holds. */

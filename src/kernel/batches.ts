@@ -8,7 +8,7 @@ import { BytesMap } from './bytes-map.ts';
 import type { BatchResult, KeyWrite, WriteResult } from './kv-types.ts';
 
 export const BATCH_WRITES_MAX = 1024;
-const KEY_BYTES_TOLD = 64;
+const KEY_BYTES_SHOWN = 64;
 
 /** The first key that stands there a second time. */
 export function repeatedKey(writes: readonly KeyWrite[]): Uint8Array | undefined {
@@ -22,9 +22,9 @@ export function repeatedKey(writes: readonly KeyWrite[]): Uint8Array | undefined
 
 /** For people. A key may be long, and stands in a header where gRPC tells of it. */
 export function describeKey(key: Uint8Array): string {
-  return key.length <= KEY_BYTES_TOLD
+  return key.length <= KEY_BYTES_SHOWN
     ? describeBytes(key)
-    : `${describeBytes(key.subarray(0, KEY_BYTES_TOLD))}...`;
+    : `${describeBytes(key.subarray(0, KEY_BYTES_SHOWN))}...`;
 }
 
 /** A single write is a batch of one, and its answer that of the only one. */

@@ -83,12 +83,12 @@ export interface KeyRange {
 }
 
 /** Whether a range with this end goes on behind the key. An empty end is behind all keys. */
-export function isBehind(end: Uint8Array, key: Uint8Array): boolean {
+export function endsAfter(end: Uint8Array, key: Uint8Array): boolean {
   return end.length === 0 || compareBytes(end, key) > 0;
 }
 
 export function rangeContains(range: KeyRange, key: Uint8Array): boolean {
-  return compareBytes(key, range.start) >= 0 && isBehind(range.end, key);
+  return compareBytes(key, range.start) >= 0 && endsAfter(range.end, key);
 }
 
 /** An empty range overlaps nothing, wherever it lies. */

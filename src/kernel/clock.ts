@@ -51,7 +51,7 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
 }
 
 /** Between the pieces of long work. */
-export function letOthersGoOn(clock: Clock): Promise<void> {
+export function yieldToEventLoop(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.soon(resolve));
 }
 

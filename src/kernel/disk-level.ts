@@ -54,17 +54,17 @@ const MIB = 1024 * 1024;
 /**
  * A level ends so many percent of the capacity below where it began, so that it does not flicker.
  */
-const RETREAT_PERCENT = 2;
+const HYSTERESIS_PERCENT = 2;
 
 /** The level of a disk that was at `before` when it was last looked at. */
 export function diskLevel(
   space: DiskSpace,
-  judged: { readonly thresholds: DiskThresholds; readonly before: DiskLevel },
+  context: { readonly thresholds: DiskThresholds; readonly before: DiskLevel },
 ): DiskLevel {
-  const { thresholds, before } = judged;
+  const { thresholds, before } = context;
   const used = usedPercent(space);
   const reached = levelReached(used, thresholds);
-  const kept = levelReached(used + RETREAT_PERCENT, thresholds);
+  const kept = levelReached(used + HYSTERESIS_PERCENT, thresholds);
   return higher(reached, lower(kept, before));
 }
 

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { goesOnFrom, NEVER_STARTED, nextStart, type Start, startAfterLoss } from './incarnation.ts';
+import {
+  continuesFrom,
+  NEVER_STARTED,
+  nextStart,
+  type Start,
+  startAfterLoss,
+} from './incarnation.ts';
 import { SeededRandom } from './random.ts';
 
 const random = new SeededRandom(1);
@@ -16,7 +22,7 @@ test('each start goes on from all that came before it', () => {
   const seen = [start.incarnation];
   for (let round = 0; round < 40; round += 1) {
     start = startAgain(start, 1);
-    for (const known of seen) assert.ok(goesOnFrom(start, known));
+    for (const known of seen) assert.ok(continuesFrom(start, known));
     seen.push(start.incarnation);
   }
   assert.deepEqual(
@@ -33,8 +39,8 @@ test('of two processes that began from copies neither goes on from the other', (
     [5, 1],
   ] as const) {
     const [original, copy] = [startAgain(common, a), startAgain(common, b)];
-    assert.ok(!goesOnFrom(original, copy.incarnation), `${a} and ${b} starts`);
-    assert.ok(!goesOnFrom(copy, original.incarnation), `${a} and ${b} starts`);
+    assert.ok(!continuesFrom(original, copy.incarnation), `${a} and ${b} starts`);
+    assert.ok(!continuesFrom(copy, original.incarnation), `${a} and ${b} starts`);
   }
 });
 
@@ -43,7 +49,7 @@ test('however often a copy is refused, it does not forget what it is a copy of',
   const original = startAgain(common, 2);
   let copy = startAgain(common, 1);
   for (let start = 0; start < 40; start += 1) {
-    assert.ok(!goesOnFrom(copy, original.incarnation));
+    assert.ok(!continuesFrom(copy, original.incarnation));
     const last = copy.incarnation;
     copy = nextStart({ ...copy, isVoid: true }, random);
     // Peers keep out whatever is older than the newest process that they have seen.
@@ -54,15 +60,15 @@ test('however often a copy is refused, it does not forget what it is a copy of',
 test('numbers of a release that only counted are followed, in both directions', () => {
   const counted: Start = { incarnation: 6, earlier: [] };
   const start = nextStart(counted, random);
-  assert.ok(goesOnFrom(start, 6));
-  assert.ok(goesOnFrom(start, 5));
-  assert.ok(goesOnFrom({ incarnation: start.incarnation + 1, earlier: [] }, start.incarnation));
-  assert.ok(!goesOnFrom(counted, 7));
+  assert.ok(continuesFrom(start, 6));
+  assert.ok(continuesFrom(start, 5));
+  assert.ok(continuesFrom({ incarnation: start.incarnation + 1, earlier: [] }, start.incarnation));
+  assert.ok(!continuesFrom(counted, 7));
 });
 
 test('a disk that lost writes goes on, as it cannot tell what it has forgotten', () => {
   const common = startAgain(NEVER_STARTED, 3);
   const forgotten = startAgain(common, 2);
   const start = nextStart(startAfterLoss(common), random);
-  assert.ok(goesOnFrom(start, forgotten.incarnation));
+  assert.ok(continuesFrom(start, forgotten.incarnation));
 });

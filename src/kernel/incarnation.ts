@@ -7,7 +7,7 @@ import { MatrixError } from './errors.ts';
 import { between, type Random } from './random.ts';
 
 /** Below the count: so much is chance. The count has room for 500 million starts. */
-const CHANCE = 2 ** 24;
+const RANDOM_RANGE = 2 ** 24;
 /** So many earlier starts are remembered. */
 const EARLIER_MAX = 16;
 /** More starts than there can have been on a disk that was lost, or since it was copied. */
@@ -26,24 +26,24 @@ export const NEVER_STARTED: Start = { incarnation: 0, earlier: [] };
 
 /** Numbers of older releases are small, and lie below all of these. */
 export function nextStart({ incarnation, earlier, isVoid }: Start, random: Random): Start {
-  const count = Math.floor(incarnation / CHANCE) + 1;
+  const count = Math.floor(incarnation / RANDOM_RANGE) + 1;
   const last = incarnation === 0 || isVoid === true ? [] : [incarnation];
   return {
-    incarnation: count * CHANCE + between(random, 0, CHANCE - 1),
+    incarnation: count * RANDOM_RANGE + between(random, 0, RANDOM_RANGE - 1),
     earlier: [...last, ...earlier].slice(0, EARLIER_MAX),
   };
 }
 
 /** After so many starts that nobody remembers: whose they were cannot be told any more. */
 export function startAfterLoss({ incarnation }: Start): Start {
-  return { incarnation: incarnation + FORGOTTEN_MAX * CHANCE, earlier: [] };
+  return { incarnation: incarnation + FORGOTTEN_MAX * RANDOM_RANGE, earlier: [] };
 }
 
 /**
  * Whether a process goes on from the newest start that is known of its store. `no`: that one began
  * after the data directory of this process was copied, or left.
  */
-export function goesOnFrom({ incarnation, earlier }: Start, known: number): boolean {
+export function continuesFrom({ incarnation, earlier }: Start, known: number): boolean {
   if (incarnation <= known) return incarnation === known;
   const oldest = earlier.at(-1);
   // What is further back than it remembers is taken for granted.

@@ -92,9 +92,9 @@ export const NO_FACTS: ClusterFacts = {
 };
 
 /** The newest of each part; `known` itself when `heard` adds nothing. */
-export function mergeFacts(known: ClusterFacts, heard: ClusterFacts): ClusterFacts {
-  const clusterVersion = Math.max(known.clusterVersion, heard.clusterVersion);
-  const membership = newerMembership(known.membership, heard.membership);
+export function mergeFacts(known: ClusterFacts, received: ClusterFacts): ClusterFacts {
+  const clusterVersion = Math.max(known.clusterVersion, received.clusterVersion);
+  const membership = newerMembership(known.membership, received.membership);
   const isSame = clusterVersion === known.clusterVersion && membership === known.membership;
   return isSame ? known : { clusterVersion, membership };
 }

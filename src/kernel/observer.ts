@@ -30,16 +30,16 @@ export interface Observer {
 }
 
 const nothing = (): void => {};
-const silentLogger: Logger = {
+const noopLogger: Logger = {
   error: nothing,
   warn: nothing,
   info: nothing,
   debug: nothing,
-  child: () => silentLogger,
+  child: () => noopLogger,
 };
 
 /** Says nothing: for tests and the simulator. */
 export const NOOP_OBSERVER: Observer = {
-  log: silentLogger,
+  log: noopLogger,
   metrics: { count: nothing, observe: nothing, gauge: nothing },
 };

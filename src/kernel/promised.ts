@@ -1,7 +1,7 @@
 // Promises without `async`, for hot paths: an async function costs as much memory as the answer.
 
 /** What is thrown at once rejects as well: callers meet one kind of failure. */
-export function promised<Answer>(work: () => Promise<Answer>): Promise<Answer> {
+export function promised<Result>(work: () => Promise<Result>): Promise<Result> {
   try {
     return work();
   } catch (error) {
@@ -10,16 +10,16 @@ export function promised<Answer>(work: () => Promise<Answer>): Promise<Answer> {
 }
 
 /** The answer, unless its caller goes away before: then `gone` says why. The work goes on. */
-export function unlessAborted<Answer>(
-  answer: Promise<Answer>,
+export function unlessAborted<Result>(
+  result: Promise<Result>,
   signal: AbortSignal,
-  gone: () => Error,
-): Promise<Answer> {
+  abortError: () => Error,
+): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const give = (): void => reject(gone());
-    const end = (): void => signal.removeEventListener('abort', give);
-    if (signal.aborted) give();
-    signal.addEventListener('abort', give);
-    answer.then(resolve, reject).then(end, end);
+    const onAbort = (): void => reject(abortError());
+    const end = (): void => signal.removeEventListener('abort', onAbort);
+    if (signal.aborted) onAbort();
+    signal.addEventListener('abort', onAbort);
+    result.then(resolve, reject).then(end, end);
   });
 }

@@ -18,10 +18,10 @@ export class SystemRandom implements Random {
   #next = this.#pool.length;
 
   below(bound: number): number {
-    return uniform(bound, () => this.#draw());
+    return uniform(bound, () => this.#nextWord());
   }
 
-  #draw(): number {
+  #nextWord(): number {
     if (this.#next >= this.#pool.length) {
       crypto.getRandomValues(this.#pool);
       this.#next = 0;

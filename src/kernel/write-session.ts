@@ -16,13 +16,13 @@ import type { Random } from './random.ts';
 
 export const CLIENT_ID_BYTES = 16;
 const TIME_BYTES = 6;
-const CHANCE_BYTES = CLIENT_ID_BYTES - TIME_BYTES;
+const RANDOM_BYTES = CLIENT_ID_BYTES - TIME_BYTES;
 /**
  * Six bytes hold the time until the year 10889. No clock and no floor is followed into the last
  * thirty-five years of it: sessions there would be remembered by every shard that they write to,
  * and leave no room to count on.
  */
-const BELIEVED_MS_MAX = 2 ** (8 * TIME_BYTES) - 2 ** 40;
+const PLAUSIBLE_MS_MAX = 2 ** (8 * TIME_BYTES) - 2 ** 40;
 
 /**
  * A new session is later than what the shard forgot: more than a few renewals are somebody's bug.
@@ -47,8 +47,8 @@ export interface OpenWrite {
 }
 
 /** All attempts at one write under one stamp. */
-export interface Attempts<Answer> {
-  run(): Promise<Answer>;
+export interface Attempts<Result> {
+  run(): Promise<Result>;
   /** True when an attempt was made whose outcome nobody knows. */
   readonly mayHaveApplied: boolean;
 }
@@ -89,16 +89,16 @@ export class WriteSession {
    * have been, the write starts anew under a new session. Throws OVERLOADED at once when too many
    * writes are open.
    */
-  write<Answer>(
-    attemptsWith: (stamp: SessionStamp) => Attempts<Answer>,
+  write<Result>(
+    attemptsWith: (stamp: SessionStamp) => Attempts<Result>,
     renewals = 0,
-  ): Promise<Answer> {
+  ): Promise<Result> {
     const open = this.begin();
     const attempts = attemptsWith(open.stamp);
     return attempts.run().then(
-      (answer) => {
+      (result) => {
         open.end();
-        return answer;
+        return result;
       },
       (error: unknown) => {
         open.end();
@@ -139,7 +139,7 @@ export class WriteSession {
     const isCurrent = compareBytes(clientId, this.#current.clientId) === 0;
     const isTooOld = compareBytes(this.#current.clientId, floor) <= 0;
     const floorMs = timeOf(floor);
-    if (isCurrent || isTooOld) this.#replace(floorMs > BELIEVED_MS_MAX ? 0 : floorMs);
+    if (isCurrent || isTooOld) this.#replace(floorMs > PLAUSIBLE_MS_MAX ? 0 : floorMs);
   }
 
   #replace(floorMs: number): void {
@@ -148,10 +148,10 @@ export class WriteSession {
 
   #open(earliestMs: number): Session {
     const { clock, random } = this.#options;
-    const createdMs = Math.max(Math.min(Math.floor(clock.wallNow()), BELIEVED_MS_MAX), earliestMs);
-    const chance = Uint8Array.from({ length: CHANCE_BYTES }, () => random.below(256));
+    const createdMs = Math.max(Math.min(Math.floor(clock.wallNow()), PLAUSIBLE_MS_MAX), earliestMs);
+    const randomBytes = Uint8Array.from({ length: RANDOM_BYTES }, () => random.below(256));
     return {
-      clientId: clientIdOf(createdMs, chance),
+      clientId: clientIdOf(createdMs, randomBytes),
       nextSequence: 1,
       outstanding: new Set(),
     };
@@ -176,12 +176,12 @@ function lowestOutstanding(session: Session): number {
   return session.nextSequence;
 }
 
-function clientIdOf(createdMs: number, chance: Uint8Array): Uint8Array {
+function clientIdOf(createdMs: number, randomBytes: Uint8Array): Uint8Array {
   const time = new ByteWriter(8)
     .u64(createdMs)
     .finish()
     .subarray(8 - TIME_BYTES);
-  return new ByteWriter(CLIENT_ID_BYTES).raw(time).raw(chance).finish();
+  return new ByteWriter(CLIENT_ID_BYTES).raw(time).raw(randomBytes).finish();
 }
 
 /** 0 for what is no client id: a peer sent it, and it means nothing. */

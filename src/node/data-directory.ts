@@ -8,7 +8,7 @@ import type { Random } from '../kernel/random.ts';
 import type { Config } from './config/config.ts';
 import { BallastFile } from './disk/ballast-file.ts';
 import { diskSpaceOf } from './disk/disk-space.ts';
-import { makeRoomToOpen } from './disk/disk-watch.ts';
+import { freeSpaceToOpen } from './disk/disk-watch.ts';
 import type { Engine } from './storage/engine.ts';
 import { isRecentlyUpgraded, openStorage, type StorageOptions } from './storage/open-storage.ts';
 
@@ -33,7 +33,7 @@ export async function openDataDirectory(
   const diskSpace = diskSpaceOf(dataDirectory);
   const ballast = new BallastFile({ path: join(dataDirectory, 'ballast'), random });
   const { observer } = options;
-  await makeRoomToOpen({ diskSpace, thresholds: diskThresholds, ballast, observer });
+  await freeSpaceToOpen({ diskSpace, thresholds: diskThresholds, ballast, observer });
   const { capacityBytes } = await diskSpace();
   const directory = join(dataDirectory, 'db');
   const engine = await openStorage({

@@ -20,7 +20,7 @@ import type { Attempt } from './attempt.ts';
 import { nextBackoffMs } from './backoff.ts';
 
 /** Made for one request, as it remembers who has refused that one. */
-export interface RetryPolicy<Target, Answer> {
+export interface RetryPolicy<Target, Result> {
   readonly request: { readonly deadline: number; readonly signal?: AbortSignal | undefined };
   readonly isWrite: boolean;
   /** Whom to ask now. Undefined when nobody is known or all have refused: then `wait` is next. */
@@ -28,14 +28,14 @@ export interface RetryPolicy<Target, Answer> {
   /** Whether two choices name the same target. By default they must be identical. */
   isSame?(a: Target, b: Target): boolean;
   /** One attempt, which gives up at its deadline. */
-  attempt(target: Target, attempt: Attempt): Promise<Answer>;
+  attempt(target: Target, attempt: Attempt): Promise<Result>;
   /** Takes in what a refusal teaches. True when it is wise to `wait` before the next attempt. */
-  learn(refusal: MatrixError, target: Target): boolean;
+  learn(rejection: MatrixError, target: Target): boolean;
   /**
    * Resolves when it is worth choosing again. `refusal` is the one that made it wait; undefined
    * when there was nobody to choose.
    */
-  wait(retry: Retry<Target, Answer>, refusal: MatrixError | undefined): Promise<void>;
+  wait(retry: Retry<Target, Result>, rejection: MatrixError | undefined): Promise<void>;
   /** The error when time is over. The options hold the outcome, and the last error as cause. */
   timeout(options: MatrixErrorOptions): MatrixError;
 }
@@ -66,15 +66,15 @@ interface OpenAttempt<Target> extends Attempt {
 
 const NONE: readonly never[] = [];
 
-export class Retry<Target, Answer> implements Attempts<Answer> {
+export class Retry<Target, Result> implements Attempts<Result> {
   readonly #context: RetryContext;
-  readonly #policy: RetryPolicy<Target, Answer>;
+  readonly #policy: RetryPolicy<Target, Result>;
   /** Attempts without a result. Frozen when the request is over. */
   #open: readonly OpenAttempt<Target>[] = NONE;
   /** The open attempt that the loop waits for; the others are overdue. */
   #awaited: OpenAttempt<Target> | undefined;
   #overdueTimer: Timer | undefined;
-  #resolve: (answer: Answer) => void = ignore;
+  #resolve: (result: Result) => void = ignore;
   #reject: (error: unknown) => void = ignore;
   #isOver = false;
   #attemptTimeoutMs: number;
@@ -82,7 +82,7 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
   #hadUnknownOutcome = false;
   #lastError: MatrixError | undefined;
 
-  constructor(context: RetryContext, policy: RetryPolicy<Target, Answer>) {
+  constructor(context: RetryContext, policy: RetryPolicy<Target, Result>) {
     this.#context = context;
     this.#policy = policy;
     this.#attemptTimeoutMs = context.limits.attemptTimeoutMs;
@@ -97,7 +97,7 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
   }
 
   /** Rejects with a MatrixError whose outcome holds for all attempts together. */
-  run(): Promise<Answer> {
+  run(): Promise<Result> {
     return new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
@@ -122,8 +122,8 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
     }
   }
 
-  #wait(refusal: MatrixError | undefined): void {
-    this.#policy.wait(this, refusal).then(
+  #wait(rejection: MatrixError | undefined): void {
+    this.#policy.wait(this, rejection).then(
       () => this.#next(),
       (error: unknown) => this.#fail(error),
     );
@@ -144,12 +144,12 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
     };
     this.#open = this.#open.length === 0 ? [attempt] : [...this.#open, attempt];
     promised(() => this.#policy.attempt(target, attempt)).then(
-      (answer) => {
+      (result) => {
         this.#close(attempt);
         this.#finish();
-        this.#resolve(answer);
+        this.#resolve(result);
       },
-      (error: unknown) => this.#takeFailure(attempt, error),
+      (error: unknown) => this.#handleFailure(attempt, error),
     );
     return attempt;
   }
@@ -170,10 +170,10 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
   #moveOn(attempt: OpenAttempt<Target>): void {
     if (attempt !== this.#awaited) return;
     const text = `No answer from ${attempt.call?.address ?? 'this node'}`;
-    this.#takeRefusal(new MatrixError('TIMEOUT', text), attempt.target);
+    this.#handleRejection(new MatrixError('TIMEOUT', text), attempt.target);
   }
 
-  #takeFailure(attempt: OpenAttempt<Target>, error: unknown): void {
+  #handleFailure(attempt: OpenAttempt<Target>, error: unknown): void {
     attempt.call?.cancel();
     this.#close(attempt);
     if (!(error instanceof MatrixError)) {
@@ -183,10 +183,10 @@ export class Retry<Target, Answer> implements Attempts<Answer> {
     if (this.#isOver) return;
     if (error.outcome === 'unknown') this.#hadUnknownOutcome = true;
     // The rejection of an overdue attempt is out of date: its target can be asked again.
-    if (attempt === this.#awaited) this.#takeRefusal(error, attempt.target);
+    if (attempt === this.#awaited) this.#handleRejection(error, attempt.target);
   }
 
-  #takeRefusal(error: MatrixError, target: Target): void {
+  #handleRejection(error: MatrixError, target: Target): void {
     this.#stopWaiting();
     try {
       this.remember(error);

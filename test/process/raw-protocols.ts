@@ -12,7 +12,7 @@ import { toMethodDefinition } from '../../src/wire/grpc/grpc.ts';
 import { dialDuplex } from '../../src/wire/grpc/grpc-streams.ts';
 import { decodeError } from '../../src/wire/protobuf/error-codec.ts';
 import { ERROR_TRAILER } from '../../src/wire/protobuf/status.ts';
-import { DEAF, type Link, type LinkEvents } from '../../src/wire/streams/link.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/wire/streams/link.ts';
 import { dialTcp, toStreamMethod } from '../../src/wire/tcp/tcp-streams.ts';
 
 /** A length-delimited protobuf field with a number below 16. */
@@ -114,7 +114,7 @@ export function operate(options: Operate): Promise<Record<string, number>> {
   let left = options.answerCount;
   return new Promise((resolve, reject) => {
     const link = openOperations(options, {
-      ...DEAF,
+      ...NOOP_EVENTS,
       onFrame: ({ answers }) => {
         for (const { id, result } of answers) {
           const name = `${id} ${result.case === 'error' ? result.value.code : 'OK'}`;
@@ -137,7 +137,7 @@ function openOperations(
   const request = {
     typeName: method.request.typeName,
     encode: (bytes: Uint8Array) => bytes,
-    encodeBehind: (head: number, bytes: Uint8Array) => [new Uint8Array(head), bytes],
+    encodeWithHeader: (head: number, bytes: Uint8Array) => [new Uint8Array(head), bytes],
     decode: view,
     decodeRequest: view,
   };
@@ -150,7 +150,7 @@ function openOperations(
   if (carrier === 'gRPC stream') return dialGrpc(events);
   const stream = toStreamMethod<Uint8Array, OperateResponse>(Operations, raw);
   return dialTcp(
-    { address, stream, clock: new SystemClock(), silenceMs: 60_000, dialGrpc },
+    { address, stream, clock: new SystemClock(), prefaceTimeoutMs: 60_000, dialGrpc },
     events,
   );
 }

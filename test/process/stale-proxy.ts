@@ -15,7 +15,7 @@ import { GrpcKv } from '../../src/node/server/grpc/grpc-kv.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { SharedPort } from '../../src/node/server/shared-port.ts';
 import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
-import { DEAF } from '../../src/wire/streams/link.ts';
+import { NOOP_EVENTS } from '../../src/wire/streams/link.ts';
 
 export interface StaleProxy {
   readonly url: string;
@@ -39,8 +39,8 @@ export async function startStaleProxy(node: string): Promise<StaleProxy> {
   };
   const wire = new TcpWire({ clock });
   await wire.listen('127.0.0.1:0', {
-    onExchange: () => DEAF,
-    onSnapshot: () => DEAF,
+    onExchange: () => NOOP_EVENTS,
+    onSnapshot: () => NOOP_EVENTS,
     onOperations: (link) => new ClientStream(link, streams),
   });
   const server = createServer((incoming, response) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { letOthersGoOn, SystemClock } from '../../src/kernel/clock.ts';
+import { SystemClock, yieldToEventLoop } from '../../src/kernel/clock.ts';
 import { type Random, SeededRandom } from '../../src/kernel/random.ts';
 import type { Survives, WriteOperation } from '../../src/node/storage/engine.ts';
 import { dataKey, logKey, probeKey } from '../../src/node/storage/keys.ts';
@@ -161,7 +161,7 @@ test('a log that gets nothing but probes of the disk is written over, too', asyn
   for (let second = 0; second < 3_000; second += 1) {
     await engine.write([{ type: 'delete', key: probeKey(), inLog: true }], 'log');
     clock.advance(1_000);
-    await letOthersGoOn(clock);
+    await yieldToEventLoop(clock);
   }
   await engine.close();
   const { length } = await files.list();
@@ -194,7 +194,7 @@ test('the log stays within 21 segments, with large records and a slow database',
   const files = new PowerlessFiles(random);
   const state = new MemoryState();
   const commit = async (apply: () => void): Promise<void> => {
-    await letOthersGoOn(new SystemClock());
+    await yieldToEventLoop(new SystemClock());
     apply();
   };
   const engine = await openSmall(files, new MemoryEngine({ state, commit }));

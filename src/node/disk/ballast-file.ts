@@ -31,7 +31,7 @@ export class BallastFile implements Ballast {
   }
 
   async grow(bytes: number): Promise<void> {
-    this.#block ??= drawBlock(this.#random);
+    this.#block ??= randomBlock(this.#random);
     const file = await open(this.#path, 'a', 0o600);
     try {
       for (let left = bytes; left > 0; left -= BLOCK_BYTES) {
@@ -48,7 +48,7 @@ export class BallastFile implements Ballast {
 }
 
 /** Zeros would take no space on a file system that compresses. */
-function drawBlock(random: Random): Uint8Array {
+function randomBlock(random: Random): Uint8Array {
   const words = Uint32Array.from({ length: BLOCK_BYTES / 4 }, () => random.below(2 ** 32));
   return new Uint8Array(words.buffer);
 }

@@ -24,7 +24,7 @@ export function diskSpaceOf(directory: string): () => Promise<DiskSpace> {
   return async () => {
     const stats: MountStats = await statfs(directory);
     if (stats.frsize !== undefined) return spaceIn(stats);
-    known ??= askBlockSize(directory);
+    known ??= queryBlockSize(directory);
     return spaceIn({ ...stats, frsize: await known });
   };
 }
@@ -39,7 +39,7 @@ export function spaceIn({ blocks, bfree, bavail, bsize, frsize = 0 }: MountStats
 /**
  * 0 where no such program is: only Linux has a `bsize` of another meaning, and it has the program.
  */
-async function askBlockSize(directory: string): Promise<number> {
+async function queryBlockSize(directory: string): Promise<number> {
   try {
     const { stdout } = await run('stat', ['--file-system', '--format=%S', directory]);
     return Number.parseInt(stdout, 10) || 0;

@@ -4,7 +4,7 @@ import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
 import { DEFAULT_DISK_THRESHOLDS as thresholds } from '../../kernel/disk-level.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
-import { type Ballast, DiskWatch, makeRoomToOpen } from './disk-watch.ts';
+import { type Ballast, DiskWatch, freeSpaceToOpen } from './disk-watch.ts';
 
 const MIB = 2 ** 20;
 
@@ -183,10 +183,10 @@ test('the ballast makes room for the database to open, when there is no other', 
   };
   disk.ballastBytes = 20 * MIB;
   disk.fill(94);
-  await makeRoomToOpen(opening);
+  await freeSpaceToOpen(opening);
   assert.equal(disk.ballastBytes, 20 * MIB);
   disk.fill(95);
-  await makeRoomToOpen(opening);
+  await freeSpaceToOpen(opening);
   assert.equal(disk.ballastBytes, 0);
 });
 

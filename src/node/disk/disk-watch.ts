@@ -42,11 +42,11 @@ export interface DiskWatchOptions {
   readonly pendingBytes: () => number;
 }
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 /** On a disk that fills up, a second is a long time. */
-const CLOSE_LOOK_MS = 200;
+const FAST_POLL_MS = 200;
 /** Writers wait for this measurement. */
-const URGENT_LOOK_MS = 10;
+const URGENT_POLL_MS = 10;
 const BALLAST_PERCENT = 2;
 const BALLAST_BYTES_MAX = 2 ** 30;
 /** What the ballast grows by at each look: written beside everything else that the disk does. */
@@ -62,12 +62,12 @@ export class DiskWatch {
   #timer: Timer | undefined;
   #isUrgent = false;
   #isOutOfSpace = false;
-  #isBlind = false;
+  #isFailing = false;
   #isClosed = false;
 
   constructor(options: DiskWatchOptions) {
     this.#options = options;
-    this.#ledger = new SpaceLedger({ ...options, onStale: () => this.#lookSoon() });
+    this.#ledger = new SpaceLedger({ ...options, onStale: () => this.#pollSoon() });
   }
 
   get account(): SpaceAccount {
@@ -89,10 +89,10 @@ export class DiskWatch {
 
   /** Resolves after the first look. */
   async start(): Promise<void> {
-    await this.#watch(async () => {
+    await this.#logErrors(async () => {
       this.#ballastBytes = (await this.#options.ballast?.size()) ?? 0;
     });
-    await this.#look();
+    await this.#poll();
   }
 
   close(): void {
@@ -100,19 +100,19 @@ export class DiskWatch {
     this.#timer?.cancel();
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     this.#timer = undefined;
     this.#isUrgent = false;
-    await this.#watch(async () => {
-      await this.#judge();
+    await this.#logErrors(async () => {
+      await this.#updateLevel();
       this.#noticeOutOfSpace();
-      await this.#tendBallast();
+      await this.#resizeBallast();
       this.#report();
     });
     this.#schedule();
   }
 
-  #lookSoon(): void {
+  #pollSoon(): void {
     if (this.#isUrgent) return;
     this.#isUrgent = true;
     if (this.#timer !== undefined) this.#schedule();
@@ -121,32 +121,32 @@ export class DiskWatch {
   #schedule(): void {
     this.#timer?.cancel();
     if (this.#isClosed) return;
-    const usualMs = this.#level === 'roomy' ? LOOK_MS : CLOSE_LOOK_MS;
-    const delayMs = this.#isUrgent ? URGENT_LOOK_MS : usualMs;
-    this.#timer = this.#options.clock.after(delayMs, () => void this.#look());
+    const usualMs = this.#level === 'roomy' ? POLL_MS : FAST_POLL_MS;
+    const delayMs = this.#isUrgent ? URGENT_POLL_MS : usualMs;
+    this.#timer = this.#options.clock.after(delayMs, () => void this.#poll());
   }
 
   /** Never rejects: as long as nothing can be seen, the disk is taken to be as it was. */
-  async #watch(work: () => Promise<void>): Promise<void> {
+  async #logErrors(work: () => Promise<void>): Promise<void> {
     const { log } = this.#options.observer;
     try {
       await work();
-      this.#isBlind = false;
+      this.#isFailing = false;
     } catch (error) {
-      if (!this.#isBlind) log.warn({ error }, 'The space on the disk could not be looked after');
-      this.#isBlind = true;
+      if (!this.#isFailing) log.warn({ error }, 'The space on the disk could not be looked after');
+      this.#isFailing = true;
     }
   }
 
-  async #judge(): Promise<void> {
+  async #updateLevel(): Promise<void> {
     const { thresholds } = this.#options;
     const level = diskLevel(await this.#ledger.measure(), { thresholds, before: this.#level });
     if (level !== 'exhausted' || this.#ballastBytes === 0) {
-      this.#take(level);
+      this.#setLevel(level);
       return;
     }
-    await this.#giveUpBallast();
-    this.#take(diskLevel(await this.#ledger.measure(), { thresholds, before: 'full' }));
+    await this.#releaseBallast();
+    this.#setLevel(diskLevel(await this.#ledger.measure(), { thresholds, before: 'full' }));
   }
 
   #noticeOutOfSpace(): void {
@@ -160,7 +160,7 @@ export class DiskWatch {
     onOutOfSpace(isOut);
   }
 
-  async #giveUpBallast(): Promise<void> {
+  async #releaseBallast(): Promise<void> {
     const bytes = this.#ballastBytes;
     // Whatever becomes of it, it is not counted on a second time.
     this.#ballastBytes = 0;
@@ -171,7 +171,7 @@ export class DiskWatch {
     await this.#options.ballast?.release();
   }
 
-  #take(level: DiskLevel): void {
+  #setLevel(level: DiskLevel): void {
     const before = this.#level;
     if (level === before || this.#isClosed) return;
     this.#level = level;
@@ -183,7 +183,7 @@ export class DiskWatch {
     this.#options.onLevel(level);
   }
 
-  async #tendBallast(): Promise<void> {
+  async #resizeBallast(): Promise<void> {
     const { ballast } = this.#options;
     if (ballast === undefined || this.#isClosed) return;
     const wanted = this.#wantedBallast();
@@ -192,7 +192,7 @@ export class DiskWatch {
     const isTooLarge = wanted === 0 ? this.#ballastBytes > 0 : missing < -GROWTH_BYTES;
     const growth = Math.min(missing, GROWTH_BYTES);
     if (isTooLarge) await ballast.release();
-    else if (growth > 0 && this.#hasRoomFor(growth)) await ballast.grow(growth);
+    else if (growth > 0 && this.#hasSpaceFor(growth)) await ballast.grow(growth);
     else return;
     this.#ballastBytes = await ballast.size();
   }
@@ -203,12 +203,12 @@ export class DiskWatch {
   }
 
   /** The ballast itself must not make the store refuse data. */
-  #hasRoomFor(bytes: number): boolean {
+  #hasSpaceFor(bytes: number): boolean {
     const { capacityBytes, freeBytes } = this.space;
     if (rankOf(this.#level) >= rankOf('full')) return false;
     const grown = { capacityBytes, freeBytes: Math.max(0, freeBytes - bytes) };
-    const judged = { thresholds: this.#options.thresholds, before: 'full' } as const;
-    return rankOf(diskLevel(grown, judged)) < rankOf('full');
+    const context = { thresholds: this.#options.thresholds, before: 'full' } as const;
+    return rankOf(diskLevel(grown, context)) < rankOf('full');
   }
 
   #report(): void {
@@ -224,7 +224,7 @@ export class DiskWatch {
  * Before the database is opened, which may want to write at once: where a node ended because its
  * disk was full, only the ballast stands between it and ending again.
  */
-export async function makeRoomToOpen(
+export async function freeSpaceToOpen(
   options: Pick<DiskWatchOptions, 'diskSpace' | 'thresholds' | 'observer'> & {
     readonly ballast: Ballast;
   },

@@ -9,7 +9,7 @@ import { ByteWriter } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { PROPHET_SHARD } from '../../kernel/ids.ts';
-import { goesOnFrom } from '../../kernel/incarnation.ts';
+import { continuesFrom } from '../../kernel/incarnation.ts';
 import type {
   PeerRequest,
   PeerResponseInit,
@@ -78,7 +78,7 @@ export class MemberDisks {
     if (isKnown && !equalBytes(known.nonce, nonce)) {
       if (isListed !== true) return 'other-disk';
     } else if (isKnown) {
-      if (!goesOnFrom(start, known.incarnation)) return 'left-behind';
+      if (!continuesFrom(start, known.incarnation)) return 'left-behind';
       if (known.incarnation === incarnation || !isAtHome) return 'remembered';
     }
     const value = encodeMemberDisk(key, { clusterId, nonce, incarnation });

@@ -12,7 +12,7 @@
 
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import { RangeList } from '../../collections/range-list.ts';
-import { compareBytes, isBehind, isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
+import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../../kernel/bytes.ts';
 import { NO_ID, type ReplicaId, type ShardId, type StoreId, type Term } from '../../kernel/ids.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 
@@ -125,12 +125,12 @@ function merge(known: readonly Piece[], shard: ShardMeta): Piece[] | undefined {
     merged.push(piece);
     reached = piece.end.length === 0 ? undefined : piece.end;
   }
-  if (reached !== undefined && isBehind(shard.end, reached)) {
+  if (reached !== undefined && endsAfter(shard.end, reached)) {
     add(reached, shard.end);
   }
   const last = known.at(-1);
   if (last !== undefined && isReplacedBy(last.shard, shard) && shard.end.length > 0) {
-    if (isBehind(last.end, shard.end)) merged.push({ ...last, start: shard.end });
+    if (endsAfter(last.end, shard.end)) merged.push({ ...last, start: shard.end });
   }
   return isUpdated ? merged : undefined;
 }

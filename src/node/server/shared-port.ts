@@ -52,7 +52,7 @@ export class SharedPort {
     }
     this.#undecided.add(socket);
     detectProtocol(socket, {
-      ...{ clock: this.#options.clock, silenceMs: SILENCE_MS },
+      ...{ clock: this.#options.clock, idleTimeoutMs: SILENCE_MS },
       decide: (protocol) => {
         this.#undecided.delete(socket);
         if (protocol === 'http1') this.#giveToHttp1(socket);

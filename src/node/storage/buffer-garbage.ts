@@ -6,13 +6,13 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 const MIB = 1024 * 1024;
 /** V8 allows so much by itself on machines and in containers from 2 GiB on. */
-const ROOMY_HEAP_BYTES = 1024 * MIB;
+const LARGE_HEAP_BYTES = 1024 * MIB;
 /** The version that has the flags below. Others would complain of them. */
 const V8_WITH_GLOBAL_LIMIT = '14.';
 /** What may be added to the buffers that are alive where memory is short. */
 const GROWTH_BYTES_MAX = 20 * MIB;
 /** So many written bytes leave several times as much behind. */
-const LOOK_BYTES = MIB;
+const CHECK_INTERVAL_BYTES = MIB;
 /** So much more while V8 is at work, and it is told to hurry; so much less, and it is through. */
 const STEP_BYTES = 4 * MIB;
 const V8_GROWTH_BYTES = 64 * MIB;
@@ -40,8 +40,8 @@ const V8: BufferMemory = {
  * grown. Otherwise they are collected early, by what is returned.
  */
 export function paceBufferCollection(v8Version: string): (writtenBytes: number) => void {
-  const isRoomy = getHeapStatistics().heap_size_limit >= ROOMY_HEAP_BYTES;
-  if (!isRoomy || !v8Version.startsWith(V8_WITH_GLOBAL_LIMIT)) {
+  const hasLargeHeap = getHeapStatistics().heap_size_limit >= LARGE_HEAP_BYTES;
+  if (!hasLargeHeap || !v8Version.startsWith(V8_WITH_GLOBAL_LIMIT)) {
     return collectBuffersEarly();
   }
   setFlagsFromString('--external-memory-accounted-in-global-limit');
@@ -57,20 +57,24 @@ export function paceBufferCollection(v8Version: string): (writtenBytes: number) 
 export function collectBuffersEarly(memory = V8): (writtenBytes: number) => void {
   let lowest = memory.bytes();
   /** What there was when V8 was told, until it is through. */
-  let told: number | undefined;
+  let bytesAtRequest: number | undefined;
   let written = 0;
   return (writtenBytes) => {
     written += writtenBytes;
-    if (written < LOOK_BYTES) return;
+    if (written < CHECK_INTERVAL_BYTES) return;
     written = 0;
     const bytes = memory.bytes();
-    if (told !== undefined && bytes <= told - STEP_BYTES) {
+    if (bytesAtRequest !== undefined && bytes <= bytesAtRequest - STEP_BYTES) {
       lowest = bytes;
-      told = undefined;
+      bytesAtRequest = undefined;
     }
     lowest = Math.min(lowest, bytes);
-    if (bytes < (told === undefined ? lowest + GROWTH_BYTES_MAX : told + STEP_BYTES)) return;
-    told = bytes;
+    if (
+      bytes <
+      (bytesAtRequest === undefined ? lowest + GROWTH_BYTES_MAX : bytesAtRequest + STEP_BYTES)
+    )
+      return;
+    bytesAtRequest = bytes;
     memory.collect();
   };
 }

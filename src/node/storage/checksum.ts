@@ -58,11 +58,11 @@ export function finishRecord(key: Uint8Array, writer: ByteWriter): Uint8Array {
 
 /** Reads back what `checksummedRecord` made for the same key. Throws CorruptRecordError. */
 export function openRecord(key: Uint8Array, bytes: Uint8Array): OpenedRecord {
-  const record = soundRecord(key, bytes);
+  const record = verifiedRecord(key, bytes);
   return { version: record.readUInt8(VERSION_AT), payload: record.subarray(PAYLOAD_AT) };
 }
 
-function soundRecord(key: Uint8Array, bytes: Uint8Array): Buffer {
+function verifiedRecord(key: Uint8Array, bytes: Uint8Array): Buffer {
   const record = view(bytes);
   if (record.length < PAYLOAD_AT) {
     throw new CorruptRecordError(
@@ -87,7 +87,7 @@ export function readRecord<Value>(
   bytes: Uint8Array,
   decode: (reader: ByteReader, version: number) => Value,
 ): Value {
-  const record = soundRecord(key, bytes);
+  const record = verifiedRecord(key, bytes);
   try {
     return decode(new ByteReader(record, PAYLOAD_AT), record.readUInt8(VERSION_AT));
   } catch (error) {

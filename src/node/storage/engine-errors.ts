@@ -20,7 +20,7 @@ export function openFailure(directory: string, cause: unknown): MatrixError {
     root instanceof CorruptionError ||
     codeOf(root) === 'LEVEL_CORRUPTION'
   ) {
-    return damaged(directory, root);
+    return corruptStorage(directory, root);
   }
   if (isDiskFull(root)) {
     const text = `Cannot open storage in ${directory} as its disk is full: free space or enlarge the volume`;
@@ -36,7 +36,7 @@ export function isLocked(cause: unknown): boolean {
 }
 
 /** Files are missing or wrong. Never repaired in place: what a repair drops may be a vote. */
-function damaged(directory: string, cause: unknown): MatrixError {
+function corruptStorage(directory: string, cause: unknown): MatrixError {
   const text =
     `Cannot open storage in ${directory} as it is damaged (${textOf(cause)}): ` +
     'move the directory away and start this node empty, as a new store; ' +

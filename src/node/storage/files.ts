@@ -31,7 +31,7 @@ export async function writeAll(
   while (left.length > 0) {
     const { bytesWritten } = await handle.writev(left, position);
     position += bytesWritten;
-    left = behind(left, bytesWritten);
+    left = remainingParts(left, bytesWritten);
   }
 }
 
@@ -68,7 +68,7 @@ export async function syncDirectory(directory: string): Promise<void> {
 }
 
 /** What is left of the parts when so many bytes are written: usually nothing. */
-function behind(parts: readonly Uint8Array[], written: number): readonly Uint8Array[] {
+function remainingParts(parts: readonly Uint8Array[], written: number): readonly Uint8Array[] {
   let skipped = written;
   let first = 0;
   for (const part of parts) {

@@ -61,13 +61,13 @@ export class LevelEngine implements Engine {
   readonly #database: LevelDatabase;
   readonly #snapshots: LevelSnapshots;
   readonly #directory: string;
-  readonly #gate: CloseGuard;
+  readonly #guard: CloseGuard;
 
   private constructor(directory: string, database: LevelDatabase, snapshots: LevelSnapshots) {
     this.#database = database;
     this.#snapshots = snapshots;
     this.#directory = directory;
-    this.#gate = new CloseGuard(directory);
+    this.#guard = new CloseGuard(directory);
   }
 
   /**
@@ -90,7 +90,7 @@ export class LevelEngine implements Engine {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     try {
       return this.#database.get(key);
     } catch (cause) {
@@ -99,16 +99,16 @@ export class LevelEngine implements Engine {
   }
 
   write(operations: readonly WriteOperation[]): Promise<void> {
-    return this.#gate.write(() => this.#snapshots.write(operations));
+    return this.#guard.write(() => this.#snapshots.write(operations));
   }
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     return new SnapshotGuard(this.#snapshots.open(ranges));
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
-    return this.#gate.run(() =>
+    return this.#guard.run(() =>
       scanAt(this, options, (snapshot) => {
         assert(snapshot instanceof SnapshotGuard, 'The snapshot of another engine');
         return snapshot.read((inner) => inner.scan(options));
@@ -117,16 +117,16 @@ export class LevelEngine implements Engine {
   }
 
   compact(range: KeyRange): Promise<void> {
-    return this.#gate.run(() => this.#database.compact(range));
+    return this.#guard.run(() => this.#database.compact(range));
   }
 
   stats(): EngineStats {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     return this.#database.stats();
   }
 
   close(): Promise<void> {
-    return this.#gate.close(async () => {
+    return this.#guard.close(async () => {
       await this.#snapshots.close();
       await this.#database.close();
     });

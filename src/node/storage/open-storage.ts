@@ -75,12 +75,20 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
       limits: blobLimitsFor(capacityBytes),
     });
     opened.unshift(database);
-    const tally = await WriteCounterFile.open(directory, clock);
-    opened.unshift(tally);
+    const writeCounter = await WriteCounterFile.open(directory, clock);
+    opened.unshift(writeCounter);
     const files = await openLogFiles(directory);
     opened.unshift(files);
     const engine = await LoggedEngine.open({
-      ...{ name: directory, database, files, tally, clock, random: new SystemRandom(), onLoss },
+      ...{
+        name: directory,
+        database,
+        files,
+        writeCounter,
+        clock,
+        random: new SystemRandom(),
+        onLoss,
+      },
       onLogged: onBuffers,
       ...(freeBytes !== undefined && { freeBytes }),
       ...(onFailure !== undefined && { onFailure }),
@@ -90,7 +98,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
     opened.unshift(engine);
     const loss = await readLossNote(directory);
     requireIdentity(engine, loss);
-    if (loss !== undefined) await admitLoss(engine, { loss, options });
+    if (loss !== undefined) await recordLoss(engine, { loss, options });
     return engine;
   } catch (cause) {
     for (const part of opened) await part.close();
@@ -137,7 +145,7 @@ function requireIdentity(engine: Engine, loss: string | undefined): void {
     throw new CorruptionError(`${loss}, the identity of the node among them`);
 }
 
-async function admitLoss(
+async function recordLoss(
   engine: Engine,
   { loss, options }: { readonly loss: string; readonly options: StorageOptions },
 ): Promise<void> {

@@ -35,15 +35,15 @@ export class PageBuilder {
   }
 
   /** How many more entries the page takes at most. */
-  get room(): number {
+  get capacityLeft(): number {
     return this.isFull ? 0 : this.#limit - this.#entries.length;
   }
 
   /** How many more it takes if they are as large as those so far. */
-  get likelyRoom(): number {
-    if (this.#bytes === 0 || this.isFull) return this.room;
+  get likelyCapacityLeft(): number {
+    if (this.#bytes === 0 || this.isFull) return this.capacityLeft;
     const entryBytes = this.#bytes / this.#entries.length;
-    return Math.min(this.room, Math.ceil((this.#bytesMax - this.#bytes) / entryBytes));
+    return Math.min(this.capacityLeft, Math.ceil((this.#bytesMax - this.#bytes) / entryBytes));
   }
 
   finish(hasMore: boolean): ScanPage {

@@ -18,7 +18,7 @@ const NAME = 'TALLY-2';
  */
 const NAME_OF_FORMAT_1 = 'TALLY';
 const KEY = Buffer.from(NAME_OF_FORMAT_1);
-const PLACE_BYTES = 64;
+const SLOT_BYTES = 64;
 /** Checksum, version and number. */
 const RECORD_BYTES = 13;
 const RECORD_VERSION = 1;
@@ -39,23 +39,23 @@ export class WriteCounterFile {
   #wanted: number;
   #written: number;
   /** Holds the older number: the next one goes there. */
-  #place: 0 | 1;
+  #slot: 0 | 1;
   #isWriting = false;
   #writing = Promise.resolve();
 
-  private constructor(clock: Clock, handle: FileHandle, places: readonly [number, number]) {
+  private constructor(clock: Clock, handle: FileHandle, slots: readonly [number, number]) {
     this.#clock = clock;
     this.#handle = handle;
-    this.#wanted = Math.max(...places);
+    this.#wanted = Math.max(...slots);
     this.#written = this.#wanted;
-    this.#place = places[0] < places[1] ? 0 : 1;
+    this.#slot = slots[0] < slots[1] ? 0 : 1;
   }
 
   /** A file that was not there goes on from that of format 1, or counts from 0. */
   static async open(directory: string, clock: Clock): Promise<WriteCounterFile> {
-    const handle = await openPlaces(join(directory, NAME));
-    const places = [await readPlace(handle, 0), await readPlace(handle, 1)] as const;
-    if (Math.max(...places) > 0) return new WriteCounterFile(clock, handle, places);
+    const handle = await openSlots(join(directory, NAME));
+    const slots = [await readSlot(handle, 0), await readSlot(handle, 1)] as const;
+    if (Math.max(...slots) > 0) return new WriteCounterFile(clock, handle, slots);
     return new WriteCounterFile(clock, handle, [await countOfFormat1(directory), 0]);
   }
 
@@ -80,22 +80,22 @@ export class WriteCounterFile {
     while (this.#written < this.#wanted) {
       const count = this.#wanted;
       // An older number is true as well, and a disk that fails will be noticed by the database.
-      await writePlace(this.#handle, { place: this.#place, count }).catch(() => {});
+      await writeSlot(this.#handle, { slot: this.#slot, count }).catch(() => {});
       this.#written = count;
-      this.#place = this.#place === 0 ? 1 : 0;
+      this.#slot = this.#slot === 0 ? 1 : 0;
       await sleep(this.#clock, PAUSE_MS);
     }
     this.#isWriting = false;
   }
 }
 
-async function openPlaces(path: string): Promise<FileHandle> {
+async function openSlots(path: string): Promise<FileHandle> {
   // Opened for appending only to be made: that keeps what is there.
   await (await open(path, 'a', 0o600)).close();
   const handle = await open(path, 'r+');
   // Takes the space of both places now: a full disk does not keep numbers from being written over.
   const { size } = await handle.stat();
-  const missing = Math.max(0, 2 * PLACE_BYTES - size);
+  const missing = Math.max(0, 2 * SLOT_BYTES - size);
   if (missing > 0) await handle.write(Buffer.alloc(missing), 0, null, size);
   return handle;
 }
@@ -104,23 +104,23 @@ async function countOfFormat1(directory: string): Promise<number> {
   const file = await open(join(directory, NAME_OF_FORMAT_1), 'r').catch(() => undefined);
   if (file === undefined) return 0;
   try {
-    return Math.max(await readPlace(file, 0), await readPlace(file, 1));
+    return Math.max(await readSlot(file, 0), await readSlot(file, 1));
   } finally {
     await file.close();
   }
 }
 
-async function writePlace(
+async function writeSlot(
   handle: FileHandle,
-  { place, count }: { readonly place: 0 | 1; readonly count: number },
+  { slot, count }: { readonly slot: 0 | 1; readonly count: number },
 ): Promise<void> {
   const record = checksummedRecord(RECORD_VERSION, KEY, new ByteWriter(8).u64(count).finish());
-  await handle.write(record, 0, RECORD_BYTES, place * PLACE_BYTES);
+  await handle.write(record, 0, RECORD_BYTES, slot * SLOT_BYTES);
 }
 
-async function readPlace(handle: FileHandle, place: 0 | 1): Promise<number> {
+async function readSlot(handle: FileHandle, slot: 0 | 1): Promise<number> {
   const record = Buffer.alloc(RECORD_BYTES);
-  await handle.read(record, 0, RECORD_BYTES, place * PLACE_BYTES);
+  await handle.read(record, 0, RECORD_BYTES, slot * SLOT_BYTES);
   try {
     return readRecord(KEY, record, (reader) => reader.u64());
   } catch (error) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';
-import { DEAF } from '../../wire/streams/link.ts';
+import { NOOP_EVENTS } from '../../wire/streams/link.ts';
 import { GrpcWire } from './grpc-wire.ts';
 import { findFreeAddress } from './testing/free-address.ts';
 import { transportSuite } from './testing/transport-suite.ts';
@@ -22,7 +22,7 @@ test('a refusal that was cut in the middle of a character reaches the peer', asy
   const address = await server.listen(await findFreeAddress(), refusingWith(cut));
   const refusalOf = (open: (events: LinkEvents<unknown>) => Link<{ hello: object }>) =>
     new Promise<string | undefined>((resolve) => {
-      const link = open({ ...DEAF, onClose: (error) => resolve(error?.message) });
+      const link = open({ ...NOOP_EVENTS, onClose: (error) => resolve(error?.message) });
       link.write({ hello: {} });
     });
   const told = [
@@ -36,8 +36,8 @@ test('a refusal that was cut in the middle of a character reaches the peer', asy
 function refusingWith(text: string): Acceptor {
   const error = new MatrixError('STORE_MISMATCH', text);
   return {
-    onExchange: (link) => ({ ...DEAF, onFrame: () => link.destroy(error) }),
-    onSnapshot: (link) => ({ ...DEAF, onFrame: () => link.destroy(error) }),
-    onOperations: (link) => ({ ...DEAF, onFrame: () => link.destroy(error) }),
+    onExchange: (link) => ({ ...NOOP_EVENTS, onFrame: () => link.destroy(error) }),
+    onSnapshot: (link) => ({ ...NOOP_EVENTS, onFrame: () => link.destroy(error) }),
+    onOperations: (link) => ({ ...NOOP_EVENTS, onFrame: () => link.destroy(error) }),
   };
 }

@@ -17,7 +17,7 @@ import { reportedVersion, SUPPORTED_CLUSTER_VERSION } from '../../kernel/cluster
 import { MatrixError } from '../../kernel/errors.ts';
 import type { StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
-import { copiedStore, goesOnFrom, NEVER_STARTED, type Start } from '../../kernel/incarnation.ts';
+import { continuesFrom, copiedStore, NEVER_STARTED, type Start } from '../../kernel/incarnation.ts';
 import {
   type ClusterFacts,
   type MemberAddress,
@@ -224,7 +224,7 @@ export class Handshake {
   }: Peer): boolean {
     const known = [this.#registered.get(storeId)?.incarnation, this.#newestStartOf(storeId)];
     return known.every(
-      (other) => other === undefined || goesOnFrom({ incarnation, earlier }, other),
+      (other) => other === undefined || continuesFrom({ incarnation, earlier }, other),
     );
   }
 

@@ -14,7 +14,7 @@ import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { KV } from '../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toMethodDefinition } from '../../wire/grpc/grpc.ts';
 import type { Method } from '../../wire/protobuf/service.ts';
-import { DEAF, type Link, type LinkEvents } from '../../wire/streams/link.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../wire/streams/link.ts';
 import { addKvService } from '../server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../server/limits.ts';
 import { SharedPort } from '../server/shared-port.ts';
@@ -37,7 +37,7 @@ async function start(): Promise<{ nodes: string; users: string }> {
       closers.push(() => handle.close());
     },
   });
-  const taken = (link: Link<object>) => ({ ...DEAF, onFrame: () => link.end() });
+  const taken = (link: Link<object>) => ({ ...NOOP_EVENTS, onFrame: () => link.end() });
   const acceptor = { onExchange: taken, onSnapshot: taken, onOperations: taken };
   const nodes = await wire.listen('127.0.0.1:0', acceptor);
   const door = createServer();
@@ -63,7 +63,7 @@ function endOf(
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
     const onClose = (error?: MatrixError): void => resolve(error?.text);
-    const link = open({ ...DEAF, onEnd: () => link.end(), onClose });
+    const link = open({ ...NOOP_EVENTS, onEnd: () => link.end(), onClose });
     link.write({});
   });
 }

@@ -121,7 +121,7 @@ export class PeerLane {
       throw new MatrixError('OVERLOADED', `${this.#calls.size} calls wait for ${this.#address}`);
     }
     const { toStoreId, deadline, bytes, attempt } = options;
-    const { id, answer } = this.#calls.open(deadline, attempt);
+    const { id, response: answer } = this.#calls.open(deadline, attempt);
     if (!this.#enqueue({ type: 'call', id, toStoreId, request }, bytes)) {
       const text = `${this.#queue.bytes} bytes wait for ${this.#address}`;
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));

@@ -119,17 +119,17 @@ export class TcpWire implements Wire {
   }
 
   #dial<Sent, Received>(
-    target: Omit<TcpTarget<Sent, Received>, 'clock' | 'silenceMs'>,
+    target: Omit<TcpTarget<Sent, Received>, 'clock' | 'prefaceTimeoutMs'>,
     events: LinkEvents<Received>,
   ): Link<Sent> {
-    const patient = { ...target, clock: this.#clock, silenceMs: DIAL_SILENCE_MS };
+    const patient = { ...target, clock: this.#clock, prefaceTimeoutMs: DIAL_SILENCE_MS };
     return this.#dialled.dial(events, (own) => dialTcp(patient, own));
   }
 
   #take(connection: Socket): void {
     this.#undecided.add(connection);
     detectProtocol(connection, {
-      ...{ clock: this.#clock, silenceMs: SILENCE_MS },
+      ...{ clock: this.#clock, idleTimeoutMs: SILENCE_MS },
       decide: (protocol) => {
         this.#undecided.delete(connection);
         if (protocol === 'frames') this.#serve(connection, this.#forNodes);

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { Operations } from '../gen/matrixkv/v1/operations_pb.ts';
-import { DEAF } from '../streams/link.ts';
+import { NOOP_EVENTS } from '../streams/link.ts';
 import { toServiceDefinition } from './grpc.ts';
 import { dialDuplex } from './grpc-streams.ts';
 import { WINDOW_BYTES } from './server-windows.ts';
@@ -17,7 +17,7 @@ const method = must(toServiceDefinition(Operations)['operate'], 'A method');
 function reasonOf(port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const address = `127.0.0.1:${port}`;
-    dialDuplex({ address, method }, { ...DEAF, onClose: (error) => resolve(error?.text) });
+    dialDuplex({ address, method }, { ...NOOP_EVENTS, onClose: (error) => resolve(error?.text) });
   });
 }
 
@@ -38,7 +38,7 @@ describe('dialDuplex()', () => {
     await once(server, 'listening');
     const address = server.address();
     assert.ok(address !== null && typeof address === 'object');
-    const link = dialDuplex({ address: `127.0.0.1:${address.port}`, method }, DEAF);
+    const link = dialDuplex({ address: `127.0.0.1:${address.port}`, method }, NOOP_EVENTS);
     context.after(() => {
       link.destroy(new MatrixError('UNAVAILABLE', 'The test is over'));
       server.close();

@@ -18,7 +18,7 @@ export interface MessageCodec<Init, Message> {
    * each message needs no second buffer for it. Nobody may change the values of the message before
    * the parts are sent.
    */
-  encodeBehind(headBytes: number, message: Init): readonly Uint8Array[];
+  encodeWithHeader(headBytes: number, message: Init): readonly Uint8Array[];
   /**
    * Throws INVALID_ARGUMENT on what is not such a message, or holds a number beyond 2^53-1. Byte
    * strings are views of what was received: copy them to keep them for long.
@@ -58,7 +58,7 @@ export function messageCodec<Init, Message>(
       begin(message);
       return WRITER.finish();
     },
-    encodeBehind: (headBytes, message) => {
+    encodeWithHeader: (headBytes, message) => {
       begin(message);
       return WRITER.finishInParts(headBytes);
     },

@@ -25,14 +25,14 @@ test('messages of all sizes stay what they are while others are written', () => 
 
 test('messages in parts have room for a head, and large values are not copied', () => {
   const messages = Array.from({ length: 400 }, (_, number) => drawMessage(number % 256));
-  const written = messages.map((message) => ScanResponse.encodeBehind(5, message));
+  const written = messages.map((message) => ScanResponse.encodeWithHeader(5, message));
   for (const [first] of written) first?.fill(0xff, 0, 5);
   written.forEach((parts, at) => {
     const body = Buffer.concat(parts).subarray(5);
     assert.deepEqual(ScanResponse.decode(body), messages[at]);
   });
   const value = new Uint8Array(50_000);
-  assert.ok(ScanResponse.encodeBehind(5, { items: [{ value, version: 1 }] }).includes(value));
+  assert.ok(ScanResponse.encodeWithHeader(5, { items: [{ value, version: 1 }] }).includes(value));
 });
 
 test('nothing is left of a message that could not be written', () => {

@@ -63,7 +63,7 @@ export class MessageWriter {
       this.#reserve(headBytes);
       this.#start -= headBytes;
     }
-    if (this.#parts.length > 0) return this.#putTogether();
+    if (this.#parts.length > 0) return this.#joinParts();
     const written = this.#buffer.subarray(this.#start, this.#end);
     this.#end = this.#start;
     return written;
@@ -283,17 +283,17 @@ export class MessageWriter {
     this.#partBytes += part.length;
   }
 
-  #putTogether(): Uint8Array {
+  #joinParts(): Uint8Array {
     this.#endPart();
     // Every byte is written, so that nobody has to clear them first.
-    const whole = new Uint8Array(Buffer.allocUnsafeSlow(this.#partBytes).buffer);
-    let end = whole.length;
+    const joined = new Uint8Array(Buffer.allocUnsafeSlow(this.#partBytes).buffer);
+    let end = joined.length;
     for (const part of this.#parts) {
       end -= part.length;
-      whole.set(part, end);
+      joined.set(part, end);
     }
     this.#forgetParts();
-    return whole;
+    return joined;
   }
 
   /** What was written of them is free again. */

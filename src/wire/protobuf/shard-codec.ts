@@ -9,7 +9,7 @@ import { ReplicaRole } from '../gen/matrixkv/v1/shard_pb.ts';
 /** No key that is admitted comes near it: a longer one is of a broken peer. */
 export const KEY_BYTES_CEILING = 8192;
 
-type PlainReplica = HintedShard['replicas'][number];
+type HintedReplica = HintedShard['replicas'][number];
 
 export function toShard({ id, start, end, epoch, replicas }: HintedShard): ShardInit {
   return { id, start, end, epoch, replicas: replicas.map(toReplica) };
@@ -40,12 +40,12 @@ export function fromEpoch(epoch: Epoch | undefined): HintedShard['epoch'] {
   return epoch;
 }
 
-export function toReplica({ replicaId, storeId, role }: PlainReplica): ReplicaInit {
+export function toReplica({ replicaId, storeId, role }: HintedReplica): ReplicaInit {
   const wireRole = role === 'voter' ? ReplicaRole.VOTER : ReplicaRole.LEARNER;
   return { replicaId, storeId, role: wireRole };
 }
 
-export function fromReplica(replica: Replica | undefined): PlainReplica {
+export function fromReplica(replica: Replica | undefined): HintedReplica {
   if (replica === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field replica is missing');
   return {
     replicaId: checkedId(replica.replicaId, 'replica.replica_id'),
@@ -60,7 +60,7 @@ export function checkedId(value: number, field: string): number {
   throw new MatrixError('INVALID_ARGUMENT', `Field ${field} names nothing`);
 }
 
-function fromRole(role: ReplicaRole): PlainReplica['role'] {
+function fromRole(role: ReplicaRole): HintedReplica['role'] {
   if (role === ReplicaRole.VOTER) return 'voter';
   if (role === ReplicaRole.LEARNER) return 'learner';
   throw new MatrixError('INVALID_ARGUMENT', `Field replica.role has the unknown value ${role}`);

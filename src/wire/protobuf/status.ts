@@ -69,8 +69,8 @@ export function toStatus(error: MatrixError): Status {
 }
 
 export function fromStatus(status: Status): MatrixError {
-  const told = status.trailer === undefined ? undefined : decodeError(status.trailer);
-  if (told !== undefined) return told;
+  const decoded = status.trailer === undefined ? undefined : decodeError(status.trailer);
+  if (decoded !== undefined) return decoded;
   const code = FOREIGN_CODES.get(status.code) ?? 'INTERNAL';
   return new MatrixError(code, `gRPC status ${status.code}: ${status.details}`, {
     outcome: NEVER_APPLIED.has(status.code) ? 'not-applied' : 'unknown',
@@ -87,8 +87,8 @@ function toStatusCode(error: MatrixError): number {
  * Without its hint when it would be too large: nodes follow hints themselves, outsiders need none.
  */
 export function toTrailer(error: MatrixError): Uint8Array {
-  const whole = encodeError(error);
-  if (whole.length <= TRAILER_BYTES_MAX) return whole;
+  const encoded = encodeError(error);
+  if (encoded.length <= TRAILER_BYTES_MAX) return encoded;
   const { retry, outcome, retryAfterMs } = error;
   const delay = retryAfterMs === undefined ? {} : { retryAfterMs };
   return encodeError(new MatrixError(error.code, error.text, { retry, outcome, ...delay }));

@@ -60,7 +60,7 @@ export function smallFrame(kind: FrameKind, body: Uint8Array): Uint8Array {
 }
 
 /** A frame of which the first part is there. */
-interface Begun {
+interface PartialFrame {
   readonly kind: FrameKind;
   readonly length: number;
   body: Buffer;
@@ -71,7 +71,7 @@ export class FrameReader {
   readonly #chunks: Buffer[] = [];
   /** So much of the first chunk was handed out. */
   #offset = 0;
-  #begun: Begun | undefined;
+  #partial: PartialFrame | undefined;
   /** Lowered while the other end has yet to say which stream it wants. */
   bodyBytesMax = MESSAGE_BYTES_MAX;
   readonly #onSpent: ((chunk: Buffer) => void) | undefined;
@@ -83,7 +83,7 @@ export class FrameReader {
 
   /** Nothing has come that was not handed out, whole frames or parts of one. */
   get isEmpty(): boolean {
-    return this.#chunks.length === 0 && this.#begun === undefined;
+    return this.#chunks.length === 0 && this.#partial === undefined;
   }
 
   get chunks(): number {
@@ -105,7 +105,7 @@ export class FrameReader {
 
   /** The next frame that is whole. Throws DecodeError at what can be no frame. */
   next(): Frame | undefined {
-    if (this.#begun !== undefined) return this.#continue(this.#begun);
+    if (this.#partial !== undefined) return this.#continue(this.#partial);
     const chunk = this.#chunkWithHead();
     if (chunk === undefined) return undefined;
     const at = this.#offset;
@@ -121,8 +121,8 @@ export class FrameReader {
       return { kind, body: chunk.subarray(at + HEAD_BYTES, end) };
     }
     const body = Buffer.allocUnsafeSlow(Math.min(length, FIRST_BYTES_MAX));
-    this.#begun = { kind, length, body, filled: 0 };
-    return this.#continue(this.#begun);
+    this.#partial = { kind, length, body, filled: 0 };
+    return this.#continue(this.#partial);
   }
 
   /** The first chunk, when it holds a head; one that was cut in two is joined. */
@@ -136,19 +136,19 @@ export class FrameReader {
     }
   }
 
-  #continue(begun: Begun): Frame | undefined {
+  #continue(partial: PartialFrame): Frame | undefined {
     for (;;) {
       const [chunk] = this.#chunks;
       if (chunk === undefined) return undefined;
-      const end = Math.min(chunk.length, this.#offset + begun.length - begun.filled);
-      makeRoom(begun, end - this.#offset);
-      begun.filled += chunk.copy(begun.body, begun.filled, this.#offset, end);
+      const end = Math.min(chunk.length, this.#offset + partial.length - partial.filled);
+      growBody(partial, end - this.#offset);
+      partial.filled += chunk.copy(partial.body, partial.filled, this.#offset, end);
       const isSpent = this.#offset === 0 && end === chunk.length;
       this.#skipTo(end, chunk);
       if (isSpent) this.#onSpent?.(chunk);
-      if (begun.filled < begun.length) continue;
-      this.#begun = undefined;
-      return { kind: begun.kind, body: begun.body };
+      if (partial.filled < partial.length) continue;
+      this.#partial = undefined;
+      return { kind: partial.kind, body: partial.body };
     }
   }
 
@@ -167,11 +167,11 @@ function toKind(value: number | undefined): FrameKind {
 }
 
 /** Twice as much each time, so that a byte is copied once or twice, however large the frame is. */
-function makeRoom(begun: Begun, bytes: number): void {
-  const wanted = begun.filled + bytes;
-  if (wanted <= begun.body.length) return;
-  const bytesMax = Math.max(wanted, Math.min(begun.length, 2 * begun.body.length));
+function growBody(partial: PartialFrame, bytes: number): void {
+  const wanted = partial.filled + bytes;
+  if (wanted <= partial.body.length) return;
+  const bytesMax = Math.max(wanted, Math.min(partial.length, 2 * partial.body.length));
   const grown = Buffer.allocUnsafeSlow(bytesMax);
-  begun.body.copy(grown, 0, 0, begun.filled);
-  begun.body = grown;
+  partial.body.copy(grown, 0, 0, partial.filled);
+  partial.body = grown;
 }

@@ -59,4 +59,9 @@ export interface DiscardedField {
 }
 
 /** Of an end that listens to nothing. */
-export const DEAF: LinkEvents<unknown> = { onFrame() {}, onDrain() {}, onEnd() {}, onClose() {} };
+export const NOOP_EVENTS: LinkEvents<unknown> = {
+  onFrame() {},
+  onDrain() {},
+  onEnd() {},
+  onClose() {},
+};

@@ -9,7 +9,7 @@ function threeCalls() {
   const calls = new OpenCalls<string>({ clock: new ManualClock(), address: 'node:1' });
   const deadline = Number.MAX_SAFE_INTEGER;
   const attempts = [1, 2, 3].map((): Attempt => ({ deadline, call: undefined, interrupt() {} }));
-  const answers = attempts.map((attempt) => calls.open(deadline, attempt).answer);
+  const answers = attempts.map((attempt) => calls.open(deadline, attempt).response);
   const moving = () => attempts.map(({ call }) => Number.isFinite(call?.progressAt()));
   return { calls, attempts, answers, moving };
 }

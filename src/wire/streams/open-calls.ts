@@ -6,9 +6,9 @@ import type { Clock, Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Attempt, RemoteCall } from '../../retry/attempt.ts';
 
-interface OpenCall<Answer> {
+interface OpenCall<Response> {
   readonly deadline: number;
-  readonly resolve: (answer: Answer) => void;
+  readonly resolve: (response: Response) => void;
   readonly reject: (error: MatrixError) => void;
   attempt: Attempt | undefined;
   isSent: boolean;
@@ -26,10 +26,10 @@ const EXPIRY_INTERVAL_MS = 5;
 const PROGRESS_STEP_MS = 100;
 const PROGRESS_STEPS_MAX = 100;
 
-export class OpenCalls<Answer> {
+export class OpenCalls<Response> {
   readonly #clock: Clock;
   readonly #address: string;
-  readonly #calls = new Map<number, OpenCall<Answer>>();
+  readonly #calls = new Map<number, OpenCall<Response>>();
   readonly #progress: Progress[] = [];
   #onIdle: (() => void) | undefined;
   #nextId = 1;
@@ -51,15 +51,15 @@ export class OpenCalls<Answer> {
   open(
     deadline: number,
     attempt?: Attempt,
-  ): { readonly id: number; readonly answer: Promise<Answer> } {
+  ): { readonly id: number; readonly response: Promise<Response> } {
     const id = this.#nextId;
     this.#nextId += 1;
-    const answer = new Promise<Answer>((resolve, reject) => {
+    const response = new Promise<Response>((resolve, reject) => {
       this.#calls.set(id, { deadline, resolve, reject, attempt, isSent: false });
     });
     if (attempt !== undefined) attempt.call = new CallHandle(this, id);
     this.#expectExpiry(deadline);
-    return { id, answer };
+    return { id, response };
   }
 
   /**
@@ -106,8 +106,8 @@ export class OpenCalls<Answer> {
   }
 
   /** Answers to calls that are settled already are of no use to anyone. */
-  resolve(id: number, answer: Answer): void {
-    this.#remove(id)?.resolve(answer);
+  resolve(id: number, response: Response): void {
+    this.#remove(id)?.resolve(response);
   }
 
   reject(id: number, error: MatrixError): void {
@@ -128,11 +128,11 @@ export class OpenCalls<Answer> {
   }
 
   /** The connection is gone. `refusal` is why nothing that was not sent ever will be. */
-  failAll(refusal: MatrixError): void {
+  failAll(rejection: MatrixError): void {
     const calls = [...this.#calls.values()];
     this.#calls.clear();
     this.#cancelExpiry();
-    for (const call of calls) call.reject(call.isSent ? this.#lost(refusal) : refusal);
+    for (const call of calls) call.reject(call.isSent ? this.#lost(rejection) : rejection);
   }
 
   #lost(cause: MatrixError): MatrixError {
@@ -140,7 +140,7 @@ export class OpenCalls<Answer> {
     return new MatrixError('UNAVAILABLE', text, { outcome: 'unknown', cause });
   }
 
-  #remove(id: number): OpenCall<Answer> | undefined {
+  #remove(id: number): OpenCall<Response> | undefined {
     const call = this.#calls.get(id);
     if (call === undefined) return undefined;
     this.#calls.delete(id);
@@ -180,11 +180,11 @@ export class OpenCalls<Answer> {
 }
 
 /** A class, because closures for each call cost more. */
-class CallHandle<Answer> implements RemoteCall {
-  readonly #calls: OpenCalls<Answer>;
+class CallHandle<Response> implements RemoteCall {
+  readonly #calls: OpenCalls<Response>;
   readonly #id: number;
 
-  constructor(calls: OpenCalls<Answer>, id: number) {
+  constructor(calls: OpenCalls<Response>, id: number) {
     this.#calls = calls;
     this.#id = id;
   }

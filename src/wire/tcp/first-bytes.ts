@@ -24,7 +24,7 @@ const PREFACES: readonly (readonly [Protocol, Buffer])[] = [
 export interface DetectOptions {
   readonly clock: Clock;
   /** Who has not said enough by then is left to HTTP/1, whose time-outs end it. */
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
   /**
    * Called once. All bytes are in the socket then, and nobody listens to it but who is told. With
    * `none` it is destroyed.
@@ -32,15 +32,18 @@ export interface DetectOptions {
   readonly decide: (protocol: Protocol) => void;
 }
 
-export function detectProtocol(socket: Socket, { clock, silenceMs, decide }: DetectOptions): void {
+export function detectProtocol(
+  socket: Socket,
+  { clock, idleTimeoutMs, decide }: DetectOptions,
+): void {
   let head = Buffer.alloc(0);
   const finish = (protocol: Protocol): void => {
     timer.cancel();
-    socket.off('readable', look).off('end', giveUp).off('close', giveUp).off('error', ignore);
+    socket.off('readable', onReadable).off('end', giveUp).off('close', giveUp).off('error', ignore);
     if (protocol !== 'none' && head.length > 0) socket.unshift(head);
     decide(protocol);
   };
-  const look = (): void => {
+  const onReadable = (): void => {
     const bytes: Buffer | null = socket.read();
     if (bytes === null) return;
     head = Buffer.concat([head, bytes]);
@@ -53,8 +56,8 @@ export function detectProtocol(socket: Socket, { clock, silenceMs, decide }: Det
   };
   // The close that follows an error tells enough.
   const ignore = (): void => {};
-  const timer = clock.after(silenceMs, () => finish('http1'));
-  socket.on('readable', look).on('end', giveUp).on('close', giveUp).on('error', ignore);
+  const timer = clock.after(idleTimeoutMs, () => finish('http1'));
+  socket.on('readable', onReadable).on('end', giveUp).on('close', giveUp).on('error', ignore);
 }
 
 /** Undefined while these bytes may still become one or the other. */

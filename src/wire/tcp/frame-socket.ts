@@ -34,7 +34,7 @@ export interface FrameSocketEvents {
 }
 
 const BEAT_MS = 2500;
-const SILENT_BEATS_MAX = 4;
+const MISSED_BEATS_MAX = 4;
 /** A frame that takes longer than this to arrive is reported, at this interval. */
 const PROGRESS_MS = 250;
 const BEAT = smallFrame(FRAME_KINDS.beat, EMPTY);
@@ -55,7 +55,7 @@ export class FrameSocket {
   #linger: Timer | undefined;
   /** When the incomplete frame began to arrive, or was last reported. */
   #arrivingSince: number | undefined;
-  #silentBeats = 0;
+  #missedBeats = 0;
   #hasWritten = false;
   #isPaused = false;
   /** Nothing that comes is of interest any more. */
@@ -90,9 +90,9 @@ export class FrameSocket {
     if (only !== undefined && others.length === 0) return this.#socket.write(only);
     // All of them leave with one call of the system.
     this.#socket.cork();
-    const mayGoOn = parts.map((part) => this.#socket.write(part));
+    const accepted = parts.map((part) => this.#socket.write(part));
     this.#socket.uncork();
-    return mayGoOn.at(-1) ?? true;
+    return accepted.at(-1) ?? true;
   }
 
   pause(): void {
@@ -102,7 +102,7 @@ export class FrameSocket {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    queueMicrotask(() => this.#handOut());
+    queueMicrotask(() => this.#deliver());
   }
 
   /** What was written still arrives. Nothing is handed out any more but the close. */
@@ -124,10 +124,10 @@ export class FrameSocket {
   }
 
   #take(chunk: Buffer): void {
-    this.#silentBeats = 0;
+    this.#missedBeats = 0;
     if (this.#isOver) return;
     this.#push(chunk);
-    this.#handOut();
+    this.#deliver();
     this.#reportProgress();
     if (this.#isPaused && this.#reader.chunks >= CHUNKS_AHEAD_MAX) this.#socket.pause();
   }
@@ -156,7 +156,7 @@ export class FrameSocket {
     this.destroy();
   }
 
-  #handOut(): void {
+  #deliver(): void {
     try {
       while (!this.#isPaused && !this.#isOver) {
         const frame = this.#reader.next();
@@ -172,8 +172,8 @@ export class FrameSocket {
 
   #tick(): void {
     // Who does not read cannot hear anything either.
-    if (!this.#socket.isPaused()) this.#silentBeats += 1;
-    if (this.#silentBeats >= SILENT_BEATS_MAX) {
+    if (!this.#socket.isPaused()) this.#missedBeats += 1;
+    if (this.#missedBeats >= MISSED_BEATS_MAX) {
       this.#reason = 'Connection fell silent';
       this.destroy();
       return;
@@ -188,7 +188,7 @@ export class FrameSocket {
     this.#linger?.cancel();
     // What came before the end still counts, and is not much.
     this.#isPaused = false;
-    this.#handOut();
+    this.#deliver();
     this.#events?.onClose(this.#reason);
   }
 }

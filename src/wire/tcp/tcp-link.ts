@@ -20,7 +20,7 @@ import type { FrameSocket, FrameSocketEvents } from './frame-socket.ts';
 
 export interface TcpLinkOptions<Sent, Received> {
   readonly frames: FrameSocket;
-  readonly sent: Pick<MessageCodec<Sent, unknown>, 'encodeBehind'>;
+  readonly sent: Pick<MessageCodec<Sent, unknown>, 'encodeWithHeader'>;
   readonly received: Pick<MessageCodec<never, Received>, 'decode'>;
   /** The end that accepts may say why it breaks the stream, the one that dialled just goes. */
   readonly side: 'dialled' | 'accepted';
@@ -51,7 +51,7 @@ export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
 
   write(message: Sent): boolean {
     if (this.#close.isClosed || this.#hasEnded) return true;
-    const parts = this.#options.sent.encodeBehind(HEAD_BYTES, message);
+    const parts = this.#options.sent.encodeWithHeader(HEAD_BYTES, message);
     const bytes = parts.reduce((sum, part) => sum + part.length, -HEAD_BYTES);
     if (bytes > MESSAGE_BYTES_MAX) {
       this.destroy(new MatrixError('UNAVAILABLE', `Frame of ${bytes} bytes is too large`));
@@ -131,9 +131,9 @@ export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
   }
 
   /** By the word of the other end, which only who accepted has; or because it makes no sense. */
-  #break(word: MatrixError | undefined): void {
-    const isHeard = word !== undefined && this.#options.side === 'dialled';
-    this.#close.now(isHeard ? word : new MatrixError('UNAVAILABLE', 'Connection was lost'));
+  #break(peerError: MatrixError | undefined): void {
+    const isTrusted = peerError !== undefined && this.#options.side === 'dialled';
+    this.#close.now(isTrusted ? peerError : new MatrixError('UNAVAILABLE', 'Connection was lost'));
     this.#frames.destroy();
   }
 }

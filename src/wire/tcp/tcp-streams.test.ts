@@ -83,7 +83,10 @@ function dial(
   events: Heard,
   { clock = new ManualClock(), dialGrpc = NO_GRPC as () => Link<OperateRequest> } = {},
 ): Link<{ clusterId: string }> {
-  return dialTcp({ address, stream: STREAM, clock, silenceMs: SILENCE_MS, dialGrpc }, events);
+  return dialTcp(
+    { address, stream: STREAM, clock, prefaceTimeoutMs: SILENCE_MS, dialGrpc },
+    events,
+  );
 }
 
 /** Both ends of one stream. */

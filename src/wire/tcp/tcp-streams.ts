@@ -39,7 +39,7 @@ export interface TcpTarget<Sent, Received> {
   readonly stream: StreamMethod<Sent, Received>;
   readonly clock: Clock;
   /** Who accepts the connection and says nothing for so long is asked by gRPC. */
-  readonly silenceMs: number;
+  readonly prefaceTimeoutMs: number;
   /** Opens the same stream by gRPC. */
   readonly dialGrpc: (events: LinkEvents<Received>) => Link<Sent>;
 }
@@ -48,20 +48,20 @@ export function dialTcp<Sent, Received>(
   target: TcpTarget<Sent, Received>,
   events: LinkEvents<Received>,
 ): Link<Sent> {
-  const { clock, silenceMs, dialGrpc } = target;
+  const { clock, prefaceTimeoutMs, dialGrpc } = target;
   const place = parseHostPort(target.address);
   // gRPC knows more forms of addresses, and what to say of those that are none.
   if (place === undefined) return dialGrpc(events);
   const socket = connect({ ...place, noDelay: true });
   const link = new LateLink<Sent>({ events, giveUp: () => socket.destroy() });
   let failure: Error | undefined;
-  const refuse = (): void => link.fail(new MatrixError('UNAVAILABLE', reasonOf(failure)));
+  const failDial = (): void => link.fail(new MatrixError('UNAVAILABLE', reasonOf(failure)));
   socket.on('error', (error) => {
     failure = error;
   });
-  socket.once('close', refuse);
+  socket.once('close', failDial);
   socket.once('connect', () => {
-    socket.off('close', refuse);
+    socket.off('close', failDial);
     socket.write(FRAMES_PREFACE);
     const decide = (protocol: Protocol): void => {
       if (protocol === 'frames') {
@@ -71,7 +71,7 @@ export function dialTcp<Sent, Received>(
       socket.destroy();
       link.carryBy(() => dialGrpc(events));
     };
-    detectProtocol(socket, { clock, silenceMs, decide });
+    detectProtocol(socket, { clock, idleTimeoutMs: prefaceTimeoutMs, decide });
   });
   return link;
 }
@@ -139,7 +139,7 @@ export function acceptTcp(
     onFrame: ({ kind, body }) => {
       timer.cancel();
       const take = kind === FRAME_KINDS.open ? streams.get(body.toString()) : undefined;
-      if (take === undefined) refuse(frames);
+      if (take === undefined) rejectStream(frames);
       else take(frames);
     },
     onDrain: () => {},
@@ -147,7 +147,7 @@ export function acceptTcp(
   });
 }
 
-function refuse(frames: FrameSocket): void {
+function rejectStream(frames: FrameSocket): void {
   const text = 'a port for users alone, nodes are answered at --listen';
   const error = new MatrixError('UNAVAILABLE', text);
   frames.write(smallFrame(FRAME_KINDS.error, toTrailer(error)));

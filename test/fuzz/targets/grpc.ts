@@ -20,7 +20,7 @@ import {
 } from '../../../src/wire/gen/matrixkv/v1/transport_pb.ts';
 import { fromServiceError } from '../../../src/wire/grpc/grpc.ts';
 import type { MessageCodec } from '../../../src/wire/protobuf/message-codec.ts';
-import { DEAF } from '../../../src/wire/streams/link.ts';
+import { NOOP_EVENTS } from '../../../src/wire/streams/link.ts';
 import { findFreePorts } from '../../process/free-ports.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';
@@ -159,7 +159,7 @@ async function startServer(): Promise<() => Promise<void>> {
     onSnapshot: async (_peer, _header, chunks) => {
       for await (const _chunk of chunks);
     },
-    onClient: () => DEAF,
+    onClient: () => NOOP_EVENTS,
     onUnreachable: () => {},
     onLeftBehind: () => {},
   });

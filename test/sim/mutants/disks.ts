@@ -9,8 +9,8 @@ export const DISKS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/storage/segment-log/segment-log.ts',
-        replace: 'await this.#gate.write(() => this.#write(content, sequence));',
-        by: 'void this.#gate.write(() => this.#write(content, sequence)).catch(() => {});',
+        replace: 'await this.#guard.write(() => this.#write(content, sequence));',
+        by: 'void this.#guard.write(() => this.#write(content, sequence)).catch(() => {});',
       },
     ],
     scenario: 'blackouts',

@@ -12,7 +12,7 @@ import type { KvService } from '../../../src/node/routing/services.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
 import type { Envelope } from '../../../src/node/transport/transport.ts';
-import { DEAF } from '../../../src/wire/streams/link.ts';
+import { NOOP_EVENTS } from '../../../src/wire/streams/link.ts';
 import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from '../faults/fault-plan.ts';
 import type { Fault } from '../faults/faults.ts';
 import { type Lossiness, lossyTransport } from './lossy-transport.ts';
@@ -113,7 +113,7 @@ async function beat(
     },
     onCall: refuse,
     onSnapshot: refuse,
-    onClient: () => DEAF,
+    onClient: () => NOOP_EVENTS,
     onUnreachable: (address) => seen.unreachable.push(`${name} > ${address}`),
     onLeftBehind: () => {},
   });

@@ -9,7 +9,7 @@
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import { copiedStore, goesOnFrom } from '../../../kernel/incarnation.ts';
+import { continuesFrom, copiedStore } from '../../../kernel/incarnation.ts';
 import type { RegisterStoreRequest } from '../protocol.ts';
 import type { ProphetState } from './command-checks.ts';
 import { checkRegistration } from './command-checks.ts';
@@ -57,7 +57,7 @@ function checkStart(
   { id, name, incarnation: known }: StoreRecord,
   { incarnation, earlierIncarnations: earlier = [] }: RegisterStoreRequest,
 ): void {
-  if (!goesOnFrom({ incarnation, earlier }, known)) throw copiedStore(`${id} (${name})`);
+  if (!continuesFrom({ incarnation, earlier }, known)) throw copiedStore(`${id} (${name})`);
 }
 
 /**

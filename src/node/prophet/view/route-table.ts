@@ -7,7 +7,7 @@
 
 import { RangeList } from '../../../collections/range-list.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
-import { compareBytes, isBehind, isEmptyRange } from '../../../kernel/bytes.ts';
+import { compareBytes, endsAfter, isEmptyRange } from '../../../kernel/bytes.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { isNewerEpoch } from '../../shard/model/shard-meta.ts';
 
@@ -35,11 +35,11 @@ export class RouteTable {
         continue;
       }
       if (compareBytes(piece.start, shard.start) < 0) merged.push({ ...piece, end: shard.start });
-      if (shard.end.length > 0 && isBehind(piece.end, shard.end)) {
+      if (shard.end.length > 0 && endsAfter(piece.end, shard.end)) {
         tail = { ...piece, start: shard.end };
       }
     }
-    if (cursor !== undefined && isBehind(shard.end, cursor)) {
+    if (cursor !== undefined && endsAfter(shard.end, cursor)) {
       merged.push({ ...shard, start: cursor });
     }
     if (tail !== undefined) merged.push(tail);

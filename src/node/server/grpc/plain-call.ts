@@ -158,7 +158,7 @@ class PlainCall {
     const stream = this.#stream;
     if (isGone(stream)) return;
     const { rpc, account } = this.#options;
-    const bytes = joined(rpc.method.response.encodeBehind(PREFIX_BYTES, response));
+    const bytes = joined(rpc.method.response.encodeWithHeader(PREFIX_BYTES, response));
     bytes.writeUInt8(0, 0);
     bytes.writeUInt32BE(bytes.length - PREFIX_BYTES, 1);
     this.#unsentBytes = bytes.length;

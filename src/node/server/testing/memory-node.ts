@@ -5,7 +5,7 @@ import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import { DEAF } from '../../../wire/streams/link.ts';
+import { NOOP_EVENTS } from '../../../wire/streams/link.ts';
 import type { KvService } from '../../routing/services.ts';
 import { TcpWire } from '../../transport/tcp-wire.ts';
 import { Admission } from '../admission.ts';
@@ -58,8 +58,8 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };
   await wire.listen('127.0.0.1:0', {
-    onExchange: () => DEAF,
-    onSnapshot: () => DEAF,
+    onExchange: () => NOOP_EVENTS,
+    onSnapshot: () => NOOP_EVENTS,
     onOperations: (link) => new ClientStream(link, streams),
   });
   const http = await startHttpServer({

@@ -7,7 +7,7 @@ import { encodePointer, type ListedValue, putKeyList } from './blob-records.ts';
 import type { BlobTable } from './blob-table.ts';
 
 /** What lies one behind the other from this place on. */
-interface Stretch<Value> {
+interface Run<Value> {
   readonly file: number;
   readonly offset: number;
   readonly values: Value[];
@@ -20,8 +20,8 @@ export class BlobBatch {
   readonly #table: BlobTable;
   readonly #fileBytes: number;
   readonly #operations: WriteOperation[] = [];
-  readonly #appends: Stretch<Uint8Array>[] = [];
-  readonly #lists: Stretch<ListedValue>[] = [];
+  readonly #appends: Run<Uint8Array>[] = [];
+  readonly #lists: Run<ListedValue>[] = [];
 
   constructor(table: BlobTable, fileBytes: number) {
     this.#table = table;
@@ -42,8 +42,8 @@ export class BlobBatch {
     else this.#appends.push({ file, offset, values: [value] });
 
     const list = this.#lists.at(-1);
-    const hasRoom = list?.file === file && offset - list.offset < this.#fileBytes / LISTS_PER_FILE;
-    if (hasRoom) list.values.push(listed);
+    const fits = list?.file === file && offset - list.offset < this.#fileBytes / LISTS_PER_FILE;
+    if (fits) list.values.push(listed);
     else this.#lists.push({ file, offset, values: [listed] });
   }
 

@@ -2,7 +2,7 @@
 // anew and they can go. It works in steps, each of which is a part of a write: so nobody changes a
 // key between the look at its pointer and the move of its value.
 
-import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
+import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
 import { CorruptRecordError } from '../checksum.ts';
 import type { Engine } from '../engine.ts';
 import { blobListKey } from '../keys.ts';
@@ -69,7 +69,7 @@ export class BlobCollector {
     while (freed < bytes && moved < Math.min(bytes * MOVED_TIMES_MAX, MOVED_BYTES_MAX)) {
       this.#victim ??= this.#choose(tolerance);
       if (this.#victim === undefined) break;
-      await letOthersGoOn(this.#clock);
+      await yieldToEventLoop(this.#clock);
       for (const value of this.#nextValues(this.#victim, found)) {
         if (this.#isLive(value)) {
           found.live.push(value);
@@ -93,7 +93,7 @@ export class BlobCollector {
     if (emptiest === undefined) return undefined;
     const tolerated = Math.max(live * tolerance.share, Math.min(live, tolerance.bytes));
     if (liveShare(emptiest) > tolerance.liveShare && garbage <= tolerated) return undefined;
-    this.#table.seal(emptiest.file);
+    this.#table.stopAppending(emptiest.file);
     return { usage: emptiest, offset: 0, listKeys: [] };
   }
 

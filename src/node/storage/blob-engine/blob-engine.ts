@@ -10,7 +10,7 @@
 import { assert, must } from '../../../kernel/assert.ts';
 import { EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
 import { BytesMap } from '../../../kernel/bytes-map.ts';
-import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
+import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
 import { CloseGuard } from '../close-guard.ts';
 import type {
@@ -77,7 +77,7 @@ export function blobLimitsFor(capacityBytes: number): BlobLimits {
 export class BlobEngine implements Engine {
   readonly #options: BlobEngineOptions;
   readonly #database: Engine;
-  readonly #gate: CloseGuard;
+  readonly #guard: CloseGuard;
   readonly #table: BlobTable;
   readonly #collector: BlobCollector;
   readonly #snapshots: BlobSnapshots;
@@ -92,7 +92,7 @@ export class BlobEngine implements Engine {
   private constructor(options: BlobEngineOptions, table: BlobTable) {
     this.#options = options;
     this.#database = options.database;
-    this.#gate = new CloseGuard(options.name);
+    this.#guard = new CloseGuard(options.name);
     this.#table = table;
     this.#collector = new BlobCollector(options, table);
     this.#snapshots = new BlobSnapshots(
@@ -112,7 +112,7 @@ export class BlobEngine implements Engine {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     const stored = this.#database.get(key);
     const extent = isDataKey(key) ? decodePointer(key, stored) : undefined;
     try {
@@ -126,8 +126,8 @@ export class BlobEngine implements Engine {
   write(operations: readonly WriteOperation[]): Promise<void> {
     let added = 0;
     for (const one of operations) if (this.#isBlob(one)) added += one.value.length;
-    return this.#gate.write(() =>
-      this.#inTurn(async () => {
+    return this.#guard.write(() =>
+      this.#serialized(async () => {
         if (added > 0) return this.#write(operations, await this.#collect(added));
         if (this.#table.isEmpty) return this.#database.write(operations);
         await this.#write(operations, undefined);
@@ -137,22 +137,22 @@ export class BlobEngine implements Engine {
   }
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     return this.#snapshots.open(this.#database.snapshot(ranges), this.#table.highest);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
-    return this.#gate.run(() =>
-      scanAt(this, options, (moment) => {
-        assert(moment instanceof SnapshotGuard, 'The snapshot of another engine');
-        return moment.read((snapshot) => scanWithBlobs(this.#options, { ...options, snapshot }));
+    return this.#guard.run(() =>
+      scanAt(this, options, (guard) => {
+        assert(guard instanceof SnapshotGuard, 'The snapshot of another engine');
+        return guard.read((snapshot) => scanWithBlobs(this.#options, { ...options, snapshot }));
       }),
     );
   }
 
   /** Files know no ranges. To go through all of them may take long: nobody waits for that. */
   compact(range: Compaction): Promise<void> {
-    return this.#gate.run(() => {
+    return this.#guard.run(() => {
       if (rangesOverlap(range, ALL_DATA)) {
         this.#wanted = range.isSpaceShort === true ? ON_FULL_DISK : AFTER_DELETES;
         this.#collectInBackground();
@@ -168,7 +168,7 @@ export class BlobEngine implements Engine {
 
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#gate.close(async () => {
+    return this.#guard.close(async () => {
       await this.#collecting;
       await this.#snapshots.close();
       this.#options.files.close();
@@ -199,7 +199,7 @@ export class BlobEngine implements Engine {
       return collection !== undefined;
     };
     let steps = this.#table.usages.length * STEPS_PER_FILE;
-    while (steps > 0 && (await this.#inTurn(step))) steps -= 1;
+    while (steps > 0 && (await this.#serialized(step))) steps -= 1;
   }
 
   #collect(addedBytes: number, wanted?: Tolerance): Promise<Collection | undefined> {
@@ -215,7 +215,7 @@ export class BlobEngine implements Engine {
     return this.#snapshots.keptFiles * fileBytes <= garbageBytes * KEPT_SHARE;
   }
 
-  #inTurn<Result>(write: () => Promise<Result>): Promise<Result> {
+  #serialized<Result>(write: () => Promise<Result>): Promise<Result> {
     const written = this.#lastWrite.then(write);
     this.#lastWrite = written;
     return written;
@@ -233,7 +233,7 @@ export class BlobEngine implements Engine {
     });
     const batch = new BlobBatch(this.#table, limits.fileBytes);
     for (const [at, operation] of lastOfEachKey([...moved, ...given]).entries()) {
-      if (at > 0 && at % PIECE_OPERATIONS === 0) await letOthersGoOn(clock);
+      if (at > 0 && at % PIECE_OPERATIONS === 0) await yieldToEventLoop(clock);
       this.#release(operation.key);
       if (this.#isBlob(operation)) batch.addBlob(operation);
       else batch.add(operation);

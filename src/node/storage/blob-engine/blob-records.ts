@@ -20,7 +20,7 @@ export interface FileUsage {
   bytes: number;
   liveBytes: number;
   /** The file is shorter than that, and the loss was reported. */
-  isCut: boolean;
+  isTruncated: boolean;
 }
 
 export interface ListedValue extends Extent {
@@ -62,16 +62,16 @@ function pointerChecksum(key: Uint8Array, pointer: Buffer): number {
   return ~recordChecksum(key, pointer) >>> 0;
 }
 
-export function putUsage({ file, bytes, liveBytes, isCut }: FileUsage): WriteOperation {
+export function putUsage({ file, bytes, liveBytes, isTruncated }: FileUsage): WriteOperation {
   const key = blobUsageKey(file);
-  const payload = new ByteWriter().u64(bytes).u64(liveBytes).bool(isCut).finish();
+  const payload = new ByteWriter().u64(bytes).u64(liveBytes).bool(isTruncated).finish();
   return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, payload) };
 }
 
 /** Throws CorruptRecordError. */
 export function decodeUsage(file: number, { key, value }: EngineEntry): FileUsage {
   return readRecord(key, value, (reader) => {
-    return { file, bytes: reader.u64(), liveBytes: reader.u64(), isCut: reader.bool() };
+    return { file, bytes: reader.u64(), liveBytes: reader.u64(), isTruncated: reader.bool() };
   });
 }
 

@@ -36,7 +36,11 @@ async function scanPointers(
 ): Promise<ScanPage> {
   const page = new PageBuilder(options);
   let { start, end } = options;
-  for (let limit = Math.min(page.room, FIRST_ENTRIES); ; limit = page.likelyRoom + 1) {
+  for (
+    let limit = Math.min(page.capacityLeft, FIRST_ENTRIES);
+    ;
+    limit = page.likelyCapacityLeft + 1
+  ) {
     const { entries, hasMore } = await database.scan({ ...options, start, end, limit });
     for (const entry of entries) {
       const { key, value } = entry;

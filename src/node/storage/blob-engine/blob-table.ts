@@ -42,9 +42,9 @@ export class BlobTable {
         const usage = usageIn(record, { file, length });
         table.#usages.set(file, usage);
         table.#highest = file;
-        if (length >= usage.bytes || usage.isCut) continue;
+        if (length >= usage.bytes || usage.isTruncated) continue;
         await onLoss(`blob file ${file} has ${length} of ${usage.bytes} bytes`);
-        usage.isCut = true;
+        usage.isTruncated = true;
         table.#changed.add(file);
       }
     }
@@ -79,7 +79,7 @@ export class BlobTable {
   allocate(length: number, fileBytes: number): Extent {
     if (this.#active === undefined || this.#active.bytes >= fileBytes) {
       this.#highest += 1;
-      this.#active = { file: this.#highest, bytes: 0, liveBytes: 0, isCut: false };
+      this.#active = { file: this.#highest, bytes: 0, liveBytes: 0, isTruncated: false };
       this.#usages.set(this.#highest, this.#active);
     }
     const { file, bytes: offset } = this.#active;
@@ -98,7 +98,7 @@ export class BlobTable {
   }
 
   /** Nothing is added to this file any more. */
-  seal(file: number): void {
+  stopAppending(file: number): void {
     if (this.#active?.file === file) this.#active = undefined;
   }
 
@@ -129,5 +129,5 @@ function usageIn(record: EngineEntry, { file, length }: Omit<Extent, 'offset'>):
 
 /** The file counts as garbage: the collector finds out what is true. */
 function unknownUsage({ file, length }: Omit<Extent, 'offset'>): FileUsage {
-  return { file, bytes: length, liveBytes: 0, isCut: false };
+  return { file, bytes: length, liveBytes: 0, isTruncated: false };
 }

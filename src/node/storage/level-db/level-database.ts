@@ -10,7 +10,7 @@
 import { ClassicLevel, type Iterator } from 'classic-level';
 import { assert } from '../../../kernel/assert.ts';
 import { EMPTY, earlierEnd, type KeyRange } from '../../../kernel/bytes.ts';
-import { type Clock, letOthersGoOn } from '../../../kernel/clock.ts';
+import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
 import type { EngineStats, ScanOptions, ScanPage, WriteOperation } from '../engine.ts';
 import { isLocked, openFailure } from '../engine-errors.ts';
 import { beforeImagesRange, END_KEY } from '../keys.ts';
@@ -154,7 +154,7 @@ export class LevelDatabase {
   }
 
   async yieldToEventLoop(): Promise<void> {
-    if (this.#clock !== undefined) await letOthersGoOn(this.#clock);
+    if (this.#clock !== undefined) await yieldToEventLoop(this.#clock);
   }
 
   async #commit(write: () => Promise<void>): Promise<void> {
@@ -179,7 +179,7 @@ export class LevelDatabase {
       gte: start,
       lt: end,
       // One entry more than the page takes tells whether there are more.
-      limit: nativeLimit(page.room + 1),
+      limit: nativeLimit(page.capacityLeft + 1),
       reverse,
       values: !keysOnly,
       // LevelDB stops a fetch once it holds more than this.
@@ -187,7 +187,7 @@ export class LevelDatabase {
     });
     try {
       for (;;) {
-        const fetched = await iterator.nextv(Math.min(page.room + 2, FETCH_MAX));
+        const fetched = await iterator.nextv(Math.min(page.capacityLeft + 2, FETCH_MAX));
         if (fetched.length === 0) return page.finish(false);
         for (const [key, value] of fetched) {
           if (page.add({ key, value: keysOnly ? EMPTY : value })) continue;

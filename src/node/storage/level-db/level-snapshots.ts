@@ -28,7 +28,7 @@ const PURGE_PAGE = { limit: 4096, bytesMax: 1024 * 1024, keysOnly: true };
 export class LevelSnapshots {
   readonly #options: LevelSnapshotsOptions;
   /** Generations in use that a write has followed. No snapshot joins them. */
-  readonly #sealed = new Set<SnapshotGeneration>();
+  readonly #frozen = new Set<SnapshotGeneration>();
   #generations = 0;
   #current: SnapshotGeneration;
   #purging = Promise.resolve();
@@ -52,12 +52,12 @@ export class LevelSnapshots {
 
   /** Writes to the database without changing what open snapshots see. One call at a time. */
   async write(operations: readonly WriteOperation[]): Promise<void> {
-    for (const generation of this.#sealed) await this.#capture(generation, operations);
+    for (const generation of this.#frozen) await this.#capture(generation, operations);
     // Snapshots opened from here on include this write, and their scans wait for it.
     const previous = this.#current;
     const written = Promise.withResolvers<void>();
     this.#current = this.#newGeneration(written.promise);
-    if (previous.isInUse) this.#sealed.add(previous);
+    if (previous.isInUse) this.#frozen.add(previous);
     try {
       // Short scans finish while the batch is built, so they usually need no images.
       await this.#options.database.write(operations, () => this.#capture(previous, operations));
@@ -100,7 +100,7 @@ export class LevelSnapshots {
 
   #memoryBytes(): number {
     let bytes = 0;
-    for (const { images } of this.#sealed) bytes += images.memoryBytes;
+    for (const { images } of this.#frozen) bytes += images.memoryBytes;
     return bytes;
   }
 
@@ -108,7 +108,7 @@ export class LevelSnapshots {
   async #freeMemory(): Promise<void> {
     const { maySpill, observer, memoryBytesMax } = this.#options;
     const hasSpace = await maySpill();
-    const [largest] = [...this.#sealed].sort((a, b) => b.images.memoryBytes - a.images.memoryBytes);
+    const [largest] = [...this.#frozen].sort((a, b) => b.images.memoryBytes - a.images.memoryBytes);
     // A snapshot may have closed in the meantime.
     if (largest === undefined || this.#memoryBytes() <= memoryBytesMax) return;
     if (hasSpace) {
@@ -124,7 +124,7 @@ export class LevelSnapshots {
   }
 
   #release(generation: SnapshotGeneration): void {
-    if (!this.#sealed.delete(generation)) return;
+    if (!this.#frozen.delete(generation)) return;
     generation.images.releaseMemory();
     const range = generation.images.spilledRange;
     if (range === undefined) return;

@@ -28,7 +28,7 @@ export async function findFiles(directory: string): Promise<DatabaseFiles | unde
     return undefined;
   }
   const manifestName = await currentManifest(directory);
-  const manifest = await about(manifestName, () =>
+  const manifest = await withFileName(manifestName, () =>
     readManifest(recordsOf(join(directory, manifestName))),
   );
   const numbers = names.filter((name) => /^\d+\.log$/.test(name)).map((name) => parseInt(name, 10));
@@ -69,15 +69,18 @@ export function fileName(number: number, suffix: 'ldb' | 'log'): string {
 }
 
 /** Says which file it is about when something is wrong with it. */
-export async function about<Result>(name: string, read: () => Promise<Result>): Promise<Result> {
+export async function withFileName<Result>(
+  name: string,
+  read: () => Promise<Result>,
+): Promise<Result> {
   try {
     return await read();
   } catch (error) {
-    throw errorAbout(name, error);
+    throw errorWithFileName(name, error);
   }
 }
 
-export function errorAbout(name: string, error: unknown): unknown {
+export function errorWithFileName(name: string, error: unknown): unknown {
   if (error instanceof DecodeError) return new DecodeError(`${name}: ${error.message}`);
   return isMissing(error) ? new DecodeError(`${name} is missing`) : error;
 }

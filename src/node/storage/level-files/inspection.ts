@@ -4,7 +4,13 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DecodeError } from '../../../kernel/byte-codec.ts';
-import { about, type DatabaseFiles, fileName, openTable, recordsOf } from './database-files.ts';
+import {
+  type DatabaseFiles,
+  fileName,
+  openTable,
+  recordsOf,
+  withFileName,
+} from './database-files.ts';
 import type { Table } from './manifest.ts';
 import { checkTable } from './table-check.ts';
 import { PIECE_BYTES } from './table-format.ts';
@@ -38,7 +44,7 @@ async function checkTables({ directory, manifest }: DatabaseFiles): Promise<void
     const memory = Buffer.allocUnsafeSlow(PIECE_BYTES);
     for (const { table, withData } of waiting) {
       const name = fileName(table.number, 'ldb');
-      await about(name, async () => {
+      await withFileName(name, async () => {
         const { size } = await stat(join(directory, name));
         if (size !== table.size)
           throw new DecodeError(`it has ${size} bytes, ${table.size} expected`);
@@ -67,7 +73,7 @@ async function checkLogs({ directory, manifest, logs }: DatabaseFiles): Promise<
   const hasFirst = logs.includes(fileName(manifest.firstLog, 'log'));
   let expected = manifest.lastSequence + 1;
   for (const name of logs) {
-    await about(name, async () => {
+    await withFileName(name, async () => {
       for await (const record of recordsOf(join(directory, name))) {
         if (!hasFirst) throw new DecodeError('the log before it is missing');
         expected = afterWrite(record, expected);

@@ -29,8 +29,8 @@ export async function* readLogRecords(file: AsyncIterable<Buffer>): AsyncGenerat
     for (const fragment of fragmentsOf(piece, offset)) {
       const { type, at } = fragment;
       const isStart = type === FULL || type === FIRST;
-      const damagedAt = isStart ? (brokenAt ?? begun[0]?.at) : undefined;
-      if (damagedAt !== undefined) throw new DecodeError(`the record at ${damagedAt} is broken`);
+      const corruptAt = isStart ? (brokenAt ?? begun[0]?.at) : undefined;
+      if (corruptAt !== undefined) throw new DecodeError(`the record at ${corruptAt} is broken`);
       if (type === BROKEN || (!isStart && begun.length === 0)) {
         brokenAt ??= begun[0]?.at ?? at;
         begun = [];
@@ -68,8 +68,8 @@ function* fragmentsOf(piece: Buffer, offset: number): Iterable<Fragment> {
       // The checksum covers the type as well.
       const covered = block.subarray(at + HEADER_BYTES - 1, end);
       const type = block.readUInt8(at + HEADER_BYTES - 1);
-      const isWhole = end <= block.length && crc32c(covered) === unmask(block.readUInt32LE(at));
-      if (!isWhole || type === BROKEN || type > LAST) {
+      const isIntact = end <= block.length && crc32c(covered) === unmask(block.readUInt32LE(at));
+      if (!isIntact || type === BROKEN || type > LAST) {
         yield { at: start + at, type: BROKEN, bytes: NOTHING };
         break;
       }

@@ -1,6 +1,6 @@
 // Streams every version of every key in a sequence of LevelDB tables.
 
-import { type DatabaseFiles, errorAbout, fileName, openTable } from './database-files.ts';
+import { type DatabaseFiles, errorWithFileName, fileName, openTable } from './database-files.ts';
 import type { Table } from './manifest.ts';
 import {
   type BlockEntry,
@@ -39,7 +39,7 @@ export async function* blocksOf(
         yield entriesOf(stored).map((entry) => versionOf(entry, table));
       }
     } catch (error) {
-      throw errorAbout(fileName(table.number, 'ldb'), error);
+      throw errorWithFileName(fileName(table.number, 'ldb'), error);
     }
   }
 }

@@ -58,16 +58,16 @@ const HIDDEN = { start: writeCounterKey(), end: keyAfter(writeCounterKey()) };
 export class LoggedEngine implements Engine {
   readonly #options: LoggedEngineOptions;
   readonly #database: Engine;
-  readonly #gate: CloseGuard;
+  readonly #guard: CloseGuard;
   readonly #log: SegmentLog;
   readonly #raft: RaftLayers;
   readonly #timer: Timer;
   /** The state that was written since the last checkpoint began. */
-  #fresh = new SortedMap();
+  #memtable = new SortedMap();
   /** What was written of it, with all that was written over since. */
-  #freshBytes = 0;
+  #memtableBytes = 0;
   /** The state that is on its way to the database. */
-  #leaving: SortedMap | undefined;
+  #immutable: SortedMap | undefined;
   #checkpoint: Promise<void> | undefined;
   #failure: MatrixError | undefined;
   #position: LogPosition;
@@ -78,7 +78,7 @@ export class LoggedEngine implements Engine {
   private constructor(options: LoggedEngineOptions, recovered: Recovered) {
     this.#options = options;
     this.#database = options.database;
-    this.#gate = new CloseGuard(options.name);
+    this.#guard = new CloseGuard(options.name);
     this.#log = recovered.log;
     this.#raft = recovered.raft;
     this.#position = recovered.position;
@@ -102,15 +102,15 @@ export class LoggedEngine implements Engine {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     const inLog = isRaftKey(key) ? this.#raft.get(key) : undefined;
-    const value = inLog ?? this.#fresh.get(key) ?? this.#leaving?.get(key);
+    const value = inLog ?? this.#memtable.get(key) ?? this.#immutable?.get(key);
     if (value === undefined) return this.#database.get(key);
     return value === DELETED ? undefined : Buffer.from(value);
   }
 
   write(operations: readonly WriteOperation[], survives?: Survives): Promise<void> {
-    return this.#gate.write(async () => {
+    return this.#guard.write(async () => {
       if (operations.length === 0) return;
       await this.#append(operations);
       if (survives === 'log') return;
@@ -119,18 +119,18 @@ export class LoggedEngine implements Engine {
   }
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     const raft = ranges.some(mayHoldRaft) ? this.#raft.records() : [];
     const layers = [...raft, ...this.#state()].filter(({ bytes }) => bytes > 0);
     const copies = layers.map((layer) => layer.copy());
-    return new MomentOfLog(this.#database.snapshot(ranges), copies);
+    return new LoggedSnapshot(this.#database.snapshot(ranges), copies);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
-    return this.#gate.run(() =>
-      scanAt(this, options, (moment) => {
-        assert(moment instanceof MomentOfLog, 'The snapshot of another engine');
-        const { database: snapshot, layers } = moment;
+    return this.#guard.run(() =>
+      scanAt(this, options, (opened) => {
+        assert(opened instanceof LoggedSnapshot, 'The snapshot of another engine');
+        const { database: snapshot, layers } = opened;
         return scanMerged(options, {
           base: (range) => this.#database.scan({ ...options, ...range, snapshot }),
           overlay: () => ({ layers }),
@@ -142,7 +142,7 @@ export class LoggedEngine implements Engine {
 
   /** What was deleted lately is there for the database only after a checkpoint. */
   compact(range: Compaction): Promise<void> {
-    return this.#gate.run(async () => {
+    return this.#guard.run(async () => {
       await this.#checkpointNow();
       await this.#database.compact(range);
     });
@@ -150,49 +150,49 @@ export class LoggedEngine implements Engine {
 
   stats(): EngineStats {
     const { filesAtLevel0, bytes } = this.#database.stats();
-    const inMemory = this.#raft.bytes + this.#fresh.bytes + (this.#leaving?.bytes ?? 0);
+    const inMemory = this.#raft.bytes + this.#memtable.bytes + (this.#immutable?.bytes ?? 0);
     return { filesAtLevel0, bytes: bytes + inMemory };
   }
 
   close(): Promise<void> {
     this.#timer.cancel();
-    return this.#gate.close(async () => {
+    return this.#guard.close(async () => {
       await this.#checkpoint;
-      if (this.#failure === undefined && this.#freshBytes > 0) await this.#beginCheckpoint();
+      if (this.#failure === undefined && this.#memtableBytes > 0) await this.#beginCheckpoint();
       await this.#log.close();
       await this.#database.close();
-      await this.#options.tally?.close();
+      await this.#options.writeCounter?.close();
     });
   }
 
   /** Newest first. */
   #state(): SortedMap[] {
-    return this.#leaving === undefined ? [this.#fresh] : [this.#fresh, this.#leaving];
+    return this.#immutable === undefined ? [this.#memtable] : [this.#memtable, this.#immutable];
   }
 
   async #append(operations: readonly WriteOperation[]): Promise<void> {
-    this.#requireSound();
+    this.#throwIfFailed();
     // Two checkpoints in memory are enough: who writes waits for the disk.
-    const { checkpointBytes = CHECKPOINT_BYTES, tally, onLogged } = this.#options;
-    if (this.#freshBytes > checkpointBytes) await this.#checkpoint;
+    const { checkpointBytes = CHECKPOINT_BYTES, writeCounter, onLogged } = this.#options;
+    if (this.#memtableBytes > checkpointBytes) await this.#checkpoint;
     const logged = loggedOperations(operations);
     const loggedBytes = logged.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#checkpoint;
     if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#checkpointNow();
-    this.#requireSound();
+    this.#throwIfFailed();
     const number = this.#number + 1;
     if (logged.length > 0) {
       const write = { number, inDatabase: this.#position.writes, operations: logged };
       const record = encodeWrite(write);
       await this.#log.append(record);
       this.#raft.apply(write, { segment: this.#log.segment, isInState: true });
-      tally?.note(number);
+      writeCounter?.note(number);
       onLogged?.(record.reduce((bytes, part) => bytes + part.length, 0));
     }
     this.#number = number;
     for (const operation of operations) if (operation.inLog !== true) this.#keep(operation);
     if (this.#checkpoint !== undefined) return;
-    if (this.#freshBytes > checkpointBytes || this.#mustRelease(SEGMENTS_MAX)) {
+    if (this.#memtableBytes > checkpointBytes || this.#mustRelease(SEGMENTS_MAX)) {
       void this.#beginCheckpoint();
     }
   }
@@ -221,38 +221,38 @@ export class LoggedEngine implements Engine {
 
   #keep(operation: WriteOperation): void {
     const value = operation.type === 'put' ? operation.value : DELETED;
-    this.#fresh.set(operation.key, value);
-    this.#freshBytes += operation.key.length + value.length;
+    this.#memtable.set(operation.key, value);
+    this.#memtableBytes += operation.key.length + value.length;
   }
 
   /** A checkpoint that failed is told to the next who writes: what it had is nowhere else. */
-  #requireSound(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** An idle store writes no state, but its probes of the disk fill the log all the same. */
   #isCheckpointDue(): boolean {
-    return this.#freshBytes > 0 || this.#outgrown() !== undefined;
+    return this.#memtableBytes > 0 || this.#outgrown() !== undefined;
   }
 
   /** Resolves when the database has everything that is written by now. */
   async #checkpointNow(): Promise<void> {
     // Somebody else who has waited may have begun the next one.
     while (this.#checkpoint !== undefined && this.#failure === undefined) await this.#checkpoint;
-    this.#requireSound();
+    this.#throwIfFailed();
     await this.#beginCheckpoint();
-    this.#requireSound();
+    this.#throwIfFailed();
   }
 
   /** Never rejects. */
   #beginCheckpoint(): Promise<void> {
-    const leaving = this.#fresh;
-    this.#leaving = leaving;
-    this.#fresh = new SortedMap();
-    this.#freshBytes = 0;
-    this.#checkpoint = this.#writeCheckpoint(leaving).then(
+    const immutable = this.#memtable;
+    this.#immutable = immutable;
+    this.#memtable = new SortedMap();
+    this.#memtableBytes = 0;
+    this.#checkpoint = this.#writeCheckpoint(immutable).then(
       () => {
-        this.#leaving = undefined;
+        this.#immutable = undefined;
         this.#checkpoint = undefined;
       },
       (cause: unknown) => {
@@ -263,15 +263,15 @@ export class LoggedEngine implements Engine {
     return this.#checkpoint;
   }
 
-  async #writeCheckpoint(leaving: SortedMap): Promise<void> {
+  async #writeCheckpoint(immutable: SortedMap): Promise<void> {
     const outgrown = this.#outgrown();
     const { last } = this.#log;
     const { from, lost } = this.#position;
     const position = { writes: this.#number, from: outgrown?.next ?? from, last, lost };
     const entries = outgrown === undefined ? [] : operationsOf(outgrown.records);
-    await this.#database.write([...operationsOf(leaving), ...entries, putPosition(position)]);
+    await this.#database.write([...operationsOf(immutable), ...entries, putPosition(position)]);
     this.#position = position;
-    this.#options.tally?.note(position.writes);
+    this.#options.writeCounter?.note(position.writes);
     if (outgrown === undefined) return;
     this.#raft.drop(outgrown);
     await this.#log.release(outgrown.next);
@@ -279,7 +279,7 @@ export class LoggedEngine implements Engine {
   }
 }
 
-class MomentOfLog implements EngineSnapshot {
+class LoggedSnapshot implements EngineSnapshot {
   readonly database: EngineSnapshot;
   readonly layers: readonly SortedMap[];
 

@@ -12,7 +12,7 @@ import { RaftLayers } from './raft-layers.ts';
 import { decodeWrite } from './write-codec.ts';
 
 /** Somebody else who counts the writes: what the log has lost at its end it cannot know. */
-export interface Tally {
+export interface WriteCounter {
   /** There were at least so many. */
   readonly count: number;
   note(writes: number): void;
@@ -27,7 +27,7 @@ export interface RecoveryOptions {
   readonly random: Random;
   /** Writes that were acknowledged are missing. Called before the traces of that are removed. */
   readonly onLoss: (reason: string) => Promise<void>;
-  readonly tally?: Tally;
+  readonly writeCounter?: WriteCounter;
   readonly segmentBytes?: number;
 }
 
@@ -43,7 +43,7 @@ export interface Recovered {
 const LOST_RANGES_MAX = 32;
 
 export async function recover(options: RecoveryOptions): Promise<Recovered> {
-  const { database, onLoss, tally } = options;
+  const { database, onLoss, writeCounter } = options;
   const position = readPosition(database);
   const raft = new RaftLayers();
   let number = position.writes;
@@ -68,12 +68,12 @@ export async function recover(options: RecoveryOptions): Promise<Recovered> {
   if (inDatabase > position.writes) {
     await lose(`synced writes are missing in the database: ${inDatabase - position.writes}`);
   }
-  const missing = (tally?.count ?? 0) - number;
+  const missing = (writeCounter?.count ?? 0) - number;
   if (missing > 0) await lose(`synced writes are missing at the end: ${missing}`);
   number += Math.max(missing, 0);
   const known = withoutState(position, log.last);
   if (loss !== undefined || known.lost.length > LOST_RANGES_MAX) {
-    return beginAnew(options, { log, raft, position, number });
+    return resetLog(options, { log, raft, position, number });
   }
   return { log, raft, position: known, number };
 }
@@ -86,7 +86,7 @@ function withoutState(position: LogPosition, last: number): LogPosition {
 }
 
 /** What is left goes to the database: the numbers of records that were lost come never again. */
-async function beginAnew(options: RecoveryOptions, left: Recovered): Promise<Recovered> {
+async function resetLog(options: RecoveryOptions, left: Recovered): Promise<Recovered> {
   const last = Math.max(left.log.last, left.position.last);
   const position = { writes: left.number, from: last + 1, last, lost: [] };
   await options.database.write([...operationsOf(left.raft.flat()), putPosition(position)]);

@@ -64,7 +64,7 @@ const SALTS = 2 ** 32;
 export class SegmentLog {
   readonly segmentBytes: number;
   readonly #options: SegmentLogOptions;
-  readonly #gate: CloseGuard;
+  readonly #guard: CloseGuard;
   /** Oldest first; the last one is written. */
   readonly #segments: Segment[] = [];
   /** Smallest first. */
@@ -80,7 +80,7 @@ export class SegmentLog {
   private constructor(options: SegmentLogOptions) {
     this.segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     this.#options = options;
-    this.#gate = new CloseGuard(options.name);
+    this.#guard = new CloseGuard(options.name);
     this.#last = options.from - 1;
   }
 
@@ -114,7 +114,7 @@ export class SegmentLog {
   /** Resolves with the record's number when it survives the loss of power. */
   async append(content: readonly Uint8Array[]): Promise<number> {
     const sequence = this.#last + 1;
-    await this.#gate.write(() => this.#write(content, sequence));
+    await this.#guard.write(() => this.#write(content, sequence));
     this.#last = sequence;
     return sequence;
   }
@@ -135,13 +135,13 @@ export class SegmentLog {
   }
 
   close(): Promise<void> {
-    return this.#gate.close(() => this.#options.files.close());
+    return this.#guard.close(() => this.#options.files.close());
   }
 
   async #write(content: readonly Uint8Array[], sequence: number): Promise<void> {
     const bytes = recordBytes(content.reduce((sum, part) => sum + part.length, 0));
     let segment = this.#segments.at(-1);
-    if (segment === undefined || !this.#hasRoom(segment, bytes)) {
+    if (segment === undefined || !this.#fits(segment, bytes)) {
       segment = await this.#begin(sequence, bytes);
     }
     const { salt, number } = segment;
@@ -150,7 +150,7 @@ export class SegmentLog {
   }
 
   /** A file that is too large for reuse takes one record only, so that it is released soon. */
-  #hasRoom(segment: Segment, recordBytes: number): boolean {
+  #fits(segment: Segment, recordBytes: number): boolean {
     return this.#end + recordBytes <= segment.bytes && segment.bytes <= this.#spareBytesMax;
   }
 
@@ -265,8 +265,8 @@ export class SegmentLog {
     const first = this.#last + 1;
     const records = later - first === 1 ? `record ${first}` : `records ${first} to ${later - 1}`;
     await onLoss(`${records} cannot be read`);
-    const isWhole = this.#segments[segment]?.firstSequence === later;
-    for (const { number, bytes } of this.#segments.splice(segment + (isWhole ? 0 : 1))) {
+    const startsAfterGap = this.#segments[segment]?.firstSequence === later;
+    for (const { number, bytes } of this.#segments.splice(segment + (startsAfterGap ? 0 : 1))) {
       await files.write(number, 0, [Buffer.alloc(RECORDS_AT)]);
       await this.#recycle({ number, bytes });
     }

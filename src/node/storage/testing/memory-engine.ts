@@ -68,7 +68,7 @@ export class MemoryState {
 }
 
 export class MemoryEngine implements Engine {
-  readonly #gate = new CloseGuard('in memory');
+  readonly #guard = new CloseGuard('in memory');
   readonly #state: MemoryState;
   readonly #entries: SortedMap;
   readonly #commit: Commit;
@@ -80,13 +80,13 @@ export class MemoryEngine implements Engine {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     const value = this.#entries.get(key);
     return value === undefined ? undefined : Buffer.from(value);
   }
 
   write(operations: readonly WriteOperation[]): Promise<void> {
-    return this.#gate.write(async () => {
+    return this.#guard.write(async () => {
       const copies = operations.map(copyOperation);
       let isApplied = false;
       await this.#commit(() => {
@@ -103,26 +103,26 @@ export class MemoryEngine implements Engine {
   }
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     return new MemorySnapshot(this.#entries.copy(), ranges);
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
     // The page is cut in this call, before any other write; only the answer comes later.
-    return this.#gate.run(async () => this.#page(options));
+    return this.#guard.run(async () => this.#page(options));
   }
 
   compact(_range: KeyRange): Promise<void> {
-    return this.#gate.run(async () => {});
+    return this.#guard.run(async () => {});
   }
 
   stats(): EngineStats {
-    this.#gate.requireOpen();
+    this.#guard.requireOpen();
     return { filesAtLevel0: 0, bytes: this.#entries.bytes };
   }
 
   close(): Promise<void> {
-    return this.#gate.close(async () => {});
+    return this.#guard.close(async () => {});
   }
 
   #apply(operation: WriteOperation): void {

@@ -10,7 +10,7 @@ import type { Observer } from '../../../kernel/observer.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { SeededRandom } from '../../../kernel/random.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../wire/gen/matrixkv/v1/peer_pb.ts';
-import { DEAF } from '../../../wire/streams/link.ts';
+import { NOOP_EVENTS } from '../../../wire/streams/link.ts';
 import type { Entry } from '../../raft/messages.ts';
 import type { TransportLimits } from '../limits.ts';
 import { NodeTransport } from '../node-transport.ts';
@@ -119,7 +119,7 @@ function handlersOf(
     onEnvelope: (envelope, from) => node?.received.push({ envelope, from }),
     onCall: () => Promise.resolve(ok(1)),
     onSnapshot: () => Promise.resolve(),
-    onClient: () => DEAF,
+    onClient: () => NOOP_EVENTS,
     onUnreachable: (address) => node?.unreachable.push(address),
     onLeftBehind: () => {},
     ...handlers,
