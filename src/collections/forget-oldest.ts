@@ -1,8 +1,8 @@
-// A bound for maps of what others say: whoever makes up names must not fill the memory.
+// Bounds a map whose keys come from other processes, so that arbitrary keys cannot exhaust memory.
 
 /**
- * Call it after each `set`. A map goes through its keys in the order in which they came: who wants
- * the one that was set longest ago to go first takes a key out before setting it again.
+ * Evicts the oldest entry if the map is too large. Call it after each `set`. A Map iterates in
+ * insertion order, so to evict the least recently set key, delete a key before setting it again.
  */
 export function forgetOldest<Key>(map: Map<Key, unknown>, sizeMax: number): void {
   if (map.size <= sizeMax) return;

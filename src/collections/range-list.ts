@@ -1,4 +1,4 @@
-// Ranges of keys that do not overlap, in key order, each found by a key that it holds.
+// A sorted list of non-overlapping key ranges, with lookup by key.
 
 import { endsAfter, type KeyRange, rangeContains } from '../kernel/bytes.ts';
 
@@ -18,13 +18,13 @@ export class RangeList<Piece extends KeyRange> {
     return piece !== undefined && rangeContains(piece, key) ? piece : undefined;
   }
 
-  /** At most so many of them, from the first one on. */
+  /** The first `limit` pieces that overlap the range. */
   overlapping(range: KeyRange, limit = Number.POSITIVE_INFINITY): readonly Piece[] {
     const from = this.#firstEndingAfter(range.start);
     return this.#pieces.slice(from, Math.min(this.#firstStartingAt(range.end), from + limit));
   }
 
-  /** Puts others, in order, in the place of all that overlap the range. They must fit there. */
+  /** Replaces all pieces that overlap the range. The new pieces must be sorted and fit the gap. */
   replace(range: KeyRange, pieces: readonly Piece[]): void {
     const from = this.#firstEndingAfter(range.start);
     this.#pieces.splice(from, this.#firstStartingAt(range.end) - from, ...pieces);
@@ -38,17 +38,17 @@ export class RangeList<Piece extends KeyRange> {
     this.#pieces = this.#pieces.filter((piece) => !matches(piece));
   }
 
-  /** Position of the first piece that ends behind the key: the one that holds it, or follows it. */
+  /** Index of the first piece that ends after the key: it contains the key or follows it. */
   #firstEndingAfter(key: Uint8Array): number {
     return this.#search((piece) => endsAfter(piece.end, key));
   }
 
-  /** Position of the first piece that starts at or behind the end of a range. */
+  /** Index of the first piece that starts at or after `end`. */
   #firstStartingAt(end: Uint8Array): number {
     return this.#search((piece) => !endsAfter(end, piece.start));
   }
 
-  /** The first position from which on the condition holds. */
+  /** Binary search for the first index at which the monotonic condition holds. */
   #search(holds: (piece: Piece) => boolean): number {
     let low = 0;
     let high = this.#pieces.length;

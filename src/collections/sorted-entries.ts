@@ -1,4 +1,4 @@
-// Lists of entries that are in the order of their keys.
+// Helpers for arrays of entries sorted by key.
 
 import { must } from '../kernel/assert.ts';
 import { compareBytes } from '../kernel/bytes.ts';
@@ -7,7 +7,7 @@ interface Keyed {
   readonly key: Uint8Array;
 }
 
-/** The first place whose key is >= `key`. */
+/** Index of the first entry whose key is >= `key`. */
 export function lowerBound(entries: readonly Keyed[], key: Uint8Array): number {
   let low = 0;
   let high = entries.length;

@@ -1,27 +1,26 @@
-// Bytes that were used lately, by byte strings, within a budget of memory. Anything may be
-// forgotten at any time; what is found is what was set last.
+// An approximate LRU cache from bytes to bytes, with a memory limit. Any entry may be evicted at
+// any time, and a hit always returns the value that was set last.
 //
-// Two generations: what is used moves to the young one; when that is full it becomes the old one,
-// and what is left of the former old one is forgotten. So nothing has to be put in order when
-// something is found.
+// Entries move to the young generation when they are used. When it is full it becomes the old
+// generation, and the previous old generation is dropped. A hit therefore needs no reordering.
 //
-// A generation is two flat arrays. A map of objects takes several times the memory, misses the
-// processor's cache at each of them, and has the collector walk through them all.
+// A generation consists of two flat arrays. A Map of objects would take several times the memory,
+// cause a CPU cache miss per object, and make the garbage collector traverse every entry.
 
 import { hashOf } from '../kernel/bytes-map.ts';
 
-/** Invariant: a key is in one generation at most, and there once. */
+/** Invariant: a key has at most one entry across both generations. */
 export class TwoGenerationLru {
   readonly #bytesMax: number;
   #young = new Generation(FIRST_BYTES);
   #old = new Generation(FIRST_BYTES);
 
-  /** `bytesMax` is for one generation. */
+  /** `bytesMax` is the limit for one generation. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** A copy. */
+  /** Returns a copy of the value. */
   get(key: Uint8Array): Buffer | undefined {
     const young = this.#young.get(key);
     if (young !== undefined) return young;
@@ -30,12 +29,12 @@ export class TwoGenerationLru {
     return old;
   }
 
-  /** Whether it was set or found since the young generation began. */
+  /** Whether the key was set or read since the young generation was created. */
   isYoung(key: Uint8Array): boolean {
     return this.#young.has(key);
   }
 
-  /** Copies both. */
+  /** Copies the key and the value. */
   set(key: Uint8Array, value: Uint8Array): void {
     if (this.#young.overwrite(key, value)) return;
     this.delete(key);
@@ -63,17 +62,17 @@ export class TwoGenerationLru {
 }
 
 const FIRST_BYTES = 1024;
-/** Before each entry: the lengths of its key and of its value. */
+/** Each entry starts with the lengths of its key and value. */
 const HEAD_BYTES = 8;
-/** A key has one of so many slots in a row, or takes one from another key: no search is long. */
+/** A key takes one of this many consecutive slots, or evicts another key. This bounds a lookup. */
 const WAYS = 8;
 const BYTES_PER_SLOT = 32;
 const NONE = -1;
 
 class Generation {
-  /** Head, key and value of each entry, one behind the other. */
+  /** Header, key and value of each entry, stored contiguously. */
   readonly #entries: Buffer;
-  /** Pairs of a key's hash and the place of its entry, which is NONE in a free slot. */
+  /** Pairs of a key's hash and the offset of its entry. The offset is NONE in a free slot. */
   readonly #slots: Int32Array;
   readonly #homes: number;
   bytes = 0;
@@ -97,7 +96,7 @@ class Generation {
     return kept && Buffer.from(kept);
   }
 
-  /** False unless the key is here with a value of this length. */
+  /** Returns false unless the key is present with a value of the same length. */
   overwrite(key: Uint8Array, value: Uint8Array): boolean {
     const kept = this.#valueOf(key);
     if (kept?.length !== value.length) return false;
@@ -105,7 +104,7 @@ class Generation {
     return true;
   }
 
-  /** The key is not here, and there is room. */
+  /** The caller ensures that the key is absent and that the entry fits. */
   add(key: Uint8Array, value: Uint8Array): void {
     const entries = this.#entries;
     this.#index(hashOf(key), this.bytes);

@@ -1,27 +1,29 @@
-// Assertions stay on in production: a broken invariant ends the process, because going on would
-// turn a bug into wrong data. Never assert on what a peer, a client or a disk sent: check that at
-// the gate and answer it.
+// Assertions stay enabled in production. A violated invariant terminates the process, because
+// continuing could turn a bug into wrong data. Never assert on input from a peer, a client or the
+// disk: validate it at the boundary and return an error.
 
-/** A broken invariant: a bug of ours. Only `main.ts` and the simulator may catch it. */
+/** A violated invariant, which is a bug in MatrixKV. Only `main.ts` and the simulator catch it. */
 export class AssertionError extends Error {
   override readonly name = 'AssertionError';
 }
 
-/** A text with numbers in it may be given as a function: making it costs more than the check. */
+/** Pass a function if the message is formatted, because formatting costs more than the check. */
 type Message = string | (() => string);
 
-/** Ends the current step when `condition` does not hold. The message carries the numbers. */
+/**
+ * Throws AssertionError if `condition` is false. The message should include the relevant values.
+ */
 export function assert(condition: boolean, message: Message): asserts condition {
   if (!condition) throw new AssertionError(textOf(message));
 }
 
-/** For every number that is stored or sent. */
+/** Every number that is stored or sent must be a non-negative safe integer. */
 export function assertSafeInteger(value: number): void {
   if (Number.isSafeInteger(value) && value >= 0) return;
   throw new AssertionError(`${value} is no safe integer from 0 on`);
 }
 
-/** Unwraps a value that an invariant says is there. */
+/** Unwraps a value that an invariant guarantees to be defined. */
 export function must<T>(value: T | undefined, message: Message): T {
   if (value === undefined) throw new AssertionError(textOf(message));
   return value;
@@ -31,7 +33,7 @@ function textOf(message: Message): string {
   return typeof message === 'string' ? message : message();
 }
 
-/** The end of a switch over a closed union: the compiler proves that it is never reached. */
+/** Ends a switch over a closed union. The compiler proves that it is never reached. */
 export function unreachable(value: never): never {
   throw new AssertionError(`Unreachable case: ${JSON.stringify(value)}`);
 }

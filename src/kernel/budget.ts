@@ -3,7 +3,7 @@
 
 import type { GetResult, ScanResult } from './kv-types.ts';
 
-/** What an item of a scan takes in memory beside its key and value. */
+/** Memory overhead of a scan item, in addition to its key and value. */
 const ITEM_BYTES = 64;
 
 export interface WaitLimit {

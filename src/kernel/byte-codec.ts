@@ -1,11 +1,12 @@
-// The codec of everything that is stored: commands in the log and records on disk. Big-endian
-// fixed-width numbers and length-prefixed bytes; every record starts with a version byte of its
-// own, so that a newer program can read what an older one wrote. (The wire speaks protobuf.)
+// The binary encoding of everything that is stored: commands in the Raft log and records on disk.
+// Numbers are big-endian with a fixed width, and byte strings are length-prefixed. Every record has
+// its own version byte, so that a newer release can read what an older one wrote. Network messages
+// use protobuf instead.
 
 import { assert, assertSafeInteger } from './assert.ts';
 import { view } from './bytes.ts';
 
-/** Bytes that cannot be what they claim to be. The gate that decodes turns it into an answer. */
+/** Malformed input. The code that decodes at a boundary converts it to the appropriate error. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
@@ -13,17 +14,17 @@ export class DecodeError extends Error {
 const FIRST_CAPACITY = 64;
 const TWO_32 = 0x1_0000_0000;
 
-/** A safe integer as eight bytes, in memory that is there. Returns where they end. */
+/** Writes a safe integer as eight bytes into an existing buffer. Returns the end offset. */
 export function writeU64(bytes: Buffer, value: number, at: number): number {
   return bytes.writeUInt32BE(value % TWO_32, bytes.writeUInt32BE(Math.floor(value / TWO_32), at));
 }
 
-/** What `writeU64` wrote; a number that is not safe when it was something else. */
+/** Reads what `writeU64` wrote. For other input the result may not be a safe integer. */
 export function readU64(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) * TWO_32 + bytes.readUInt32BE(at + 4);
 }
 
-/** Builds one record. Grows as needed; `finish` hands out the bytes and ends the writer's life. */
+/** Builds one record in a buffer that grows as needed. Do not use the writer after `finish`. */
 export class ByteWriter {
   #buffer: Buffer;
   #length = 0;
@@ -45,7 +46,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A safe integer as eight bytes. */
+  /** Writes a safe integer as eight bytes. */
   u64(value: number): this {
     assertSafeInteger(value);
     this.#reserve(8);
@@ -58,7 +59,7 @@ export class ByteWriter {
     return this.u8(value ? 1 : 0);
   }
 
-  /** Length in four bytes, then the bytes, copied. */
+  /** Writes a four-byte length and a copy of the bytes. */
   bytes(value: Uint8Array): this {
     return this.u32(value.length).raw(value);
   }
@@ -67,7 +68,7 @@ export class ByteWriter {
     return this.bytes(Buffer.from(value, 'utf8'));
   }
 
-  /** The bytes alone, copied. */
+  /** Writes a copy of the bytes, without a length. */
   raw(value: Uint8Array): this {
     this.#reserve(value.length);
     this.#buffer.set(value, this.#length);
@@ -100,15 +101,12 @@ export class ByteWriter {
   }
 }
 
-/**
- * Reads one record in the order in which it was written. Throws DecodeError, never reads past the
- * end.
- */
+/** Reads the fields of a record in order. Throws DecodeError instead of reading past the end. */
 export class ByteReader {
   readonly #buffer: Buffer;
   #offset: number;
 
-  /** Begins behind the first `offset` bytes. */
+  /** Starts reading at `offset`. */
   constructor(bytes: Uint8Array, offset = 0) {
     this.#buffer = view(bytes);
     this.#offset = offset;
@@ -126,7 +124,7 @@ export class ByteReader {
     const at = this.#take(8);
     const high = this.#get32(at);
     const low = this.#get32(at + 4);
-    // The runtime keeps a sum with a product as an object of its own, however small it is.
+    // V8 stores the result of the multiplication below as a heap number, even when it is small.
     if (high === 0) return low;
     const value = high * 0x1_0000_0000 + low;
     if (!Number.isSafeInteger(value)) throw new DecodeError(`Number ${value} is too large`);
@@ -137,7 +135,7 @@ export class ByteReader {
     return this.u8() !== 0;
   }
 
-  /** A view on the record's own memory: copy it to keep it longer than the record. */
+  /** Returns a view of the record's memory. Copy it if it must outlive the record. */
   bytes(): Uint8Array {
     return this.raw(this.u32());
   }
@@ -151,7 +149,7 @@ export class ByteReader {
     return this.#buffer.subarray(at, at + length);
   }
 
-  /** Everything that is left. */
+  /** The remaining bytes. */
   rest(): Uint8Array {
     return this.raw(this.remaining());
   }
@@ -160,13 +158,13 @@ export class ByteReader {
     return this.#buffer.length - this.#offset;
   }
 
-  /** Refuses bytes behind the record: they mean that writer and reader disagree. */
+  /** Rejects trailing bytes, which mean that the writer and the reader disagree on the format. */
   end(): void {
     if (this.remaining() > 0)
       throw new DecodeError(`Record has ${this.remaining()} bytes too many`);
   }
 
-  /** The caller has asked whether they are there. */
+  /** The caller has checked the bounds. */
   #get32(at: number): number {
     const buffer = this.#buffer;
     const high = ((buffer[at] ?? 0) << 24) | ((buffer[at + 1] ?? 0) << 16);

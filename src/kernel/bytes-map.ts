@@ -1,6 +1,6 @@
-// Values by byte strings. A Map knows no keys of bytes, and strings made of them cost a lot: the
-// runtime enters each one that is looked up into a table of all its strings. That took longer than
-// all else that applying a write does with its key.
+// A map with byte strings as keys. A Map cannot compare bytes by value, and converting keys to
+// strings is expensive, because V8 interns every string that is looked up. That conversion took
+// longer than all other key handling in the apply path.
 
 import { equalBytes, toMapKey } from './bytes.ts';
 
@@ -10,12 +10,12 @@ interface Entry<Value> {
 }
 
 /**
- * Keeps keys without copying: nobody changes them. Whoever builds keys of one hash on purpose makes
- * it as slow as a Map of strings, and no slower.
+ * Keeps keys without copying them, so callers must not modify them. Deliberate hash collisions make
+ * it as slow as a Map of strings, but no slower.
  */
 export class BytesMap<Value> {
   readonly #byHash = new Map<number, Entry<Value>>();
-  /** Whose hash was taken when they came, by `toMapKey`. */
+  /** Entries whose hash collided on insertion, keyed by `toMapKey`. */
   readonly #others = new Map<string, Value>();
 
   get size(): number {
@@ -51,7 +51,7 @@ export class BytesMap<Value> {
     this.#others.clear();
   }
 
-  /** As they came; those whose hash was taken come last. */
+  /** In insertion order, except that entries with a hash collision come last. */
   *values(): Generator<Value> {
     for (const { value } of this.#byHash.values()) yield value;
     yield* this.#others.values();
@@ -62,7 +62,7 @@ export class BytesMap<Value> {
   }
 }
 
-/** FNV-1a, as a signed number of 32 bits: the runtime keeps those without allocating. */
+/** FNV-1a as a signed 32-bit integer, which V8 stores without a heap allocation. */
 export function hashOf(bytes: Uint8Array): number {
   let hash = 0x811c9dc5 | 0;
   for (let at = 0; at < bytes.length; at += 1) {

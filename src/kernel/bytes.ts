@@ -1,11 +1,11 @@
-// Byte strings. Keys are ordered as unsigned bytes, exactly as LevelDB orders them; JavaScript's
-// own string order (UTF-16) and locale order are different and never used for keys.
+// Byte strings and key ranges. Keys are ordered as unsigned bytes, as in LevelDB. JavaScript's
+// string order (UTF-16) and locale order differ from that and must not be used for keys.
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
 /**
- * Most keys differ before that, or end. Until then a loop is several times faster than a native
- * call.
+ * Most keys differ or end within this many bytes. Up to this length a loop is several times faster
+ * than a native call.
  */
 const LOOPED_BYTES = 32;
 
@@ -41,12 +41,12 @@ export function toMapKey(bytes: Uint8Array): string {
   return view(bytes).toString('latin1');
 }
 
-/** The bytes that `toMapKey` made this of. */
+/** The inverse of `toMapKey`. */
 export function mapKeyBytes(key: string): Uint8Array {
   return Uint8Array.from(key, (character) => character.charCodeAt(0));
 }
 
-/** For people: text when it is printable UTF-8, otherwise hex with a leading 0x. */
+/** Formats bytes for display: quoted text if they are printable UTF-8, otherwise hex with 0x. */
 export function describeBytes(bytes: Uint8Array): string {
   const text = view(bytes).toString('utf8');
   const isText = !/[\p{Cc}\uFFFD]/u.test(text);
@@ -54,8 +54,8 @@ export function describeBytes(bytes: Uint8Array): string {
 }
 
 /**
- * The smallest byte string that is greater than every string with this prefix, or the empty string
- * when there is none (all bytes 0xff), which ends of ranges read as "no end".
+ * The smallest byte string that is greater than every string with this prefix. If there is none
+ * (all bytes are 0xff), returns the empty string, which means "unbounded" as the end of a range.
  */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let last = prefix.length - 1; last >= 0; last -= 1) {
@@ -68,7 +68,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return EMPTY;
 }
 
-/** The smallest byte string greater than `key`: the key with a zero byte behind it. */
+/** The smallest byte string greater than `key`: the key followed by a zero byte. */
 export function keyAfter(key: Uint8Array): Uint8Array {
   const after = Buffer.allocUnsafe(key.length + 1);
   after.set(key);
@@ -76,13 +76,13 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return after;
 }
 
-/** A half-open range of keys. An empty `start` is the lowest key; an empty `end` means no end. */
+/** A half-open range of keys. An empty `start` is the lowest key; an empty `end` is unbounded. */
 export interface KeyRange {
   readonly start: Uint8Array;
   readonly end: Uint8Array;
 }
 
-/** Whether a range with this end goes on behind the key. An empty end is behind all keys. */
+/** Whether a range with this end extends past the key. An empty end is after all keys. */
 export function endsAfter(end: Uint8Array, key: Uint8Array): boolean {
   return end.length === 0 || compareBytes(end, key) > 0;
 }
@@ -91,7 +91,7 @@ export function rangeContains(range: KeyRange, key: Uint8Array): boolean {
   return compareBytes(key, range.start) >= 0 && endsAfter(range.end, key);
 }
 
-/** An empty range overlaps nothing, wherever it lies. */
+/** An empty range overlaps nothing. */
 export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
   if (isEmptyRange(a) || isEmptyRange(b)) return false;
   const aBeforeB = a.end.length > 0 && compareBytes(a.end, b.start) <= 0;
@@ -110,7 +110,7 @@ export function isEmptyRange({ start, end }: KeyRange): boolean {
   return end.length > 0 && compareBytes(start, end) >= 0;
 }
 
-/** What lies in both. Where they have nothing in common it is empty. */
+/** The intersection, which is an empty range if the two do not overlap. */
 export function intersectRanges(a: KeyRange, b: KeyRange): KeyRange {
   const start = compareBytes(a.start, b.start) >= 0 ? a.start : b.start;
   return { start, end: earlierEnd(a.end, b.end) };

@@ -1,19 +1,19 @@
-// Time as a port. Everything that waits or measures asks a Clock, so that the simulator can run
-// minutes of cluster time in a second. This file is the only one that touches real time.
+// The interface to time. All code that waits or measures time uses a Clock, so that the simulator
+// can run minutes of cluster time in a second. Only this file uses the real clock.
 
 export interface Timer {
-  /** Forgets the callback. Harmless when it already ran. */
+  /** Cancels the callback. Does nothing if it has already run. */
   cancel(): void;
 }
 
 export interface Clock {
-  /** Monotonic milliseconds with a fraction. Only differences mean anything. */
+  /** Monotonic time in fractional milliseconds. Only differences are meaningful. */
   now(): number;
-  /** Milliseconds since 1970, for people and for session ids. Safety never depends on it. */
+  /** Milliseconds since 1970, for display and for session ids. Safety never depends on it. */
   wallNow(): number;
   /** Runs `callback` once, no earlier than `delayMs` from now. */
   after(delayMs: number, callback: () => void): Timer;
-  /** Runs `callback` as soon as the events that are already waiting were taken in. */
+  /** Runs `callback` after the pending I/O events have been processed. */
   soon(callback: () => void): void;
 }
 
@@ -36,7 +36,7 @@ export class SystemClock implements Clock {
   }
 }
 
-/** Resolves after `delayMs` on this clock, or as soon as the signal says that nobody waits. */
+/** Resolves after `delayMs` on this clock, or as soon as the signal is aborted. */
 export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
   if (signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
@@ -50,12 +50,12 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
-/** Between the pieces of long work. */
+/** Await this between the steps of a long computation, so that other events can run. */
 export function yieldToEventLoop(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.soon(resolve));
 }
 
-/** Calls `tick` every `intervalMs` until cancelled. A late tick is never made up for: no bursts. */
+/** Calls `tick` every `intervalMs` until cancelled. Missed ticks are skipped, to avoid bursts. */
 export function every(clock: Clock, intervalMs: number, tick: () => void): Timer {
   let isCancelled = false;
   let timer = clock.after(intervalMs, run);
@@ -72,21 +72,18 @@ export function every(clock: Clock, intervalMs: number, tick: () => void): Timer
   };
 }
 
-/**
- * `2026-12-20T10:00:00.000Z` for a moment of `wallNow()`: the form in which APIs and logs say
- * times.
- */
+/** Formats a `wallNow()` value for APIs and logs: `2026-12-20T10:00:00.000Z`. */
 export function formatTime(wallMs: number): string {
   return new Date(wallMs).toISOString();
 }
 
-/** The moment that a text in this form names; undefined when it names none. */
+/** The inverse of `formatTime`. Returns undefined if the text is not a valid time. */
 export function parseTime(text: string): number | undefined {
   const wallMs = Date.parse(text);
   return Number.isNaN(wallMs) ? undefined : wallMs;
 }
 
-/** `Sun, 20 Dec 2026 10:00:00 GMT`: the form in which HTTP says times. */
+/** Formats a time as an HTTP date: `Sun, 20 Dec 2026 10:00:00 GMT`. */
 export function formatHttpDate(wallMs: number): string {
   return new Date(wallMs).toUTCString();
 }

@@ -1,42 +1,38 @@
-// The name of a cluster says how often it was recovered after a lost majority: `demo`,
-// `demo-recovered-1`, `demo-recovered-2`. Nodes talk only to nodes of the same name, so everything
-// that was left behind is kept out by the check that keeps strangers out; the order of the names
-// tells who was left behind. A copy that was made on purpose has a name of its own,
-// `demo-copy-1a2b3c4d`, and leaves nobody behind.
+// A cluster id records how often the cluster was recovered from a loss of quorum: `demo`,
+// `demo-recovered-1`, `demo-recovered-2`. Nodes communicate only with nodes that have the same id,
+// so the check that rejects other clusters also fences the nodes that missed a recovery. The
+// counter shows which side is outdated. A deliberate copy gets its own id, such as
+// `demo-copy-1a2b3c4d`, and does not supersede the original.
 
 const RECOVERED = /^(?<first>.+)-recovered-(?<times>\d{1,6})$/;
 
 const COPIED = /^(?<original>.+)-copy-[0-9a-f]{8}$/;
 
 interface Lineage {
-  /** The name that the cluster was born with. */
+  /** The id without the recovery suffix. */
   readonly first: string;
   readonly times: number;
 }
 
-/** What the cluster is called after its next recovery. */
+/** The id of the cluster after its next recovery. */
 export function recoveredClusterId(clusterId: string): string {
   const { first, times } = lineageOf(clusterId);
   return `${first}-recovered-${times + 1}`;
 }
 
-/**
- * What a copy is called that is to be a cluster of its own; `mark` are eight hexadecimal digits.
- */
+/** The id of a copy that becomes an independent cluster. `mark` is eight hexadecimal digits. */
 export function copiedClusterId(clusterId: string, mark: string): string {
   return `${clusterId}-copy-${mark}`;
 }
 
-/**
- * How often the data of the cluster of this name went on from a plan: in recoveries, and as a copy.
- */
+/** How many recovery plans have been applied to this cluster's data, including plans for a copy. */
 export function plansBehind(clusterId: string): number {
   const { first, times } = lineageOf(clusterId);
   const original = originalOf(first);
   return original === undefined ? times : times + 1 + plansBehind(original);
 }
 
-/** True when `a` is made of the data of `b`: what a later recovery made of it, or a copy. */
+/** True if `a` has the data of `b`, as a later recovery or as a copy. */
 export function descendsFrom(a: string, b: string): boolean {
   return isRecoveryOf(a, b) || originalOf(a) === b;
 }
@@ -45,7 +41,7 @@ function originalOf(clusterId: string): string | undefined {
   return COPIED.exec(clusterId)?.groups?.['original'];
 }
 
-/** True when `a` is what a later recovery has made of `b`. */
+/** True if `a` is a later recovery of `b`. */
 export function isRecoveryOf(a: string, b: string): boolean {
   const later = lineageOf(a);
   const earlier = lineageOf(b);

@@ -1,5 +1,5 @@
-// The cluster version says which replicated commands and records may be used (ADR 0040). Prophet
-// raises it when every node supports a higher one, and it never goes back.
+// The cluster version determines which replicated commands and records may be used (ADR 0040).
+// Prophet raises it when every node supports a higher one. It never decreases.
 
 /** Every cluster starts here, and releases that report no version support only this one. */
 export const FIRST_CLUSTER_VERSION = 1;

@@ -1,22 +1,23 @@
-// How full the disk of a store is, in words that the store, Prophet and people share (lesson 16).
-// The store itself judges, by its own thresholds; everybody else takes its word.
+// Disk usage levels, shared by the store, Prophet and the APIs (lesson 16). Each store computes its
+// level from its own thresholds, and all other components use the level that it reports.
 
-/** In rising order. */
+/** In order of increasing usage. */
 export const DISK_LEVELS = ['roomy', 'crowded', 'full', 'exhausted'] as const;
 
 /**
- * `crowded`: Prophet places nothing more there. `full`: no new data is taken, deletes go on.
- * `exhausted`: the ballast is gone too. Deletes go on until the disk `isOutOfSpace`.
+ * - `crowded`: Prophet places no new replicas on the store.
+ * - `full`: the store rejects new data but accepts deletes.
+ * - `exhausted`: the ballast file has been released too. Deletes continue until `isOutOfSpace`.
  */
 export type DiskLevel = (typeof DISK_LEVELS)[number];
 
 export interface DiskSpace {
-  /** 0 when it is not known: then the disk counts as roomy. */
+  /** 0 if unknown, in which case the level is `roomy`. */
   readonly capacityBytes: number;
   readonly freeBytes: number;
 }
 
-/** Shares of the capacity that are used, in percent, at which each level begins. */
+/** The disk usage, in percent, at which each level begins. */
 export interface DiskThresholds {
   readonly crowdedPercent: number;
   readonly fullPercent: number;
@@ -30,7 +31,7 @@ export const DEFAULT_DISK_THRESHOLDS: DiskThresholds = {
 };
 
 /**
- * What needs disk space, in rising order of how full the disk may be for it:
+ * The uses of disk space, from the lowest usage limit to the highest:
  * - `write`: new data at its leader;
  * - `replication`: new data at a follower, in entries or a snapshot;
  * - `catch-up`: a backlog of entries that has stopped growing;
@@ -45,18 +46,16 @@ export type SpaceVerdict = 'free' | 'reserved' | 'used';
 export interface SpaceAccount {
   /** Whether the disk stays below the limit for this use when `bytes` more data arrive. */
   check(use: SpaceUse, bytes?: number): SpaceVerdict;
-  /** This much data was admitted. */
+  /** Records that this much data was admitted. */
   charge(bytes: number): void;
 }
 
 const MIB = 1024 * 1024;
 
-/**
- * A level ends so many percent of the capacity below where it began, so that it does not flicker.
- */
+/** A level ends this many percentage points below its threshold, so that it does not flap. */
 const HYSTERESIS_PERCENT = 2;
 
-/** The level of a disk that was at `before` when it was last looked at. */
+/** The current level of a disk whose previous level was `before`. */
 export function diskLevel(
   space: DiskSpace,
   context: { readonly thresholds: DiskThresholds; readonly before: DiskLevel },
@@ -68,7 +67,7 @@ export function diskLevel(
   return higher(reached, lower(kept, before));
 }
 
-/** Whether a store at this level refuses new data. */
+/** Whether a store at this level rejects new data. */
 export function rejectsWrites(level: DiskLevel): boolean {
   return level === 'full' || level === 'exhausted';
 }
@@ -83,7 +82,7 @@ export function usedPercent({ capacityBytes, freeBytes }: DiskSpace): number {
   return capacityBytes === 0 ? 0 : ((capacityBytes - freeBytes) * 100) / capacityBytes;
 }
 
-/** Rounded down, so that a text never names a threshold that is not reached. */
+/** Rounds down, so that a message never shows a threshold that has not been reached. */
 export function describeUsed(space: DiskSpace): string {
   return `${Math.floor(usedPercent(space))} %`;
 }

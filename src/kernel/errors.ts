@@ -1,10 +1,10 @@
-// The one error that crosses rooms and the wire. Answers (key absent, compare failed) are return
-// values; bugs are assertions; everything else is a MatrixError with a code from a closed list, an
-// advice on retrying, and an honest word about the outcome.
+// The error type of MatrixKV. Expected results, such as a missing key or a failed compare-and-set,
+// are return values. Other failures are reported as a MatrixError, which has a stable code, retry
+// advice and the outcome of the write.
 
 import type { KeyRange } from './bytes.ts';
 
-/** The closed list. A code is a promise to users: never renamed, never given a second meaning. */
+/** All error codes. Codes are stable: they are never renamed and never change their meaning. */
 export const ERROR_CODES = [
   'INVALID_ARGUMENT',
   'NOT_FOUND',
@@ -30,13 +30,17 @@ export const ERROR_CODES = [
 export type ErrorCode = (typeof ERROR_CODES)[number];
 
 /**
- * `no`: the same request fails again. `later`: after a pause. `elsewhere`: at another node, at
- * once.
+ * Whether to retry a failed request:
+ * - `no`: the same request would fail again.
+ * - `later`: retry after a backoff.
+ * - `elsewhere`: retry immediately on another node.
  */
 export type RetryAdvice = 'no' | 'later' | 'elsewhere';
 
 /**
- * `not-applied`: it has not happened and never will. `unknown`: it may have happened, or may yet.
+ * The effect of a failed write:
+ * - `not-applied`: the write did not take effect and never will, so it is safe to send it again.
+ * - `unknown`: the write may have taken effect, or may still take effect later.
  */
 export type Outcome = 'not-applied' | 'unknown';
 
@@ -62,13 +66,13 @@ const ADVICE: Readonly<Record<ErrorCode, { retry: RetryAdvice; outcome: Outcome 
   INTERNAL: { retry: 'no', outcome: 'unknown' },
 };
 
-/** What a refusal teaches the caller about routes: see `routing/`. */
+/** Routing information that nodes attach to a rejection. Applications do not need it. */
 export interface RouteHint {
-  /** Replica and store of the leader as far as the answering replica knows. */
+  /** The shard's leader, as far as the responding replica knows. */
   readonly leader?: { readonly replicaId: number; readonly storeId: number; readonly term: number };
-  /** Every current shard of the answering store that overlaps the requested range (lesson 10). */
+  /** All shards on the responding store that overlap the requested range (lesson 10). */
   readonly shards?: readonly HintedShard[];
-  /** Of SESSION_EXPIRED: the new session's client id must be greater than this one. */
+  /** For SESSION_EXPIRED: the client id of the new session must be greater than this value. */
   readonly sessionFloor?: Uint8Array;
 }
 
@@ -88,7 +92,7 @@ export interface MatrixErrorOptions {
   readonly outcome?: Outcome;
   /** @internal */
   readonly hint?: RouteHint;
-  /** A pause the server asks for, in milliseconds. */
+  /** The delay that the server requests before a retry, in milliseconds. */
   readonly retryAfterMs?: number;
 }
 
@@ -97,17 +101,17 @@ export class MatrixError extends Error {
   readonly code: ErrorCode;
   readonly retry: RetryAdvice;
   readonly outcome: Outcome;
-  /** @internal For nodes, which find leaders by it. */
+  /** @internal Nodes use it to find leaders. */
   readonly hint: RouteHint | undefined;
   readonly retryAfterMs: number | undefined;
-  /** The text without the code in front. */
+  /** The message without the `[CODE]` prefix. */
   readonly text: string;
 
   constructor(code: ErrorCode, text: string, options: MatrixErrorOptions = {}) {
     const { stackTraceLimit } = Error;
-    // Nodes refuse each other by the thousand, and a stack costs more than all the rest of a
-    // refusal. What is worth another try is about the cluster at that moment, not about the line
-    // that noticed it.
+    // Nodes reject each other's requests by the thousand, and capturing a stack trace is most of
+    // the cost. A retryable error describes the state of the cluster, so its stack trace is of no
+    // use.
     if (ADVICE[code].retry !== 'no') Error.stackTraceLimit = 0;
     super(`[${code}] ${text}`, options.cause === undefined ? undefined : { cause: options.cause });
     Error.stackTraceLimit = stackTraceLimit;
@@ -119,14 +123,14 @@ export class MatrixError extends Error {
     this.retryAfterMs = options.retryAfterMs;
   }
 
-  /** The single gate from foreign errors. */
+  /** Converts any thrown value. A MatrixError is returned as is; anything else becomes INTERNAL. */
   static from(error: unknown): MatrixError {
     if (error instanceof MatrixError) return error;
     const text = error instanceof Error ? error.message : String(error);
     return new MatrixError('INTERNAL', text, { cause: error });
   }
 
-  /** The same error, saying that the write may have happened. */
+  /** Returns this error if its outcome is unknown, or else an OUTCOME_UNKNOWN error wrapping it. */
   withUnknownOutcome(): MatrixError {
     if (this.outcome === 'unknown') return this;
     return new MatrixError('OUTCOME_UNKNOWN', this.text, { cause: this, retry: this.retry });
@@ -137,7 +141,7 @@ export function isErrorCode(text: string): text is ErrorCode {
   return (ERROR_CODES as readonly string[]).includes(text);
 }
 
-/** What no other node and no later moment of the same call would answer differently. */
+/** True if retrying within the same call, on any node, would give the same error. */
 export function isFinal({ retry, code }: MatrixError): boolean {
   return retry === 'no' || code === 'DISK_FULL' || code === 'SESSION_EXPIRED';
 }

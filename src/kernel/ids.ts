@@ -1,5 +1,5 @@
-// The numbers that name things. Every id is a safe integer handed out by Prophet, never reused and
-// without meaning of its own; 0 means "none" and is never handed out.
+// Numeric identifiers. Prophet allocates store, shard and replica ids as opaque safe integers and
+// never reuses them. It never allocates 0, which means "none".
 
 export type StoreId = number;
 export type ShardId = number;
@@ -7,19 +7,19 @@ export type ReplicaId = number;
 export type Term = number;
 export type LogIndex = number;
 
-/** Position of one entry: an index means nothing without the term that wrote it (Raft 5.3). */
+/** Identifies a log entry. An index alone is ambiguous without the entry's term (Raft 5.3). */
 export interface EntryId {
   readonly term: Term;
   readonly index: LogIndex;
 }
 
-/** The Raft group that Prophet itself runs on. User shards start at 1. */
+/** The id of Prophet's own Raft group. User shards start at 1. */
 export const PROPHET_SHARD: ShardId = 0;
 
-/** What an id that is not there is called on the wire and in records. */
+/** Represents an absent id in messages and records. */
 export const NO_ID = 0;
 
-/** True when `a` is at least as new as `b` in the sense of Raft 5.4.1. */
+/** True if `a` is at least as up to date as `b` (Raft 5.4.1). */
 export function isUpToDate(a: EntryId, b: EntryId): boolean {
   return a.term > b.term || (a.term === b.term && a.index >= b.index);
 }

@@ -1,30 +1,30 @@
-// The number of a start: each process of a store has one that no other has. It grows from start to
-// start, and part of it is chance, so that two processes that began from copies of one data
-// directory differ. With the numbers of the starts before it, it tells whether a process goes on
-// from another one, or from a copy.
+// An incarnation number uniquely identifies one process of a store. It increases with each start
+// and has a random part, so that two processes started from copies of one data directory differ.
+// Together with the numbers of earlier starts, it shows whether a process is the successor of a
+// known process or runs on a copy.
 
 import { MatrixError } from './errors.ts';
 import { between, type Random } from './random.ts';
 
-/** Below the count: so much is chance. The count has room for 500 million starts. */
+/** The range of the random low bits. The counter above them allows 500 million starts. */
 const RANDOM_RANGE = 2 ** 24;
-/** So many earlier starts are remembered. */
+/** How many earlier starts are remembered. */
 const EARLIER_MAX = 16;
-/** More starts than there can have been on a disk that was lost, or since it was copied. */
+/** More starts than a disk can have had before it was lost, or since it was copied. */
 const FORGOTTEN_MAX = 1_000_000;
 
 export interface Start {
   readonly incarnation: number;
-  /** Of the starts before it, the newest first; a few of them, and none of an older release. */
+  /** The most recent earlier incarnations, newest first. Older releases did not record them. */
   readonly earlier: readonly number[];
-  /** It was refused: the next one does not go on from it. */
+  /** This start was rejected, so the next start does not list it as a predecessor. */
   readonly isVoid?: boolean;
 }
 
-/** Of a directory that was never used. */
+/** The state of an unused data directory. */
 export const NEVER_STARTED: Start = { incarnation: 0, earlier: [] };
 
-/** Numbers of older releases are small, and lie below all of these. */
+/** Older releases used small numbers, which are lower than any number returned here. */
 export function nextStart({ incarnation, earlier, isVoid }: Start, random: Random): Start {
   const count = Math.floor(incarnation / RANDOM_RANGE) + 1;
   const last = incarnation === 0 || isVoid === true ? [] : [incarnation];
@@ -34,23 +34,25 @@ export function nextStart({ incarnation, earlier, isVoid }: Start, random: Rando
   };
 }
 
-/** After so many starts that nobody remembers: whose they were cannot be told any more. */
+/**
+ * Skips past any start that may have been forgotten, and drops the history, which is unreliable.
+ */
 export function startAfterLoss({ incarnation }: Start): Start {
   return { incarnation: incarnation + FORGOTTEN_MAX * RANDOM_RANGE, earlier: [] };
 }
 
 /**
- * Whether a process goes on from the newest start that is known of its store. `no`: that one began
- * after the data directory of this process was copied, or left.
+ * Whether a process is, or succeeds, the newest known incarnation of its store. False means that
+ * `known` started after this process's data directory was copied or abandoned.
  */
 export function continuesFrom({ incarnation, earlier }: Start, known: number): boolean {
   if (incarnation <= known) return incarnation === known;
   const oldest = earlier.at(-1);
-  // What is further back than it remembers is taken for granted.
+  // An incarnation older than the remembered history is assumed to be a predecessor.
   return oldest === undefined || known < oldest || earlier.includes(known);
 }
 
-/** For the process that does not go on from the newest one. */
+/** The error for a process that does not succeed the newest incarnation of its store. */
 export function copiedStore(store: string): MatrixError {
   return new MatrixError(
     'LEFT_BEHIND',

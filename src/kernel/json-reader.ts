@@ -1,6 +1,5 @@
-// Reads JSON that others wrote (a node, a file, another program) and refuses what is not as
-// expected, with the name of the field. Unknown fields are left alone: newer programs may write
-// more.
+// Validates JSON from an external source (a node, a file, another program). Errors name the invalid
+// field. Unknown fields are ignored, because newer releases may add fields.
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

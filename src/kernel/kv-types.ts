@@ -1,8 +1,8 @@
-// The questions and answers of one key, shared by the state machine, the store and the services.
+// Request and result types of the key-value operations.
 
 import type { KeyRange } from './bytes.ts';
 
-/** Compare-and-set: write only if the key is absent, present, or at exactly this version. */
+/** The condition of a compare-and-set: the key must be absent, present, or at this version. */
 export type Precondition =
   | { readonly type: 'absent' }
   | { readonly type: 'present' }
@@ -13,7 +13,7 @@ interface KeyFields {
   readonly precondition?: Precondition;
 }
 
-/** What a write does to one key. */
+/** A put or a delete of one key, with an optional precondition. */
 export type KeyWrite =
   | ({ readonly type: 'put'; readonly value: Uint8Array } & KeyFields)
   | ({ readonly type: 'delete' } & KeyFields);
@@ -23,39 +23,39 @@ export type GetResult =
   | { readonly found: false };
 
 export interface WriteResult {
-  /** False when the precondition did not hold; then nothing was written. */
+  /** False if the precondition failed, in which case nothing was written. */
   readonly applied: boolean;
-  /** Whether the key was there before. */
+  /** Whether the key existed before the write. */
   readonly existed: boolean;
   /**
-   * Applied: the version written (of a delete: the deletion's own). Not applied: the current
-   * version, 0 when the key is absent.
+   * If the write was applied, the new version (a delete has a version too). Otherwise the current
+   * version of the key, or 0 if the key is absent.
    */
   readonly version: number;
 }
 
 export interface BatchResult {
-  /** False when a precondition did not hold; then nothing was written. */
+  /** False if any precondition failed, in which case nothing was written. */
   readonly applied: boolean;
-  /** One for each write, in their order. */
+  /** One result per write, in the order of the writes. */
   readonly results: readonly BatchedResult[];
 }
 
 export interface BatchedResult {
-  /** Of this write; true when it had no precondition. */
+  /** Whether the precondition of this write was met. True if it had none. */
   readonly conditionHeld: boolean;
-  /** Whether the key was there before the batch. */
+  /** Whether the key existed before the batch. */
   readonly existed: boolean;
   /**
-   * Applied: the version written, which is the same for the whole batch. Not applied: the current
-   * version, 0 when the key is absent.
+   * If the batch was applied, the new version, which all its writes share. Otherwise the current
+   * version of the key, or 0 if the key is absent.
    */
   readonly version: number;
 }
 
 export interface ScanRequest {
   readonly start: Uint8Array;
-  /** Exclusive; empty means no end. */
+  /** Exclusive. An empty value means that the range has no upper bound. */
   readonly end: Uint8Array;
   readonly limit: number;
   readonly reverse: boolean;
@@ -63,17 +63,18 @@ export interface ScanRequest {
 }
 
 export interface CountResult {
-  /** From the start of the range to `next`, or to its end without it. */
+  /** The number of keys from the start of the range up to `next`, or to its end without `next`. */
   readonly count: number;
   /**
-   * Where to go on, when the rest is still to be counted. Each answer is linearizable by itself.
+   * If keys remain to be counted, the `start` of the next request. Each partial count is
+   * linearizable on its own.
    */
   readonly next?: Uint8Array;
 }
 
 export interface ScanItem {
   readonly key: Uint8Array;
-  /** Empty when only keys were asked for. */
+  /** Empty in a keys-only scan. */
   readonly value: Uint8Array;
   readonly version: number;
 }
@@ -81,20 +82,20 @@ export interface ScanItem {
 export interface ScanResult {
   readonly items: readonly ScanItem[];
   /**
-   * Where to go on, when there is more: the next `start` (forward, inclusive) or the next `end`
-   * (reverse, exclusive). Each page is linearizable by itself; pages of several shards are not one
-   * snapshot.
+   * If there are more items, the cursor for the next page: use it as `start` (inclusive) in a
+   * forward scan, or as `end` (exclusive) in a reverse scan. Each page is linearizable on its own,
+   * but the pages of a scan do not form one snapshot.
    */
   readonly next?: Uint8Array;
 }
 
-/** Which node leads a range of keys at the moment. Only advice: every node takes every request. */
+/** The node that currently leads a key range. This is only a hint: any node accepts any request. */
 export interface Place extends KeyRange {
-  /** `host:port`; empty when nobody is known to lead. */
+  /** `host:port`, or empty if the leader is unknown. */
   readonly address: string;
 }
 
-/** What there is to compare with next, when a comparison failed. */
+/** Describes the current version of a key, for the message about a failed precondition. */
 export function describeVersion(version: number): string {
   return version === 0 ? 'the key is absent' : `the version is ${version}`;
 }

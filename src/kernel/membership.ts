@@ -1,6 +1,6 @@
-// Who the members of Prophet are (ADR 0041). Until the first membership change they are the
-// founders that `--initial-prophet` lists. From then on Prophet replicates a `Membership`, and
-// nodes pass the newest one on in their handshakes.
+// The members of Prophet (ADR 0041). Until the first membership change they are the founders that
+// `--initial-prophet` lists. After that Prophet replicates a `Membership`, and nodes exchange the
+// newest one in their handshakes.
 
 import { EMPTY, equalBytes } from './bytes.ts';
 import { FIRST_CLUSTER_VERSION } from './cluster-version.ts';
@@ -8,31 +8,31 @@ import type { ReplicaId } from './ids.ts';
 
 export interface MemberAddress {
   readonly name: string;
-  /** Of its peer port. */
+  /** The address of the member's peer port. */
   readonly address: string;
 }
 
 export interface Member extends MemberAddress {
-  /** In Prophet's Raft group. Never reused, and never given to a second data directory. */
+  /** The id in Prophet's Raft group. Never reused, and never given to a second data directory. */
   readonly replicaId: ReplicaId;
-  /** Of its data directory; empty until a node has claimed the member. */
+  /** The nonce of the member's data directory. Empty until a node has claimed the member. */
   readonly nonce: Uint8Array;
-  /** Its removal is requested. It stays listed until the Raft group has committed that. */
+  /** Removal was requested. The member stays listed until the Raft group commits the removal. */
   readonly isLeaving: boolean;
 }
 
 export interface Membership {
-  /** Grows with each change. Only committed revisions are ever passed on. */
+  /** Increases with each change. Nodes exchange only committed revisions. */
   readonly revision: number;
   readonly members: readonly Member[];
-  /** As they were configured: a node that has missed every change knows only these. */
+  /** The founders as configured. A node that has missed every change knows only these. */
   readonly founders: readonly MemberAddress[];
 }
 
-/** Not counting those that are leaving. */
+/** Does not count members that are leaving. */
 export const MEMBERS_MAX = 7;
 
-/** The founders, whose replica ids are their positions in the order of their names. */
+/** The founders. Their replica ids are their positions when sorted by name. */
 export function foundersOf(configured: readonly MemberAddress[]): readonly Member[] {
   return configured
     .toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -53,7 +53,7 @@ export function resolveMembers(
   });
 }
 
-/** While a member is being replaced its name is listed twice: this is the one that stays. */
+/** A name is listed twice while its member is being replaced. Returns the member that stays. */
 export function stayingMember(members: readonly Member[], name: string): Member | undefined {
   return members.find((member) => member.name === name && !member.isLeaving);
 }
@@ -78,20 +78,20 @@ export function newerMembership(
   return (b?.revision ?? 0) > (a?.revision ?? 0) ? b : a;
 }
 
-/** What nodes pass on to each other about their cluster. Both parts only ever grow. */
+/** Cluster state that nodes gossip to each other. Both fields only move forward. */
 export interface ClusterFacts {
   readonly clusterVersion: number;
   /** Undefined until the first membership change. */
   readonly membership: Membership | undefined;
 }
 
-/** What a new data directory knows. */
+/** The initial state of a new data directory. */
 export const NO_FACTS: ClusterFacts = {
   clusterVersion: FIRST_CLUSTER_VERSION,
   membership: undefined,
 };
 
-/** The newest of each part; `known` itself when `heard` adds nothing. */
+/** The newer value of each field. Returns `known` itself if `received` adds nothing. */
 export function mergeFacts(known: ClusterFacts, received: ClusterFacts): ClusterFacts {
   const clusterVersion = Math.max(known.clusterVersion, received.clusterVersion);
   const membership = newerMembership(known.membership, received.membership);

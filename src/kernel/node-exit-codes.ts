@@ -1,5 +1,5 @@
-// How the node program ends, as a number for whoever supervises it. Beside the program's last
-// sentence, which is for people: no supervisor has to read texts.
+// The exit codes of a node. The exit message is for people; supervisors use these codes and never
+// have to parse text.
 
 import { type ErrorCode, MatrixError, type MatrixErrorOptions } from './errors.ts';
 
@@ -7,31 +7,30 @@ export const NODE_EXIT_CODES = {
   stopped: 0,
   failed: 1,
   usage: 2,
-  /**
-   * The store was drained and removed for good: starting it again cannot help, only an empty disk
-   * can.
-   */
+  /** The store was decommissioned. A restart cannot help: the node needs an empty disk. */
   storeRemoved: 3,
   /**
-   * The cluster was recovered without this disk (ADR 0017): apply the plan to it first. It may hold
-   * the last copy of something, so nobody may take this for `storeRemoved`.
+   * The cluster was recovered without this disk (ADR 0017), so the plan must be applied to it
+   * first. The disk may hold the last copy of some data: never treat this as `storeRemoved`.
    */
   leftBehind: 4,
   /**
-   * The data directory is of another cluster or node: a mistake of whoever set the node up, and
-   * nothing is wrong with the data.
+   * The data directory belongs to another cluster or node. This is a configuration error, and the
+   * data is intact.
    */
   foreign: 5,
   /**
-   * A member of Prophet came back with an empty disk, and may have voted with the one that is lost
-   * (ADR 0008).
+   * A Prophet member restarted with an empty disk, and may have voted with the lost disk (ADR
+   * 0008).
    */
   forgottenMember: 6,
-  /** The database fails its checks. The cluster has other copies, unless it was the last one. */
+  /**
+   * The database is corrupt. Other nodes have replicas of its data, unless it held the last one.
+   */
   damaged: 7,
 } as const;
 
-/** What the disk is that a node cannot start with, however often it is started. */
+/** A problem with the data directory that no restart can fix. */
 export type DiskFault = 'foreign' | 'forgottenMember' | 'damaged';
 
 const ERROR_CODE_OF: Readonly<Record<DiskFault, ErrorCode>> = {
@@ -40,7 +39,7 @@ const ERROR_CODE_OF: Readonly<Record<DiskFault, ErrorCode>> = {
   damaged: 'INTERNAL',
 };
 
-/** No error code says these by itself: `INTERNAL` is much else, too. */
+/** Carries the fault, because error codes such as `INTERNAL` are too general to identify it. */
 export class DiskFaultError extends MatrixError {
   readonly fault: DiskFault;
 
@@ -50,7 +49,7 @@ export class DiskFaultError extends MatrixError {
   }
 }
 
-/** For whatever ended a node that ran. */
+/** The exit code for the error that stopped a node. */
 export function nodeExitCodeOf(error: unknown): number {
   if (error instanceof DiskFaultError) return NODE_EXIT_CODES[error.fault];
   const code = error instanceof MatrixError ? error.code : undefined;

@@ -1,5 +1,5 @@
-// The names and peer addresses of nodes as users write them. Both are compared as text, so the
-// command line of a node and a request to add it must read them in the same way.
+// Parses node names and peer addresses. Both are compared as strings, so a node's command line and
+// a request to add that node must normalize them in the same way.
 
 import { type HostPort, parseHostPort } from './quantity.ts';
 

@@ -1,14 +1,14 @@
-// What the program says about itself, as a port: log lines and numbers. Rooms get an Observer
-// handed in; only node/observer.ts knows pino and prom-client.
+// The interfaces for logs and metrics. Modules receive an Observer as a dependency, and only
+// `telemetry/program-observer.ts` imports pino and prom-client.
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 export interface Logger {
-  /** A human should look. */
+  /** Needs the attention of an administrator. */
   error(fields: Fields, message: string): void;
-  /** Something was refused or dropped. */
+  /** Something was rejected or dropped. */
   warn(fields: Fields, message: string): void;
-  /** State changed: leader, membership, split, start, stop. Never once per request. */
+  /** A state change: leader, membership, split, start, stop. Never logged per request. */
   info(fields: Fields, message: string): void;
   debug(fields: Fields, message: string): void;
   /** The same logger with these fields on every line. */
@@ -18,7 +18,7 @@ export interface Logger {
 export interface Metrics {
   /** Adds to a counter (name ends in `_total`). */
   count(name: string, by?: number, labels?: Readonly<Record<string, string>>): void;
-  /** Adds one value to a histogram; seconds or bytes as the name says. */
+  /** Adds a sample to a histogram, in the unit that the name states (seconds or bytes). */
   observe(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
   /** Sets a gauge. */
   gauge(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
@@ -38,7 +38,7 @@ const noopLogger: Logger = {
   child: () => noopLogger,
 };
 
-/** Says nothing: for tests and the simulator. */
+/** Discards everything. For tests and the simulator. */
 export const NOOP_OBSERVER: Observer = {
   log: noopLogger,
   metrics: { count: nothing, observe: nothing, gauge: nothing },

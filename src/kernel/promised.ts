@@ -1,6 +1,6 @@
-// Promises without `async`, for hot paths: an async function costs as much memory as the answer.
+// Promise helpers for hot paths, where an async function would allocate as much as the result.
 
-/** What is thrown at once rejects as well: callers meet one kind of failure. */
+/** Converts a synchronous exception to a rejection, so that callers handle only one kind. */
 export function promised<Result>(work: () => Promise<Result>): Promise<Result> {
   try {
     return work();
@@ -9,7 +9,7 @@ export function promised<Result>(work: () => Promise<Result>): Promise<Result> {
   }
 }
 
-/** The answer, unless its caller goes away before: then `gone` says why. The work goes on. */
+/** Settles like `result`, or rejects with `abortError()` on an abort. The work is not cancelled. */
 export function unlessAborted<Result>(
   result: Promise<Result>,
   signal: AbortSignal,

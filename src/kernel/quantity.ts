@@ -1,5 +1,5 @@
-// Sizes, durations and addresses as people write them on a command line. Parsing answers undefined
-// for what it does not understand: the caller knows which option it was and words the refusal.
+// Parses and formats sizes, durations and addresses for the command line. The parsers return
+// undefined for invalid input, because only the caller can name the option in the error.
 
 const SIZE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
@@ -20,12 +20,12 @@ const DURATION_UNITS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
-/** Whole bytes: `4096`, `64MiB`, `1.5 GiB`. */
+/** Parses an integer number of bytes: `4096`, `64MiB`, `1.5 GiB`. */
 export function parseSize(text: string): number | undefined {
   return parseQuantity(text, SIZE_UNITS);
 }
 
-/** Whole milliseconds: `250ms`, `10s`, `5m`, `1h`. A unit is needed, except behind 0. */
+/** Parses integer milliseconds: `250ms`, `10s`, `5m`, `1h`. Only 0 may omit the unit. */
 export function parseDuration(text: string): number | undefined {
   return text.trim() === '0' ? 0 : parseQuantity(text, DURATION_UNITS);
 }
@@ -38,7 +38,7 @@ function parseQuantity(text: string, units: Readonly<Record<string, number>>): n
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** The shortest exact or rounded form: `64 MiB`, `1.5 KiB`, `17 B`. */
+/** Uses the largest unit that fits, and rounds: `64 MiB`, `1.5 KiB`, `17 B`. */
 export function formatSize(bytes: number): string {
   let value = bytes;
   let unit = 'B';
@@ -69,7 +69,7 @@ export interface HostPort {
   readonly port: number;
 }
 
-/** `host:port` or `[ipv6]:port`, the port from 1 to 65535. */
+/** Parses `host:port` or `[ipv6]:port`, with a port from 1 to 65535. */
 export function parseHostPort(text: string): HostPort | undefined {
   const match = /^(?:\[([0-9a-f:.%]+)\]|([a-z0-9](?:[a-z0-9._-]*[a-z0-9])?)):(\d{1,5})$/i.exec(
     text,

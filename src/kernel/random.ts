@@ -1,5 +1,5 @@
-// Chance as a port: a generator of integers. Election time-outs, jitter, names of sessions: all
-// draw from it, so that a simulated run repeats exactly from its seed. No floating point, no global
+// The interface to randomness. Election timeouts, jitter and session ids all use it, so that a
+// simulation is exactly reproducible from its seed. It produces only integers and has no global
 // state.
 
 import { assert } from './assert.ts';
@@ -10,8 +10,8 @@ export interface Random {
 }
 
 /**
- * Real chance, of the operating system. What must never be drawn twice, such as the name of a
- * session, needs more of it than a seed of 32 bits holds.
+ * Randomness from the operating system. Values that must be unique, such as session ids, need more
+ * entropy than a 32-bit seed has.
  */
 export class SystemRandom implements Random {
   readonly #pool = new Uint32Array(256);
@@ -32,9 +32,7 @@ export class SystemRandom implements Random {
   }
 }
 
-/**
- * xoshiro128** (Blackman and Vigna): 128 bits of state, passes BigCrush, four words of arithmetic.
- */
+/** xoshiro128** (Blackman and Vigna): 128 bits of state in four words. It passes BigCrush. */
 export class SeededRandom implements Random {
   #a: number;
   #b: number;
@@ -74,7 +72,7 @@ export class SeededRandom implements Random {
   }
 }
 
-/** True `numerator` times out of `denominator`. */
+/** True with probability `numerator / denominator`. */
 export function chance(random: Random, numerator: number, denominator: number): boolean {
   return random.below(denominator) < numerator;
 }
@@ -84,7 +82,7 @@ export function between(random: Random, low: number, high: number): number {
   return low + random.below(high - low + 1);
 }
 
-/** A generator of its own, so that two consumers do not disturb each other's sequence. */
+/** Derives an independent generator, so that consumers do not affect each other's sequence. */
 export function fork(random: Random): SeededRandom {
   return new SeededRandom(random.below(0x1_0000_0000));
 }
@@ -93,7 +91,7 @@ export function generateBytes(random: Random, length: number): Uint8Array {
   return Uint8Array.from({ length }, () => random.below(256));
 }
 
-/** Rejection keeps the result uniform for bounds that do not divide 2^32. */
+/** Rejection sampling keeps the result uniform for bounds that do not divide 2^32. */
 function uniform(bound: number, next: () => number): number {
   assert(bound >= 1 && bound <= 0x1_0000_0000, () => `Bound ${bound} is out of range`);
   const limit = 0x1_0000_0000 - (0x1_0000_0000 % bound);

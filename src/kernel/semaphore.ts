@@ -1,4 +1,4 @@
-// Lets so many calls through at one time; the others wait in their order, each until its deadline.
+// Limits the number of concurrent calls. Further calls wait in FIFO order until their deadline.
 
 import type { Clock } from './clock.ts';
 import { MatrixError } from './errors.ts';
@@ -19,7 +19,7 @@ export class Semaphore {
     return this.#waiting.size;
   }
 
-  /** Undefined when there is room at once: then nobody need wait a turn. */
+  /** Returns undefined if a permit is free, which saves the caller an await. */
   acquire(deadline: number): Promise<void> | undefined {
     if (this.#calls < this.#callsMax) {
       this.#calls += 1;
@@ -41,7 +41,7 @@ export class Semaphore {
 
   release(): void {
     for (const go of this.#waiting) {
-      // The place goes over to the one who waited longest.
+      // The permit passes directly to the oldest waiter.
       this.#waiting.delete(go);
       go();
       return;
@@ -50,7 +50,7 @@ export class Semaphore {
     if (this.#calls === 0) this.#onIdle?.();
   }
 
-  /** Resolves once no call is on its way. */
+  /** Resolves when no call is in flight. */
   async idle(): Promise<void> {
     if (this.#calls === 0) return;
     await new Promise<void>((resolve) => {

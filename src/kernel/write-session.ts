@@ -1,12 +1,15 @@
-// The sessions under which a writer writes: a client, or a node for users without one (lesson 4,
-// ADR 0005). A client id is six bytes of wall-clock milliseconds and ten of chance: later sessions
-// have greater ids, which is how shards know that they cannot have forgotten a new one.
+// Write sessions, which make retries idempotent (lesson 4, ADR 0005). The client library has one,
+// and a node has one for callers without their own. A client id is a six-byte wall-clock time in
+// milliseconds followed by ten random bytes. Later sessions therefore have greater ids, which lets
+// a shard tell a new session from one that it has evicted.
 //
-// One session serves the whole process. It is replaced in two cases: a shard forgot it, or one slow
-// write keeps so many later answers from being forgotten that shards would refuse to remember more.
+// A process uses one session at a time. It replaces the session when a shard has evicted it, or
+// when one slow write pins so many later results that shards would refuse to store more.
 //
-// Invariants: a sequence is used for one write only; nothing at or above the lowest outstanding
-// sequence of a session is called acknowledged; session ids of one process only grow.
+// Invariants:
+// - A sequence number is used for only one write.
+// - No sequence number at or above a session's lowest outstanding one is reported as acknowledged.
+// - The session ids of a process only increase.
 
 import { ByteReader, ByteWriter } from './byte-codec.ts';
 import { compareBytes, EMPTY } from './bytes.ts';
@@ -18,54 +21,51 @@ export const CLIENT_ID_BYTES = 16;
 const TIME_BYTES = 6;
 const RANDOM_BYTES = CLIENT_ID_BYTES - TIME_BYTES;
 /**
- * Six bytes hold the time until the year 10889. No clock and no floor is followed into the last
- * thirty-five years of it: sessions there would be remembered by every shard that they write to,
- * and leave no room to count on.
+ * Six bytes last until the year 10889. Clock values and session floors in the last 35 years of that
+ * range are not adopted: shards would never evict such sessions, and ids could overflow.
  */
 const PLAUSIBLE_MS_MAX = 2 ** (8 * TIME_BYTES) - 2 ** 40;
 
-/**
- * A new session is later than what the shard forgot: more than a few renewals are somebody's bug.
- */
+/** A new session is newer than the shard's floor, so more than a few renewals indicate a bug. */
 const RENEWALS_MAX = 3;
 
-/** Which client call this is, the same for every retry of the call. */
+/** Identifies one write. All retries of the write carry the same stamp. */
 export interface SessionStamp {
-  /** 16 bytes: six of time, ten of chance. */
+  /** 16 bytes: a six-byte time and ten random bytes. */
   readonly clientId: Uint8Array;
   readonly sequence: number;
-  /** The client has its answers to everything below: the shard may forget them. */
+  /** The client has the results of all lower sequence numbers, so the shard may discard them. */
   readonly acknowledgedBelow: number;
 }
 
-/** One write from its first attempt to its end. */
+/** An outstanding write. */
 export interface OpenWrite {
   /** The same for all attempts. */
   readonly stamp: SessionStamp;
-  /** The answer is known, or given up: shards need not remember it. Harmless when repeated. */
+  /** Call when the write has a result or is abandoned, so shards may discard it. Idempotent. */
   end(): void;
 }
 
-/** All attempts at one write under one stamp. */
+/** All attempts of one write with one stamp. */
 export interface Attempts<Result> {
   run(): Promise<Result>;
-  /** True when an attempt was made whose outcome nobody knows. */
+  /** True if any attempt has an unknown outcome. */
   readonly mayHaveApplied: boolean;
 }
 
 export interface WriteSessionOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Writes without answer; beyond, OVERLOADED. */
+  /** The limit on outstanding writes. Further writes fail with OVERLOADED. */
   readonly outstandingMax: number;
-  /** A session goes no further than this beyond its oldest open write. */
+  /** The session is replaced when it gets this many writes ahead of its oldest outstanding one. */
   readonly spanMax: number;
 }
 
 interface Session {
   readonly clientId: Uint8Array;
   nextSequence: number;
-  /** In ascending order, as a Set keeps the order of insertion. */
+  /** In ascending order, because a Set keeps insertion order. */
   readonly outstanding: Set<number>;
 }
 
@@ -84,10 +84,10 @@ export class WriteSession {
   }
 
   /**
-   * Carries one write to its end. All attempts of one session carry the same stamp. A shard that
-   * has forgotten the session cannot tell whether it applied an earlier attempt; only if none can
-   * have been, the write starts anew under a new session. Throws OVERLOADED at once when too many
-   * writes are open.
+   * Runs one write to completion. All attempts within a session carry the same stamp. A shard that
+   * has evicted the session cannot tell whether it applied an earlier attempt, so the write
+   * restarts in a new session only if no attempt can have been applied. Throws OVERLOADED
+   * synchronously if too many writes are outstanding.
    */
   write<Result>(
     attemptsWith: (stamp: SessionStamp) => Attempts<Result>,
@@ -111,7 +111,7 @@ export class WriteSession {
     );
   }
 
-  /** Throws OVERLOADED when too many writes are open. */
+  /** Throws OVERLOADED if too many writes are outstanding. */
   begin(): OpenWrite {
     if (this.#outstanding >= this.#options.outstandingMax) {
       throw new MatrixError('OVERLOADED', `${this.#outstanding} writes wait for their answer`);
@@ -134,7 +134,7 @@ export class WriteSession {
     };
   }
 
-  /** A shard has forgotten this session: from now on one later than `floor` is used. */
+  /** A shard has evicted this session. Later writes use a session with an id above `floor`. */
   expire(clientId: Uint8Array, floor: Uint8Array): void {
     const isCurrent = compareBytes(clientId, this.#current.clientId) === 0;
     const isTooOld = compareBytes(this.#current.clientId, floor) <= 0;
@@ -158,9 +158,7 @@ export class WriteSession {
   }
 }
 
-/**
- * The refusal that says that the session was forgotten, also when it is told as unknown outcome.
- */
+/** Finds a SESSION_EXPIRED error, also as the cause of an OUTCOME_UNKNOWN error. */
 function expiryOf(error: unknown): MatrixError | undefined {
   if (!(error instanceof MatrixError)) return undefined;
   if (error.code === 'SESSION_EXPIRED') return error;
@@ -184,7 +182,7 @@ function clientIdOf(createdMs: number, randomBytes: Uint8Array): Uint8Array {
   return new ByteWriter(CLIENT_ID_BYTES).raw(time).raw(randomBytes).finish();
 }
 
-/** 0 for what is no client id: a peer sent it, and it means nothing. */
+/** Returns 0 for a malformed client id, which a peer may have sent. */
 function timeOf(clientId: Uint8Array): number {
   if (clientId.length !== CLIENT_ID_BYTES) return 0;
   const padded = new Uint8Array(8);

@@ -1,5 +1,5 @@
-// One attempt of a request, as the retry loop and the connection that carries it both see it. The
-// connection says whether the call is still moving, and the loop cancels it when it is done.
+// One attempt of a request, shared by the retry loop and the connection that carries it. The
+// connection reports the progress of the call, and the loop cancels the call when the request ends.
 
 /** Given to the connection that carries an attempt. */
 export interface Attempt {

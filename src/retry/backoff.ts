@@ -1,9 +1,8 @@
-// The wait between two attempts: twice as long each time, with jitter, so that many callers do not
-// come back at the same moment.
+// Exponential backoff with jitter, so that callers do not all retry at the same moment.
 
 import { between, type Random } from '../kernel/random.ts';
 
-/** Half of the doubled time is certain, the other half is chance. */
+/** Returns a random delay between half of the exponential delay and all of it. */
 export function nextBackoffMs(
   random: Random,
   backoff: { readonly firstMs: number; readonly maxMs: number; readonly round: number },

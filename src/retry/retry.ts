@@ -1,14 +1,13 @@
-// Tries a request again until somebody has carried it out, its time is over, or nobody wants the
-// answer any more. Three kinds of requests go this way: those of a program to a node, those of a
-// node to the leader of a shard, and those of a node to the leader of Prophet. Whom to ask, what a
-// refusal teaches and what to wait for differ, and are said by a policy.
+// Retries a request until it succeeds, its deadline passes, or the caller cancels it. Three kinds
+// of requests use this loop: client to node, node to shard leader, and node to Prophet leader. A
+// policy chooses the target, interprets rejections and decides how long to wait.
 //
-// An attempt that is overdue stays open while the next target is tried, and the first success wins
-// (ADR 0039).
+// An overdue attempt stays open while the next target is tried, and the first success wins (ADR
+// 0039).
 //
 // Invariants:
-// - What a write may have done is never forgotten. While an attempt is open, or after one with
-//   unknown outcome, no later refusal makes the write "not applied" (lesson 4).
+// - While an attempt of a write is open, or after one with an unknown outcome, no later rejection
+//   reports the write as "not applied" (lesson 4).
 // - A target has at most one open attempt. Choosing it again waits for that attempt.
 
 import { type Clock, sleep, type Timer } from '../kernel/clock.ts';
@@ -19,30 +18,30 @@ import type { Attempts } from '../kernel/write-session.ts';
 import type { Attempt } from './attempt.ts';
 import { nextBackoffMs } from './backoff.ts';
 
-/** Made for one request, as it remembers who has refused that one. */
+/** Created per request, because it tracks which targets have rejected that request. */
 export interface RetryPolicy<Target, Result> {
   readonly request: { readonly deadline: number; readonly signal?: AbortSignal | undefined };
   readonly isWrite: boolean;
-  /** Whom to ask now. Undefined when nobody is known or all have refused: then `wait` is next. */
+  /** The next target. Undefined if none is known or all have rejected it; `wait` is called next. */
   choose(): Target | undefined;
   /** Whether two choices name the same target. By default they must be identical. */
   isSame?(a: Target, b: Target): boolean;
-  /** One attempt, which gives up at its deadline. */
+  /** Makes one attempt, which fails at its deadline. */
   attempt(target: Target, attempt: Attempt): Promise<Result>;
-  /** Takes in what a refusal teaches. True when it is wise to `wait` before the next attempt. */
+  /** Updates the policy from a rejection. Returns true to `wait` before the next attempt. */
   learn(rejection: MatrixError, target: Target): boolean;
   /**
-   * Resolves when it is worth choosing again. `refusal` is the one that made it wait; undefined
-   * when there was nobody to choose.
+   * Resolves when the next target should be chosen. `rejection` is the error that caused the wait,
+   * or undefined if `choose` had no target.
    */
   wait(retry: Retry<Target, Result>, rejection: MatrixError | undefined): Promise<void>;
-  /** The error when time is over. The options hold the outcome, and the last error as cause. */
+  /** Creates the error for an expired deadline. The options have the outcome and the last error. */
   timeout(options: MatrixErrorOptions): MatrixError;
 }
 
 export interface RetryContext {
   readonly clock: Clock;
-  /** For attempt timeouts, where a timer of the clock for each request costs too much. */
+  /** Timers for attempt timeouts, if one clock timer per request is too expensive. */
   readonly timers?: Pick<Clock, 'after'>;
   readonly random: Random;
   readonly limits: RetryLimits;
@@ -55,7 +54,7 @@ export interface RetryLimits {
    */
   readonly attemptTimeoutMs: number;
   readonly attemptTimeoutMsMax: number;
-  /** The first wait between attempts, and the longest. */
+  /** The initial and the maximum backoff between attempts. */
   readonly backoffMs: number;
   readonly backoffMsMax: number;
 }
@@ -96,7 +95,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
     return this.#lastError;
   }
 
-  /** Rejects with a MatrixError whose outcome holds for all attempts together. */
+  /** Rejects with a MatrixError whose outcome covers all attempts. */
   run(): Promise<Result> {
     return new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -157,7 +156,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
   /** Moves on when the attempt has made no progress for its timeout. */
   #watch(attempt: OpenAttempt<Target>, delayMs: number): void {
     const { clock, timers = clock } = this.#context;
-    // At the deadline the attempt fails by itself, and knows best what became of a write.
+    // At the deadline the attempt fails by itself, with the most accurate outcome for a write.
     if (clock.now() + delayMs >= attempt.deadline) return;
     this.#overdueTimer = timers.after(delayMs, () => {
       const progressAt = attempt.call?.progressAt() ?? Number.NEGATIVE_INFINITY;
@@ -182,7 +181,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
     }
     if (this.#isOver) return;
     if (error.outcome === 'unknown') this.#hadUnknownOutcome = true;
-    // The rejection of an overdue attempt is out of date: its target can be asked again.
+    // The rejection of an overdue attempt is stale, so its target can be tried again.
     if (attempt === this.#awaited) this.#handleRejection(error, attempt.target);
   }
 
@@ -225,18 +224,18 @@ export class Retry<Target, Result> implements Attempts<Result> {
     this.#reject(error);
   }
 
-  /** Why the request is not carried out yet. Ends it when no further attempt would change that. */
+  /** Records the latest error. Throws if a retry cannot succeed. */
   remember(error: MatrixError): void {
     this.#lastError = error;
     if (isFinal(error)) this.end(error);
   }
 
-  /** No further attempt is made. */
+  /** Fails the request without further attempts. */
   end(error: MatrixError): never {
     throw this.mayHaveApplied ? error.withUnknownOutcome() : error;
   }
 
-  /** Longer each time, up to the maximum. */
+  /** Increases with each call, up to the maximum. */
   nextBackoffMs(maxMs = this.#context.limits.backoffMsMax): number {
     const { random, limits } = this.#context;
     const backoff = { firstMs: limits.backoffMs, maxMs, round: this.#backoffs };
@@ -244,7 +243,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
     return nextBackoffMs(random, backoff);
   }
 
-  /** No longer than somebody waits for the answer. */
+  /** Wakes early at the request's deadline or on cancellation. */
   async sleep(delayMs: number): Promise<void> {
     const { deadline, signal } = this.#policy.request;
     const { clock } = this.#context;

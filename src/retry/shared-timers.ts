@@ -1,5 +1,5 @@
-// Timers for timeouts that are set by the thousand and nearly always cancelled. Those that are due
-// at about the same time share one timer of the clock, and may fire a few milliseconds early.
+// Timers for timeouts that are set by the thousand and nearly always cancelled. Timers that are due
+// at about the same time share one clock timer, and may fire a few milliseconds early.
 
 import type { Clock, Timer } from '../kernel/clock.ts';
 

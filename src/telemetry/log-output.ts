@@ -21,8 +21,8 @@ export interface DroppedLines {
 }
 
 /**
- * Invariants: lines are written whole and in order; the queue holds at most QUEUE_BYTES_MAX, or one
- * line; a notice takes the place of dropped lines.
+ * Invariants: lines are written completely and in order; the queue holds at most QUEUE_BYTES_MAX,
+ * or one line; a notice replaces dropped lines.
  */
 export class LogOutput {
   readonly #descriptor: number;
@@ -62,7 +62,7 @@ export class LogOutput {
     this.#queue.push(line);
     this.#queuedBytes += Buffer.byteLength(line);
     this.#writeOrRetry();
-    // The oldest lines go first, because the newest ones explain an exit.
+    // Drop the oldest lines first, because the newest ones explain an exit.
     while (this.#queuedBytes > QUEUE_BYTES_MAX && this.#queue.length > 1) this.#dropOldest();
   }
 

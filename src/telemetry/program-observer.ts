@@ -1,5 +1,5 @@
-// The Observer port on pino and prom-client, the only door to both, for every program that runs for
-// long.
+// Implements Observer with pino and prom-client for the long-running programs. No other file
+// imports these packages.
 
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { isatty } from 'node:tty';
@@ -11,7 +11,7 @@ import type { Fields, Logger, Metrics, Observer } from '../kernel/observer.ts';
 import type { LogOutput } from './log-output.ts';
 
 const STANDARD_OUTPUT = 1;
-/** The delay is sampled so often: waking up is most of what an idle node costs. */
+/** The sampling interval for event loop delay. Wakeups are most of an idle node's CPU time. */
 const LOOP_SAMPLE_MS = 100;
 
 export interface MetricDefinition {
@@ -29,13 +29,13 @@ export interface ObserverOptions {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   /** `auto` is `pretty` on a terminal and `json` elsewhere. */
   readonly format: 'auto' | 'json' | 'pretty';
-  /** Every metric of the program: a name that is not here is refused. */
+  /** All metrics of the program. Using any other name fails an assertion. */
   readonly metrics: MetricTable;
-  /** The gauge of this table, with the label `quantile`, that says how late the event loop is. */
+  /** The gauge in `metrics` that reports event loop delay. It has the label `quantile`. */
   readonly loopDelayMetric: string;
-  /** The counter of this table for log lines that could not be written. */
+  /** The counter in `metrics` for log lines that could not be written. */
   readonly droppedLinesMetric: string;
-  /** On every line: who speaks. */
+  /** Fields that identify the process, added to every line. */
   readonly fields: Fields;
   /** Standard output. */
   readonly output: LogOutput;
@@ -43,12 +43,12 @@ export interface ObserverOptions {
 
 export interface ProgramObserver {
   readonly observer: Observer;
-  /** What `/metrics` answers, in the text format of Prometheus. */
+  /** The body of `/metrics`, in the Prometheus text format. */
   metricsText(): Promise<string>;
   readonly metricsContentType: string;
-  /** Drops a value that speaks of something that is gone. */
+  /** Removes the series of an object that no longer exists. */
   forgetGauge(name: string, labels: Readonly<Record<string, string>>): void;
-  /** Stops measuring. Lines still go out. Idempotent. */
+  /** Stops sampling. Logging still works afterwards. Idempotent. */
   close(): void;
 }
 
@@ -102,7 +102,7 @@ function createLogger(options: ObserverOptions): Logger {
   );
 }
 
-/** Pretty lines are for people who look at one node: the fields of every line are left out. */
+/** The pretty format is for watching one node, so it omits the fields that every line has. */
 function lineFormat({ format, fields }: ObserverOptions): (json: string) => string {
   const isTerminal = isatty(STANDARD_OUTPUT);
   if (format === 'json' || (format === 'auto' && !isTerminal)) return (json) => json;
@@ -114,7 +114,7 @@ function lineFormat({ format, fields }: ObserverOptions): (json: string) => stri
   });
 }
 
-/** Errors may stand under any name in the fields: their text and stack must not be lost. */
+/** Serializes errors under any field name, so that their message and stack are not lost. */
 class PinoBackedLogger implements Logger {
   readonly #pino: PinoLogger;
 
@@ -162,7 +162,7 @@ interface Meter {
   readonly forget: (labels: Labels) => void;
 }
 
-/** All metrics of the table, made at once so that each shows up from the first scrape on. */
+/** Registers all metrics at startup, so that each appears in the first scrape. */
 class PrometheusMetrics implements Metrics {
   readonly #meters: ReadonlyMap<string, Meter>;
 
@@ -239,9 +239,9 @@ function createMeter(
 }
 
 /**
- * Memory, CPU, garbage collection and the like, read at each scrape. Its own sampling of the event
- * loop would wake an idle process a hundred times a second and count the sampling interval as
- * delay: it is made rare and taken out, our gauge stands for it.
+ * Registers the default metrics (memory, CPU, garbage collection), which are read at each scrape.
+ * prom-client's event loop sampling would wake an idle process 100 times per second and count the
+ * interval as delay. It is therefore slowed down and its metrics are replaced by our own gauge.
  */
 function collectProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 60_000 });
@@ -250,7 +250,7 @@ function collectProcessMetrics(registry: Registry): void {
   }
 }
 
-/** The samples are intervals between timer ticks: what exceeds the wanted interval is delay. */
+/** The samples are intervals between timer ticks. The excess over the nominal interval is delay. */
 function reportLoopDelay(
   samples: ReturnType<typeof monitorEventLoopDelay>,
   record: (quantile: string, seconds: number) => void,

@@ -1,13 +1,13 @@
-// A file that does nothing but take up space, to be given back when there is no other space left: a
-// database that finds its disk full can neither delete nor compact (lesson 16).
+// A file that only reserves disk space. The node deletes it when no other space is left, because
+// LevelDB can neither delete nor compact on a full disk (lesson 16).
 
 import { open, rm, stat } from 'node:fs/promises';
 import type { Random } from '../../kernel/random.ts';
 import type { Ballast } from './disk-watch.ts';
 
 /**
- * Larger than what file systems compress or compare as one, so that repeating it saves them
- * nothing.
+ * Larger than the unit in which file systems compress or deduplicate, so that repeating the block
+ * saves them no space.
  */
 const BLOCK_BYTES = 1024 * 1024;
 
@@ -47,7 +47,7 @@ export class BallastFile implements Ballast {
   }
 }
 
-/** Zeros would take no space on a file system that compresses. */
+/** Random data, because zeros take no space on a file system with compression. */
 function randomBlock(random: Random): Uint8Array {
   const words = Uint32Array.from({ length: BLOCK_BYTES / 4 }, () => random.below(2 ** 32));
   return new Uint8Array(words.buffer);

@@ -1,6 +1,6 @@
-// How large the disk below a directory is, and how much of it is free, as `df` sees it. The system
-// counts in blocks of `frsize` bytes. `bsize` is what it likes to read at once, which may be 256
-// times as much on a network or FUSE mount.
+// Measures the capacity and free space of a directory's volume, as `df` does. `statfs` counts in
+// blocks of `frsize` bytes. `bsize` is the preferred I/O size, which can be 256 times larger on a
+// network or FUSE mount.
 
 import { execFile } from 'node:child_process';
 import { statfs } from 'node:fs/promises';
@@ -9,7 +9,7 @@ import type { DiskSpace } from '../../kernel/disk-level.ts';
 
 const run = promisify(execFile);
 
-/** What the system says of a mount; Node tells the size of a block from version 24 on. */
+/** The result of `statfs`. Node reports `frsize` only from version 24 on. */
 export interface MountStats {
   readonly blocks: number;
   readonly bfree: number;
@@ -18,7 +18,7 @@ export interface MountStats {
   readonly frsize?: number;
 }
 
-/** Looks at the disk below this directory, each time that it is called. */
+/** Returns a function that measures the volume of this directory. */
 export function diskSpaceOf(directory: string): () => Promise<DiskSpace> {
   let known: Promise<number> | undefined;
   return async () => {
@@ -29,15 +29,16 @@ export function diskSpaceOf(directory: string): () => Promise<DiskSpace> {
   };
 }
 
-/** What is kept for the administrator counts as neither used nor free. */
+/** Blocks reserved for root count as neither used nor free. */
 export function spaceIn({ blocks, bfree, bavail, bsize, frsize = 0 }: MountStats): DiskSpace {
-  // Some file systems leave it empty, and mean the other one.
+  // Some file systems leave `frsize` at 0 and count in `bsize`.
   const blockBytes = frsize === 0 ? bsize : frsize;
   return { capacityBytes: (blocks - bfree + bavail) * blockBytes, freeBytes: bavail * blockBytes };
 }
 
 /**
- * 0 where no such program is: only Linux has a `bsize` of another meaning, and it has the program.
+ * Returns 0 if GNU `stat` is unavailable. Only Linux gives `bsize` a different meaning, and Linux
+ * has that program.
  */
 async function queryBlockSize(directory: string): Promise<number> {
   try {

@@ -1,6 +1,6 @@
-// Looks at the space that is left on the disk, now and then, and says at which level it stands
-// (lesson 16). It also keeps the ballast: a file that is given up once the disk is exhausted, so
-// that deletes and compactions have room to work, and that grows back when there is room again.
+// Polls the free disk space and reports the disk level (lesson 16). It also manages the ballast
+// file, which it releases when the disk is exhausted so that deletes and compactions can proceed,
+// and grows again when space is available.
 
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import {
@@ -16,13 +16,13 @@ import {
 import type { Observer } from '../../kernel/observer.ts';
 import { SpaceLedger } from './space-ledger.ts';
 
-/** Space that is taken up on purpose. */
+/** Disk space that is reserved for emergencies. */
 export interface Ballast {
-  /** What it takes at present, in bytes. */
+  /** The current size in bytes. */
   size(): Promise<number>;
-  /** Takes up so many bytes more. */
+  /** Reserves this many additional bytes. */
   grow(bytes: number): Promise<void>;
-  /** Gives all of it back. */
+  /** Frees all reserved space. */
   release(): Promise<void>;
 }
 
@@ -32,33 +32,33 @@ export interface DiskWatchOptions {
   readonly diskSpace: () => Promise<DiskSpace>;
   readonly thresholds: DiskThresholds;
   readonly ballast?: Ballast | undefined;
-  /** How large the ballast is to be; by default a share of the disk. */
+  /** The target size of the ballast. Defaults to a fraction of the capacity. */
   readonly ballastBytes?: number | undefined;
-  /** The disk is at another level than before. */
+  /** Called when the level changes. */
   readonly onLevel: (level: DiskLevel) => void;
-  /** The disk has run out of the space that deletes need, or has that space again. */
+  /** Called when the disk runs out of the space that deletes need, and when it recovers. */
   readonly onOutOfSpace: (isOut: boolean) => void;
   /** Data that the store has admitted and not yet handed to the engine as state. */
   readonly pendingBytes: () => number;
 }
 
 const POLL_MS = 1000;
-/** On a disk that fills up, a second is a long time. */
+/** Used above the level `roomy`, where a disk can fill up within a second. */
 const FAST_POLL_MS = 200;
 /** Writers wait for this measurement. */
 const URGENT_POLL_MS = 10;
 const BALLAST_PERCENT = 2;
 const BALLAST_BYTES_MAX = 2 ** 30;
-/** What the ballast grows by at each look: written beside everything else that the disk does. */
+/** The ballast grows by at most this much per poll, because it competes with other disk I/O. */
 const GROWTH_BYTES = 8 * 2 ** 20;
 
-/** Invariant: at most one look is under way. */
+/** Invariant: at most one poll is in progress. */
 export class DiskWatch {
   readonly #options: DiskWatchOptions;
   readonly #ledger: SpaceLedger;
   #level: DiskLevel = 'roomy';
   #ballastBytes = 0;
-  /** Undefined during a look. */
+  /** Undefined during a poll. */
   #timer: Timer | undefined;
   #isUrgent = false;
   #isOutOfSpace = false;
@@ -82,12 +82,12 @@ export class DiskWatch {
     return this.#level;
   }
 
-  /** As of the last look. */
+  /** As of the last poll. */
   get space(): DiskSpace {
     return this.#ledger.space;
   }
 
-  /** Resolves after the first look. */
+  /** Resolves after the first poll. */
   async start(): Promise<void> {
     await this.#logErrors(async () => {
       this.#ballastBytes = (await this.#options.ballast?.size()) ?? 0;
@@ -126,7 +126,7 @@ export class DiskWatch {
     this.#timer = this.#options.clock.after(delayMs, () => void this.#poll());
   }
 
-  /** Never rejects: as long as nothing can be seen, the disk is taken to be as it was. */
+  /** Never rejects. While measurements fail, the last known state stays in effect. */
   async #logErrors(work: () => Promise<void>): Promise<void> {
     const { log } = this.#options.observer;
     try {
@@ -162,7 +162,7 @@ export class DiskWatch {
 
   async #releaseBallast(): Promise<void> {
     const bytes = this.#ballastBytes;
-    // Whatever becomes of it, it is not counted on a second time.
+    // Reset first, so that a failed release is not counted on again.
     this.#ballastBytes = 0;
     this.#options.observer.log.error(
       { bytes, used: describeUsed(this.space) },
@@ -188,7 +188,7 @@ export class DiskWatch {
     if (ballast === undefined || this.#isClosed) return;
     const wanted = this.#wantedBallast();
     const missing = wanted - this.#ballastBytes;
-    // The share of a disk that others fill too wavers a little.
+    // The target is a fraction of the capacity, which fluctuates slightly on a shared disk.
     const isTooLarge = wanted === 0 ? this.#ballastBytes > 0 : missing < -GROWTH_BYTES;
     const growth = Math.min(missing, GROWTH_BYTES);
     if (isTooLarge) await ballast.release();
@@ -202,7 +202,7 @@ export class DiskWatch {
     return this.#options.ballastBytes ?? Math.min(share, BALLAST_BYTES_MAX);
   }
 
-  /** The ballast itself must not make the store refuse data. */
+  /** Growing the ballast must not make the store reject writes. */
   #hasSpaceFor(bytes: number): boolean {
     const { capacityBytes, freeBytes } = this.space;
     if (rankOf(this.#level) >= rankOf('full')) return false;
@@ -221,8 +221,8 @@ export class DiskWatch {
 }
 
 /**
- * Before the database is opened, which may want to write at once: where a node ended because its
- * disk was full, only the ballast stands between it and ending again.
+ * Releases the ballast if the disk is exhausted. Call it before opening the database, which writes
+ * at startup: a node that exited on a full disk would otherwise fail again.
  */
 export async function freeSpaceToOpen(
   options: Pick<DiskWatchOptions, 'diskSpace' | 'thresholds' | 'observer'> & {

@@ -1,5 +1,6 @@
-// Projects the disk usage: the last measurement, plus the data that is admitted and not on disk
-// yet. The measurement alone is too late, because a burst arrives between two of them (ADR 0012).
+// Projects the disk usage as the last measurement plus the data that is admitted and not on disk
+// yet. Measurements alone are not enough, because a burst can arrive between two of them (ADR
+// 0012).
 
 import {
   type DiskSpace,
@@ -15,20 +16,20 @@ export interface SpaceLedgerOptions {
   readonly diskSpace: () => Promise<DiskSpace>;
   /** Data that the store has admitted and not yet handed to the engine as state. */
   readonly pendingBytes: () => number;
-  /** The projection is near a limit, so that the next measurement should come early. */
+  /** Called when the projection is near a limit, to request an early measurement. */
   readonly onStale: () => void;
 }
 
-/** An entry in the WAL, the same entry moved to LevelDB, and its value in a blob file or table. */
+/** Data is stored three times: in the WAL, as a log entry in LevelDB, and as a value. */
 const COPIES = 3;
 const RECLAIM_PERCENT = 99;
 
 export class SpaceLedger implements SpaceAccount {
   readonly #options: SpaceLedgerOptions;
   #space: DiskSpace = { capacityBytes: 0, freeBytes: 0 };
-  /** What was pending when the last measurement began. */
+  /** Bytes that were pending when the last measurement began. */
   #pendingBytes = 0;
-  /** What was admitted since then. */
+  /** Bytes admitted since then. */
   #chargedBytes = 0;
 
   constructor(options: SpaceLedgerOptions) {
@@ -40,7 +41,7 @@ export class SpaceLedger implements SpaceAccount {
     return this.#space;
   }
 
-  /** One call at a time. Pending data is counted first, so that none of it is missed. */
+  /** Calls must not overlap. Pending data is counted first, so that none of it is missed. */
   async measure(): Promise<DiskSpace> {
     const pendingBytes = this.#options.pendingBytes();
     const chargedBefore = this.#chargedBytes;

@@ -1,43 +1,43 @@
-// Keys and values are buffers outside of the JavaScript heap. V8 goes through all of the heap for
-// every 64 MiB of them, however large that heap may become: too late for a node that is given
-// little memory, and far too often for one that has plenty. Each gets what suits it.
+// Paces the garbage collection of keys and values, which are buffers outside the JavaScript heap.
+// V8 runs a full GC for every 64 MiB of them, regardless of the heap limit. That is too late for a
+// node with little memory and far too often for a node with plenty, so each gets its own strategy.
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 const MIB = 1024 * 1024;
-/** V8 allows so much by itself on machines and in containers from 2 GiB on. */
+/** V8's default heap limit reaches this on machines and in containers with at least 2 GiB. */
 const LARGE_HEAP_BYTES = 1024 * MIB;
-/** The version that has the flags below. Others would complain of them. */
+/** The V8 version that has the flags below. Other versions would print an error. */
 const V8_WITH_GLOBAL_LIMIT = '14.';
-/** What may be added to the buffers that are alive where memory is short. */
+/** The allowed growth above the live buffers when memory is limited. */
 const GROWTH_BYTES_MAX = 20 * MIB;
-/** So many written bytes leave several times as much behind. */
+/** Check after this many written bytes, which produce several times as much garbage. */
 const CHECK_INTERVAL_BYTES = MIB;
-/** So much more while V8 is at work, and it is told to hurry; so much less, and it is through. */
+/** During a GC, growth by this much triggers another request, and a drop shows that it is done. */
 const STEP_BYTES = 4 * MIB;
 const V8_GROWTH_BYTES = 64 * MIB;
 
 export interface BufferMemory {
   bytes(): number;
-  /** Begins to look for garbage, or hurries where that has begun. */
+  /** Starts a GC, or speeds up the one in progress. */
   collect(): void;
 }
 
 const V8: BufferMemory = {
   bytes: () => getHeapStatistics().external_memory,
   collect: () => {
-    // A buffer counts when it is made. Nobody writes into this one, so that it takes no memory.
+    // V8 counts a buffer when it is allocated. This one is never written, so it uses no memory.
     try {
       new ArrayBuffer(V8_GROWTH_BYTES).transfer(0);
     } catch {
-      // The system may give no address for it: then V8 looks when it does by itself.
+      // The allocation can fail for lack of address space. V8 then collects on its own schedule.
     }
   },
 };
 
 /**
- * With memory to spare buffers count as part of the heap, and are collected when both together have
- * grown. Otherwise they are collected early, by what is returned.
+ * With a large heap limit, makes V8 count buffers as part of the heap and collect when their sum
+ * has grown. Otherwise the returned callback triggers early collections.
  */
 export function paceBufferCollection(v8Version: string): (writtenBytes: number) => void {
   const hasLargeHeap = getHeapStatistics().heap_size_limit >= LARGE_HEAP_BYTES;
@@ -45,18 +45,18 @@ export function paceBufferCollection(v8Version: string): (writtenBytes: number) 
     return collectBuffersEarly();
   }
   setFlagsFromString('--external-memory-accounted-in-global-limit');
-  // As the heap may (`runtime-flags.ts`). By itself V8 allows buffers 1.3 times what is alive.
+  // The same factor as for the heap (`runtime-flags.ts`). V8's default for buffers is 1.3.
   setFlagsFromString('--external-memory-max-growing-factor=2');
   return () => {};
 }
 
 /**
- * Wants to be told of all bytes that are written to the log, and of pages of large values. What
- * other reads leave behind goes with the young objects, and needs none of this.
+ * Call the returned function for all bytes written to the WAL and for scan pages of large values.
+ * Garbage from other reads is freed by minor GCs and need not be reported.
  */
 export function collectBuffersEarly(memory = V8): (writtenBytes: number) => void {
   let lowest = memory.bytes();
-  /** What there was when V8 was told, until it is through. */
+  /** Buffer memory at the last GC request. Undefined once that GC has finished. */
   let bytesAtRequest: number | undefined;
   let written = 0;
   return (writtenBytes) => {

@@ -1,6 +1,6 @@
-// Checksums of what is stored. LevelDB as classic-level builds it does not verify its own on reads,
-// so every record of ours carries one: a flipped bit, or a record that turns up under another key,
-// is found when it is read (lesson 23) and never becomes an answer or a vote.
+// Checksummed records. LevelDB, as classic-level builds it, does not verify its own checksums on
+// reads, so every record has one. A flipped bit or a record under the wrong key is detected when it
+// is read (lesson 23), and never affects a response or a vote.
 //
 // Record: checksum (u32, CRC-32 of key, version and payload) | version (u8) | payload.
 
@@ -12,10 +12,10 @@ import { CorruptionError } from '../../kernel/corruption.ts';
 const VERSION_AT = 4;
 const PAYLOAD_AT = 5;
 
-/** A record that is not what was written under its key. The owner quarantines the replica. */
+/** A record differs from what was written under its key. The owner quarantines the replica. */
 export class CorruptRecordError extends CorruptionError {
   override readonly name = 'CorruptRecordError';
-  /** A copy: the record may be gone by the time somebody asks. */
+  /** A copy, because the error may outlive the record's memory. */
   readonly key: Uint8Array;
 
   constructor(key: Uint8Array, reason: string) {
@@ -26,7 +26,7 @@ export class CorruptRecordError extends CorruptionError {
 
 export interface OpenedRecord {
   readonly version: number;
-  /** A view on the record's own memory: copy it to keep it longer than the record. */
+  /** A view of the record's memory. Copy it if it must outlive the record. */
   readonly payload: Uint8Array;
 }
 
@@ -44,19 +44,19 @@ export function checksummedRecord(
   return finishRecord(key, recordWriter(version, payload.length).raw(payload));
 }
 
-/** Takes the payload of a record where it is to lie: spares the copy to whoever writes many. */
+/** A writer that builds the payload in place, which saves a copy on hot paths. */
 export function recordWriter(version: number, payloadBytes: number): ByteWriter {
   return new ByteWriter(PAYLOAD_AT + payloadBytes).u32(0).u8(version);
 }
 
-/** The record that was written into a `recordWriter`. */
+/** Adds the checksum to a record that was built with `recordWriter`. */
 export function finishRecord(key: Uint8Array, writer: ByteWriter): Uint8Array {
   const record = view(writer.finish());
   record.writeUInt32BE(recordChecksum(key, record), 0);
   return record;
 }
 
-/** Reads back what `checksummedRecord` made for the same key. Throws CorruptRecordError. */
+/** Verifies a record that `checksummedRecord` created for this key. Throws CorruptRecordError. */
 export function openRecord(key: Uint8Array, bytes: Uint8Array): OpenedRecord {
   const record = verifiedRecord(key, bytes);
   return { version: record.readUInt8(VERSION_AT), payload: record.subarray(PAYLOAD_AT) };
@@ -79,8 +79,8 @@ function verifiedRecord(key: Uint8Array, bytes: Uint8Array): Buffer {
 }
 
 /**
- * Decodes what `checksummedRecord` sealed for this key. A payload that `decode` cannot read is
- * damage, too: nobody seals what cannot be read. Throws CorruptRecordError.
+ * Verifies and decodes a record. A payload that `decode` cannot parse also counts as corruption,
+ * because no writer produces one. Throws CorruptRecordError.
  */
 export function readRecord<Value>(
   key: Uint8Array,
@@ -96,7 +96,7 @@ export function readRecord<Value>(
   }
 }
 
-/** The key goes first, as the seed, so that neither part has to be copied next to the other. */
+/** The key's CRC is the seed, so the key and the record need not be concatenated. */
 export function recordChecksum(key: Uint8Array, record: Buffer): number {
   return crc32(record.subarray(VERSION_AT), crc32(key));
 }

@@ -1,13 +1,13 @@
-// The duties of the port that do not depend on the medium, kept in one place for both engines: one
-// write at a time, no write after a failed one, nothing after close, and a close that waits.
+// Enforces the rules that all engines share: one write at a time, no write after a failed one, no
+// operation after close, and a close that waits for running operations.
 
 import { AssertionError, assert } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { readFailure, writeFailure } from './engine-errors.ts';
 
 /**
- * Invariants: at most one write runs; once a write has failed no other starts; nothing starts after
- * `close`, and what is freed then is used by nobody.
+ * Invariants: at most one write runs; no write starts after one has failed; nothing starts after
+ * `close`, and resources are freed only when no operation uses them.
  */
 export class CloseGuard {
   readonly #name: string;
@@ -16,18 +16,18 @@ export class CloseGuard {
   #failure: MatrixError | undefined;
   #closing: Promise<void> | undefined;
 
-  /** `name` is what an operator calls this storage: its directory. */
+  /** `name` appears in error messages. It is the storage directory. */
   constructor(name: string) {
     this.#name = name;
   }
 
-  /** Throws when the engine is closed: requests may still arrive while a node stops. */
+  /** Throws if the engine is closed. Requests can still arrive while a node shuts down. */
   requireOpen(): void {
     if (this.#closing === undefined) return;
     throw new MatrixError('UNAVAILABLE', `Storage ${this.#name} is closed`);
   }
 
-  /** Starts a write in this very call. */
+  /** Calls `start` synchronously. */
   async write(start: () => Promise<void>): Promise<void> {
     this.requireOpen();
     assert(!this.#isWriting, () => `A second write to ${this.#name} while one is in flight`);
@@ -44,7 +44,7 @@ export class CloseGuard {
     }
   }
 
-  /** Runs anything else that takes time; failures come out as MatrixError. */
+  /** Runs any other asynchronous operation, and converts its failure to a MatrixError. */
   async run<T>(start: () => Promise<T>): Promise<T> {
     this.requireOpen();
     try {
@@ -54,7 +54,7 @@ export class CloseGuard {
     }
   }
 
-  /** Calls `free` once, when nothing runs any more. */
+  /** Calls `free` once, after all running operations have settled. */
   close(free: () => Promise<void>): Promise<void> {
     this.#closing ??= Promise.allSettled(this.#running).then(free);
     return this.#closing;

@@ -1,5 +1,5 @@
-// Foreign errors of a disk in the words of an operator: which directory, what is wrong, what to do.
-// LevelDB reports texts, the file system codes; both come through here.
+// Converts LevelDB and file system errors to messages for an administrator, with the directory, the
+// problem and the remedy.
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
@@ -7,7 +7,7 @@ import { CorruptionError } from '../../kernel/corruption.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { DiskFaultError } from '../../kernel/node-exit-codes.ts';
 
-/** Why the database cannot be opened. */
+/** The error for a database that cannot be opened. */
 export function openFailure(directory: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const root = rootOf(cause);
@@ -35,7 +35,7 @@ export function isLocked(cause: unknown): boolean {
   return codeOf(rootOf(cause)) === 'LEVEL_LOCKED';
 }
 
-/** Files are missing or wrong. Never repaired in place: what a repair drops may be a vote. */
+/** Files are missing or corrupt. They are never repaired, because a repair could drop a vote. */
 function corruptStorage(directory: string, cause: unknown): MatrixError {
   const text =
     `Cannot open storage in ${directory} as it is damaged (${textOf(cause)}): ` +
@@ -44,7 +44,7 @@ function corruptStorage(directory: string, cause: unknown): MatrixError {
   return new DiskFaultError('damaged', text, { cause });
 }
 
-/** What went wrong while reading. Assertions and errors that are already clear pass unchanged. */
+/** The error for a failed read. An AssertionError or a MatrixError is returned unchanged. */
 export function readFailure(name: string, cause: unknown): Error {
   if (cause instanceof AssertionError || cause instanceof MatrixError) return cause;
   return new MatrixError('INTERNAL', `Cannot read from storage ${name}: ${textOf(cause)}`, {
@@ -52,7 +52,7 @@ export function readFailure(name: string, cause: unknown): Error {
   });
 }
 
-/** The disk may hold the batch or not: only a restart, which replays the log, can tell. */
+/** The outcome is unknown: only a restart, which replays the WAL, shows if the batch is on disk. */
 export function writeFailure(name: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const code = isDiskFull(cause) ? 'DISK_FULL' : 'INTERNAL';
@@ -60,12 +60,12 @@ export function writeFailure(name: string, cause: unknown): MatrixError {
   return new MatrixError(code, text, { cause, outcome: 'unknown' });
 }
 
-/** LevelDB passes on the text of the system's error, without its number. */
+/** LevelDB passes on the text of a system error, but not its errno. */
 function isDiskFull(cause: unknown): boolean {
   return /ENOSPC|EDQUOT|No space left|quota exceeded/i.test(textOf(cause));
 }
 
-/** classic-level wraps the error that says why into one that says that the database is not open. */
+/** classic-level wraps the actual cause in a generic "database is not open" error. */
 function rootOf(error: unknown): unknown {
   return error instanceof Error && error.cause !== undefined ? rootOf(error.cause) : error;
 }

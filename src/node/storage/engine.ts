@@ -1,11 +1,10 @@
-// The port to the disk: ordered bytes with atomic, durable batches. Two implementations, LevelDB
-// and memory, pass one contract suite (`engine-suite.ts`); the simulator wraps the memory engine.
+// The storage interface: an ordered key-value store with atomic, durable batches. A node stacks the
+// WAL, the blob files and LevelDB behind it (`open-storage.ts`), and tests use an in-memory engine.
+// All implementations pass the contract tests in `testing/engine-suite.ts`.
 
 import type { KeyRange } from '../../kernel/bytes.ts';
 
-/**
- * `inLog`: it belongs to the Raft log, from which the state can be applied again.
- */
+/** `inLog` marks Raft state (entries and hard state), from which the rest can be applied again. */
 export type WriteOperation =
   | {
       readonly type: 'put';
@@ -15,7 +14,7 @@ export type WriteOperation =
     }
   | { readonly type: 'delete'; readonly key: Uint8Array; readonly inLog?: boolean };
 
-/** What of a write has to survive the loss of power when it resolves. */
+/** Which operations of a write must be durable when the write resolves. */
 export type Survives = 'everything' | 'log';
 
 export interface EngineEntry {
@@ -24,9 +23,9 @@ export interface EngineEntry {
 }
 
 export interface ScanOptions extends KeyRange {
-  /** Stop after so many entries, >= 1. */
+  /** The maximum number of entries, at least 1. */
   readonly limit: number;
-  /** Stop after the entry with which keys and values together reach so many bytes. */
+  /** Stop after the entry that brings the total size of keys and values to this limit. */
   readonly bytesMax: number;
   readonly reverse?: boolean;
   /** Leave `value` empty and do not read it. */
@@ -38,65 +37,66 @@ export interface ScanOptions extends KeyRange {
 /** One page of a scan, in key order (or reverse order). */
 export interface ScanPage<Entry = EngineEntry> {
   readonly entries: readonly Entry[];
-  /** True when the range has more entries behind the last one of this page. */
+  /** True if the range has more entries after this page. */
   readonly hasMore: boolean;
 }
 
 /**
- * The state at one moment. It retains everything that is overwritten in its ranges, so close it
- * within minutes. Its scans fail with UNAVAILABLE when the volume has no space for that.
+ * A point-in-time view. It retains everything that is overwritten in its ranges, so close it within
+ * minutes. Its scans fail with UNAVAILABLE if the volume has no space for that.
  */
 export interface EngineSnapshot {
   close(): Promise<void>;
 }
 
 export interface Compaction extends KeyRange {
-  /** Little space is worth much work. */
+  /** The disk is full, so even a small gain justifies an expensive compaction. */
   readonly isSpaceShort?: boolean;
 }
 
 export interface Engine {
   /**
-   * The newest value, read synchronously: warm reads take microseconds. Nobody changes the bytes.
+   * Reads the latest value synchronously, in microseconds if it is cached. Callers must not modify
+   * the result.
    */
   get(key: Uint8Array): Uint8Array | undefined;
 
   /**
-   * Writes all operations or none, and resolves when they survive the loss of power. At most one
-   * write may be in flight: a second one is a bug of the caller. The bytes may be kept: nobody
-   * changes them any more. A rejection means that the state of the disk is unknown: the process
-   * must end, and no further write is taken.
+   * Writes the operations atomically and resolves when they are durable. At most one write may be
+   * in flight; a second one is a bug in the caller. The engine may retain the keys and values, so
+   * callers must not modify them. After a rejection the state of the disk is unknown: the engine
+   * accepts no more writes, and the process must exit.
    *
-   * What is `inLog` is durable before the rest: a crash in between leaves it alone, and it must
-   * make sense without. Where only that has to survive, the rest may follow later, in the order of
-   * the writes. Until then a crash takes it back, and the log has what leads there again.
+   * `inLog` operations become durable first. A crash can leave only them, so they must be valid
+   * without the rest. With `survives` set to `log`, the other operations may become durable later,
+   * in write order. A crash before that rolls them back, and replaying the Raft log restores them.
    */
   write(operations: readonly WriteOperation[], survives?: Survives): Promise<void>;
 
   /**
-   * Taken synchronously: sees exactly the writes that have resolved (and maybe the one in flight).
-   * Each scan of it must stay within one of `ranges`, because only they are preserved.
+   * Takes a snapshot synchronously. It contains all resolved writes, and possibly the one in
+   * flight. Each scan of it must stay within one of `ranges`, because only they are preserved.
    */
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot;
 
-  /** One page of a range. Errors reject: never an empty page in place of an error. */
+  /** Reads one page of a range. A failure rejects, and is never reported as an empty page. */
   scan(options: ScanOptions): Promise<ScanPage>;
 
-  /** Gives space of deleted ranges back to the operating system. */
+  /** Returns the space of deleted keys in the range to the operating system. */
   compact(range: Compaction): Promise<void>;
 
-  /** Numbers about the disk for metrics and heartbeats. */
+  /** Disk statistics for metrics and heartbeats. */
   stats(): EngineStats;
 
   /**
-   * Waits for the write and the scans in flight, then frees everything. Idempotent. Every other
-   * call afterwards fails with UNAVAILABLE.
+   * Waits for the write and the scans in flight, then frees all resources. Idempotent. All other
+   * calls fail with UNAVAILABLE afterwards.
    */
   close(): Promise<void>;
 }
 
 export interface EngineStats {
-  /** LevelDB files at level 0: 8 slow writes down, 12 stop them. */
+  /** LevelDB files at level 0. LevelDB slows writes at 8 files and stalls them at 12. */
   readonly filesAtLevel0: number;
   /** Bytes in memory and files, approximately. */
   readonly bytes: number;

@@ -1,4 +1,4 @@
-// What the files beside LevelDB have in common: those of the log, and those of large values.
+// File system helpers for the WAL segments, the blob files and the marker files.
 
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -8,7 +8,7 @@ export interface NumberedFile {
   readonly bytes: number;
 }
 
-/** The files whose name is the prefix and a number, in any order. */
+/** Lists the files that are named by the prefix and a number, in no particular order. */
 export async function listNumbered(directory: string, prefix: string): Promise<NumberedFile[]> {
   const pattern = new RegExp(`^${prefix}\\d+$`);
   const names = (await readdir(directory)).filter((name) => pattern.test(name));
@@ -20,7 +20,7 @@ export async function listNumbered(directory: string, prefix: string): Promise<N
   );
 }
 
-/** The parts one behind the other, however little the system takes at once. */
+/** Writes the parts contiguously, and continues after short writes. */
 export async function writeAll(
   handle: FileHandle,
   at: number,
@@ -49,7 +49,7 @@ export async function unlessMissing<Result>(reading: Promise<Result>): Promise<R
   }
 }
 
-/** Creates or replaces a small file, and resolves when it survives a power loss. Not atomic. */
+/** Creates or replaces a small file, and resolves when it is durable. Not atomic. */
 export async function writeDurably(path: string, text: string): Promise<void> {
   await using handle = await open(path, 'w');
   await handle.writeFile(text);
@@ -57,7 +57,7 @@ export async function writeDurably(path: string, text: string): Promise<void> {
   await syncDirectory(dirname(path));
 }
 
-/** What was made or removed there survives the loss of power. */
+/** Fsyncs a directory, which makes the creation and removal of its files durable. */
 export async function syncDirectory(directory: string): Promise<void> {
   const handle = await open(directory, 'r');
   try {
@@ -67,7 +67,7 @@ export async function syncDirectory(directory: string): Promise<void> {
   }
 }
 
-/** What is left of the parts when so many bytes are written: usually nothing. */
+/** The parts that remain after a write of `written` bytes. Usually there are none. */
 function remainingParts(parts: readonly Uint8Array[], written: number): readonly Uint8Array[] {
   let skipped = written;
   let first = 0;

@@ -1,31 +1,30 @@
-// Where everything lies in the one database of a node. The first byte says what a key is; numbers
-// are eight bytes, most significant first, so that LevelDB's order of bytes is the order of
-// numbers.
+// The key layout of a node's database. The first byte is the kind of key. Numbers are eight bytes,
+// big-endian, so that LevelDB's byte order is their numeric order.
 //
-//   0x01 'ident'                          which cluster and store this disk belongs to
-//   0x01 'tally'                          how far the log beside this database has come
+//   0x01 'ident'                          the cluster and store that this disk belongs to
+//   0x01 'tally'                          the write counter and the WAL position of the checkpoint
 //   0x01 'image' | generation | key       a before-image that an open snapshot has spilled
-//   0x01 'loss'                           that this disk has lost synced writes
-//   0x01 'probe'                          never there: deleted to see that the disk takes writes
-//   0x01 'recovery'                       what was decided when the cluster was recovered
-//   0x01 'member' | name                  the disk with which another member of Prophet first voted
-//   0x02 | shard | 0x01 | index           one log entry
+//   0x01 'loss'                           records that this disk has lost synced writes
+//   0x01 'probe'                          never stored: deleting it tests that the disk works
+//   0x01 'recovery'                       the decisions of the last cluster recovery
+//   0x01 'member' | name                  the disk with which another Prophet member first voted
+//   0x02 | shard | 0x01 | index           one Raft log entry
 //   0x02 | shard | 0x02                   hard state: term, vote, commit
 //   0x02 | shard | 0x03                   apply state: applied and truncated positions
-//   0x02 | shard | 0x04                   a second copy of the shard meta, as nobody could say
-//                                         without it what lies here
+//   0x02 | shard | 0x04                   a second copy of the shard metadata, which identifies
+//                                         the replica if the first copy is corrupt
 //   0x02 | shard | 0x05 | client id       one client session (16 bytes of client id)
-//   0x02 | shard | 0x06                   what the state machine keeps about the whole shard
-//   0x03 | shard                          shard meta, apart from the logs: one scan at start
-//                                         finds every shard
-//   0x04 | shard                          a removed replica whose state is still to be deleted
+//   0x02 | shard | 0x06                   shard-wide state of the state machine
+//   0x03 | shard                          shard metadata, apart from the logs so that one scan at
+//                                         startup finds every shard
+//   0x04 | shard                          a removed replica whose state is not deleted yet
 //   0x05 | shard                          header of a snapshot that is being received
 //   0x05 | shard | chunk (u32)            its chunks
-//   0x06 | shard                          why the replica of this shard is out of service
-//   0x07 | file                           how much of a blob file is still needed
-//   0x08 | file | offset (u32)            the keys of the values that lie there
-//   0x10 | user key                       user data, not prefixed by shard: a split moves nothing
-//   0x20 | kind (u8) | id ...             what Prophet knows
+//   0x06 | shard                          why the replica of this shard is quarantined
+//   0x07 | file                           the size and live bytes of a blob file
+//   0x08 | file | offset (u32)            the keys of the values stored from that offset
+//   0x10 | user key                       user data, without a shard prefix: splits move no data
+//   0x20 | kind (u8) | id ...             Prophet's state
 //   0xff (32 times)                       an empty record that ends the key space
 
 import { assert, assertSafeInteger } from '../../kernel/assert.ts';
@@ -115,7 +114,7 @@ export function logRange(shardId: ShardId, from: LogIndex, toExclusive: LogIndex
   return { start: logKey(shardId, from), end: logKey(shardId, toExclusive) };
 }
 
-/** The index in a key that a scan of `logRange` found. */
+/** Extracts the index from a key in `logRange`. */
 export function indexOfLogKey(key: Uint8Array): LogIndex {
   const bytes = view(key);
   if (bytes.length !== LOG_KEY_BYTES || bytes[0] !== SHARD || bytes[NUMBERED_BYTES] !== LOG) {
@@ -143,7 +142,7 @@ export function sessionKey(shardId: ShardId, clientId: Uint8Array): Uint8Array {
   return key;
 }
 
-/** Every session that the shard remembers, in order of client id. */
+/** All sessions of the shard, ordered by client id. */
 export function sessionRange(shardId: ShardId): KeyRange {
   return { start: shardPart(shardId, SESSION), end: shardPart(shardId, MACHINE_STATE) };
 }
@@ -152,7 +151,7 @@ export function machineStateKey(shardId: ShardId): Uint8Array {
   return shardPart(shardId, MACHINE_STATE);
 }
 
-/** All sessions and the machine state: what a snapshot copies beside the user data. */
+/** The sessions and the machine state, which a Raft snapshot copies along with the user data. */
 export function machineRange(shardId: ShardId): KeyRange {
   return { start: shardPart(shardId, SESSION), end: shardPart(shardId, AFTER_MACHINE) };
 }
@@ -161,7 +160,7 @@ export function metaKey(shardId: ShardId): Uint8Array {
   return numbered(META, shardId);
 }
 
-/** The meta of every shard on this store, in order of shard id. */
+/** The metadata of all shards on this store, ordered by shard id. */
 export function metasRange(): KeyRange {
   return everything(META);
 }
@@ -174,7 +173,7 @@ export function garbageKey(shardId: ShardId): Uint8Array {
   return numbered(GARBAGE, shardId);
 }
 
-/** Every removed replica whose state is not yet deleted, in order of shard id. */
+/** All removed replicas whose state is not deleted yet, ordered by shard id. */
 export function garbageRange(): KeyRange {
   return everything(GARBAGE);
 }
@@ -201,12 +200,12 @@ export function stagingRange(shardId: ShardId): KeyRange {
   return { start, end: prefixEnd(start) };
 }
 
-/** What all shards are receiving. */
+/** The staged snapshots of all shards. */
 export function stagingsRange(): KeyRange {
   return everything(STAGING);
 }
 
-/** Of a header or a chunk. */
+/** Accepts the key of a header or of a chunk. */
 export function shardIdOfStagingKey(key: Uint8Array): ShardId {
   return numberOf(STAGING, key.subarray(0, NUMBERED_BYTES));
 }
@@ -215,7 +214,7 @@ export function quarantineKey(shardId: ShardId): Uint8Array {
   return numbered(QUARANTINE, shardId);
 }
 
-/** Every replica on this store that is out of service, in order of shard id. */
+/** All quarantined replicas on this store, ordered by shard id. */
 export function quarantinesRange(): KeyRange {
   return everything(QUARANTINE);
 }
@@ -228,7 +227,7 @@ export function blobUsageKey(file: number): Uint8Array {
   return numbered(BLOB_USAGE, file);
 }
 
-/** Every blob file, in order of their numbers. */
+/** The usage records of all blob files, ordered by file number. */
 export function blobUsageRange(): KeyRange {
   return everything(BLOB_USAGE);
 }
@@ -243,25 +242,25 @@ export function blobListKey(place: { readonly file: number; readonly offset: num
   return key;
 }
 
-/** True for the records about blob files, which nobody sees but their engine. */
+/** True for blob metadata records, which only the blob engine sees. */
 export function isBlobKey(key: Uint8Array): boolean {
   if (key[0] === BLOB_USAGE) return key.length === NUMBERED_BYTES;
   return key[0] === BLOB_LIST && key.length === CHUNK_KEY_BYTES;
 }
 
-/** True for what a shard has of Raft: its log and its hard state. */
+/** True for a shard's Raft log entries and hard state. */
 export function isRaftKey(key: Uint8Array): boolean {
   if (key[0] !== SHARD) return false;
   const part = key[NUMBERED_BYTES];
   return part === LOG || part === HARD_STATE;
 }
 
-/** False for ranges that lie behind all logs, as those of user data do. */
+/** False for ranges that start after all Raft logs, such as ranges of user data. */
 export function mayHoldRaft({ start }: KeyRange): boolean {
   return (start[0] ?? 0) <= SHARD;
 }
 
-/** True for the key of user data, which says nothing about its shard. */
+/** True for a user data key. Such a key does not identify its shard. */
 export function isDataKey(key: Uint8Array): boolean {
   return key[0] === DATA;
 }
@@ -273,19 +272,19 @@ export function dataKey(userKey: Uint8Array): Uint8Array {
   return key;
 }
 
-/** The user's part of a data key: a view on the same memory. */
+/** The user key within a data key, as a view of the same memory. */
 export function userKeyOf(key: Uint8Array): Uint8Array {
   assert(key[0] === DATA, () => `Key ${toHex(key)} is not the key of user data`);
   return key.subarray(1);
 }
 
-/** Where the user keys of a range lie. An empty end reaches to the last user key. */
+/** The storage range for a range of user keys. An empty end extends to the last user key. */
 export function dataRange(userKeys: KeyRange): KeyRange {
   const end = userKeys.end.length === 0 ? Uint8Array.of(DATA + 1) : dataKey(userKeys.end);
   return { start: dataKey(userKeys.start), end };
 }
 
-/** `kind` tells Prophet's records apart; the numbers of `id` sort in their order. */
+/** `kind` is the type of Prophet record. Keys of one kind sort by the numbers in `id`. */
 export function prophetKey(kind: number, ...id: readonly number[]): Uint8Array {
   const key = Buffer.allocUnsafe(2 + 8 * id.length);
   key[0] = PROPHET;

@@ -1,5 +1,5 @@
-// The engine on a real disk: one LevelDB that holds the state of all shards of a node, with
-// snapshots that are built above it (ADR 0036).
+// The LevelDB engine: one database for the state of all shards of a node, with snapshots
+// implemented on top of it (ADR 0036).
 
 import { assert } from '../../kernel/assert.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
@@ -26,7 +26,7 @@ import { SnapshotGuard } from './snapshot-guard.ts';
 
 export interface LevelEngineOptions extends OpenOptions {
   readonly tuning?: LevelTuning;
-  /** False while the volume has no space for before-images. Always true when left out. */
+  /** False while the volume has no space for before-images. Defaults to always true. */
   readonly maySpill?: () => Promise<boolean>;
 }
 
@@ -37,15 +37,15 @@ export interface LevelTuning extends DatabaseTuning {
 
 const MEBIBYTE = 1024 * 1024;
 const BEFORE_IMAGE_BYTES = 16 * MEBIBYTE;
-/** A compaction writes up to twelve memtables anew before it frees them: 5 % of a small volume. */
+/** A compaction rewrites up to 12 memtables before it frees them: 5 % of a small volume. */
 const MEMTABLES_PER_VOLUME = 256;
-/** It takes up to twenty-five files along: 2.5 % of a small volume. */
+/** It also rewrites up to 25 overlapping files: 2.5 % of a small volume. */
 const FILES_PER_VOLUME = 1024;
 
 /**
- * For a volume of this size: what a compaction takes beside what it replaces must fit in what is
- * kept free (lesson 16). These are the defaults from 8 GiB on; below 1 GiB they cannot be made to
- * fit.
+ * The tuning for a volume of this size. The temporary space of a compaction must fit in the
+ * reserved free space (lesson 16). From 8 GiB on these are the defaults. Below 1 GiB even the
+ * smallest settings do not fit.
  */
 export function tuningFor(capacityBytes: number): LevelTuning {
   if (capacityBytes === 0) return {};
@@ -71,8 +71,8 @@ export class LevelEngine implements Engine {
   }
 
   /**
-   * Opens the database in `directory` and creates it when there is none. Fails with UNAVAILABLE
-   * (locked, not writable), DISK_FULL or INTERNAL (damaged), in words for the operator.
+   * Opens the database in `directory`, or creates it. Fails with UNAVAILABLE (locked or not
+   * writable), DISK_FULL or INTERNAL (corrupt), with a message for the administrator.
    */
   static async open(options: LevelEngineOptions): Promise<LevelEngine> {
     const { directory, observer, tuning, maySpill = async () => true } = options;

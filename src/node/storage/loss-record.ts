@@ -1,6 +1,5 @@
-// What a disk says of itself once it has lost writes that were synced. Nobody knows what they were:
-// a vote, an entry, a whole replica. The database is sound otherwise, and the node goes on as
-// itself.
+// Records that a disk has lost synced writes. Their content is unknown: it could be a vote, an
+// entry or an entire replica. The database is otherwise intact, and the node keeps its identity.
 
 import { ByteWriter } from '../../kernel/byte-codec.ts';
 import type { ReplicaId } from '../../kernel/ids.ts';
@@ -9,9 +8,11 @@ import type { Engine, WriteOperation } from './engine.ts';
 import { lossKey } from './keys.ts';
 
 export interface Loss {
-  /** For people. */
+  /** A human-readable description. */
   readonly reason: string;
-  /** Replicas with lower ids may have been here before. NO_ID: no id is known yet that was not. */
+  /**
+   * Replicas with lower ids may have existed here before the loss. NO_ID until the bound is known.
+   */
   readonly before: ReplicaId;
 }
 
@@ -23,7 +24,7 @@ export function lossRecord({ reason, before }: Loss): WriteOperation {
   return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, payload) };
 }
 
-/** Undefined on a disk that kept everything. Throws CorruptRecordError. */
+/** Returns undefined if the disk has lost nothing. Throws CorruptRecordError. */
 export function readLoss(engine: Pick<Engine, 'get'>): Loss | undefined {
   const record = engine.get(lossKey());
   if (record === undefined) return undefined;

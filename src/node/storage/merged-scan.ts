@@ -14,7 +14,7 @@ import type { EngineEntry, ScanOptions, ScanPage } from './engine.ts';
 import { PageBuilder } from './page-builder.ts';
 import type { SortedMap } from './sorted-map.ts';
 
-/** Stands for a key that is deleted; known by identity, so that any value may look like it. */
+/** The tombstone marker. It is compared by identity, so an empty value is not mistaken for it. */
 export const DELETED = new Uint8Array(0);
 
 export interface Overlay {
@@ -45,7 +45,7 @@ export async function scanMerged(options: ScanOptions, sources: MergeSources): P
     // Keys past the end of either source belong to the next iteration.
     const covered = upTo(last, range, reverse);
     const changed = layers.filter((layer) => hasAny(layer, covered));
-    // Most ranges have not been written for a while.
+    // Fast path: most ranges have no recent writes.
     if (changed.length === 0 && !isHiddenInRange && page.isEmpty) return base;
     for (const entry of merge(base.entries, changed, { range: covered, reverse })) {
       if (last !== baseLast && !rangeContains(covered, entry.key)) break;
@@ -72,7 +72,7 @@ function* merge(
   layers: readonly SortedMap[],
   { range, reverse }: { readonly range: KeyRange; readonly reverse: boolean },
 ): Generator<EngineEntry> {
-  // The bytes of the database are the reader's own.
+  // Only layer entries are copied, because the database already returns copies.
   const sources = layers.map((layer) => copies(within(layer, range, reverse)));
   const heads = [...sources, below.values()].map((source) => ({ source, next: source.next() }));
   for (;;) {

@@ -1,5 +1,4 @@
-// Opens what a node keeps on its disk: LevelDB, and beside it the blob files, the log, and the
-// tally of its writes.
+// Opens a node's storage stack: the WAL and its write counter, the blob files, and LevelDB.
 
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -25,9 +24,9 @@ import { trimLogFiles } from './segment-log/trim-log-files.ts';
 import { WriteCounterFile } from './write-counter.ts';
 
 /**
- * A text beside the database that says which synced writes are missing, from the moment when that
- * is found until the database itself says it. Opening the database removes all traces of the loss:
- * whoever died in between would start without knowing.
+ * A file that describes missing synced writes, from their detection until the database has the loss
+ * record. Opening the database removes all evidence of the loss, so without this file a crash in
+ * between would hide it.
  */
 const LOSS_NOTE = 'LOSS';
 /** Before-images leave a tenth of the volume free, or this much of a larger one. */
@@ -36,21 +35,20 @@ const RECENT_MS = 24 * 3_600_000;
 
 export interface StorageOptions extends Omit<LevelEngineOptions, 'onLoss' | 'maySpill'> {
   readonly clock: Clock;
-  /** Of the volume: on a small one all files are small. */
+  /** The capacity of the volume. File sizes scale down on a small one. */
   readonly capacityBytes?: number;
-  /** Free space on the volume; unlimited when left out. */
+  /** Free space on the volume. Unlimited by default. */
   readonly freeBytes?: () => Promise<number>;
-  /** Given by who owns the process: then V8 may be told how to collect buffers. */
+  /** Set by the code that owns the process. It allows changing V8's GC flags for buffers. */
   readonly v8Version?: string | undefined;
-  /** What was written lately cannot reach the database: the process must end. */
+  /** Reports that a background write to the database failed. The process must exit. */
   readonly onFailure?: (error: MatrixError) => void;
 }
 
 /**
- * Creates the database in `directory` when there is none. Fails with UNAVAILABLE (locked, not
- * writable), DISK_FULL or INTERNAL (damaged), in words for the operator. A database that lost
- * synced writes and is sound otherwise is opened, and says so in its loss record
- * (`loss-record.ts`).
+ * Opens the storage in `directory`, or creates it. Fails with UNAVAILABLE (locked or not writable),
+ * DISK_FULL or INTERNAL (corrupt), with a message for the administrator. A database that has lost
+ * synced writes but is otherwise intact is opened and gets a loss record (`loss-record.ts`).
  */
 export async function openStorage(options: StorageOptions): Promise<Engine> {
   const { directory, clock, onFailure, capacityBytes = 0 } = options;
@@ -107,8 +105,8 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
 }
 
 /**
- * True for a day after an older version last used the directory. What that version misread shows
- * only when replicas are compared, and a restart must not cancel the comparison (ADR 0036).
+ * True for a day after an upgrade from an older version. Only a consistency check reveals what that
+ * version misread, and a restart must not cancel the check (ADR 0036).
  */
 export async function isRecentlyUpgraded(directory: string, clock: Clock): Promise<boolean> {
   const wallMs = await upgradedAt(directory);
@@ -137,7 +135,7 @@ async function openLevel(options: LevelEngineOptions): Promise<LevelEngine> {
   }
 }
 
-/** Whoever does not know its own name any more cannot go on as itself. */
+/** A node whose identity record is corrupt or lost cannot continue as the same store. */
 function requireIdentity(engine: Engine, loss: string | undefined): void {
   const ident = engine.get(identKey());
   if (ident !== undefined) openRecord(identKey(), ident);
@@ -155,7 +153,7 @@ async function recordLoss(
   await rm(join(directory, LOSS_NOTE), { force: true });
 }
 
-/** Resolves when the note survives the loss of power. */
+/** Resolves when the note is durable. */
 export function writeLossNote(directory: string, reason: string): Promise<void> {
   return writeDurably(join(directory, LOSS_NOTE), reason);
 }

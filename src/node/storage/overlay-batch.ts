@@ -1,6 +1,6 @@
-// The writes of one turn, laid over what is already durable: a command sees what the commands
-// before it in the same turn have written, and all of them go to disk together (lesson 1). The
-// state machines know it as `ApplyBatch`.
+// The writes of one turn, layered over the engine. A command sees the writes of earlier commands in
+// the same turn, and all of them are written atomically (lesson 1). State machines use it through
+// the `ApplyBatch` interface.
 
 import { BytesMap } from '../../kernel/bytes-map.ts';
 import type { WriteOperation } from './engine.ts';
@@ -9,12 +9,12 @@ export interface OverlayReader {
   get(key: Uint8Array): Uint8Array | undefined;
 }
 
-/** Keeps keys and values without copying: nobody changes them until the batch is written. */
+/** Keeps keys and values without copying, so callers must not modify them. */
 export class OverlayBatch {
   readonly #reader: OverlayReader;
-  /** One operation for each key: a later one takes the place of an earlier one. */
+  /** One operation per key. A later operation replaces an earlier one. */
   readonly #operations = new BytesMap<WriteOperation>();
-  /** What the keys held that were touched since the savepoint, in the order of touching. */
+  /** The undo log: the previous operation for each key changed since the savepoint, in order. */
   #undo: { readonly key: Uint8Array; readonly before: WriteOperation | undefined }[] = [];
   #bytes = 0;
 
@@ -22,7 +22,7 @@ export class OverlayBatch {
     this.#reader = reader;
   }
 
-  /** What this batch does not touch is asked of `reader`. */
+  /** Falls back to `reader` for keys that this batch has not written. */
   get(key: Uint8Array, reader = this.#reader): Uint8Array | undefined {
     const operation = this.#operations.get(key);
     if (operation === undefined) return reader.get(key);
@@ -37,12 +37,12 @@ export class OverlayBatch {
     this.#set({ type: 'delete', key, inLog });
   }
 
-  /** From here on the writes are those of somebody else: `rollBack` returns to this point. */
+  /** Sets the point to which `rollBack` returns, before the writes of the next replica. */
   savepoint(): void {
     this.#undo = [];
   }
 
-  /** Takes back everything since the last savepoint, or since the beginning. */
+  /** Undoes all operations since the last savepoint, or since the beginning. */
   rollBack(): void {
     for (const { key, before } of this.#undo.reverse()) {
       const undone = this.#operations.get(key);
@@ -57,12 +57,12 @@ export class OverlayBatch {
     this.#undo = [];
   }
 
-  /** What to write, one operation for each key. */
+  /** The operations to write, one per key. */
   operations(): WriteOperation[] {
     return [...this.#operations.values()];
   }
 
-  /** Keys and values of all operations together: the owner ends the turn when this grows large. */
+  /** The total size of keys and values. The owner ends the turn when this grows large. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -1,5 +1,5 @@
-// When a page of a scan is full: the one rule that both engines follow, so that a program tested on
-// memory meets the same pages on LevelDB.
+// Decides when a scan page is full. All engines use this rule, so code that is tested on the memory
+// engine gets the same pages from LevelDB.
 
 import { assert } from '../../kernel/assert.ts';
 import type { EngineEntry, ScanOptions, ScanPage } from './engine.ts';
@@ -17,7 +17,7 @@ export class PageBuilder {
     this.#bytesMax = bytesMax;
   }
 
-  /** Adds the next entry, or answers false when it belongs to the next page. */
+  /** Adds the next entry, or returns false if it belongs to the next page. */
   add(entry: EngineEntry, valueBytes = entry.value.length): boolean {
     if (this.isFull) return false;
     this.#entries.push(entry);
@@ -29,17 +29,17 @@ export class PageBuilder {
     return this.#entries.length === 0;
   }
 
-  /** Full by number or by bytes. The first entry always fits: every page makes progress. */
+  /** Full by count or by size. The first entry always fits, so every page makes progress. */
   get isFull(): boolean {
     return this.#entries.length >= this.#limit || this.#bytes >= this.#bytesMax;
   }
 
-  /** How many more entries the page takes at most. */
+  /** The maximum number of further entries. */
   get capacityLeft(): number {
     return this.isFull ? 0 : this.#limit - this.#entries.length;
   }
 
-  /** How many more it takes if they are as large as those so far. */
+  /** The number of further entries that fit if they have the average size of those so far. */
   get likelyCapacityLeft(): number {
     if (this.#bytes === 0 || this.isFull) return this.capacityLeft;
     const entryBytes = this.#bytes / this.#entries.length;

@@ -1,16 +1,16 @@
-// Reads a whole range page by page, so that memory stays bounded however long the range is.
+// Reads a range page by page, so that memory use is bounded for a range of any size.
 
 import { keyAfter } from '../../kernel/bytes.ts';
 import type { Engine, EngineEntry, ScanOptions } from './engine.ts';
 
 /**
- * Most ranges hold next to nothing: sessions and logs of thousands of shards. LevelDB's iterator
- * makes room for a whole page at once, 64 bytes for each entry, and keeps it until the collector
- * finds the iterator, which does not know of these bytes.
+ * The first page is small because most ranges, such as the sessions and logs of thousands of
+ * shards, are nearly empty. The native iterator allocates 64 bytes per entry for a full page. It
+ * holds them until the iterator is garbage collected, and V8 does not account for that memory.
  */
 const FIRST_ENTRIES = 32;
 
-/** The pages of a range in key order, none of them empty. A page is read when it is asked for. */
+/** Yields the non-empty pages of a range in key order. Pages are read on demand. */
 export async function* readPages(
   engine: Pick<Engine, 'scan'>,
   options: Omit<ScanOptions, 'reverse'>,

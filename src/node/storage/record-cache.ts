@@ -1,20 +1,18 @@
-// Records of user keys that were read lately: a visit to LevelDB takes ten times as long as a look
-// here. What is written is followed only where somebody reads it, as most replicas answer no reads.
+// Caches recently read user records, because a LevelDB read takes ten times as long as a hit.
+// Writes update only entries that were recently read, because most replicas serve no reads.
 
 import { TwoGenerationLru } from '../../collections/two-generation-lru.ts';
 import type { Engine, WriteOperation } from './engine.ts';
 import { isDataKey } from './keys.ts';
 
-/** Of one generation. */
+/** The size of one cache generation. */
 const BYTES_MAX = 8 * 1024 * 1024;
-/**
- * Larger records would push out many small ones, and are read at the speed of their bytes anyway.
- */
+/** Larger records would evict many small ones, and their read time is dominated by their size. */
 const RECORD_BYTES_MAX = 4096;
 
 /**
- * The same storage with a cache before `get`. A write in flight is seen by `get` once it has
- * resolved, or before that where the cache holds nothing.
+ * Wraps an engine with a cache for `get`. A write is visible to `get` once it has resolved, and
+ * possibly earlier for keys that are not cached.
  */
 export function cachedEngine(engine: Engine, bytesMax = BYTES_MAX): Engine {
   const cache = new TwoGenerationLru(bytesMax);
@@ -22,7 +20,7 @@ export function cachedEngine(engine: Engine, bytesMax = BYTES_MAX): Engine {
     if (record.length > RECORD_BYTES_MAX) cache.delete(key);
     else cache.set(key, record);
   };
-  /** What nobody has read for long is followed no more. */
+  /** Updates entries in the young generation, and evicts the others. */
   const follow = (operation: WriteOperation): void => {
     const { type, key } = operation;
     if (type === 'put' && cache.isYoung(key)) keep(key, operation.value);

@@ -1,4 +1,4 @@
-// Every scan reads a snapshot: the caller's, or one that lasts for the page.
+// Every scan reads a snapshot: either the caller's, or a temporary one for that page.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Engine, EngineSnapshot, ScanOptions, ScanPage } from './engine.ts';
@@ -9,7 +9,9 @@ export class SnapshotExpiredError extends MatrixError {
   }
 }
 
-/** A scan of the newest state starts again when its snapshot expires: any later state will do. */
+/**
+ * A scan of the latest state restarts if its snapshot expires, because any later state is valid.
+ */
 export async function scanAt(
   engine: Pick<Engine, 'snapshot'>,
   options: ScanOptions,

@@ -1,4 +1,4 @@
-// A snapshot that is closed while it is read serves those reads to their end.
+// Defers the close of a snapshot until its running reads have finished.
 
 import { assert } from '../../kernel/assert.ts';
 import { type KeyRange, rangeCovers } from '../../kernel/bytes.ts';

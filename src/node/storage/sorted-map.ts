@@ -1,6 +1,7 @@
-// A sorted map from bytes to bytes for the memory engine: chunks of at most 128 sorted keys, found
-// by binary search. A copy costs one pointer for each chunk and shares the chunks; whoever changes
-// a chunk afterwards copies that chunk first. So snapshots of 100 000 keys cost microseconds.
+// A copy-on-write sorted map from bytes to bytes, used for memtables and other in-memory layers. It
+// consists of chunks of at most 128 sorted keys, found by binary search. A copy shares the chunks,
+// and each map clones a shared chunk before changing it. Copying a map of 100,000 keys therefore
+// takes microseconds.
 
 import { entryAt, lowerBound } from '../../collections/sorted-entries.ts';
 import { must } from '../../kernel/assert.ts';
@@ -16,15 +17,15 @@ interface Chunk {
 }
 
 /**
- * Invariants: no chunk is empty; keys ascend within and across chunks; a chunk of another owner is
- * never changed.
+ * Invariants: no chunk is empty; keys ascend within and across chunks; a map never changes a chunk
+ * that it does not own.
  */
 export class SortedMap {
   #owner: object = {};
   #chunks: Chunk[] = [];
   #bytes = 0;
 
-  /** Keys and values together. */
+  /** The total size of keys and values. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -34,7 +35,7 @@ export class SortedMap {
     const copy = new SortedMap();
     copy.#chunks = this.#chunks.slice();
     copy.#bytes = this.#bytes;
-    // From now on neither map owns the chunks that both hold.
+    // From now on neither map owns the shared chunks.
     this.#owner = {};
     return copy;
   }
@@ -46,7 +47,7 @@ export class SortedMap {
     return entry !== undefined && equalBytes(entry.key, key) ? entry.value : undefined;
   }
 
-  /** Keeps both arrays: the caller hands over copies. */
+  /** Retains both arrays, so the caller must not modify them. */
   set(key: Uint8Array, value: Uint8Array): void {
     if (this.#chunks.length === 0) this.#chunks.push({ owner: this.#owner, entries: [] });
     const at = this.#chunkFor(key);
@@ -73,7 +74,7 @@ export class SortedMap {
     if (entries.length === 0) this.#chunks.splice(at, 1);
   }
 
-  /** Entries with keys >= `start`, ascending. The map must not change while this is read. */
+  /** Entries with keys >= `start`, ascending. The map must not change during the iteration. */
   *from(start: Uint8Array): Generator<EngineEntry> {
     const first = this.#chunkFor(start);
     for (let at = first; at < this.#chunks.length; at += 1) {
@@ -83,7 +84,7 @@ export class SortedMap {
     }
   }
 
-  /** Entries with keys < `end`, descending; without `end` all of them. */
+  /** Entries with keys < `end`, descending. All entries if `end` is undefined. */
   *before(end: Uint8Array | undefined): Generator<EngineEntry> {
     const last = end === undefined ? this.#chunks.length - 1 : this.#chunkFor(end);
     for (let at = Math.min(last, this.#chunks.length - 1); at >= 0; at -= 1) {
@@ -94,7 +95,7 @@ export class SortedMap {
     }
   }
 
-  /** The last chunk whose first key is <= `key`, or the first chunk: where `key` is or would be. */
+  /** The chunk for `key`: the last one whose first key is <= `key`, or else the first chunk. */
   #chunkFor(key: Uint8Array): number {
     let low = 0;
     let high = this.#chunks.length - 1;
@@ -119,7 +120,7 @@ export class SortedMap {
     return own;
   }
 
-  /** Ascending writes, as logs make them, leave full chunks behind; others split in the middle. */
+  /** The last chunk splits at its end, so appends leave full chunks. Others split in the middle. */
   #split(at: number): void {
     const { entries } = this.#chunk(at);
     const isLast = at === this.#chunks.length - 1;

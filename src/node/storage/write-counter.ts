@@ -1,7 +1,7 @@
-// Notices that a disk holds less than was synced to it (lesson 24). Records can vanish whole, with
-// nothing left that is wrong: the end of a log that is cut, a disk that lied about a sync, an older
-// copy of the directory. So every write has a number (`logged-engine`), and a file beside the
-// database knows the last one.
+// Detects that a disk has lost synced writes (lesson 24). Complete records can disappear without
+// leaving anything invalid, for example through a truncated log, a disk that ignored an fsync, or
+// an older copy of the files. Every write therefore has a number (`logged-engine`), and a separate
+// file stores the latest one.
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,9 +12,9 @@ import { checksummedRecord, readRecord } from './checksum.ts';
 
 const NAME = 'TALLY-2';
 /**
- * Of format 1, which counted the writes of its database only. It stays as it is: otherwise a
- * program of that time would find writes missing, and write that down before it sees that the
- * format is not its own.
+ * The file of storage format 1, which counted only database writes. It is never updated. Otherwise
+ * an old release would find writes missing and record a loss before it notices that the format is
+ * too new for it.
  */
 const NAME_OF_FORMAT_1 = 'TALLY';
 const KEY = Buffer.from(NAME_OF_FORMAT_1);
@@ -25,20 +25,19 @@ const RECORD_VERSION = 1;
 const PAUSE_MS = 5;
 
 /**
- * A number beside the database: how many writes it must have seen at least. Written behind the
- * writes, a few hundred times a second at most, and never synced, so that it costs next to nothing.
- * A killed process leaves it a few milliseconds old, the loss of power leaves an older one: a lower
- * bound all the same.
+ * A lower bound on the number of writes that the storage must contain. It is written after the
+ * writes, at most every 5 ms and without fsync, so it costs almost nothing. It lags by a few
+ * milliseconds after a process crash and by more after a power loss, but is never too high.
  *
- * It lies in the directory of the database, where LevelDB ignores it, and goes wherever that goes.
- * Two places are written in turn: a number that is torn in the middle leaves the one before it.
+ * The file is in the database directory, so it moves with the database. LevelDB ignores it. Two
+ * slots are written alternately, so a torn write leaves the previous number intact.
  */
 export class WriteCounterFile {
   readonly #clock: Clock;
   readonly #handle: FileHandle;
   #wanted: number;
   #written: number;
-  /** Holds the older number: the next one goes there. */
+  /** The slot with the older number, which is written next. */
   #slot: 0 | 1;
   #isWriting = false;
   #writing = Promise.resolve();
@@ -51,7 +50,7 @@ export class WriteCounterFile {
     this.#slot = slots[0] < slots[1] ? 0 : 1;
   }
 
-  /** A file that was not there goes on from that of format 1, or counts from 0. */
+  /** A new file continues from the count of format 1, or from 0. */
   static async open(directory: string, clock: Clock): Promise<WriteCounterFile> {
     const handle = await openSlots(join(directory, NAME));
     const slots = [await readSlot(handle, 0), await readSlot(handle, 1)] as const;
@@ -59,12 +58,12 @@ export class WriteCounterFile {
     return new WriteCounterFile(clock, handle, [await countOfFormat1(directory), 0]);
   }
 
-  /** What was noted last. */
+  /** The highest count noted so far. */
   get count(): number {
     return this.#wanted;
   }
 
-  /** Returns at once. Of numbers that come shortly one after the other only the last is written. */
+  /** Returns immediately. Counts noted in quick succession are coalesced into one write. */
   note(count: number): void {
     this.#wanted = Math.max(count, this.#wanted);
     if (!this.#isWriting) this.#writing = this.#write();
@@ -79,7 +78,7 @@ export class WriteCounterFile {
     this.#isWriting = true;
     while (this.#written < this.#wanted) {
       const count = this.#wanted;
-      // An older number is true as well, and a disk that fails will be noticed by the database.
+      // An older count is still a valid bound, and the database reports a failing disk.
       await writeSlot(this.#handle, { slot: this.#slot, count }).catch(() => {});
       this.#written = count;
       this.#slot = this.#slot === 0 ? 1 : 0;
@@ -90,10 +89,10 @@ export class WriteCounterFile {
 }
 
 async function openSlots(path: string): Promise<FileHandle> {
-  // Opened for appending only to be made: that keeps what is there.
+  // Append mode creates the file without truncating an existing one.
   await (await open(path, 'a', 0o600)).close();
   const handle = await open(path, 'r+');
-  // Takes the space of both places now: a full disk does not keep numbers from being written over.
+  // Allocate both slots now, so that they can be overwritten on a full disk.
   const { size } = await handle.stat();
   const missing = Math.max(0, 2 * SLOT_BYTES - size);
   if (missing > 0) await handle.write(Buffer.alloc(missing), 0, null, size);

@@ -1,6 +1,6 @@
-// MatrixError between the program and protobuf. Reading never fails: whatever arrives is an error
-// to be reported, so a part that makes no sense is left out and a code from a newer peer becomes
-// INTERNAL with that code in its text.
+// Converts MatrixError to and from protobuf. Decoding is lenient, because the error must be
+// reported in any case: invalid parts are omitted, and an unknown code from a newer peer becomes
+// INTERNAL with that code in the message.
 
 import type { ErrorCode, MatrixErrorOptions, RetryAdvice, RouteHint } from '../../kernel/errors.ts';
 import { isErrorCode, MatrixError } from '../../kernel/errors.ts';
@@ -11,7 +11,7 @@ import {
 } from '../gen/matrixkv/v1/shard_pb.ts';
 import { fromShard, toShard } from './shard-codec.ts';
 
-/** Longer texts are cut: an error must not be what makes a frame large. */
+/** Longer messages are truncated, so that an error cannot make a frame large. */
 const TEXT_LENGTH_MAX = 1024;
 const CODE_LENGTH_MAX = 64;
 
@@ -45,13 +45,13 @@ export function encodeError(error: MatrixError): Uint8Array {
   return ErrorMessage.encode(toErrorMessage(error));
 }
 
-/** Undefined when the bytes are no error at all. */
+/** Returns undefined if the bytes are not an encoded error. */
 export function decodeError(bytes: Uint8Array): MatrixError | undefined {
   let message: ErrorMessage;
   try {
     message = ErrorMessage.decode(bytes);
   } catch (error) {
-    // Malformed; the caller falls back on what else it knows.
+    // The bytes are malformed. The caller falls back to a generic error.
     if (error instanceof MatrixError) return undefined;
     throw error;
   }
@@ -68,7 +68,7 @@ function readCode(message: ErrorMessage): { code: ErrorCode; text: string } {
 function readHint(message: ErrorMessage): RouteHint | undefined {
   try {
     const { leader } = message;
-    // Programs keep errors, which must not keep their frames alive.
+    // Copy the keys, because applications keep errors and a view would keep the frame alive.
     const shards = message.shards.map((shard) =>
       fromShard({ ...shard, start: shard.start.slice(), end: shard.end.slice() }),
     );
@@ -79,7 +79,7 @@ function readHint(message: ErrorMessage): RouteHint | undefined {
     };
     return Object.keys(hint).length === 0 ? undefined : hint;
   } catch (error) {
-    // A hint is only advice, and a broken one is none; anything else is a bug of ours.
+    // Hints are optional, so an invalid one is ignored. Any other exception is a bug.
     if (error instanceof MatrixError) return undefined;
     throw error;
   }
@@ -90,7 +90,7 @@ function toAdvice(advice: RetryAdvice): WireAdvice {
   return advice === 'later' ? WireAdvice.LATER : WireAdvice.ELSEWHERE;
 }
 
-/** Undefined: the advice that belongs to the code. */
+/** Undefined selects the default advice of the error code. */
 function fromAdvice(advice: WireAdvice): RetryAdvice | undefined {
   if (advice === WireAdvice.NO) return 'no';
   if (advice === WireAdvice.LATER) return 'later';

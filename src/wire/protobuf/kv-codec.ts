@@ -1,6 +1,6 @@
-// Questions and answers about keys between protobuf and the plain shapes of the shard room. What
-// comes in is checked here; a message that makes no sense is answered with INVALID_ARGUMENT.
-// Messages that are the same in both pass as they are.
+// Converts key-value requests and responses between protobuf and the types of `kernel`. Incoming
+// messages are validated here, and invalid ones are rejected with INVALID_ARGUMENT. Messages with
+// the same shape on both sides need no conversion.
 
 import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -29,13 +29,13 @@ import type {
 } from '../gen/matrixkv/v1/kv_pb.ts';
 import type { Session } from '../gen/matrixkv/v1/shard_pb.ts';
 
-/** The fields of a put or delete, without what addresses it. */
+/** The fields of a put or delete, without routing information. */
 export interface WriteFields {
   readonly key: Uint8Array;
   readonly precondition?: Precondition;
 }
 
-/** More than any API admits: only a broken peer asks for more. */
+/** Higher than the limit of any API, so only a faulty peer exceeds it. */
 const SCAN_LIMIT_CEILING = 100_000;
 
 export function fromGetResponse({ found, value, version }: GetResponse): GetResult {
@@ -55,7 +55,7 @@ export function fromPutRequest(request: PutRequest): WriteFields & { readonly va
   return { ...fromWriteRequest(request), value: request.value };
 }
 
-/** Puts and deletes alike. */
+/** Converts the fields that puts and deletes share. */
 export function fromWriteRequest(request: PutRequest | DeleteRequest): WriteFields {
   const precondition = fromPrecondition(request.precondition);
   return precondition === undefined ? { key: request.key } : { key: request.key, precondition };
@@ -122,7 +122,7 @@ function toPrecondition(precondition: Precondition | undefined): PreconditionIni
   }
 }
 
-/** One that is there but says nothing is refused: an unconditional write was not meant. */
+/** Rejects an empty precondition, because the sender did not intend an unconditional write. */
 function fromPrecondition(precondition: WirePrecondition | undefined): Precondition | undefined {
   if (precondition === undefined) return undefined;
   const { condition } = precondition;

@@ -1,4 +1,4 @@
-// Prophet's membership from the wire, checked and copied: it outlives the frame that it came in.
+// Decodes and validates Prophet's membership. It is copied because it outlives its frame.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import { MEMBERS_MAX, type Membership } from '../../kernel/membership.ts';

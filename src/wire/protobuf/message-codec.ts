@@ -1,9 +1,9 @@
-// Messages as bytes and back. The functions that know the fields are generated from proto/ (ADR
-// 0021); each message of src/wire/gen has a codec of its own name.
+// Encodes and decodes protobuf messages. The per-field code is generated from proto/ (ADR 0021),
+// and each message in src/wire/gen has a codec with the same name.
 //
-// Whoever sends may leave out fields that have their default, and passes an `Init`; whoever
-// receives always gets a whole message. What a peer sent is checked only for being well-formed: its
-// meaning is checked by the room that uses it.
+// A sender passes an `Init`, which may omit fields with default values. A receiver always gets a
+// message with the defaults filled in. Decoding checks only that the bytes are well-formed; the
+// module that uses a message validates its content.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -14,30 +14,30 @@ export interface MessageCodec<Init, Message> {
   readonly typeName: string;
   encode(message: Init): Uint8Array;
   /**
-   * The same in parts, behind so many bytes that are the caller's to fill: who sends a head before
-   * each message needs no second buffer for it. Nobody may change the values of the message before
-   * the parts are sent.
+   * Encodes into parts, with `headBytes` reserved in front for the caller to fill, so that a frame
+   * header needs no separate buffer. The parts may alias the message's values, which must not
+   * change until they are sent.
    */
   encodeWithHeader(headBytes: number, message: Init): readonly Uint8Array[];
   /**
-   * Throws INVALID_ARGUMENT on what is not such a message, or holds a number beyond 2^53-1. Byte
-   * strings are views of what was received: copy them to keep them for long.
+   * Throws INVALID_ARGUMENT if the bytes are malformed or contain a number above 2^53-1. Byte
+   * strings are views of the input: copy them before retaining them.
    */
   decode(bytes: Uint8Array): Message;
-  /** The same for a request of a user. Throws TOO_LARGE when it has too many fields. */
+  /** Like `decode`, for a user request. Also throws TOO_LARGE if it has too many fields. */
   decodeRequest(bytes: Uint8Array): Message;
 }
 
-/** A value of an enumeration that only a newer release knows. */
+/** An enum value that only a newer release defines. */
 export type UnknownEnum = number & { readonly isUnknownEnum: true };
 
-/** What the generator knows of a message. */
+/** The generated functions of a message. */
 export interface MessageFunctions<Init, Message> {
   readonly write: (writer: MessageWriter, message: Init) => void;
   readonly read: (reader: MessageReader, end: number) => Message;
 }
 
-/** Scratch paper: nothing stays on it from one message to the next. */
+/** Shared by all codecs. No state carries over from one message to the next. */
 const WRITER = new MessageWriter();
 
 export function messageCodec<Init, Message>(

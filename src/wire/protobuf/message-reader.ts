@@ -1,6 +1,6 @@
-// Reads protobuf messages as the generated functions ask for them. Everything in here came from
-// others: what cannot be right throws a DecodeError, and no length is believed before the bytes are
-// there. Fields that only a newer release knows are skipped.
+// The protobuf reader that the generated code calls. All input is untrusted: malformed input throws
+// DecodeError, and every length is checked against the available bytes. Unknown fields are skipped,
+// because newer releases may add them.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -11,17 +11,17 @@ const UINT32_MAX = 2 ** 32 - 1;
 const DOUBLE_BYTES = 8;
 
 /**
- * Fields in one request of a user, nested and unknown ones included. The largest valid batch has
- * about 6,000. Protobuf allows any field to repeat, and each repetition costs CPU time.
+ * The limit on fields in one user request, including nested and unknown ones. The largest valid
+ * batch has about 6,000. Protobuf allows any field to repeat, and each repetition costs CPU time.
  */
 const REQUEST_FIELDS_MAX = 32_768;
 
 export class MessageReader {
   readonly #bytes: Uint8Array;
   #at = 0;
-  /** Made for the first number that needs it. */
+  /** Created on first use. */
   #view: DataView | undefined;
-  /** Of the last tag. */
+  /** The field number and wire type of the last tag. */
   #field = 0;
   #type = 0;
   #fieldsRead = 0;
@@ -48,16 +48,14 @@ export class MessageReader {
     this.#fieldsReadMax = Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * Whether a message that ends there has more fields. Refuses one whose last field reaches beyond.
-   */
+  /** Whether the message that ends at `end` has more fields. Throws if a field overran `end`. */
   isBefore(end: number): boolean {
     if (this.#at < end) return true;
     if (this.#at === end) return false;
     throw new DecodeError(`Field ${this.#field} is longer than the message that holds it`);
   }
 
-  /** The number of the next field, whose value has to be read or skipped now. */
+  /** Returns the number of the next field. The caller must then read or skip its value. */
   field(): number {
     this.#fieldsRead += 1;
     if (this.#fieldsRead > this.#fieldsReadMax) throw tooManyFields();
@@ -68,7 +66,7 @@ export class MessageReader {
     return this.#field;
   }
 
-  /** Where the nested message ends that begins here. */
+  /** Reads the length of a nested message and returns its end offset. */
   end(): number {
     this.#expect(WIRE_TYPES.bytes);
     return this.#length() + this.#at;
@@ -91,11 +89,11 @@ export class MessageReader {
     return this.#varint() !== 0;
   }
 
-  /** A view of the received bytes: whoever keeps it for long should copy it. */
+  /** Returns a view of the input. Copy it before retaining it. */
   bytes(): Uint8Array {
     this.#expect(WIRE_TYPES.bytes);
     const length = this.#length();
-    // Never a Buffer, which compares unequal to the same bytes made elsewhere.
+    // Not a Buffer, which is not deep-equal to a Uint8Array with the same bytes.
     const { buffer, byteOffset } = this.#bytes;
     const value = new Uint8Array(buffer, byteOffset + this.#at, length);
     this.#at += length;
@@ -115,7 +113,7 @@ export class MessageReader {
     into.push(this.bytes());
   }
 
-  /** Takes what a list of numbers has here: one item, or many that are packed. */
+  /** Appends the items of a repeated field: a single item, or several packed ones. */
   uint64s(into: number[]): void {
     if (this.#type === WIRE_TYPES.varint) into.push(this.#varint());
     else for (const end = this.end(); this.isBefore(end); ) into.push(this.#varint());
@@ -139,7 +137,7 @@ export class MessageReader {
     return this.#view;
   }
 
-  /** One entry of a map, which is a message with a key and a value. */
+  /** Reads one map entry, which is a message with a key and a value. */
   strings(into: Record<string, string>): void {
     const end = this.end();
     let key = '';
@@ -150,7 +148,7 @@ export class MessageReader {
       else if (field === 2) value = this.string();
       else this.skip();
     }
-    // An assignment would take the key `__proto__` for something else.
+    // An assignment would treat the key `__proto__` as the prototype.
     Object.defineProperty(into, key, {
       value,
       configurable: true,
@@ -164,11 +162,11 @@ export class MessageReader {
     else if (this.#type === WIRE_TYPES.bytes) this.#take(this.#length());
     else if (this.#type === WIRE_TYPES.fixed64) this.#take(8);
     else if (this.#type === WIRE_TYPES.fixed32) this.#take(4);
-    // Groups, 3 and 4, are of an older protobuf: nobody who speaks to a node has them.
+    // Wire types 3 and 4 are proto2 groups, which no client or peer sends.
     else throw new DecodeError(`Field ${this.#field} has the unknown wire type ${this.#type}`);
   }
 
-  /** Leaves the rest of the message that ends there unread. */
+  /** Skips the rest of the message that ends at `end`. */
   skipTo(end: number): void {
     if (this.isBefore(end)) this.#at = end;
   }
@@ -192,7 +190,7 @@ export class MessageReader {
     return at;
   }
 
-  /** A number in groups of seven bits, the lowest first. */
+  /** Reads a base-128 varint. */
   #varint(): number {
     const first = this.#bytes[this.#at] ?? 0x80;
     if (first >= 0x80) return this.#longVarint();
@@ -214,7 +212,7 @@ export class MessageReader {
     throw new DecodeError(`Field ${this.#field} holds a number of more than ten bytes`);
   }
 
-  /** Whatever its value is: a newer release may know larger ones. */
+  /** Does not check the range, because a newer release may send larger values. */
   #skipVarint(): void {
     for (let count = 0; count < VARINT_BYTES_MAX; count += 1) {
       if ((this.#bytes[this.#take(1)] ?? 0) < 0x80) return;
@@ -227,5 +225,5 @@ function tooManyFields(): MatrixError {
   return new MatrixError('TOO_LARGE', `Request has more than ${REQUEST_FIELDS_MAX} fields`);
 }
 
-/** A byte-order mark is text here. */
+/** Keeps a byte-order mark as part of the string. */
 const TEXTS = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

@@ -1,38 +1,40 @@
-// Writes one protobuf message from its last byte to its first. The length of a nested message
-// stands before it and is known only behind it: written backwards, it is there when it is needed,
-// and nothing is measured beforehand, moved or written twice. So the generated functions name the
-// fields from the highest to the lowest, and the bytes are in the usual order.
+// Writes a protobuf message backwards, from its last byte to its first. A nested message is
+// prefixed by its length, and writing backwards makes that length available when it is needed, with
+// no sizing pass and no moves. The generated code writes the fields from the highest number to the
+// lowest, so the output is in the usual order.
 //
-// Messages lie one before the other in a buffer, which is never written twice: small ones need no
-// memory of their own, which costs more than writing them. One that is too large for that is
-// written in parts, and put together in memory of its size when it is whole.
+// Small messages share a buffer and are never overwritten, because allocating memory for each one
+// costs more than encoding it. A larger message is written in parts, which are joined into a buffer
+// of the exact size at the end.
 //
-// Invariant: what is written so far of this message lies between `#start` and `#end`, and behind
-// that in `#parts`, the last one first.
+// Invariant: the output so far is the buffer from `#start` to `#end`, followed by `#parts` in
+// reverse order.
 
 import { assert, assertSafeInteger } from '../../kernel/assert.ts';
 import { utf8 } from '../../kernel/bytes.ts';
 
-/** How long a value is: told by itself, by its length, or fixed. */
+/**
+ * The wire type determines how a value is delimited: by itself, by a length, or by a fixed size.
+ */
 export const WIRE_TYPES = { varint: 0, fixed64: 1, bytes: 2, fixed32: 5 } as const;
 
 type WriteMessage<Message> = (writer: MessageWriter, message: Message) => void;
 
-/** Of one buffer. Whoever keeps a message keeps this much. */
+/** The size of a shared buffer. Retaining a small message retains this much memory. */
 const CAPACITY = 16 * 1024;
-/** Bytes that are a part by themselves: they are copied once, when the message is put together. */
+/** A value of this size becomes its own part, and is copied only when the parts are joined. */
 const PART_BYTES_MIN = 4 * 1024;
-/** A part costs whoever sends it about as much as to copy this. */
+/** Sending one more part costs about as much as copying this many bytes. */
 const AVERAGE_BYTES_MIN = 8 * 1024;
-/** Buffers of former messages that are kept for the next: enough for a frame of answers. */
+/** The number of buffers kept for reuse, which is enough for one frame of responses. */
 const SPARE_BUFFERS_MAX = 64;
 const VARINT_BYTES_MAX = 8;
 const DOUBLE_BYTES = 8;
 const UINT32_MAX = 2 ** 32 - 1;
 
 /**
- * Nothing is written for `undefined`, nor for the default of a type, but by the methods that begin
- * with `present`: they are for fields that can be there with it.
+ * The methods omit `undefined` and default values. Those that start with `present` also write
+ * default values, for fields with explicit presence.
  */
 export class MessageWriter {
   #buffer = new Uint8Array(CAPACITY);
@@ -42,22 +44,21 @@ export class MessageWriter {
   #parts: Uint8Array[] = [];
   #partBytes = 0;
   /**
-   * Where this message began in the buffer, which is free again up to there once it is put
-   * together.
+   * The buffer offset at which this message began. Joining its parts frees the space up to here.
    */
   #origin = CAPACITY;
-  /** Buffers that hold nothing but parts of this message. */
+  /** Buffers that hold only parts of this message. */
   #filled: Uint8Array<ArrayBuffer>[] = [];
   #spare: Uint8Array<ArrayBuffer>[] = [];
 
-  /** Forgets what is left of a message that could not be written. */
+  /** Discards the remains of a message whose encoding failed. */
   begin(): void {
     if (this.#parts.length > 0) this.#forgetParts();
     this.#start = this.#end;
     this.#origin = this.#end;
   }
 
-  /** With so many bytes before it as the caller will fill. */
+  /** Returns the message, with `headBytes` reserved in front for the caller to fill. */
   finish(headBytes = 0): Uint8Array {
     if (headBytes > 0) {
       this.#reserve(headBytes);
@@ -69,10 +70,7 @@ export class MessageWriter {
     return written;
   }
 
-  /**
-   * The same one behind the other, for who can send them so: large values are as they were given,
-   * and not copied.
-   */
+  /** Like `finish`, but returns parts for a vectored write. Large values are not copied. */
   finishInParts(headBytes: number): readonly Uint8Array[] {
     const count = this.#parts.length;
     if (count === 0 || this.#partBytes < count * AVERAGE_BYTES_MIN) return [this.finish(headBytes)];
@@ -80,7 +78,7 @@ export class MessageWriter {
     this.#start -= headBytes;
     this.#endPart();
     const parts = this.#parts.toReversed();
-    // The buffers are in there: nobody writes into them again.
+    // The parts refer to these buffers, so they must not be reused.
     this.#filled = [];
     this.#origin = this.#end;
     this.#forgetParts();
@@ -96,7 +94,7 @@ export class MessageWriter {
     this.#tag(field, WIRE_TYPES.varint);
   }
 
-  /** Enumerations, too. */
+  /** Also used for enums. */
   uint32(field: number, value: number | undefined): void {
     if (value !== undefined && value !== 0) this.presentUint32(field, value);
   }
@@ -141,7 +139,7 @@ export class MessageWriter {
     this.presentBytes(field, utf8(value));
   }
 
-  /** One that is there is written even if it says nothing. */
+  /** A defined message is written even if it is empty. */
   message<Message>(
     field: number,
     message: Message | undefined,
@@ -193,7 +191,7 @@ export class MessageWriter {
     this.#close(field, before);
   }
 
-  /** A map is a list of messages with a key and a value. */
+  /** A map is encoded as a list of messages with a key and a value. */
   strings(field: number, map: Readonly<Record<string, string>> | undefined): void {
     if (map === undefined) return;
     for (const [key, value] of Object.entries(map).toReversed()) {
@@ -204,7 +202,7 @@ export class MessageWriter {
     }
   }
 
-  /** Puts tag and length before what was written since there were so many bytes. */
+  /** Prepends the tag and length of everything written since the size was `before`. */
   #close(field: number, before: number): void {
     this.#varint(this.#size() - before);
     this.#tag(field, WIRE_TYPES.bytes);
@@ -233,7 +231,7 @@ export class MessageWriter {
     this.#start -= varintBytes(value);
     let at = this.#start;
     let rest = value;
-    // Shifts know 32 bits only.
+    // JavaScript's shift operators handle only 32 bits.
     for (; rest > 0x7fff_ffff; rest = Math.floor(rest / 0x80)) {
       this.#buffer[at] = (rest % 0x80) | 0x80;
       at += 1;
@@ -253,8 +251,7 @@ export class MessageWriter {
     const begun = this.#buffer.subarray(this.#start, this.#end);
     const isSmall = this.#parts.length === 0 && begun.length + count <= CAPACITY;
     if (!isSmall) this.#endPart();
-    // A buffer in which the message did not begin holds nothing else. Larger ones than usual are
-    // not kept.
+    // A buffer can be reused if it holds only this message. Oversized buffers are not kept.
     const isFree = this.#origin === this.#buffer.length && this.#buffer.length === CAPACITY;
     if (!isSmall && isFree) this.#filled.push(this.#buffer);
     const spare = count <= CAPACITY ? this.#spare.pop() : undefined;
@@ -285,7 +282,7 @@ export class MessageWriter {
 
   #joinParts(): Uint8Array {
     this.#endPart();
-    // Every byte is written, so that nobody has to clear them first.
+    // Every byte is overwritten, so the buffer need not be zeroed.
     const joined = new Uint8Array(Buffer.allocUnsafeSlow(this.#partBytes).buffer);
     let end = joined.length;
     for (const part of this.#parts) {
@@ -296,7 +293,7 @@ export class MessageWriter {
     return joined;
   }
 
-  /** What was written of them is free again. */
+  /** Drops the parts and frees their space for reuse. */
   #forgetParts(): void {
     this.#parts = [];
     this.#partBytes = 0;
@@ -307,7 +304,7 @@ export class MessageWriter {
   }
 }
 
-/** How many bytes a number takes that is written in groups of seven bits. */
+/** The encoded size of a varint. */
 function varintBytes(value: number): number {
   let bytes = 1;
   for (let beyond = 0x80; value >= beyond; beyond *= 0x80) bytes += 1;

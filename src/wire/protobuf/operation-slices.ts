@@ -29,7 +29,7 @@ export interface OperationSlice {
 }
 
 export interface ReadOperation extends Operation {
-  /** Its encoded size. Keys and values are views that keep these bytes in memory. */
+  /** The encoded size. Keys and values are views that keep these bytes in memory. */
   readonly bytes: number;
   /** Set when decoding stopped at a limit. The operation is incomplete and must not run. */
   error: MatrixError | undefined;

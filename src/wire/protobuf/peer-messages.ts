@@ -1,9 +1,9 @@
-// What nodes ask each other, by the names that the rooms use for it.
+// Type aliases for the requests and responses between nodes.
 
 import type { PeerRequestInit, PeerResponseInit } from '../gen/matrixkv/v1/peer_pb.ts';
 
-/** One of the questions of `PeerRequest`, by its case. */
+/** One case of `PeerRequest`. */
 export type PeerQuestion = NonNullable<PeerRequestInit['request']>;
 
-/** One of the answers of `PeerResponse`, by its case. */
+/** One case of `PeerResponse`. */
 export type PeerResponseBody = NonNullable<PeerResponseInit['response']>;

@@ -1,12 +1,12 @@
-// What the generator knows of a service: the names and messages of its methods, and the protobuf
-// files that describe it to tools.
+// The generated description of a service: its methods, their messages, and the file descriptors for
+// gRPC reflection.
 
 import type { MessageCodec } from './message-codec.ts';
 
 export interface Service {
   readonly typeName: string;
   readonly file: ProtoFile;
-  /** By their lowerCamel names. */
+  /** Keyed by lowerCamelCase name. */
   readonly methods: Readonly<Record<string, Method>>;
 }
 
@@ -25,8 +25,8 @@ export interface ProtoFile {
 }
 
 /**
- * These files and all that they import, once each, behind what they import: encoded
- * FileDescriptorProtos.
+ * The encoded FileDescriptorProtos of these files and their transitive imports, without duplicates.
+ * Each file follows the files that it imports.
  */
 export function fileDescriptorsOf(...files: readonly ProtoFile[]): Buffer[] {
   const found = new Set<ProtoFile>();

@@ -1,12 +1,12 @@
-// Shards, replicas and epochs between protobuf and the plain shapes of the program. What comes in
-// is checked here once: a field that is missing or out of range is answered with INVALID_ARGUMENT.
+// Converts shards, replicas and epochs to and from protobuf. Incoming values are validated once,
+// here: a missing or out-of-range field is rejected with INVALID_ARGUMENT.
 
 import type { HintedShard } from '../../kernel/errors.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Epoch, Replica, ReplicaInit, Shard, ShardInit } from '../gen/matrixkv/v1/shard_pb.ts';
 import { ReplicaRole } from '../gen/matrixkv/v1/shard_pb.ts';
 
-/** No key that is admitted comes near it: a longer one is of a broken peer. */
+/** Far above the size limit for keys, so only a faulty peer exceeds it. */
 export const KEY_BYTES_CEILING = 8192;
 
 type HintedReplica = HintedShard['replicas'][number];
@@ -15,7 +15,7 @@ export function toShard({ id, start, end, epoch, replicas }: HintedShard): Shard
   return { id, start, end, epoch, replicas: replicas.map(toReplica) };
 }
 
-/** The keys stay views of the received frame: copy them to keep them for long. */
+/** The keys are views of the received frame. Copy them before retaining them. */
 export function fromShard(shard: Shard): HintedShard {
   return {
     id: shard.id,
@@ -26,7 +26,7 @@ export function fromShard(shard: Shard): HintedShard {
   };
 }
 
-/** One end of a range. Ranges are kept for long and by the thousand, so that none may be large. */
+/** Limits the size of a range bound, because nodes retain thousands of ranges. */
 export function checkedBound(bound: Uint8Array): Uint8Array {
   if (bound.length <= KEY_BYTES_CEILING) return bound;
   throw new MatrixError(
@@ -54,7 +54,7 @@ export function fromReplica(replica: Replica | undefined): HintedReplica {
   };
 }
 
-/** The name of something: 0 names nothing. */
+/** Rejects 0, which means that the id is not set. */
 export function checkedId(value: number, field: string): number {
   if (value !== 0) return value;
   throw new MatrixError('INVALID_ARGUMENT', `Field ${field} names nothing`);

@@ -1,13 +1,13 @@
-// MatrixError as a gRPC status and back. The status code is for clients that know only gRPC; ours
-// read the trailer, which carries the whole error. Free of grpc-js: see `grpc.ts` for the last
-// step.
+// Converts MatrixError to and from a gRPC status. Generic gRPC clients use the status code, and
+// MatrixKV's own clients read the complete error from a trailer. This file does not import grpc-js;
+// the adapter is in `wire/grpc`.
 
 import type { ErrorCode } from '../../kernel/errors.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { decodeError, encodeError } from './error-codec.ts';
 
 /**
- * The trailer that carries the encoded error. gRPC wants `-bin` behind the name of a binary one.
+ * The trailer that carries the encoded error. gRPC requires the suffix `-bin` for binary values.
  */
 export const ERROR_TRAILER = 'matrixkv-error-bin';
 
@@ -19,14 +19,14 @@ export interface Status {
   readonly trailer?: Uint8Array | undefined;
 }
 
-/** Trailers are HTTP headers, for which proxies allow as little as 8 KiB in base64. */
+/** Trailers are base64-encoded HTTP headers, and some proxies limit headers to 8 KiB. */
 const TRAILER_BYTES_MAX = 4096;
 
 const UNKNOWN = 2;
 const DEADLINE_EXCEEDED = 4;
 const INTERNAL = 13;
 
-/** gRPC clients repeat UNAVAILABLE by themselves, so it stands only where nothing was applied. */
+/** gRPC clients retry UNAVAILABLE automatically, so it is used only if nothing was applied. */
 const STATUS_CODES: Readonly<Record<ErrorCode, number>> = {
   INVALID_ARGUMENT: 3,
   NOT_FOUND: 5,
@@ -49,21 +49,21 @@ const STATUS_CODES: Readonly<Record<ErrorCode, number>> = {
   INTERNAL,
 };
 
-/** What gRPC itself, or a proxy, means by a status that carries no error of ours. */
+/** Maps a status that comes from gRPC itself or from a proxy, and therefore has no trailer. */
 const FOREIGN_CODES: ReadonlyMap<number, ErrorCode> = new Map([
-  [1, 'UNAVAILABLE'], // Cancelled: the call was cut off.
+  [1, 'UNAVAILABLE'], // CANCELLED: the call was interrupted.
   [3, 'INVALID_ARGUMENT'],
   [DEADLINE_EXCEEDED, 'TIMEOUT'],
-  [8, 'TOO_LARGE'], // gRPC libraries say so when a message is over their limit.
+  [8, 'TOO_LARGE'], // gRPC libraries use it for a message above their size limit.
   [12, 'UNSUPPORTED'],
   [14, 'UNAVAILABLE'],
 ]);
 
-/** Refused before any handler saw the request: the only foreign codes that promise it. */
+/** The only statuses without a trailer that guarantee that no handler received the request. */
 const NEVER_APPLIED: ReadonlySet<number> = new Set([3, 12]);
 
 export function toStatus(error: MatrixError): Status {
-  // Texts hold words of others, cut where they were too long. gRPC throws on half a surrogate pair.
+  // The message may contain truncated input, and grpc-js throws on an unpaired surrogate.
   const details = error.message.toWellFormed();
   return { code: toStatusCode(error), details, trailer: toTrailer(error) };
 }
@@ -84,7 +84,8 @@ function toStatusCode(error: MatrixError): number {
 }
 
 /**
- * Without its hint when it would be too large: nodes follow hints themselves, outsiders need none.
+ * Encodes the error, without its routing hint if the trailer would be too large. Nodes follow hints
+ * themselves, so external clients do not need them.
  */
 export function toTrailer(error: MatrixError): Uint8Array {
   const encoded = encodeError(error);

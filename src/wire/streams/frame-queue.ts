@@ -1,16 +1,15 @@
-// What waits to be sent on one link. Everything of one turn of the event loop leaves in one frame,
-// and while the link is blocked more gathers for the next: batches grow with the load, and nothing
-// waits for a timer.
+// The send queue of one link. Items queued in one event-loop tick are sent in one frame, and more
+// accumulate while the link is blocked. Batches therefore grow with the load, without a timer.
 
 import type { Clock } from '../../kernel/clock.ts';
 
 export interface FrameQueueOptions<Item> {
   readonly clock: Clock;
-  /** Waiting bytes; beyond, `push` takes nothing. */
+  /** The limit on queued bytes. `push` rejects items beyond it. */
   readonly bytesMax: number;
-  /** A frame is closed when it is this large; one item may be larger by itself. */
+  /** The target size of a frame. A single item may exceed it. */
   readonly frameBytes: number;
-  /** Sends one frame. False when the link asks to wait: `resume` says when to go on. */
+  /** Sends one frame. Returns false on backpressure, which holds the queue until `resume`. */
   readonly write: (items: Item[]) => boolean;
 }
 
@@ -42,12 +41,12 @@ export class FrameQueue<Item> {
     return this.#waiting.length === 0;
   }
 
-  /** Nothing leaves at the moment. */
+  /** True while sending is suspended. */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** False when there is no room. An empty queue takes one item of any size. */
+  /** Returns false if the queue is full. An empty queue accepts one item of any size. */
   push(item: Item, bytes: number): boolean {
     if (this.#bytes + bytes > this.#options.bytesMax && !this.isEmpty) return false;
     this.#waiting.push({ item, bytes });
@@ -56,7 +55,7 @@ export class FrameQueue<Item> {
     return true;
   }
 
-  /** Sends a frame before the turn is over, unless the link is blocked. */
+  /** Sends one frame immediately, unless the link is blocked. */
   flush(): void {
     if (this.#isHeld || this.isEmpty) return;
     if (!this.#options.write(this.#takeFrame())) this.#isHeld = true;
@@ -72,7 +71,7 @@ export class FrameQueue<Item> {
     this.#flushSoon();
   }
 
-  /** Empties it and hands out what was in it. */
+  /** Removes and returns all items. */
   clear(): Item[] {
     const items = this.#waiting.map(({ item }) => item);
     this.#waiting = [];
@@ -89,7 +88,7 @@ export class FrameQueue<Item> {
     });
   }
 
-  /** The oldest items, at least one, together no larger than a frame should be. */
+  /** Removes the oldest items that fit in one frame, and at least one. */
   #takeFrame(): Item[] {
     let count = 0;
     let bytes = 0;
@@ -106,8 +105,8 @@ export class FrameQueue<Item> {
 const FIELD_BYTES = 8;
 
 /**
- * How large a message will be on the wire, roughly: encoding it twice just to know would cost more
- * than the answer is worth. Only bytes and texts differ much in size.
+ * Estimates the encoded size of a message, because encoding it twice would be too expensive. Only
+ * byte strings and strings vary much in size.
  */
 export function messageBytes(value: unknown): number {
   if (typeof value === 'string') return FIELD_BYTES + value.length;
@@ -118,7 +117,7 @@ export function messageBytes(value: unknown): number {
     for (const part of value) sum += messageBytes(part);
     return sum;
   }
-  // Messages inherit nothing, and this needs no list of their values.
+  // Messages have no inherited fields, and `for...in` avoids allocating an array of values.
   const fields = value as Readonly<Record<string, unknown>>;
   for (const name in fields) sum += messageBytes(fields[name]);
   return sum;

@@ -1,21 +1,21 @@
-// Frames on a connection of their own: a kind in one byte, a length in four, and so many bytes.
-// They are put together from chunks, as the network cuts them, whenever somebody asks for the next
-// one: who wants no more for now just stops asking.
+// Parses the frames of the native protocol: a one-byte kind, a four-byte length, and the body.
+// Frames are assembled from network chunks only when the caller requests the next one, so the
+// caller applies backpressure by not calling `next`.
 //
-// A frame that came in one chunk is a view of it. Another one is copied once, into memory that
-// grows with what has come: a stranger who sends no more than a length takes little.
+// A frame that arrived in one chunk is a view of that chunk. Other frames are copied into a buffer
+// that grows as data arrives, so a peer that only announces a large length uses little memory.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 
 export const FRAME_KINDS = {
-  /** The first one of who dialled: which stream this is to be. */
+  /** The dialing side's first frame, which names the stream. */
   open: 1,
   message: 2,
-  /** No message follows from this end. */
+  /** This side sends no more messages. */
   end: 3,
-  /** The last one: why the accepting end breaks the stream. */
+  /** The accepting side's last frame, with the error that aborts the stream. */
   error: 4,
-  /** Says nothing, but that somebody is there. */
+  /** An empty keepalive. */
   beat: 5,
 } as const;
 
@@ -28,7 +28,7 @@ export interface Frame {
   readonly body: Buffer;
 }
 
-/** Before each body. */
+/** The size of the header before each body. */
 export const HEAD_BYTES = 5;
 
 const KIB = 1024;
@@ -40,10 +40,10 @@ const BODY_BYTES_MAX: Readonly<Record<FrameKind, number>> = {
   [FRAME_KINDS.error]: 64 * KIB,
   [FRAME_KINDS.beat]: 0,
 };
-/** Taken at once for a frame that has begun; most are smaller. */
+/** The largest initial allocation for a partial frame. Most frames are smaller. */
 const FIRST_BYTES_MAX = 4 * KIB * KIB;
 
-/** Fills in the head of a frame. Behind it stands its body of so many bytes, or a part of it. */
+/** Writes the frame header. `frame` may contain only the first part of the body. */
 export function writeHead(frame: Uint8Array, kind: FrameKind, length: number): void {
   frame[0] = kind;
   frame[1] = length >>> 24;
@@ -59,7 +59,7 @@ export function smallFrame(kind: FrameKind, body: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** A frame of which the first part is there. */
+/** A frame that has not fully arrived. */
 interface PartialFrame {
   readonly kind: FrameKind;
   readonly length: number;
@@ -69,19 +69,19 @@ interface PartialFrame {
 
 export class FrameReader {
   readonly #chunks: Buffer[] = [];
-  /** So much of the first chunk was handed out. */
+  /** The number of bytes consumed from the first chunk. */
   #offset = 0;
   #partial: PartialFrame | undefined;
-  /** Lowered while the other end has yet to say which stream it wants. */
+  /** Lowered until the peer has named its stream. */
   bodyBytesMax = MESSAGE_BYTES_MAX;
   readonly #onSpent: ((chunk: Buffer) => void) | undefined;
 
-  /** `onSpent` is told of chunks that were copied as a whole: no frame is a view of them. */
+  /** `onSpent` is called for each chunk that was copied completely, so no frame refers to it. */
   constructor(onSpent?: (chunk: Buffer) => void) {
     this.#onSpent = onSpent;
   }
 
-  /** Nothing has come that was not handed out, whole frames or parts of one. */
+  /** True if no complete or partial frame is buffered. */
   get isEmpty(): boolean {
     return this.#chunks.length === 0 && this.#partial === undefined;
   }
@@ -94,7 +94,7 @@ export class FrameReader {
     this.#chunks.push(chunk);
   }
 
-  /** Removes the bytes behind the frame that was just returned. */
+  /** Removes and returns the bytes after the frame that was just returned. */
   takeRest(): Buffer[] {
     const rest = this.#chunks
       .splice(0)
@@ -103,7 +103,7 @@ export class FrameReader {
     return rest;
   }
 
-  /** The next frame that is whole. Throws DecodeError at what can be no frame. */
+  /** Returns the next complete frame. Throws DecodeError for an invalid header. */
   next(): Frame | undefined {
     if (this.#partial !== undefined) return this.#continue(this.#partial);
     const chunk = this.#chunkWithHead();
@@ -125,7 +125,9 @@ export class FrameReader {
     return this.#continue(this.#partial);
   }
 
-  /** The first chunk, when it holds a head; one that was cut in two is joined. */
+  /**
+   * Returns the first chunk once it contains a full header. Joins chunks if the header is split.
+   */
   #chunkWithHead(): Buffer | undefined {
     for (;;) {
       const [first, second] = this.#chunks;
@@ -166,7 +168,7 @@ function toKind(value: number | undefined): FrameKind {
   return kind;
 }
 
-/** Twice as much each time, so that a byte is copied once or twice, however large the frame is. */
+/** Doubles the buffer, so that each byte is copied about twice at most, for any frame size. */
 function growBody(partial: PartialFrame, bytes: number): void {
   const wanted = partial.filled + bytes;
   if (wanted <= partial.body.length) return;

@@ -1,5 +1,5 @@
-// A link that takes frames before it is known what will carry them. Nothing was sent of them when
-// that is decided, so whatever it is gets all.
+// A link that buffers frames until its transport is chosen. Nothing is sent before that, so the
+// chosen transport receives all of them.
 
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { Link, LinkEvents } from './link.ts';
@@ -7,13 +7,13 @@ import { OneClose } from './one-close.ts';
 
 export interface LateLinkOptions {
   readonly events: Pick<LinkEvents<never>, 'onDrain' | 'onClose'>;
-  /** The owner has broken the stream before there was one. */
+  /** Called if the owner destroys the link before it has a transport. */
   readonly giveUp: () => void;
 }
 
 export class LateLink<Sent> implements Link<Sent> {
   readonly #options: LateLinkOptions;
-  /** For as long as nothing carries it. */
+  /** Used only until there is a transport. */
   readonly #close: OneClose;
   #carrier: Link<Sent> | undefined;
   #frames: Sent[] = [];
@@ -51,12 +51,12 @@ export class LateLink<Sent> implements Link<Sent> {
     this.#carrier?.resume();
   }
 
-  /** There will be no carrier. */
+  /** Closes the link because no transport could be opened. */
   fail(error: MatrixError): void {
     this.#close.now(error);
   }
 
-  /** Opens the carrier, unless the owner has given up. */
+  /** Opens the transport, unless the link is already closed. */
   carryBy(open: () => Link<Sent>): void {
     if (this.#close.isClosed) return;
     const carrier = open();

@@ -1,43 +1,43 @@
-// One stream of frames between two processes, whatever carries it. It behaves as TCP does: frames
-// arrive whole, once and in order, or the stream breaks.
+// A stream of frames between two processes, independent of the transport. As in TCP, frames arrive
+// intact, once and in order, or the stream fails.
 
 import type { MatrixError } from '../../kernel/errors.ts';
 
-/** One end of a stream, for sending. After its close every method does nothing. */
+/** The sending side of one end of a stream. All methods do nothing after the stream has closed. */
 export interface Link<Sent> {
-  /** Takes the frame in any case. False asks to wait for `onDrain` before the next one. */
+  /** Always accepts the frame. False means that the caller should wait for `onDrain`. */
   write(frame: Sent): boolean;
-  /** Nothing more from this end: what was written still arrives. */
+  /** Half-closes the stream. Frames already written are still delivered. */
   end(): void;
-  /** Breaks the stream. The accepting end may say why, and the other end gets that error. */
+  /** Aborts the stream. If this is the accepting end, the peer receives the error. */
   destroy(error: MatrixError): void;
-  /** Breaks the stream and frees what it has not sent. The other end only sees a loss. */
+  /** Aborts the stream and frees unsent data. The peer sees only a lost connection. */
   abort?(): void;
-  /** Stops `onFrame` after at most a few more frames, until `resume`. The sender feels it. */
+  /** Stops `onFrame` after at most a few more frames, until `resume`. Applies backpressure. */
   pause(): void;
   resume(): void;
 }
 
-/** One end of a stream, for receiving. Never called from within a method of the link. */
+/** The receiving side of one end of a stream. Link methods never call these synchronously. */
 export interface LinkEvents<Received> {
-  /** Of an accepting end that limits what is buffered for it. */
+  /** Set by an accepting end that limits how much is buffered for it. */
   readonly intake?: Intake;
   onFrame(frame: Received): void;
   /**
-   * A frame is arriving slowly, and more of it has just come. Repeats a few times a second. gRPC
-   * streams cannot report this.
+   * More of a slowly arriving frame was received. Called a few times per second. gRPC streams
+   * cannot report this.
    */
   onProgress?(): void;
   onDrain(): void;
   /**
-   * No frame will come any more. A stream that was cut off may say so too before it reports its
-   * loss (grpc-js does), so whatever must be whole says in a frame that it is.
+   * No more frames will arrive. grpc-js also reports this for an interrupted stream, before the
+   * error, so a transfer that must be complete has to mark its end in a frame.
    */
   onEnd(): void;
   /**
-   * The last event, exactly once, also after an own `destroy`. Without error when both ends ended
-   * in order. UNAVAILABLE when the connection was refused or lost, otherwise the word of the other
-   * end.
+   * The last event. It is called exactly once, also after a local `destroy`. The error is undefined
+   * if both ends finished normally, UNAVAILABLE if the connection was refused or lost, and
+   * otherwise the error that the peer sent.
    */
   onClose(error: MatrixError | undefined): void;
 }
@@ -48,7 +48,7 @@ export interface Intake {
   reserve(bytes: number): boolean;
   /** More of the reserved bytes have arrived. */
   onProgress(isComplete: boolean): void;
-  /** Follows the `reserve` that refused this field. */
+  /** Called after `reserve` has returned false for this field. */
   onDiscarded(field: DiscardedField): void;
 }
 
@@ -58,7 +58,7 @@ export interface DiscardedField {
   readonly firstNumber: number;
 }
 
-/** Of an end that listens to nothing. */
+/** Ignores all events. */
 export const NOOP_EVENTS: LinkEvents<unknown> = {
   onFrame() {},
   onDrain() {},

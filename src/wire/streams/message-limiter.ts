@@ -1,15 +1,15 @@
-// Filters the bytes of a stream of length-prefixed messages before anything buffers them. Frames
-// and gRPC have the same prefix: a kind in one byte and a length in four.
+// Filters a stream of length-prefixed messages before they are buffered. The native protocol and
+// gRPC have the same prefix: a one-byte kind and a four-byte length.
 //
-// A message that the receiver has no memory for is split between its top-level protobuf fields,
-// which means the same for a list of operations. A field that is still too large is discarded as it
-// arrives, so it fails alone and the stream continues.
+// If the receiver has no memory for a message, the message is split between its top-level protobuf
+// fields, which does not change the meaning of a list of operations. A field that is still too
+// large is discarded as it arrives, so only that operation fails and the stream continues.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { HEAD_BYTES, MESSAGE_BYTES_MAX } from './frame-reader.ts';
 import type { Intake } from './link.ts';
 
-/** Smaller messages pass without asking. */
+/** Messages up to this size pass without a reservation. */
 export const SMALL_BYTES = 8 * 1024;
 /** Enough for a field's tag and length, and for a number at the start of its content. */
 const FIELD_START_BYTES = 32;
@@ -27,10 +27,10 @@ export class MessageLimiter {
   readonly #options: MessageLimiterOptions;
   /** An incomplete prefix, or the incomplete start of a field. */
   #carry: Buffer | undefined;
-  /** Of the current message or field. */
+  /** Bytes remaining in the current message or field. */
   #leftBytes = 0;
   #action: 'pass' | 'count' | 'discard' = 'pass';
-  /** Of the message that is being split, after the current field. */
+  /** Bytes remaining after the current field in the message that is being split. */
   #splitBytes = 0;
 
   constructor(options: MessageLimiterOptions) {
@@ -82,7 +82,7 @@ export class MessageLimiter {
   /** False if the message is split. */
   #beginMessage(bytes: Buffer, at: number): boolean {
     const length = bytes.readUInt32BE(at + 1);
-    // The reader behind this one rejects such a prefix itself.
+    // The downstream reader rejects an oversized prefix itself.
     this.#action = length > MESSAGE_BYTES_MAX ? 'pass' : this.#actionFor(length);
     if (this.#action !== 'discard') {
       this.#leftBytes = HEAD_BYTES + length;

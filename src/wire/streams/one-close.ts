@@ -1,5 +1,5 @@
-// Makes `onClose` of a stream happen exactly once and last, in whatever order the ends of its
-// connection are reported.
+// Ensures that a stream's `onClose` is called exactly once and last, regardless of the order in
+// which the connection reports its events.
 
 import type { MatrixError } from '../../kernel/errors.ts';
 
@@ -15,7 +15,7 @@ export class OneClose {
     return this.#isClosed;
   }
 
-  /** For an event of the connection. */
+  /** Reports the close synchronously. For connection events. */
   now(error: MatrixError | undefined): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -23,7 +23,8 @@ export class OneClose {
   }
 
   /**
-   * For a method of the link, which must return before its owner is called. False when too late.
+   * Reports the close in a microtask, for link methods, which must return before their owner is
+   * called. Returns false if the stream is already closed.
    */
   soon(error: MatrixError | undefined): boolean {
     if (this.#isClosed) return false;

@@ -1,6 +1,6 @@
-// Calls that wait for an answer, by id. Each is settled exactly once: by its answer in whatever
-// order answers come, by its deadline, or by the loss of the connection. Only a call whose frame
-// was never handed to the stream can say that nothing happened.
+// The calls on one connection that await a response, by id. Each is settled exactly once: by its
+// response (in any order), by its deadline, or by the loss of the connection. A call fails as "not
+// applied" only if it was never written to the stream.
 
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -20,7 +20,7 @@ interface Progress {
   afterId: number;
 }
 
-/** Deadlines are looked at no more often than this: one timer serves thousands of calls. */
+/** The minimum interval between deadline checks. One timer serves thousands of calls. */
 const EXPIRY_INTERVAL_MS = 5;
 /** Progress is recorded in steps of this length, for longer than any attempt timeout. */
 const PROGRESS_STEP_MS = 100;
@@ -63,7 +63,7 @@ export class OpenCalls<Response> {
   }
 
   /**
-   * The time left for a call that is about to leave; undefined when nobody waits for it any more.
+   * Marks the call as sent and returns its remaining time, or undefined if it is already settled.
    */
   markSent(id: number): number | undefined {
     const call = this.#calls.get(id);
@@ -86,7 +86,7 @@ export class OpenCalls<Response> {
     }
   }
 
-  /** Takes note of the progress that a response frame shows. */
+  /** Records the progress that a response frame shows. */
   noteResponse(frame: {
     readonly answers: readonly { readonly id: number }[];
     readonly receivingAfter?: number | undefined;
@@ -98,14 +98,14 @@ export class OpenCalls<Response> {
     if (afterId !== Number.POSITIVE_INFINITY) this.noteProgress(afterId);
   }
 
-  /** Tells all callers to try elsewhere too. `onIdle` runs when no call is open any more. */
+  /** Makes all callers try another target as well. `onIdle` runs when no call is open. */
   drain(onIdle: () => void): void {
     this.#onIdle = onIdle;
     if (this.#calls.size === 0) onIdle();
     for (const { attempt } of [...this.#calls.values()]) attempt?.interrupt();
   }
 
-  /** Answers to calls that are settled already are of no use to anyone. */
+  /** Ignores the response to a call that is already settled. */
   resolve(id: number, response: Response): void {
     this.#remove(id)?.resolve(response);
   }
@@ -127,7 +127,7 @@ export class OpenCalls<Response> {
     call.reject(new MatrixError('TIMEOUT', `No answer from ${this.#address}`, { outcome }));
   }
 
-  /** The connection is gone. `refusal` is why nothing that was not sent ever will be. */
+  /** Fails all calls when the connection is lost. Unsent calls fail with `rejection` itself. */
   failAll(rejection: MatrixError): void {
     const calls = [...this.#calls.values()];
     this.#calls.clear();
@@ -144,7 +144,7 @@ export class OpenCalls<Response> {
     const call = this.#calls.get(id);
     if (call === undefined) return undefined;
     this.#calls.delete(id);
-    // Outgrown tables of the map outlive young collections, and would keep the whole request alive.
+    // The Map's old hash tables survive minor GCs, and would keep the entire request alive.
     call.attempt = undefined;
     if (this.#calls.size === 0) {
       this.#cancelExpiry();

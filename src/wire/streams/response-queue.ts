@@ -1,5 +1,5 @@
-// The responses that wait for one link. They count against the memory budget until the link has
-// passed them on, which it reports by accepting more.
+// The queue of responses for one link. They count against the memory budget until the link has sent
+// them, which it signals by accepting more.
 
 import type { ResponseCounter } from '../../kernel/budget.ts';
 import { FrameQueue, type FrameQueueOptions } from './frame-queue.ts';
@@ -11,7 +11,7 @@ export interface ResponseQueueOptions<Item> extends Omit<FrameQueueOptions<Item>
 export class ResponseQueue<Item> {
   readonly #queue: FrameQueue<Item>;
   readonly #counter: ResponseCounter | undefined;
-  /** In the queue or in the link. */
+  /** Bytes in the queue or buffered in the link. */
   #unsentBytes = 0;
 
   constructor({ counter, clock, frameBytes, write }: ResponseQueueOptions<Item>) {
@@ -29,7 +29,7 @@ export class ResponseQueue<Item> {
     });
   }
 
-  /** Not yet given to the link. */
+  /** Bytes not yet written to the link. */
   get bytes(): number {
     return this.#queue.bytes;
   }

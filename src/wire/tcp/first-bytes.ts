@@ -1,33 +1,33 @@
-// What a connection speaks, told by its first bytes: our own frames, HTTP/2 and so gRPC, or
-// something else, which is a matter of HTTP/1 (ADR 0023). What was read to see that is put back.
+// Detects the protocol of a connection from its first bytes: the native protocol, HTTP/2 (gRPC), or
+// otherwise HTTP/1 (ADR 0023). The bytes that were read are pushed back onto the socket.
 
 import type { Socket } from 'node:net';
 import type { Clock } from '../../kernel/clock.ts';
 
-/** `none`: it ended before it said enough. */
+/** `none`: the connection closed before the protocol could be detected. */
 export type Protocol = 'frames' | 'http2' | 'http1' | 'none';
 
 /**
- * Both ends begin with it before they send frames. It is as long as the preface of HTTP/2, so that
- * whoever waits for that one has enough to refuse this one. To HTTP/1 it is a whole request, with a
- * method and a version that nobody knows. Were the frames ever to change, they would get another
- * preface, and older releases would answer it like any other nonsense.
+ * Both ends send this before any frame. It is at least as long as the HTTP/2 preface, so an HTTP/2
+ * server receives enough bytes to reject it. An HTTP/1 server sees a complete request with an
+ * unknown method and version. A future frame format would get a different preface, which older
+ * releases would reject like any other invalid request.
  */
 export const FRAMES_PREFACE = Buffer.from('MATRIXKV * STREAMS/1\r\n\r\n');
 
 const PREFACES: readonly (readonly [Protocol, Buffer])[] = [
   ['frames', FRAMES_PREFACE],
-  // What every HTTP/2 client sends first (RFC 9113, 3.4). No request of HTTP/1 begins like it.
+  // The HTTP/2 client preface (RFC 9113, 3.4). No HTTP/1 request starts with it.
   ['http2', Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')],
 ];
 
 export interface DetectOptions {
   readonly clock: Clock;
-  /** Who has not said enough by then is left to HTTP/1, whose time-outs end it. */
+  /** A connection that is undecided after this time is treated as HTTP/1, whose timeouts apply. */
   readonly idleTimeoutMs: number;
   /**
-   * Called once. All bytes are in the socket then, and nobody listens to it but who is told. With
-   * `none` it is destroyed.
+   * Called once, after all bytes are back in the socket and the detector has removed its listeners.
+   * With `none`, the socket is destroyed.
    */
   readonly decide: (protocol: Protocol) => void;
 }
@@ -54,13 +54,13 @@ export function detectProtocol(
     finish('none');
     socket.destroy();
   };
-  // The close that follows an error tells enough.
+  // The close event that follows an error is sufficient.
   const ignore = (): void => {};
   const timer = clock.after(idleTimeoutMs, () => finish('http1'));
   socket.on('readable', onReadable).on('end', giveUp).on('close', giveUp).on('error', ignore);
 }
 
-/** Undefined while these bytes may still become one or the other. */
+/** Returns undefined while the bytes are still a proper prefix of a preface. */
 function protocolOf(head: Buffer): Protocol | undefined {
   for (const [protocol, preface] of PREFACES) {
     const length = Math.min(head.length, preface.length);

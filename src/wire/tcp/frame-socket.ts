@@ -1,9 +1,10 @@
-// One connection that carries frames. Flow control is that of TCP: who writes too much is told by
-// `write`, and who does not read lets the other end wait. TLS will be another kind of socket here.
+// A socket that carries frames. It relies on TCP flow control: `write` reports backpressure, and a
+// receiver that stops reading blocks the sender. TLS can be added by passing another kind of
+// socket.
 //
-// A host that died without a word is noticed after 5 to 10 seconds: each end says something every
-// 2.5 seconds, and is given up when four times nothing was heard. While the owner wants no frames
-// some are read ahead, so that this goes on working.
+// Each end sends data or a keepalive every 2.5 seconds, and closes the connection after four
+// intervals without input. A dead host is therefore detected within 5 to 10 seconds. While paused,
+// the socket reads ahead a limited amount, so that this detection keeps working.
 
 import type { Socket } from 'node:net';
 import { DecodeError } from '../../kernel/byte-codec.ts';
@@ -21,15 +22,15 @@ import type { Intake } from '../streams/link.ts';
 import { MessageLimiter } from '../streams/message-limiter.ts';
 
 export interface FrameSocketEvents {
-  /** A larger frame breaks the connection. */
+  /** A larger frame closes the connection. */
   readonly frameBytesMax?: number;
   readonly intake?: Intake | undefined;
   onFrame(frame: Frame): void;
-  /** A frame is arriving slowly, and more of it has just come. */
+  /** More of a slowly arriving frame was received. */
   onProgress?(): void;
-  /** After a `write` that answered false. */
+  /** Follows a `write` that returned false. */
   onDrain(): void;
-  /** The last event, once, also after an own `destroy`. */
+  /** The last event. It is called once, also after a local `destroy`. */
   onClose(reason: string): void;
 }
 
@@ -38,11 +39,11 @@ const MISSED_BEATS_MAX = 4;
 /** A frame that takes longer than this to arrive is reported, at this interval. */
 const PROGRESS_MS = 250;
 const BEAT = smallFrame(FRAME_KINDS.beat, EMPTY);
-/** As much as HTTP/2 takes ahead here, in the 64 KiB in which Node reads, or fewer bytes. */
+/** The read-ahead limit, in Node's chunks of up to 64 KiB. It matches our HTTP/2 window. */
 const CHUNKS_AHEAD_MAX = 64;
-/** After an end in order: as long as nothing moves. Then the other end has had its chance. */
+/** After a graceful close, the socket is destroyed when it has been idle for this long. */
 const LINGER_MS = 10_000;
-/** However much moves: one that reads nothing can still send. */
+/** The limit regardless of activity, because a peer that does not read can still send. */
 const LINGER_MS_MAX = 60_000;
 
 export class FrameSocket {
@@ -58,7 +59,7 @@ export class FrameSocket {
   #missedBeats = 0;
   #hasWritten = false;
   #isPaused = false;
-  /** Nothing that comes is of interest any more. */
+  /** True once further input is ignored. */
   #isOver = false;
   #reason = 'Connection was lost';
 
@@ -68,11 +69,11 @@ export class FrameSocket {
     this.#beat = every(clock, BEAT_MS, () => this.#tick());
     socket.on('data', (chunk: Buffer) => this.#take(chunk));
     socket.on('drain', () => this.#events?.onDrain());
-    socket.on('error', () => {}); // The close that follows tells it.
+    socket.on('error', () => {}); // The close event that follows reports it.
     socket.on('close', () => this.#close());
   }
 
-  /** Who hears of it from now on. The first one comes in the turn in which this was made. */
+  /** Sets or replaces the listener. Make the first call in the same tick as the constructor. */
   listen(events: FrameSocketEvents): void {
     const { intake, frameBytesMax = MESSAGE_BYTES_MAX } = events;
     this.#events = events;
@@ -83,12 +84,12 @@ export class FrameSocket {
     for (const chunk of this.#reader.takeRest()) this.#push(chunk);
   }
 
-  /** False asks to wait for `onDrain`. The bytes must stay as they are. */
+  /** Returns false if the caller should wait for `onDrain`. The bytes must not be modified. */
   write(...parts: readonly Uint8Array[]): boolean {
     this.#hasWritten = true;
     const [only, ...others] = parts;
     if (only !== undefined && others.length === 0) return this.#socket.write(only);
-    // All of them leave with one call of the system.
+    // Corking sends all parts with one system call.
     this.#socket.cork();
     const accepted = parts.map((part) => this.#socket.write(part));
     this.#socket.uncork();
@@ -105,15 +106,15 @@ export class FrameSocket {
     queueMicrotask(() => this.#deliver());
   }
 
-  /** What was written still arrives. Nothing is handed out any more but the close. */
+  /** Closes gracefully. Written data is still sent, and `onClose` is the only further event. */
   finish(): void {
     this.#isOver = true;
     this.#beat.cancel();
-    // What came before a close is still handed out, and may be the reason to finish.
+    // Frames received before a close are still delivered, and their handler may call `finish`.
     if (this.#socket.destroyed) return;
     this.#socket.end();
     this.#socket.resume();
-    // Node's own timer, as it knows whether bytes still leave.
+    // Uses Node's socket timeout, because only Node knows whether data is still being sent.
     this.#socket.setTimeout(LINGER_MS, () => this.#socket.destroy());
     this.#linger ??= this.#clock.after(LINGER_MS_MAX, () => this.#socket.destroy());
   }
@@ -171,14 +172,14 @@ export class FrameSocket {
   }
 
   #tick(): void {
-    // Who does not read cannot hear anything either.
+    // A paused socket cannot receive keepalives.
     if (!this.#socket.isPaused()) this.#missedBeats += 1;
     if (this.#missedBeats >= MISSED_BEATS_MAX) {
       this.#reason = 'Connection fell silent';
       this.destroy();
       return;
     }
-    // What still waits to leave says enough when it does.
+    // Data that is waiting to be sent serves as the keepalive.
     if (!this.#hasWritten && this.#socket.writableLength === 0) this.#socket.write(BEAT);
     this.#hasWritten = false;
   }
@@ -186,7 +187,7 @@ export class FrameSocket {
   #close(): void {
     this.#beat.cancel();
     this.#linger?.cancel();
-    // What came before the end still counts, and is not much.
+    // Deliver the frames that arrived before the close. The read-ahead limit bounds them.
     this.#isPaused = false;
     this.#deliver();
     this.#events?.onClose(this.#reason);
@@ -194,8 +195,8 @@ export class FrameSocket {
 }
 
 /**
- * Gives the memory of a chunk back at once, if it is its own: V8 would go through all of the heap
- * for every 64 MiB of them. Node 20 has no way to do that.
+ * Frees a chunk immediately if it owns its memory. Otherwise V8 runs a full GC for every 64 MiB of
+ * chunks. Does nothing on Node 20, which lacks `ArrayBuffer.transfer`.
  */
 function free({ buffer, length }: Buffer): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer?.(0);

@@ -1,5 +1,5 @@
-// One end of a stream that has a connection to itself (ADR 0033). Each end says in a frame that it
-// has ended, so that a connection which is just cut off is never taken for an end in order.
+// One end of a stream on a dedicated TCP connection (ADR 0033). Each end sends an `end` frame, so
+// that an interrupted connection is never mistaken for a graceful close.
 
 import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -22,9 +22,9 @@ export interface TcpLinkOptions<Sent, Received> {
   readonly frames: FrameSocket;
   readonly sent: Pick<MessageCodec<Sent, unknown>, 'encodeWithHeader'>;
   readonly received: Pick<MessageCodec<never, Received>, 'decode'>;
-  /** The end that accepts may say why it breaks the stream, the one that dialled just goes. */
+  /** The accepting end sends an error when it aborts the stream. The dialing end disconnects. */
   readonly side: 'dialled' | 'accepted';
-  /** Gets this end, and says what its events do. */
+  /** Receives this link and returns its event handlers. */
   readonly accept: (link: Link<Sent>) => LinkEvents<Received>;
 }
 
@@ -130,7 +130,7 @@ export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
     this.#frames.finish();
   }
 
-  /** By the word of the other end, which only who accepted has; or because it makes no sense. */
+  /** Closes after an error frame or a protocol violation. Only the dialing end trusts the error. */
   #break(peerError: MatrixError | undefined): void {
     const isTrusted = peerError !== undefined && this.#options.side === 'dialled';
     this.#close.now(isTrusted ? peerError : new MatrixError('UNAVAILABLE', 'Connection was lost'));

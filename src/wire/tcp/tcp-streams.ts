@@ -1,8 +1,8 @@
-// Streams over connections of their own, one function for each end. Who dials sends a preface, and
-// nothing else before the other end has answered with the same. Any other answer is of somebody
-// who speaks gRPC, if anything: a node of an older release, or a proxy that knows HTTP/2, which
-// refuses a preface that is not its own (RFC 9113, 3.4). Nothing that counts was sent by then. So
-// the stream is opened again by gRPC, and nobody has to remember who speaks what.
+// Dials and accepts streams of the native protocol, one per TCP connection. The dialing side sends
+// a preface and then waits for the same preface in response. Any other response suggests a
+// gRPC-only peer: a node of an older release, or an HTTP/2 proxy, which rejects an unknown preface
+// (RFC 9113, 3.4). No message has been sent at that point, so the stream is reopened over gRPC.
+// Callers never have to remember which protocol a peer supports.
 
 import { connect, type Socket } from 'node:net';
 import { utf8 } from '../../kernel/bytes.ts';
@@ -38,9 +38,11 @@ export interface TcpTarget<Sent, Received> {
   readonly address: string;
   readonly stream: StreamMethod<Sent, Received>;
   readonly clock: Clock;
-  /** Who accepts the connection and says nothing for so long is asked by gRPC. */
+  /**
+   * Falls back to gRPC if the peer accepts the connection and sends no preface within this time.
+   */
   readonly prefaceTimeoutMs: number;
-  /** Opens the same stream by gRPC. */
+  /** Opens the same stream over gRPC. */
   readonly dialGrpc: (events: LinkEvents<Received>) => Link<Sent>;
 }
 
@@ -50,7 +52,7 @@ export function dialTcp<Sent, Received>(
 ): Link<Sent> {
   const { clock, prefaceTimeoutMs, dialGrpc } = target;
   const place = parseHostPort(target.address);
-  // gRPC knows more forms of addresses, and what to say of those that are none.
+  // gRPC supports more address formats, and reports invalid ones.
   if (place === undefined) return dialGrpc(events);
   const socket = connect({ ...place, noDelay: true });
   const link = new LateLink<Sent>({ events, giveUp: () => socket.destroy() });
@@ -76,7 +78,7 @@ export function dialTcp<Sent, Received>(
   return link;
 }
 
-/** `socket` has the other end's preface still to be read. */
+/** The peer's preface has not been consumed from `socket` yet. */
 function openStream<Sent, Received>(
   socket: Socket,
   { clock, stream }: TcpTarget<Sent, Received>,
@@ -92,17 +94,19 @@ function openStream<Sent, Received>(
   });
 }
 
-/** How a socket says that it has no connection. */
+/** Describes why a connection attempt failed. */
 function reasonOf(error: (Error & { readonly code?: string }) | undefined): string {
   if (error?.code === 'ECONNREFUSED') return 'connection refused';
-  // Where a name has several addresses, only the code tells.
+  // If a name resolves to several addresses, the error has only a code.
   return error?.message || error?.code || 'Connection was lost';
 }
 
-/** Streams by their paths, and what takes the connection of each. */
+/** Maps the path of each stream to the handler for its connections. */
 export type ServedStreams = ReadonlyMap<string, (frames: FrameSocket) => void>;
 
-/** An entry of `ServedStreams`. `accept` gets the accepting end, and says what its events do. */
+/**
+ * Creates an entry of `ServedStreams`. `accept` receives the link and returns its event handlers.
+ */
 export function served<Received, Sent>(
   {
     path,
@@ -121,11 +125,11 @@ export function served<Received, Sent>(
   ];
 }
 
-/** Who has not said by then what he wants is sent away. */
+/** A connection that has not named its stream within this time is closed. */
 const OPENING_MS = 5000;
 const OPENING_BYTES_MAX = 1024;
 
-/** Takes a connection that began with our preface, which is still to be read. */
+/** Accepts a connection that starts with the native preface, which has not been consumed yet. */
 export function acceptTcp(
   socket: Socket,
   { clock, streams }: { readonly clock: Clock; readonly streams: ServedStreams },

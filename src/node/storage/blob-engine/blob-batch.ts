@@ -1,19 +1,19 @@
-// One write in its two halves: the large values for the blob files, and the batch for the database
-// with their pointers, their key lists and everything else.
+// Splits one write into two parts: the large values for the blob files, and a database batch with
+// their pointers, their key lists and all other operations.
 
 import type { EngineEntry, WriteOperation } from '../engine.ts';
 import type { BlobFiles } from './blob-files.ts';
 import { encodePointer, type ListedValue, putKeyList } from './blob-records.ts';
 import type { BlobTable } from './blob-table.ts';
 
-/** What lies one behind the other from this place on. */
+/** Values that are stored contiguously from this offset. */
 interface Run<Value> {
   readonly file: number;
   readonly offset: number;
   readonly values: Value[];
 }
 
-/** A list is the least that the collector goes through in one step. */
+/** A key list is the smallest unit that the collector processes in a step. */
 const LISTS_PER_FILE = 32;
 
 export class BlobBatch {
@@ -51,7 +51,7 @@ export class BlobBatch {
     for (const { file, offset, values } of this.#appends) await files.append(file, offset, values);
   }
 
-  /** For the database, once the files have their part. */
+  /** The database batch. Write it after `appendTo` has resolved. */
   finish(): WriteOperation[] {
     const lists = this.#lists.map((list) => putKeyList(list, list.values));
     return [...this.#operations, ...lists, ...this.#table.takeChanges()];

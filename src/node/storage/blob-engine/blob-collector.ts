@@ -1,6 +1,6 @@
-// Finds what is still needed in the blob files with the most garbage, so that it can be written
-// anew and they can go. It works in steps, each of which is a part of a write: so nobody changes a
-// key between the look at its pointer and the move of its value.
+// Garbage collection for blob files. It finds the live values in the files with the most garbage,
+// so that they can be rewritten and the files deleted. Each step is part of a write, so no key can
+// change between the check of its pointer and the move of its value.
 
 import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
 import { CorruptRecordError } from '../checksum.ts';
@@ -10,36 +10,36 @@ import { decodePointer, type FileUsage, type ListedValue, readKeyList } from './
 import type { BlobTable } from './blob-table.ts';
 
 export interface Collection {
-  /** To be written anew. */
+  /** Live values to rewrite. */
   readonly live: ListedValue[];
-  /** Files that nobody needs after that. */
+  /** Files that are obsolete once those values are rewritten. */
   readonly emptied: Victim[];
 }
 
-/** How much garbage may stay. The more does, the less has to be moved to free a byte. */
+/** How much garbage may remain. More garbage means fewer bytes moved per byte freed. */
 export interface Tolerance {
-  /** Of the data, in any case. */
+  /** This fraction of the live data is always tolerated. */
   readonly share: number;
-  /** So much as well, as long as there is no more garbage than data. */
+  /** This many bytes are also tolerated, but no more than the size of the live data. */
   readonly bytes: number;
-  /** A file with no more data than this goes, however little garbage the others have. */
+  /** A file with at most this live fraction is collected, regardless of the total garbage. */
   readonly liveShare: number;
 }
 
 export interface CollectionGoal {
-  /** The step ends when it has found so much garbage. */
+  /** The step ends when it has found this much garbage. */
   readonly bytes: number;
   readonly tolerance: Tolerance;
 }
 
 interface Victim {
   readonly usage: Readonly<FileUsage>;
-  /** What lies before was looked at. */
+  /** The values before this offset have been processed. */
   offset: number;
   readonly listKeys: Uint8Array[];
 }
 
-/** A step ends early when it has moved so many times the garbage that it was to find. */
+/** A step ends early when it has moved this multiple of its garbage goal. */
 const MOVED_TIMES_MAX = 8;
 /** Bounds the memory of a step. */
 const MOVED_BYTES_MAX = 32 * 1024 * 1024;
@@ -48,7 +48,7 @@ export class BlobCollector {
   readonly #database: Pick<Engine, 'get'>;
   readonly #clock: Clock;
   readonly #table: BlobTable;
-  /** Files with a damaged key list: nobody can tell what is needed of them, so that they stay. */
+  /** Files with a corrupt key list. They are kept, because their live values are unknown. */
   readonly #unlisted = new Set<number>();
   #victim: Victim | undefined;
 
@@ -61,7 +61,7 @@ export class BlobCollector {
     this.#table = table;
   }
 
-  /** Undefined when there is nothing to do. What it finds must be written before the next step. */
+  /** Returns undefined if there is nothing to do. Write the result before the next step. */
   async step({ bytes, tolerance }: CollectionGoal): Promise<Collection | undefined> {
     const found: Collection = { live: [], emptied: [] };
     let freed = 0;
@@ -97,7 +97,7 @@ export class BlobCollector {
     return { usage: emptiest, offset: 0, listKeys: [] };
   }
 
-  /** Those of one key list. Behind the last one the file is through. */
+  /** Returns the values of the next key list. After the last list, marks the file as emptied. */
   #nextValues(victim: Victim, found: Collection): readonly ListedValue[] {
     const { file, bytes } = victim.usage;
     const place = { file, offset: victim.offset };

@@ -1,11 +1,11 @@
-// An engine that keeps large values of users out of its database, which would write them again
-// each time it sorts its files: they lie in blob files, and the database has a pointer to each
-// (ADR 0034). Nobody above can tell.
+// Key-value separation: large user values are stored in blob files, and the database holds a
+// pointer to each, so that compactions do not rewrite them (ADR 0034). This is invisible to
+// callers.
 //
 // Invariants:
 // - A value is durable in its file before a pointer to it is written.
-// - A file goes only when each of its keys was seen to point elsewhere, that is durable, and no
-//   older snapshot is open.
+// - A file is deleted only when each of its keys was verified to point elsewhere, those pointers
+//   are durable, and no older snapshot is open.
 
 import { assert, must } from '../../../kernel/assert.ts';
 import { EMPTY, type KeyRange, rangesOverlap } from '../../../kernel/bytes.ts';
@@ -34,39 +34,39 @@ import { BlobSnapshots } from './blob-snapshots.ts';
 import { BlobTable, type BlobTableOptions } from './blob-table.ts';
 
 export interface BlobEngineOptions extends BlobTableOptions {
-  /** What an operator calls this storage: its directory. */
+  /** The name in error messages: the storage directory. */
   readonly name: string;
   readonly clock: Clock;
   readonly limits: BlobLimits;
-  /** The disk has failed work in the background, for which nobody waits. */
+  /** Reports a disk failure in background work, which has no caller to reject. */
   readonly onFailure?: ((error: MatrixError) => void) | undefined;
 }
 
 export interface BlobLimits {
   /** Smaller values stay in the database. */
   readonly valueBytesMin: number;
-  /** A file takes no further value when it has so much. */
+  /** A file receives no more values once it reaches this size. */
   readonly fileBytes: number;
-  /** What the volume can spare for garbage. The more there is, the less has to be moved. */
+  /** The disk space allowed for garbage. More garbage means fewer values to move. */
   readonly garbageBytes: number;
 }
 
 const ALL_DATA = dataRange({ start: EMPTY, end: EMPTY });
 const MIB = 1024 * 1024;
-/** Keys that are looked up in a millisecond or two. */
+/** The number of keys that can be looked up in one or two milliseconds. */
 const PIECE_OPERATIONS = 500;
-/** A file is collected in so many steps, or in fewer where much is written. */
+/** A file is collected in this many steps, or in fewer under a heavy write load. */
 const STEPS_PER_FILE = 32;
 const AFTER_DELETES: Tolerance = { share: 1 / 8, bytes: 0, liveShare: 1 / 2 };
-/** Less than it takes to leave the level `full` (ADR 0012). */
+/** Less than the space that must be freed to leave the level `full` (ADR 0012). */
 const ON_FULL_DISK: Tolerance = { ...AFTER_DELETES, share: 1 / 100 };
 const NOTHING_MOVES: Tolerance = { share: Number.MAX_SAFE_INTEGER, bytes: 0, liveShare: 0 };
-/** Of what the volume can spare, for files that only snapshots keep. */
+/** The fraction of `garbageBytes` allowed for obsolete files that snapshots pin. */
 const KEPT_SHARE = 1 / 4;
 
 /**
- * For a volume of this size, 0 when it is not known. To collect a file takes room for what is
- * needed of it, which must fit in what is kept free (lesson 16).
+ * The limits for a volume of this size (0 if unknown). Collecting a file needs space for a copy of
+ * its live values, which must fit in the reserved free space (lesson 16).
  */
 export function blobLimitsFor(capacityBytes: number): BlobLimits {
   const bytes = capacityBytes || Number.POSITIVE_INFINITY;
@@ -81,9 +81,9 @@ export class BlobEngine implements Engine {
   readonly #table: BlobTable;
   readonly #collector: BlobCollector;
   readonly #snapshots: BlobSnapshots;
-  /** Writes and steps in the background take turns. When one has failed, so do all behind it. */
+  /** Serializes writes and background steps. After one fails, all later ones fail. */
   #lastWrite: Promise<unknown> = Promise.resolve();
-  /** What a compaction has asked of the next pass. */
+  /** The tolerance that a compaction has requested for the next pass. */
   #wanted: Tolerance | undefined;
   #collecting = Promise.resolve();
   #isPassDue = false;
@@ -106,7 +106,7 @@ export class BlobEngine implements Engine {
     return new BlobEngine(options, await BlobTable.open(options));
   }
 
-  /** Resolves when the passes in the background are over that are due by now. */
+  /** Resolves when the background passes scheduled so far have finished. */
   async collected(): Promise<void> {
     await this.#collecting;
   }
@@ -122,7 +122,7 @@ export class BlobEngine implements Engine {
     }
   }
 
-  /** Collects as much garbage as it may make, and a bit more: so writers cannot outrun that. */
+  /** Collects slightly more garbage than the write can create, so writers cannot outrun the GC. */
   write(operations: readonly WriteOperation[]): Promise<void> {
     let added = 0;
     for (const one of operations) if (this.#isBlob(one)) added += one.value.length;
@@ -150,7 +150,7 @@ export class BlobEngine implements Engine {
     );
   }
 
-  /** Files know no ranges. To go through all of them may take long: nobody waits for that. */
+  /** Blob files are not ordered by key, and a pass over all of them runs in the background. */
   compact(range: Compaction): Promise<void> {
     return this.#guard.run(() => {
       if (rangesOverlap(range, ALL_DATA)) {
@@ -176,7 +176,7 @@ export class BlobEngine implements Engine {
     });
   }
 
-  /** A pass that is under way may have judged already: one more follows it. */
+  /** Schedules another pass even if one is running, because that one may have used stale counts. */
   #collectInBackground(): void {
     if (this.#isPassDue) return;
     this.#isPassDue = true;
@@ -187,7 +187,7 @@ export class BlobEngine implements Engine {
     this.#options.onFailure?.(writeFailure(this.#options.name, cause));
   };
 
-  /** Through all files once at most, however much garbage writers make meanwhile. */
+  /** Processes about as many files as exist now at most, even if writers keep adding garbage. */
   async #pass(): Promise<void> {
     const wanted = this.#wanted;
     this.#wanted = undefined;
@@ -209,7 +209,7 @@ export class BlobEngine implements Engine {
     return this.#collector.step({ bytes: addedBytes + fileBytes / STEPS_PER_FILE, tolerance });
   }
 
-  /** While snapshots keep the old files, to move values takes space and frees none. */
+  /** While snapshots pin the old files, moving values uses space and frees none. */
   get #mayMove(): boolean {
     const { fileBytes, garbageBytes } = this.#options.limits;
     return this.#snapshots.keptFiles * fileBytes <= garbageBytes * KEPT_SHARE;
@@ -245,13 +245,13 @@ export class BlobEngine implements Engine {
     for (const { usage } of emptied) this.#snapshots.obsolete(usage.file);
   }
 
-  /** What this key has now is about to be replaced. */
+  /** Counts the key's current blob as garbage, because it is about to be replaced. */
   #release(key: Uint8Array): void {
     const extent = isDataKey(key) ? decodePointer(key, this.#database.get(key)) : undefined;
     if (extent !== undefined) this.#table.release(extent);
   }
 
-  /** Also a small value that would pass for a pointer. */
+  /** Also true for a small value that could be mistaken for a pointer. */
   #isBlob(operation: WriteOperation): operation is WriteOperation & { type: 'put' } {
     if (operation.type !== 'put' || !isDataKey(operation.key)) return false;
     const { key, value } = operation;

@@ -1,5 +1,4 @@
-// The files in which large values lie, one behind the other. They grow at their end, are never
-// written over, and go as a whole.
+// Append-only files that store large values contiguously. They are never overwritten, only deleted.
 
 import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { open, rm } from 'node:fs/promises';
@@ -7,45 +6,45 @@ import { join } from 'node:path';
 import type { Clock } from '../../../kernel/clock.ts';
 import { isMissing, listNumbered, type NumberedFile, syncDirectory, writeAll } from '../files.ts';
 
-/** Where one value lies. */
+/** The location of one value. */
 export interface Extent {
   readonly file: number;
   readonly offset: number;
   readonly length: number;
 }
 
-/** The port to the disk; a simulated one loses power at any moment. */
+/** The interface to the disk. The simulated implementation can lose power at any moment. */
 export interface BlobFiles {
   list(): Promise<readonly NumberedFile[]>;
-  /** Offset 0 creates the file. Resolves when the values survive the loss of power. */
+  /** Offset 0 creates the file. Resolves when the values are durable. */
   append(file: number, offset: number, values: readonly Uint8Array[]): Promise<void>;
-  /** What a file lacks is read as zeros: damage, which the checksum of the record shows. */
+  /** Missing bytes are read as zeros, which the record's checksum then detects as corruption. */
   read(extent: Extent): Uint8Array;
-  /** The same for many, without holding up the thread for long. They may share their memory. */
+  /** Reads many values without blocking the event loop for long. They may share one buffer. */
   readMany(extents: readonly Extent[]): Promise<Uint8Array[]>;
   remove(file: number): Promise<void>;
   close(): void;
 }
 
-/** LevelDB, which has the same directory, does not know such names and leaves them alone. */
+/** The files share LevelDB's directory. LevelDB ignores names with this prefix. */
 const PREFIX = 'BLOB-';
-/** To open another one takes about as long as to read a value. */
+/** Reopening a file takes about as long as reading a value. */
 const OPEN_FILES_MAX = 24;
 /**
- * What the system has in memory is read in a tenth of the time of a visit to the thread pool. Who
- * is not through after so long waits for a disk, and does that there.
+ * A blocking read from the page cache takes a tenth of the time of a read in the thread pool. Reads
+ * that take longer than this are waiting for the disk, so the next one uses the pool.
  */
 const BLOCKING_MS_MAX = 2;
 
 export class DiskBlobFiles implements BlobFiles {
   readonly #directory: string;
   readonly #clock: Pick<Clock, 'now'>;
-  /** Oldest first. For blocking reads only, so that none is closed under a reader. */
+  /** Oldest first. Used only for blocking reads, so that no descriptor is closed during a read. */
   readonly #descriptors = new Map<number, number>();
 
   readonly #onRead: ((bytes: number) => void) | undefined;
 
-  /** `onRead` is told of the memory that each page takes. */
+  /** `onRead` receives the number of bytes allocated for each page of a scan. */
   constructor(directory: string, clock: Pick<Clock, 'now'>, onRead?: (bytes: number) => void) {
     this.#onRead = onRead;
     this.#directory = directory;
@@ -84,7 +83,7 @@ export class DiskBlobFiles implements BlobFiles {
         this.#readBlocking(run, into);
       } else {
         await this.#readInPool(run, into);
-        // Others have gone on meanwhile, and the rest may well be in memory.
+        // The event loop has run in the meantime, and the rest may be in the page cache.
         blockingUntil = this.#clock.now() + BLOCKING_MS_MAX;
       }
     }
@@ -118,7 +117,7 @@ export class DiskBlobFiles implements BlobFiles {
   }
 
   async #readInPool(extent: Extent, into: Buffer): Promise<void> {
-    // Whatever is unusual, a file that is missing or short, has one place where it is judged.
+    // The blocking path handles all unusual cases, such as a missing or truncated file.
     await using handle = await open(this.#pathOf(extent.file), 'r').catch(() => undefined);
     const read = await handle?.read(into, 0, extent.length, extent.offset);
     if (read?.bytesRead !== extent.length) this.#readBlocking(extent, into);
@@ -145,7 +144,7 @@ export class DiskBlobFiles implements BlobFiles {
   }
 }
 
-/** Values of one checkpoint lie in the order of their keys: a scan takes them with one read. */
+/** A checkpoint stores its values in key order, so a scan can fetch them with one read. */
 function joinAdjacent(extents: readonly Extent[]): Extent[] {
   const runs: Extent[] = [];
   for (const extent of extents) {

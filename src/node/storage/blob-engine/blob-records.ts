@@ -1,12 +1,12 @@
-// What the database holds about blob files.
+// The database records that describe blob files.
 //
 //   pointer   CRC-32 | 0xff | file (u64) | offset (u32) | length (u32), under the key of the value
-//   usage     of one file: its bytes, and how many of them a pointer leads to
-//   key list  key and length of each value in a stretch of one file
+//   usage     the size of one file, and how many of its bytes are live
+//   key list  the key and length of each value in a contiguous run of one file
 //
-// A pointer has 0xff where a sealed record has its version (`checksum.ts`), and its checksum is no
-// seal. So one that is damaged passes neither for a pointer nor for a record: its reader finds
-// damage.
+// A pointer has 0xff where a checksummed record has its version (`checksum.ts`), and its checksum
+// is inverted. A corrupt pointer is therefore valid neither as a pointer nor as a record, and its
+// reader detects the corruption.
 
 import { ByteWriter, readU64, writeU64 } from '../../../kernel/byte-codec.ts';
 import { view } from '../../../kernel/bytes.ts';
@@ -19,7 +19,7 @@ export interface FileUsage {
   readonly file: number;
   bytes: number;
   liveBytes: number;
-  /** The file is shorter than that, and the loss was reported. */
+  /** The file is shorter than `bytes`, and the loss has been reported. */
   isTruncated: boolean;
 }
 
@@ -45,7 +45,7 @@ export function encodePointer({ key, file, offset, length }: ListedValue): Uint8
   return pointer;
 }
 
-/** Undefined for all but a sound pointer of this key. */
+/** Returns undefined unless `stored` is a valid pointer for this key. */
 export function decodePointer(key: Uint8Array, stored: Uint8Array | undefined): Extent | undefined {
   if (stored?.length !== POINTER_BYTES || stored[MARK_AT] !== POINTER_MARK) return undefined;
   const pointer = view(stored);
@@ -57,7 +57,7 @@ export function decodePointer(key: Uint8Array, stored: Uint8Array | undefined): 
   };
 }
 
-/** The seal of a record, with every bit turned over. */
+/** The bitwise inverse of a record's checksum. */
 function pointerChecksum(key: Uint8Array, pointer: Buffer): number {
   return ~recordChecksum(key, pointer) >>> 0;
 }
@@ -77,7 +77,7 @@ export function decodeUsage(file: number, { key, value }: EngineEntry): FileUsag
 
 type Place = Pick<Extent, 'file' | 'offset'>;
 
-/** Of values that lie one behind the other from this place on. */
+/** Lists values that are stored contiguously from this offset. */
 export function putKeyList(place: Place, values: readonly ListedValue[]): WriteOperation {
   const key = blobListKey(place);
   const writer = new ByteWriter();
@@ -85,7 +85,7 @@ export function putKeyList(place: Place, values: readonly ListedValue[]): WriteO
   return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, writer.finish()) };
 }
 
-/** The next list begins where the last of these ends. Throws CorruptRecordError. */
+/** The next list starts where the last of these values ends. Throws CorruptRecordError. */
 export function readKeyList(database: Pick<Engine, 'get'>, place: Place): ListedValue[] {
   const key = blobListKey(place);
   const record = database.get(key);

@@ -1,5 +1,5 @@
-// A page of the database with values in place of its pointers, and without the records about blob
-// files. It ends where it would if the values lay in the database.
+// Scans the database, replaces pointers with their values, and omits the blob metadata records. A
+// page ends at the same key as it would if the values were stored inline.
 
 import { must } from '../../../kernel/assert.ts';
 import { keyAfter } from '../../../kernel/bytes.ts';
@@ -9,10 +9,10 @@ import { PageBuilder } from '../page-builder.ts';
 import type { BlobFiles, Extent } from './blob-files.ts';
 import { decodePointer } from './blob-records.ts';
 
-/** Pointers are small: the database would give thousands where a few values fill the page. */
+/** Pointers are small, so the database would return thousands when a few values fill the page. */
 const FIRST_ENTRIES = 128;
 
-/** `options` name a snapshot of the database. */
+/** `options.snapshot` must be a snapshot of the underlying database. */
 export async function scanWithBlobs(
   { database, files }: { readonly database: Engine; readonly files: BlobFiles },
   options: ScanOptions,
@@ -28,7 +28,7 @@ export async function scanWithBlobs(
   return { entries, hasMore: page.hasMore };
 }
 
-/** Notes in `extents` which entries of the page are pointers. */
+/** Adds the entries of the page that are pointers to `extents`. */
 async function scanPointers(
   database: Engine,
   options: ScanOptions,
@@ -51,7 +51,7 @@ async function scanPointers(
     }
     const last = entries.at(-1)?.key;
     if (!hasMore || last === undefined) return page.finish(false);
-    // Elsewhere all that follows may be hidden.
+    // Outside the user data, all remaining records may be hidden ones, so the scan must continue.
     if (page.isFull && isDataKey(options.start)) return page.finish(true);
     if (options.reverse !== true) start = keyAfter(last);
     else end = last;

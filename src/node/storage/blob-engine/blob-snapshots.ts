@@ -1,5 +1,5 @@
-// A snapshot has pointers into files that may be collected while it is read. Those stay on the disk
-// until every snapshot that is older than their collection is closed.
+// A snapshot may point into blob files that are collected while it is open. Such a file stays on
+// disk until all snapshots that predate its collection are closed.
 
 import type { EngineSnapshot } from '../engine.ts';
 import { SnapshotGuard } from '../snapshot-guard.ts';
@@ -9,13 +9,13 @@ export class BlobSnapshots {
   readonly #files: Pick<BlobFiles, 'remove'>;
   readonly #onReleased: () => void;
   readonly #onFailure: (cause: unknown) => void;
-  /** Each with the highest file that it may point into. */
+  /** Maps each open snapshot to the highest file that it may point into. */
   readonly #open = new Map<EngineSnapshot, number>();
-  /** Obsolete files, each with the snapshots that keep it. */
+  /** Maps each obsolete file to the snapshots that pin it. */
   readonly #kept = new Map<number, Set<EngineSnapshot>>();
   #removing = Promise.resolve();
 
-  /** `onReleased`: a file that was kept is not any more. */
+  /** `onReleased` is called when a file is no longer pinned. */
   constructor(
     files: Pick<BlobFiles, 'remove'>,
     onReleased: () => void,
@@ -36,14 +36,14 @@ export class BlobSnapshots {
     return snapshot;
   }
 
-  /** The newest state has no pointer into this file any more, also after a crash. */
+  /** Call when the latest durable state no longer points into this file. */
   obsolete(file: number): void {
     const readers = [...this.#open].filter(([, highest]) => highest >= file);
     if (readers.length === 0) this.#remove(file);
     else this.#kept.set(file, new Set(readers.map(([snapshot]) => snapshot)));
   }
 
-  /** What is still kept is left to the next start. */
+  /** Files that are still pinned are deleted at the next startup. */
   close(): Promise<void> {
     this.#kept.clear();
     return this.#removing;
@@ -61,7 +61,7 @@ export class BlobSnapshots {
   }
 
   #remove(file: number): void {
-    // The next start removes a file that stays now.
+    // If this fails, the next startup deletes the file.
     this.#removing = this.#removing.then(() => this.#files.remove(file)).catch(this.#onFailure);
   }
 }

@@ -1,6 +1,6 @@
-// Which blob files there are, how much of each is still needed, and where the next value goes.
-// Its records change in the same batch as the pointers. The counts only steer the collector: no
-// file goes because of them.
+// Tracks the blob files, their live bytes, and where the next value is appended. Its records change
+// in the same batch as the pointers. The counts only guide the collector: no file is deleted on
+// their basis alone.
 
 import { CorruptRecordError } from '../checksum.ts';
 import type { Engine, EngineEntry, WriteOperation } from '../engine.ts';
@@ -18,7 +18,7 @@ import { decodeUsage, type FileUsage, putUsage } from './blob-records.ts';
 export interface BlobTableOptions {
   readonly database: Engine;
   readonly files: BlobFiles;
-  /** A file is missing or cut. Called once, before the traces of that are removed. */
+  /** Reports a missing or truncated file. Called once, before the evidence is removed. */
   readonly onLoss: (reason: string) => Promise<void>;
 }
 
@@ -27,11 +27,11 @@ const PAGE = { limit: 1000, bytesMax: 1024 * 1024 };
 export class BlobTable {
   readonly #usages = new Map<number, FileUsage>();
   readonly #changed = new Set<number>();
-  /** Never one of an earlier process: a crash may have left anything behind its last value. */
+  /** Never a file of an earlier process, because a crash may have left garbage at its end. */
   #active: FileUsage | undefined;
   #highest = 0;
 
-  /** Holds the records against the files, and removes the files that a crash has left over. */
+  /** Checks the records against the files, and deletes files that a crash has orphaned. */
   static async open({ database, files, onLoss }: BlobTableOptions): Promise<BlobTable> {
     const table = new BlobTable();
     const lengths = new Map((await files.list()).map(({ number, bytes }) => [number, bytes]));
@@ -50,7 +50,7 @@ export class BlobTable {
     }
     for (const [file, length] of lengths) {
       if (table.#usages.has(file)) continue;
-      // A key list without a usage: the database has lost a record, and the file may be needed.
+      // A key list without a usage record means a lost record, and the file may have live values.
       if (database.get(blobListKey({ file, offset: 0 })) === undefined) await files.remove(file);
       else table.#usages.set(file, unknownUsage({ file, length }));
       table.#highest = Math.max(table.#highest, file);
@@ -66,7 +66,7 @@ export class BlobTable {
     return this.#usages.size === 0;
   }
 
-  /** Of all files. */
+  /** The total size of all files. */
   get bytes(): number {
     return this.usages.reduce((sum, { bytes }) => sum + bytes, 0);
   }
@@ -75,7 +75,7 @@ export class BlobTable {
     return [...this.#usages.values()];
   }
 
-  /** Room for a value: in a new file when the last one has so many bytes. */
+  /** Allocates space for a value. Starts a new file if the active one has reached `fileBytes`. */
   allocate(length: number, fileBytes: number): Extent {
     if (this.#active === undefined || this.#active.bytes >= fileBytes) {
       this.#highest += 1;
@@ -89,7 +89,7 @@ export class BlobTable {
     return { file, offset, length };
   }
 
-  /** No pointer leads there any more. */
+  /** Counts the extent as garbage. */
   release({ file, length }: Extent): void {
     const usage = this.#usages.get(file);
     if (usage === undefined) return;
@@ -97,7 +97,7 @@ export class BlobTable {
     this.#changed.add(file);
   }
 
-  /** Nothing is added to this file any more. */
+  /** Ensures that no more values are appended to this file. */
   stopAppending(file: number): void {
     if (this.#active?.file === file) this.#active = undefined;
   }
@@ -127,7 +127,7 @@ function usageIn(record: EngineEntry, { file, length }: Omit<Extent, 'offset'>):
   }
 }
 
-/** The file counts as garbage: the collector finds out what is true. */
+/** Counts the entire file as garbage. The collector then determines which values are live. */
 function unknownUsage({ file, length }: Omit<Extent, 'offset'>): FileUsage {
   return { file, bytes: length, liveBytes: 0, isTruncated: false };
 }

@@ -24,15 +24,15 @@ export interface LevelDatabaseOptions {
   readonly clock?: Clock;
 }
 
-/** The defaults keep an idle node small; a node with memory to spare gains from a larger cache. */
+/** The defaults keep an idle node small. A node with spare memory benefits from a larger cache. */
 export interface DatabaseTuning {
-  /** Uncompressed blocks kept for reads. */
+  /** The size of the cache for uncompressed blocks. */
   readonly cacheBytes?: number;
-  /** One memtable; two may be in memory at a time. */
+  /** The size of one memtable. Two may be in memory at a time. */
   readonly writeBufferBytes?: number;
-  /** One table file. */
+  /** The size of one table file. */
   readonly fileBytes?: number;
-  /** Table files kept open. */
+  /** The number of table files kept open. */
   readonly openFilesMax?: number;
 }
 
@@ -41,11 +41,11 @@ type Native = ClassicLevel<Uint8Array, Uint8Array>;
 const MEBIBYTE = 1024 * 1024;
 export const WRITE_BUFFER_BYTES = 16 * MEBIBYTE;
 export const FILE_BYTES = 8 * MEBIBYTE;
-/** Operations that take about a millisecond. */
+/** The number of operations that take about a millisecond. */
 export const PIECE_OPERATIONS = 500;
 /** Entries fetched by one call to the thread pool, which bounds the native memory it holds. */
 const FETCH_MAX = 1024;
-/** Bytes after which such a call ends early. */
+/** A fetch ends early after this many bytes. */
 const FETCH_BYTES_MAX = 4 * MEBIBYTE;
 /**
  * Every batch deletes this key, so that all memtables overlap at the low end of the key space.
@@ -70,7 +70,7 @@ export class LevelDatabase {
 
   static async open(options: LevelDatabaseOptions): Promise<LevelDatabase> {
     const { directory, tuning = {}, clock } = options;
-    // Constructed only now, because a ClassicLevel starts to open by itself.
+    // Constructed only here, because a ClassicLevel starts opening in its constructor.
     const native = new ClassicLevel<Uint8Array, Uint8Array>(directory, {
       keyEncoding: 'view',
       valueEncoding: 'view',
@@ -115,7 +115,7 @@ export class LevelDatabase {
     });
   }
 
-  /** `beforeCommit` runs when the batch is built and nothing of it is visible yet. */
+  /** `beforeCommit` runs after the batch is built and before any of it is visible. */
   async write(
     operations: readonly WriteOperation[],
     beforeCommit?: () => Promise<void>,
@@ -178,7 +178,7 @@ export class LevelDatabase {
     const iterator = this.#native.iterator({
       gte: start,
       lt: end,
-      // One entry more than the page takes tells whether there are more.
+      // One extra entry shows whether there are more.
       limit: nativeLimit(page.capacityLeft + 1),
       reverse,
       values: !keysOnly,
@@ -222,7 +222,7 @@ function nativeLimit(entries: number): number {
   return 2 ** 32 + Math.min(entries, 2 ** 31 - 1);
 }
 
-/** Sums the column of sizes of LevelDB's table of levels: level, files, size in MiB, times. */
+/** Sums the size column of `leveldb.stats`, whose rows are: level, files, size in MiB, times. */
 function bytesInFiles(stats: string): number {
   let bytes = 0;
   for (const line of stats.split('\n')) {

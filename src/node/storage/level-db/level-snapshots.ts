@@ -17,7 +17,7 @@ import { type LevelSnapshot, SnapshotGeneration } from './snapshot-generation.ts
 export interface LevelSnapshotsOptions {
   readonly database: LevelDatabase;
   readonly observer: Observer;
-  /** Before-images in memory, of all snapshots together. */
+  /** The memory limit for the before-images of all snapshots. */
   readonly memoryBytesMax: number;
   /** False when the volume is so full that its space must be left to deletes. */
   readonly maySpill: () => Promise<boolean>;
@@ -27,7 +27,7 @@ const PURGE_PAGE = { limit: 4096, bytesMax: 1024 * 1024, keysOnly: true };
 
 export class LevelSnapshots {
   readonly #options: LevelSnapshotsOptions;
-  /** Generations in use that a write has followed. No snapshot joins them. */
+  /** Generations in use that were opened before the latest write. No snapshot joins them. */
   readonly #frozen = new Set<SnapshotGeneration>();
   #generations = 0;
   #current: SnapshotGeneration;
@@ -130,7 +130,7 @@ export class LevelSnapshots {
     if (range === undefined) return;
     this.#purging = this.#purging
       .then(() => this.#purge(range))
-      // The next start deletes them. If a write failed, the next write fails too.
+      // The next startup deletes them. If a write failed, the next write fails too.
       .catch((error) => this.#options.observer.log.warn({ error }, 'Cannot delete before-images'));
   }
 

@@ -21,13 +21,14 @@ import { LevelDatabase, type LevelDatabaseOptions } from './level-database.ts';
 export interface OpenOptions extends LevelDatabaseOptions {
   readonly observer: Observer;
   /**
-   * Synced writes are missing, though all that is left is sound. Called before the database is
-   * opened, which removes the traces. Without it such a database is refused as damaged.
+   * Called if synced writes are missing but the remaining data is intact. It runs before the
+   * database is opened, which removes the evidence. Without it, such a database is rejected as
+   * corrupt.
    */
   readonly onLoss?: (reason: string) => Promise<void>;
 }
 
-/** Fails with a MatrixError that tells the operator what to do. */
+/** Fails with a MatrixError that includes the remedy. */
 export function openDatabase(options: OpenOptions): Promise<LevelDatabase> {
   const { directory } = options;
   return keepInfoLogs(directory, async () => {

@@ -1,5 +1,5 @@
-// The snapshots that were opened between the same two writes. They see the same state, so they
-// share one set of before-images, however many they are.
+// The snapshots that were opened between the same two writes. They see the same state, so they all
+// share one set of before-images.
 
 import { RangeList } from '../../../collections/range-list.ts';
 import { compareBytes, earlierEnd, isEmptyRange, type KeyRange } from '../../../kernel/bytes.ts';

@@ -1,12 +1,12 @@
-// CRC-32C, the checksum in LevelDB's files; `node:zlib` has only the other CRC-32. A start waits
-// for it, so it takes sixteen bytes a step, in four words: a gigabyte takes about half a second.
+// CRC-32C, the checksum in LevelDB's files. `node:zlib` has only CRC-32. Startup waits for this
+// code, so it uses slicing-by-16, which takes about half a second per gigabyte.
 
-/** Reflected polynomial of Castagnoli. */
+/** The reflected Castagnoli polynomial. */
 const POLYNOMIAL = 0x82f63b78;
 const STEP = 16;
 const TABLE = makeTable();
 
-/** As an unsigned number. */
+/** Returns an unsigned number. */
 export function crc32c(bytes: Uint8Array): number {
   const words = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let crc = -1;
@@ -25,15 +25,15 @@ export function crc32c(bytes: Uint8Array): number {
 }
 
 /**
- * What LevelDB stores in place of a checksum, so that a checksum over bytes that hold checksums
- * says something. This takes the mask off.
+ * Removes LevelDB's mask from a stored checksum. LevelDB masks checksums because a CRC over data
+ * that contains CRCs is weak.
  */
 export function unmask(stored: number): number {
   const rotated = (stored - 0xa282ead8) >>> 0;
   return ((rotated >>> 17) | (rotated << 15)) >>> 0;
 }
 
-/** Four bytes, the first of which has `row` more to come behind it. */
+/** The contribution of four bytes, where `row` more bytes follow the first one in this step. */
 function shifted(word: number, row: number): number {
   return (
     (TABLE[(row << 8) | (word & 0xff)] ?? 0) ^
@@ -43,7 +43,7 @@ function shifted(word: number, row: number): number {
   );
 }
 
-/** Row n: what a byte does to the checksum when n more bytes follow in the same step. */
+/** Row n holds the contribution of a byte that n more bytes follow in the same step. */
 function makeTable(): Int32Array {
   const table = new Int32Array(STEP * 256);
   for (let byte = 0; byte < 256; byte += 1) {

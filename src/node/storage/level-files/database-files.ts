@@ -1,4 +1,4 @@
-// Finds and opens the files of a LevelDB that nobody has open.
+// Finds and opens the files of a LevelDB database that is not open.
 
 import { createReadStream } from 'node:fs';
 import { open, readdir, readFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ export interface DatabaseFiles {
   readonly directory: string;
   readonly manifestName: string;
   readonly manifest: Manifest;
-  /** The logs with writes that are in no table yet, oldest first. */
+  /** The logs with writes that are not in a table yet, oldest first. */
   readonly logs: readonly string[];
 }
 
@@ -21,7 +21,7 @@ export interface DatabaseFiles {
 export async function findFiles(directory: string): Promise<DatabaseFiles | undefined> {
   const names = await namesIn(directory);
   if (!names.includes('CURRENT')) {
-    // LevelDB would start empty beside the files of a lost database: a store that forgets its
+    // LevelDB would create an empty database next to the old files, and the store would forget its
     // votes.
     const hasContent = names.some((name) => name.endsWith('.ldb') || name.endsWith('.log'));
     if (hasContent) throw new DecodeError('the file CURRENT is missing');
@@ -68,7 +68,7 @@ export function fileName(number: number, suffix: 'ldb' | 'log'): string {
   return `${String(number).padStart(6, '0')}.${suffix}`;
 }
 
-/** Says which file it is about when something is wrong with it. */
+/** Runs `read`, and adds the file name to errors about a corrupt or missing file. */
 export async function withFileName<Result>(
   name: string,
   read: () => Promise<Result>,

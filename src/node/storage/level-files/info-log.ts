@@ -1,6 +1,6 @@
-// LevelDB tells what it does in the file LOG, and moves the one before to LOG.old whenever it is
-// opened. A start opens it several times, to ask for its lock, and would leave nothing of the last
-// run: what it did before a crash.
+// Preserves LevelDB's info log. LevelDB renames LOG to LOG.old on every open, and a startup opens
+// the database several times to test its lock. That would discard the log of the previous run,
+// which shows what LevelDB did before a crash.
 
 import { link, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,8 +9,8 @@ const LAST = { name: 'LOG', held: 'LOG.last' };
 const BEFORE = { name: 'LOG.old', held: 'LOG.before' };
 
 /**
- * After `open` the log of the last run is LOG.old; if that fails, all is as it was, also for
- * whoever writes there.
+ * After `open` succeeds, the log of the previous run is LOG.old. If it fails, both files are
+ * restored, also for another process that is writing to them.
  */
 export async function keepInfoLogs<Result>(
   directory: string,
@@ -19,7 +19,7 @@ export async function keepInfoLogs<Result>(
   const move = (from: string, to: string): Promise<void> =>
     quietly(() => rename(join(directory, from), join(directory, to)));
   for (const { name, held } of [LAST, BEFORE]) {
-    // A start that was killed has left the log of the last run there: it stays.
+    // If the link exists, a killed startup left the log of the previous run there. Keep it.
     await quietly(() => link(join(directory, name), join(directory, held)));
   }
   try {
@@ -33,11 +33,13 @@ export async function keepInfoLogs<Result>(
   }
 }
 
-/** No log is a reason not to start: there may be none yet, or a disk that knows no links. */
+/**
+ * Info logs must not prevent a startup. They may not exist yet, or hard links may be unsupported.
+ */
 async function quietly(work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch {
-    // LevelDB's own log is there all the same.
+    // LevelDB still writes its current log.
   }
 }

@@ -1,5 +1,5 @@
-// Looks at LevelDB's files before LevelDB does. It would open many a damaged database without a
-// word, serve older values, or none, and delete what it does not know any more (ADR 0016).
+// Verifies LevelDB's files before LevelDB opens them. LevelDB opens many corrupt databases without
+// an error, returns stale or missing values, and deletes files that it no longer lists (ADR 0016).
 
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,15 +16,15 @@ import { checkTable } from './table-check.ts';
 import { PIECE_BYTES } from './table-format.ts';
 import { headerOf } from './write-batch.ts';
 
-/** Data is read up to here, that of the newest tables first: about a second. */
+/** The amount of table data to verify, newest tables first. This takes about a second. */
 const DATA_BYTES_MAX = 1024 * 1024 * 1024;
-/** While one is checked, others are read. */
+/** Overlaps the reads of some tables with the verification of another. */
 const TABLES_AT_ONCE = 4;
 
 /**
- * Nobody may have the database open. Resolves with the reason when writes are gone from the logs,
- * and all that is left is sound. Throws DecodeError when the database must not be opened, as a file
- * is missing or is not what LevelDB wrote.
+ * The database must not be open. Resolves with a reason if writes are missing from the logs but the
+ * remaining data is intact. Throws DecodeError if a table is missing or corrupt, in which case the
+ * database must not be opened.
  */
 export async function inspectFiles(files: DatabaseFiles): Promise<string | undefined> {
   await checkTables(files);
@@ -38,7 +38,7 @@ export async function inspectFiles(files: DatabaseFiles): Promise<string | undef
 }
 
 async function checkTables({ directory, manifest }: DatabaseFiles): Promise<void> {
-  // A loop that throws closes the generator that it goes through: then no other one begins a table.
+  // A loop that throws closes the shared generator, so the other loops start no further table.
   const waiting = tablesToCheck(manifest.tables);
   const check = async (): Promise<void> => {
     const memory = Buffer.allocUnsafeSlow(PIECE_BYTES);
@@ -66,8 +66,8 @@ function* tablesToCheck(tables: readonly Table[]): Generator<{ table: Table; wit
 }
 
 /**
- * The operations in the logs are numbered without a gap. The first log may begin below what the
- * manifest knows, never above.
+ * Checks that the sequence numbers in the logs have no gap. The first log may start below the
+ * manifest's last sequence number, but must not leave a gap after it.
  */
 async function checkLogs({ directory, manifest, logs }: DatabaseFiles): Promise<void> {
   const hasFirst = logs.includes(fileName(manifest.firstLog, 'log'));
@@ -82,7 +82,7 @@ async function checkLogs({ directory, manifest, logs }: DatabaseFiles): Promise<
   }
 }
 
-/** The number of the operation that follows a write. */
+/** Returns the sequence number that follows this write batch. */
 function afterWrite(record: Buffer, expected: number): number {
   const { sequence, count } = headerOf(record);
   if (sequence <= expected) return sequence + count;

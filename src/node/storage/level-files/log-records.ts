@@ -1,10 +1,10 @@
-// Reads what LevelDB logs: its writes, and in the MANIFEST the changes of its tables. A file
-// consists of blocks of 32 KiB, a record of one or more fragments: checksum, length, type, bytes.
-// None crosses a block.
+// Reads LevelDB's log format, which holds write batches in a log and version edits in the MANIFEST.
+// A file consists of 32 KiB blocks, and a record of one or more fragments: checksum, length, type,
+// bytes. No fragment crosses a block boundary.
 //
-// Every record is synced before the next one begins. So whoever dies in the middle leaves one
-// record unfinished, with nothing behind it: that is how a log may end. A record that is broken
-// while another one follows was whole once, and is damage. LevelDB skips both in silence.
+// Every record is synced before the next one starts. A crash therefore leaves at most one torn
+// record at the end, which is valid. An invalid record that is followed by another record was once
+// complete, which means corruption. LevelDB silently skips both kinds.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { crc32c, unmask } from './crc32c.ts';
@@ -20,7 +20,7 @@ const HEADER_BYTES = 7;
 const [BROKEN, FULL, FIRST, LAST] = [0, 1, 2, 4];
 const NOTHING = Buffer.alloc(0);
 
-/** Throws DecodeError at the first record that was complete once and is broken now. */
+/** Throws DecodeError at the first corrupt record. Ignores a torn record at the end. */
 export async function* readLogRecords(file: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let offset = 0;
   let begun: Fragment[] = [];
@@ -45,7 +45,7 @@ export async function* readLogRecords(file: AsyncIterable<Buffer>): AsyncGenerat
   }
 }
 
-/** A read may end anywhere. Only the last of these pieces ends within a block. */
+/** Regroups reads of any size, so that only the last piece ends within a block. */
 async function* inWholeBlocks(file: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let rest: Buffer = NOTHING;
   for await (const chunk of file) {
@@ -57,7 +57,7 @@ async function* inWholeBlocks(file: AsyncIterable<Buffer>): AsyncGenerator<Buffe
   yield rest;
 }
 
-/** A broken one stands for all that is left of its block, as its length may be what is wrong. */
+/** An invalid fragment covers the rest of its block, because its length may be corrupt. */
 function* fragmentsOf(piece: Buffer, offset: number): Iterable<Fragment> {
   for (let start = offset; start < offset + piece.length; start += BLOCK_BYTES) {
     const block = piece.subarray(start - offset, start - offset + BLOCK_BYTES);

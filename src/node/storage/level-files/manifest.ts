@@ -1,5 +1,5 @@
-// Which tables and logs a LevelDB consists of, from its MANIFEST: a log of changes, whose first
-// record holds what there was when the database was opened last.
+// Reads the list of tables and logs from LevelDB's MANIFEST. It is a log of changes, and its first
+// record holds the state at the last open.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { VarintReader } from './varint-reader.ts';
@@ -8,15 +8,15 @@ export interface Table {
   readonly level: number;
   readonly number: number;
   readonly size: number;
-  /** As the table stores it, one character per byte. */
+  /** The key in the table's internal format, one character per byte. */
   readonly smallestKey: string;
 }
 
 export interface Manifest {
   readonly tables: readonly Table[];
-  /** Logs from this number on hold writes that are in no table yet. */
+  /** Logs from this number on hold writes that are not in a table yet. */
   readonly firstLog: number;
-  /** Every operation has a number; all up to this one had been written when the last record was. */
+  /** The highest sequence number that had been written at the time of the last record. */
   readonly lastSequence: number;
 }
 
@@ -31,7 +31,7 @@ const TAG = {
   previousLogNumber: 9,
 } as const;
 
-/** Throws DecodeError when the file is damaged. */
+/** Throws DecodeError if the file is corrupt. */
 export async function readManifest(records: AsyncIterable<Buffer>): Promise<Manifest> {
   const tables = new Map<number, Table>();
   const numbers = new Map<number, number>();
@@ -73,8 +73,7 @@ function applyChange(
         tables.delete(change.number());
         break;
       case TAG.newFile: {
-        // A table that moves to another level is deleted and made anew in one change, in this
-        // order.
+        // A change that moves a table to another level deletes it and then adds it again.
         const [level, number, size] = [change.number(), change.number(), change.number()];
         tables.set(number, { level, number, size, smallestKey: change.latin1(change.number()) });
         change.bytes();

@@ -29,7 +29,7 @@ export function markUpgraded(directory: string): Promise<void> {
   return writeDurably(join(directory, UPGRADED), '');
 }
 
-/** The wall time at which the directory was taken over from an older version, if it ever was. */
+/** The wall-clock time at which the directory was upgraded from an older version, if ever. */
 export async function upgradedAt(directory: string): Promise<number | undefined> {
   return (await unlessMissing(stat(join(directory, UPGRADED))))?.mtimeMs;
 }

@@ -1,13 +1,13 @@
-// Uncompresses one Snappy block: a length, then literals and copies of what came before. LevelDB
-// compresses the index of a table like any other block.
+// Decompresses one Snappy block: a length, followed by literals and back-references. This is needed
+// because LevelDB compresses a table's index like any other block.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { VarintReader } from './varint-reader.ts';
 
-/** Far above any block; a damaged length must not take the memory. */
+/** Far above any real block size, so that a corrupt length cannot exhaust memory. */
 const LENGTH_MAX = 256 * 1024 * 1024;
 
-/** Throws DecodeError when these are not the bytes of a whole block. */
+/** Throws DecodeError if the input is not a complete, valid block. */
 export function uncompress(block: Buffer): Buffer {
   const reader = new VarintReader(block);
   const length = reader.number();
@@ -30,14 +30,14 @@ export function uncompress(block: Buffer): Buffer {
     if (distance === 0 || distance > at || at + count > length) {
       throw new DecodeError('a block repeats what is not there');
     }
-    // Byte by byte: a copy may overlap what it writes, and so repeat it.
+    // Copy byte by byte, because the source may overlap the destination to repeat a pattern.
     for (const end = at + count; at < end; at += 1) result[at] = result[at - distance] ?? 0;
   }
   if (at !== length) throw new DecodeError(`a block has ${at} bytes, ${length} expected`);
   return result;
 }
 
-/** How many bytes are repeated, and from how far back. */
+/** Decodes the length and the distance of a back-reference. */
 function copyOf(kind: number, high: number, reader: VarintReader): readonly [number, number] {
   if (kind === 1) return [4 + (high & 7), ((high >> 3) << 8) | reader.byte()];
   const width = kind === 2 ? 2 : 4;

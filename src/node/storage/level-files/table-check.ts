@@ -15,14 +15,14 @@ import {
 } from './table-format.ts';
 
 /**
- * Reads everything by which LevelDB finds a key, and the data too when `withData`. Throws
- * DecodeError for whatever is not as LevelDB wrote it.
+ * Verifies the footer, the indexes and the filter, and also the data blocks if `withData` is set.
+ * Throws DecodeError if any of them is corrupt.
  */
 export async function checkTable(file: TableFile, withData: boolean): Promise<void> {
   const { filters, index } = await readFooter(file);
   const dataBlocks = await readIndex(file, index);
   const filterBlocks = await readIndex(file, filters);
-  // Without a gap: then no handle names another block than it did.
+  // The blocks must be contiguous, which proves that no handle points to a different block.
   const dataEnd = endOf(dataBlocks, 0);
   const end = endOf([...filterBlocks, filters, index], dataEnd);
   if (end !== file.size - FOOTER_BYTES) throw new DecodeError(`its blocks end at ${end}`);
@@ -33,7 +33,7 @@ export async function checkTable(file: TableFile, withData: boolean): Promise<vo
   }
 }
 
-/** Where blocks end that lie one behind the other. */
+/** Checks that the blocks are contiguous from `start`, and returns their end offset. */
 function endOf(blocks: readonly BlockHandle[], start: number): number {
   let end = start;
   for (const { offset, size } of blocks) {

@@ -10,7 +10,7 @@ import { VarintReader } from './varint-reader.ts';
 
 export interface TableFile {
   readonly size: number;
-  /** Exactly these bytes, until the next call. Throws DecodeError when the file ends before. */
+  /** The result is valid until the next call. Throws DecodeError if the file is too short. */
   read(offset: number, length: number): Promise<Buffer>;
 }
 
@@ -54,7 +54,7 @@ export async function readStoredBlock(file: TableFile, block: BlockHandle): Prom
   return verified(await file.read(block.offset, block.size + TRAILER_BYTES), block);
 }
 
-/** The same for consecutive blocks, many with one read. Each is valid until the next one. */
+/** Reads and verifies consecutive blocks, many per read. Each is valid until the next one. */
 export async function* readStoredBlocks(
   file: TableFile,
   blocks: readonly BlockHandle[],

@@ -1,5 +1,5 @@
-// Numbers and byte strings as LevelDB writes them into its own files: seven bits a byte, the lowest
-// first. Throws DecodeError and never reads past the end.
+// Reads the base-128 varints and length-prefixed byte strings of LevelDB's files. Throws
+// DecodeError instead of reading past the end.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 
@@ -29,7 +29,7 @@ export class VarintReader {
     return this.#buffer[this.#advance(1)] ?? 0;
   }
 
-  /** A view on the same memory. */
+  /** Returns a view of the same memory. */
   raw(length: number): Buffer {
     return this.#buffer.subarray(this.#advance(length), this.#at);
   }
@@ -39,7 +39,7 @@ export class VarintReader {
     return this.#buffer.toString('latin1', this.#advance(length), this.#at);
   }
 
-  /** Length, then the bytes. */
+  /** Reads a length-prefixed byte string. */
   bytes(): Buffer {
     return this.raw(this.number());
   }

@@ -1,4 +1,4 @@
-// How far log and database have come, as the database says it: written with every checkpoint.
+// The position of the database relative to the WAL. Every checkpoint stores it in the database.
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { checksummedRecord, readRecord } from '../checksum.ts';
@@ -6,23 +6,23 @@ import type { Engine, WriteOperation } from '../engine.ts';
 import { writeCounterKey } from '../keys.ts';
 
 export interface LogPosition {
-  /** So many writes the database has seen, in whole. */
+  /** The number of writes that the database contains completely. */
   readonly writes: number;
-  /** The first record of the log that is still needed. */
+  /** The first WAL record that is still needed. */
   readonly from: number;
   /** The last record whose state the database has. */
   readonly last: number;
-  /** Records whose state was lost in a crash, though the database has that of later ones. */
+  /** Records whose state was lost in a crash, although the database has that of later records. */
   readonly lost: readonly RecordRange[];
 }
 
-/** Both inclusive. */
+/** Both bounds are inclusive. */
 export interface RecordRange {
   readonly first: number;
   readonly last: number;
 }
 
-/** Format 1 had no log, and counted its writes under this key. */
+/** Storage format 1 had no WAL, and stored only its write count under this key. */
 const WITHOUT_LOG = 1;
 const RECORD_VERSION = 2;
 

@@ -1,15 +1,16 @@
-// An engine with a log beside its database. What Raft has to know is in the log when a write
-// resolves. All else stays in memory, and reaches the database in checkpoints: once a second or
-// every 4 MiB, one atomic batch each. What is written over until then is never written there.
+// An engine with a write-ahead log (WAL) in front of its database. Raft entries and hard states are
+// in the WAL when a write resolves. All other state stays in a memtable and reaches the database in
+// checkpoints, one atomic batch every second or every 4 MiB. A value that is overwritten before the
+// checkpoint never reaches the database.
 //
-// After a crash the database is as of the last checkpoint. The log has all that came later of Raft,
-// so that each replica applies its entries again from there.
+// After a crash the database is at the last checkpoint. The WAL has all later Raft state, so each
+// replica applies its entries again from there.
 //
 // Invariants:
-// - The log has a write before the database has it: the database never knows more.
-// - What is in neither of them was never acknowledged.
-// - A segment of the log is written over only when the database has all that is needed of it.
-// - A write that would take the log past its size limit first waits until segments are released.
+// - A write reaches the WAL before the database, so the database is never ahead.
+// - A write that is in neither was never acknowledged.
+// - A WAL segment is reused only after the database has everything in it that is still needed.
+// - A write that would take the WAL past its size limit first waits until segments are released.
 
 import { assert } from '../../../kernel/assert.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
@@ -39,19 +40,19 @@ import { encodeWrite, loggedOperations } from './write-codec.ts';
 
 export interface LoggedEngineOptions extends RecoveryOptions {
   readonly clock: Clock;
-  /** A checkpoint could not be written: nobody may wait for the next write to hear of that. */
+  /** Reports a failed checkpoint immediately, instead of at the next write. */
   readonly onFailure?: (error: MatrixError) => void;
-  /** So many bytes more are in the log. */
+  /** Called with the size of each record that is appended to the WAL. */
   readonly onLogged?: (bytes: number) => void;
   readonly checkpointBytes?: number;
-  /** Free space on the volume; unlimited when left out. */
+  /** Free space on the volume. Unlimited by default. */
   readonly freeBytes?: () => Promise<number>;
 }
 
 const MIB = 1024 * 1024;
 const CHECKPOINT_BYTES = 4 * MIB;
 const CHECKPOINT_MS = 1_000;
-/** The size limit of the log in segments. It leaves a checkpoint time to release the oldest. */
+/** The size limit of the WAL in segments. The margin gives a checkpoint time to release some. */
 const LOG_SEGMENTS_MAX = SEGMENTS_MAX + 4;
 const HIDDEN = { start: writeCounterKey(), end: keyAfter(writeCounterKey()) };
 
@@ -64,14 +65,14 @@ export class LoggedEngine implements Engine {
   readonly #timer: Timer;
   /** The state that was written since the last checkpoint began. */
   #memtable = new SortedMap();
-  /** What was written of it, with all that was written over since. */
+  /** Bytes written to the memtable, including values that have since been overwritten. */
   #memtableBytes = 0;
-  /** The state that is on its way to the database. */
+  /** The previous memtable, while a checkpoint writes it to the database. */
   #immutable: SortedMap | undefined;
   #checkpoint: Promise<void> | undefined;
   #failure: MatrixError | undefined;
   #position: LogPosition;
-  /** Of the last write. */
+  /** The number of the last write. */
   #number: number;
   #freeBytes = Number.POSITIVE_INFINITY;
 
@@ -89,14 +90,14 @@ export class LoggedEngine implements Engine {
     });
   }
 
-  /** Reads what the log has beyond the database. */
+  /** Replays the WAL records that are still needed. */
   static async open(options: LoggedEngineOptions): Promise<LoggedEngine> {
     const engine = new LoggedEngine(options, await recover(options));
     await engine.#adaptToFreeSpace();
     return engine;
   }
 
-  /** So many it has taken, with those of earlier processes. */
+  /** The total number of writes, including those of earlier processes. */
   get writes(): number {
     return this.#number;
   }
@@ -140,7 +141,7 @@ export class LoggedEngine implements Engine {
     );
   }
 
-  /** What was deleted lately is there for the database only after a checkpoint. */
+  /** Checkpoints first, because the database sees recent deletes only after a checkpoint. */
   compact(range: Compaction): Promise<void> {
     return this.#guard.run(async () => {
       await this.#checkpointNow();
@@ -172,7 +173,7 @@ export class LoggedEngine implements Engine {
 
   async #append(operations: readonly WriteOperation[]): Promise<void> {
     this.#throwIfFailed();
-    // Two checkpoints in memory are enough: who writes waits for the disk.
+    // Backpressure: when both memtables are full, the writer waits for the checkpoint.
     const { checkpointBytes = CHECKPOINT_BYTES, writeCounter, onLogged } = this.#options;
     if (this.#memtableBytes > checkpointBytes) await this.#checkpoint;
     const logged = loggedOperations(operations);
@@ -197,7 +198,7 @@ export class LoggedEngine implements Engine {
     }
   }
 
-  /** True when the log, with `addedBytes` more, exceeds this size and a checkpoint shrinks it. */
+  /** True if the WAL plus `addedBytes` exceeds this size and a checkpoint would shrink it. */
   #mustRelease(segmentsMax: number, addedBytes = 0): boolean {
     const { bytes, segmentBytes } = this.#log;
     return bytes + addedBytes > segmentsMax * segmentBytes && this.#outgrown() !== undefined;
@@ -225,19 +226,19 @@ export class LoggedEngine implements Engine {
     this.#memtableBytes += operation.key.length + value.length;
   }
 
-  /** A checkpoint that failed is told to the next who writes: what it had is nowhere else. */
+  /** Fails every write after a failed checkpoint, whose state never reached the database. */
   #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** An idle store writes no state, but its probes of the disk fill the log all the same. */
+  /** An idle store writes no state, but its disk probes still fill the WAL. */
   #isCheckpointDue(): boolean {
     return this.#memtableBytes > 0 || this.#outgrown() !== undefined;
   }
 
-  /** Resolves when the database has everything that is written by now. */
+  /** Resolves when the database has all writes made so far. */
   async #checkpointNow(): Promise<void> {
-    // Somebody else who has waited may have begun the next one.
+    // Another waiter may have started the next checkpoint.
     while (this.#checkpoint !== undefined && this.#failure === undefined) await this.#checkpoint;
     this.#throwIfFailed();
     await this.#beginCheckpoint();

@@ -1,6 +1,6 @@
-// What the log beside the database holds of Raft, in memory: one layer for each of its segments. It
-// leaves for the database only when its segment is to be written over, and by then most of it is
-// gone: a log is compacted soon.
+// The Raft state in the WAL, held in memory as one layer per segment. A layer moves to the database
+// only when its segment is about to be reused. By then Raft log truncation has usually removed most
+// of its entries.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { DELETED } from '../merged-scan.ts';
@@ -9,31 +9,31 @@ import { SortedMap } from '../sorted-map.ts';
 import type { LoggedWrite } from './write-codec.ts';
 
 interface Layer {
-  /** The first record of its segment. */
+  /** The first record of the layer's segment. */
   readonly first: number;
   readonly records: SortedMap;
 }
 
 // The limits count bytes, in units of a regular segment: a large record makes a larger file.
 
-/** Segments whose entries are kept out of the database, unless space is short. */
+/** The number of segments whose entries stay out of the database, unless space is short. */
 const SEGMENTS_MIN = 4;
-/** With many busy shards it takes longer until each has compacted its log. */
+/** The upper limit. With many busy shards, it takes longer until each has truncated its log. */
 export const SEGMENTS_MAX = 16;
-/** In between, segments go of which together no more than this share of one is left. */
+/** Between the limits, segments are released if their live data fits in this part of a segment. */
 const LEFT_SHARE_MAX = 1 / 8;
 /**
- * Share of the free space that a checkpoint may copy from segments in use to the database, which
- * writes the entries twice before the log can release them.
+ * The fraction of the free space that a checkpoint may copy from live segments to the database,
+ * which writes the entries twice before the WAL can release them.
  */
 const COPY_SHARE_MAX = 1 / 4;
 
-/** True when the log should keep no file that it can do without, because deletes need the space. */
+/** True if the WAL should keep no unneeded file, because deletes need the space. */
 export function isSpaceShort(freeBytes: number, segmentBytes: number): boolean {
   return freeBytes < SEGMENTS_MIN * segmentBytes;
 }
 
-/** Whatever is here is newer than what the database has of the same key. */
+/** A value in these layers is newer than the database's value for the same key. */
 export class RaftLayers {
   /** Oldest first. */
   readonly #layers: Layer[] = [];
@@ -47,15 +47,15 @@ export class RaftLayers {
     return this.#layers.map(({ records }) => records).reverse();
   }
 
-  /** Undefined when the log says nothing of this key. */
+  /** Returns undefined if the WAL has no record of this key. */
   get(key: Uint8Array): Uint8Array | undefined {
     return valueIn(this.#layers, key);
   }
 
   /**
-   * Keeps keys and values. `segment` is the first record of the segment in which this write lies.
-   * `isInState` is false when the database does not have the state that came with it: then what it
-   * forgets is still needed.
+   * Retains the keys and values. `segment` is the first record of the segment that holds this
+   * write. `isInState` is false if the database lacks the state that was written with it. The
+   * write's `forget` operations are then ignored, because those entries are still needed.
    */
   apply(
     { operations }: LoggedWrite,
@@ -78,8 +78,8 @@ export class RaftLayers {
   }
 
   /**
-   * The layers that are to go: what the database has to take from them before, and the
-   * first record that is needed afterwards. The newest always stays.
+   * Selects the layers to release. Returns the records that must first move to the database, and
+   * the first WAL record that is needed afterwards. The newest layer always stays.
    */
   outgrown(
     log: Pick<SegmentLog, 'segmentBytes' | 'bytesFrom'>,
@@ -101,7 +101,7 @@ export class RaftLayers {
     return { records: this.#oldest(count), count, next };
   }
 
-  /** Everything, as if it were one layer. */
+  /** All layers merged into one. */
   flat(): SortedMap {
     return this.#oldest(this.#layers.length);
   }
@@ -117,7 +117,7 @@ export class RaftLayers {
     return records;
   }
 
-  /** The database has them. */
+  /** Call after the database has stored the records of these layers. */
   drop({ count }: Outgrown): void {
     this.#layers.splice(0, count);
   }

@@ -1,4 +1,4 @@
-// What a start finds in the log, and whether it fits the database.
+// Replays the WAL at startup and checks that it is consistent with the database.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Random } from '../../../kernel/random.ts';
@@ -11,21 +11,21 @@ import { hasState, type LogPosition, putPosition, readPosition } from './log-pos
 import { RaftLayers } from './raft-layers.ts';
 import { decodeWrite } from './write-codec.ts';
 
-/** Somebody else who counts the writes: what the log has lost at its end it cannot know. */
+/** An independent count of writes. The WAL alone cannot detect that its tail is missing. */
 export interface WriteCounter {
-  /** There were at least so many. */
+  /** A lower bound on the number of writes. */
   readonly count: number;
   note(writes: number): void;
   close(): Promise<void>;
 }
 
 export interface RecoveryOptions {
-  /** What an operator calls this storage: its directory. */
+  /** The name in error messages: the storage directory. */
   readonly name: string;
   readonly database: Engine;
   readonly files: LogFiles;
   readonly random: Random;
-  /** Writes that were acknowledged are missing. Called before the traces of that are removed. */
+  /** Reports that acknowledged writes are missing. Called before the evidence is removed. */
   readonly onLoss: (reason: string) => Promise<void>;
   readonly writeCounter?: WriteCounter;
   readonly segmentBytes?: number;
@@ -35,11 +35,11 @@ export interface Recovered {
   readonly log: SegmentLog;
   readonly raft: RaftLayers;
   readonly position: LogPosition;
-  /** Of the last write that is there. */
+  /** The number of the last write. */
   readonly number: number;
 }
 
-/** A process that dies again and again leaves one each time. */
+/** Each crash can add one range, so a crash loop needs a limit. */
 const LOST_RANGES_MAX = 32;
 
 export async function recover(options: RecoveryOptions): Promise<Recovered> {
@@ -78,19 +78,19 @@ export async function recover(options: RecoveryOptions): Promise<Recovered> {
   return { log, raft, position: known, number };
 }
 
-/** The state behind the last checkpoint is gone for good: whatever comes next is written anew. */
+/** Marks the state after the last checkpoint as lost. Replicas recreate it in later writes. */
 function withoutState(position: LogPosition, last: number): LogPosition {
   const lost = position.lost.filter((range) => range.last >= position.from);
   if (last > position.last) lost.push({ first: position.last + 1, last });
   return { ...position, lost };
 }
 
-/** What is left goes to the database: the numbers of records that were lost come never again. */
+/** Moves the remaining Raft state to the database, and restarts the WAL past all known records. */
 async function resetLog(options: RecoveryOptions, left: Recovered): Promise<Recovered> {
   const last = Math.max(left.log.last, left.position.last);
   const position = { writes: left.number, from: last + 1, last, lost: [] };
   await options.database.write([...operationsOf(left.raft.flat()), putPosition(position)]);
-  // The files stay open: the next log works on them.
+  // The files stay open, because the new WAL reuses them.
   const log = await openLog(options, position.from, {
     onRecord: () => {},
     onLoss: async () => {},

@@ -1,12 +1,12 @@
-// One write as a record of the log: its number, the last write that the database had on disk then,
-// and the operations on keys of Raft, in their order.
+// Encodes one write as a WAL record: its number, the number of the last write that was durable in
+// the database at that time, and its operations on Raft keys, in order.
 //
-//   number (u64) | last in the database (u64) | operations, one behind the other:
-//     type (u8) | bytes of the key (u8) | bytes of the value (u32) | key | value
+//   number (u64) | last write in the database (u64) | operations, each of them:
+//     type (u8) | key length (u8) | value length (u32) | key | value
 //
-// `forget` stands for a change that came with the state: a log that was compacted, a replica that
-// was deleted. It counts once the database has this write. Before that the entries are needed, to
-// apply them again.
+// `forget` represents a change to a Raft key that is written with the state, such as a log
+// truncation or the deletion of a replica. It takes effect only once the database has this write.
+// Until then, recovery needs the entries to apply them again.
 
 import { DecodeError, readU64, writeU64 } from '../../../kernel/byte-codec.ts';
 import { view } from '../../../kernel/bytes.ts';
@@ -14,9 +14,9 @@ import type { WriteOperation } from '../engine.ts';
 import { isRaftKey } from '../keys.ts';
 
 export interface WriteNumbers {
-  /** Of this write. */
+  /** The number of this write. */
   readonly number: number;
-  /** Of the last one that the database had on disk then. */
+  /** The number of the last write that was durable in the database at that time. */
   readonly inDatabase: number;
 }
 
@@ -33,11 +33,11 @@ export interface LoggedOperation {
 const TYPES = ['put', 'delete', 'forget'] as const;
 const NUMBERS_BYTES = 16;
 const HEAD_BYTES = 6;
-/** Copying less than this is cheaper than a part more. */
+/** Copying a smaller value is cheaper than writing it as a separate part. */
 const PART_BYTES = 4096;
 const NOTHING = new Uint8Array(0);
 
-/** What of these operations is for the log, with the same keys and values. */
+/** Selects the operations that go to the WAL. Keys and values are not copied. */
 export function loggedOperations(operations: readonly WriteOperation[]): LoggedOperation[] {
   const logged: LoggedOperation[] = [];
   for (const operation of operations) {
@@ -50,7 +50,7 @@ export function loggedOperations(operations: readonly WriteOperation[]): LoggedO
   return logged;
 }
 
-/** The record in parts, one behind the other. Large values are parts of their own: not copied. */
+/** Returns the record in parts. Large values are separate parts and are not copied. */
 export function encodeWrite({ number, inDatabase, operations }: LoggedWrite): Uint8Array[] {
   let bytes = NUMBERS_BYTES;
   for (const { key, value } of operations) {
@@ -82,9 +82,7 @@ function isPart(value: Uint8Array): boolean {
   return value.length >= PART_BYTES;
 }
 
-/**
- * Keys and values are views on the record. Throws DecodeError for what `encodeWrite` has not made.
- */
+/** Keys and values are views of the record. Throws DecodeError if it is malformed. */
 export function decodeWrite(record: Uint8Array): LoggedWrite {
   const bytes = view(record);
   if (bytes.length < NUMBERS_BYTES) throw new DecodeError('Record of the log is too short');

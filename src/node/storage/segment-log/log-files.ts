@@ -1,6 +1,5 @@
-// The files that a log is kept in: as large as they will ever be from their creation on, and
-// written over again and again. So a write changes no length and takes no space, and the disk has
-// to make nothing durable but the bytes themselves.
+// The files of the WAL. They are preallocated at their final size and reused. A write therefore
+// changes no file size and allocates no blocks, so syncing it needs no metadata update.
 
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open, rm } from 'node:fs/promises';
@@ -9,28 +8,28 @@ import { listNumbered, type NumberedFile, syncDirectory, writeAll } from '../fil
 
 export type LogFile = NumberedFile;
 
-/** The port to the disk; a simulated one loses power at any moment. */
+/** The interface to the disk. The simulated implementation can lose power at any moment. */
 export interface LogFiles {
-  /** All files that are there, in any order. */
+  /** Lists all files, in no particular order. */
   list(): Promise<readonly LogFile[]>;
-  /** Resolves when the file is there in its full length after the loss of power. */
+  /** Resolves when the file is durable at its full size. */
   create(file: LogFile): Promise<void>;
-  /** So many bytes from the beginning. */
+  /** Reads the first `bytes` bytes of the file. */
   read(file: number, bytes: number): Promise<Uint8Array>;
   /**
-   * Writes the parts one behind the other. Resolves when they survive the loss of power; when that
-   * comes before, any of the sectors may have been written and any not.
+   * Writes the parts contiguously and resolves when they are durable. After a power loss before
+   * that, any subset of the sectors may have been written.
    */
   write(file: number, at: number, parts: readonly Uint8Array[]): Promise<void>;
   remove(file: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** LevelDB, which may have the same directory, does not know such names and leaves them alone. */
+/** The files share LevelDB's directory. LevelDB ignores names with this prefix. */
 const PREFIX = 'RAFTLOG-';
 const FILL_BYTES = 256 * 1024;
 
-/** Creates the directory when there is none. */
+/** Creates the directory if it does not exist. */
 export async function openLogFiles(directory: string): Promise<LogFiles> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const handles = new Map<number, FileHandle>();
@@ -48,7 +47,7 @@ export async function openLogFiles(directory: string): Promise<LogFiles> {
       try {
         await fill(path, bytes);
       } catch (error) {
-        // Half a file is of no use, and takes what is left of a full disk.
+        // A partial file is useless, and would take the last free space of a full disk.
         await rm(path, { force: true });
         throw error;
       }
@@ -80,7 +79,7 @@ export function pathOf(directory: string, file: number): string {
   return join(directory, `${PREFIX}${file}`);
 }
 
-/** With zeros that are written: space that is only reserved has to be taken at each write. */
+/** Writes real zeros, because space that is only reserved needs a metadata update on each write. */
 async function fill(path: string, bytes: number): Promise<void> {
   const handle = await open(path, 'w', 0o600);
   try {

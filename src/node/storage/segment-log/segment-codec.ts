@@ -1,13 +1,13 @@
-// The bytes of a segment: a header, then records one behind the other.
+// The format of a WAL segment: a header followed by records.
 //
 //   header  magic (u32) | version (u8) | salt (u32) | sequence of the first record (u64) | CRC-32
 //   record  length of the content (u32) | CRC-32 of length and sequence | sequence (u64) |
-//           CRC-32 of the content | content | zeros up to 8 bytes
+//           CRC-32 of the content | content | zero padding to a multiple of 8 bytes
 //
-// A segment is written over when nobody needs it any more, so that old records lie behind the new
-// ones. They do not pass for new ones: their sequence is lower, and their checksums begin with
-// another salt. The salt is chance that nobody outside knows, so that no value of a user looks like
-// a record, nor even like the head of one: a length is believed only after its own checksum.
+// Segment files are reused, so stale records follow the new ones. They cannot be mistaken for new
+// records, because their sequence is lower and their checksums are seeded with a different salt.
+// The salt is random and never leaves the node, so a user value cannot imitate a record or a record
+// header. A length is trusted only after its own checksum has been verified.
 
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, readU64, writeU64 } from '../../../kernel/byte-codec.ts';
@@ -20,9 +20,9 @@ export interface SegmentHeader {
 
 export interface LogRecord {
   readonly sequence: number;
-  /** A view on the segment's memory. */
+  /** A view of the segment's memory. */
   readonly content: Uint8Array;
-  /** Where the next record begins. */
+  /** The offset of the next record. */
   readonly end: number;
 }
 
@@ -33,7 +33,7 @@ const CHECKSUM_BYTES = 4;
 const RECORD_HEAD_BYTES = 20;
 const ALIGNMENT = 8;
 
-/** Where the first record begins. A header fits into one sector, which is written whole or not. */
+/** The offset of the first record. The header fits in one sector, which is written atomically. */
 export const RECORDS_AT = 64;
 
 export function encodeHeader({ salt, firstSequence }: SegmentHeader): Uint8Array {
@@ -42,7 +42,7 @@ export function encodeHeader({ salt, firstSequence }: SegmentHeader): Uint8Array
   return new ByteWriter(HEADER_BYTES).raw(written).u32(crc32(written)).finish();
 }
 
-/** Undefined for a file that holds no segment: one that is new, or whose header is damaged. */
+/** Returns undefined if the file has no valid header, because it is new or corrupt. */
 export function decodeHeader(segment: Uint8Array): SegmentHeader | undefined {
   if (segment.length < RECORDS_AT) return undefined;
   const fields = segment.subarray(0, HEADER_BYTES - CHECKSUM_BYTES);
@@ -53,12 +53,12 @@ export function decodeHeader(segment: Uint8Array): SegmentHeader | undefined {
   return { salt: reader.u32(), firstSequence: reader.u64() };
 }
 
-/** What a record of so much content takes in a segment. */
+/** The size in a segment of a record with this much content. */
 export function recordBytes(contentBytes: number): number {
   return Math.ceil((RECORD_HEAD_BYTES + contentBytes) / ALIGNMENT) * ALIGNMENT;
 }
 
-/** The parts to write, the content as it is given: nothing is copied. */
+/** Returns the parts to write. The content is not copied. */
 export function encodeRecord(
   content: readonly Uint8Array[],
   { salt, sequence }: { readonly salt: number; readonly sequence: number },
@@ -77,7 +77,7 @@ export function encodeRecord(
   return [head, ...content, padding];
 }
 
-/** The record that begins here; undefined when there is none, or not all of it. */
+/** Returns the record at this offset, or undefined if there is no complete, valid record. */
 export function recordAt(segment: Uint8Array, at: number, salt: number): LogRecord | undefined {
   const bytes = view(segment);
   const contentAt = at + RECORD_HEAD_BYTES;
@@ -98,8 +98,8 @@ function checksumOfHead(head: Buffer, salt: number): number {
 }
 
 /**
- * The first record of this sequence or a later one, anywhere behind `from`. Only an unbroken log
- * ends without one: whoever lost power in the middle of a write had nothing behind it.
+ * Finds the first record from offset `from` on with at least this sequence. Such a record after the
+ * end of the valid records proves a gap, because a torn write is always the last one.
  */
 export function findLater(
   segment: Uint8Array,
@@ -112,7 +112,7 @@ export function findLater(
   const bytes = view(segment);
   const high = Math.floor(sequence / 2 ** 32);
   for (let at = from; at + RECORD_HEAD_BYTES <= bytes.length; at += ALIGNMENT) {
-    // Zeros, old records and most other bytes end here.
+    // A cheap filter that skips most offsets before any checksum is computed.
     if (bytes.readUInt32BE(at + 8) !== high && bytes.readUInt32BE(at + 8) !== high + 1) continue;
     const record = recordAt(segment, at, salt);
     if (record !== undefined && record.sequence >= sequence) return record;

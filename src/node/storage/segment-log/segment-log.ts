@@ -1,13 +1,13 @@
-// A log of records that are durable when `append` resolves: one write to a file that is there in
-// its full length, and nothing else. What is not needed any more is written over.
+// The write-ahead log (WAL). A record is durable when `append` resolves, which normally takes a
+// single synchronous write to a preallocated file. Released segments are reused.
 //
 // Invariants:
-// - Records are numbered without a gap. One append is in flight at a time, so that a crash tears
-//   the last record and no other.
-// - A log that ends in a torn record is sound. One that has a later record behind it has lost
-//   something in between, and whoever wrote it no longer knows what it promised.
-// - Spare files are bounded in bytes, and none is left when a file is created. So all files
-//   together never take more than the segments in use took at their peak.
+// - Records are numbered without gaps. Only one append is in flight, so a crash can tear only the
+//   last record.
+// - A log that ends in a torn record is valid. A later record after an invalid one means that
+//   synced data was lost, and the node no longer knows what it acknowledged.
+// - Spare files are bounded in bytes, and none is left when a file is created. The files therefore
+//   never take more space than the segments in use took at their peak.
 
 import { assert } from '../../../kernel/assert.ts';
 import type { Random } from '../../../kernel/random.ts';
@@ -25,21 +25,21 @@ import {
 } from './segment-codec.ts';
 
 export interface SegmentLogOptions {
-  /** What an operator calls this log: its directory. */
+  /** The name in error messages: the storage directory. */
   readonly name: string;
   readonly files: LogFiles;
   readonly random: Random;
   /**
-   * The first record that is still needed; 1 for a log that has never been written. Never lower
-   * than what was released, so it has to be durable before that. Whether records are missing at the
-   * very end only somebody else can know, who counts them.
+   * The first record that is still needed, or 1 for a new log. It must never be lower than a value
+   * passed to `release`, so the caller stores it durably before releasing. The log cannot detect
+   * records that are missing at its very end; that takes a separate counter.
    */
   readonly from: number;
-  /** Told of each record from there on, in order. The content is a view: copy it to keep it. */
+  /** Called for each record from `from` on, in order. The content is a view: copy it to keep it. */
   readonly onRecord: (content: Uint8Array, place: RecordPlace) => void;
   /**
-   * Records are missing: the log ends before them, and goes on from there. Called before the traces
-   * of that are removed.
+   * Reports missing records. The log is truncated before the gap and continues from there. Called
+   * before the evidence is removed.
    */
   readonly onLoss: (reason: string) => Promise<void>;
   readonly segmentBytes?: number;
@@ -47,17 +47,17 @@ export interface SegmentLogOptions {
 
 export interface RecordPlace {
   readonly sequence: number;
-  /** The first record of its segment. */
+  /** The first record of the segment that holds this record. */
   readonly segment: number;
 }
 
 interface Segment extends SegmentHeader, LogFile {}
 
-/** Making one takes a disk a moment, and all of it is read at a start. */
+/** Small enough to create quickly and to read completely at startup. */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
-/** Files with the size of this many segments are kept for reuse, because creating one is slow. */
+/** Spare files up to the size of this many segments are kept, because creating a file is slow. */
 const SPARE_SEGMENTS = 4;
-/** An oversized file is rounded up to this share of a segment, so that similar records reuse it. */
+/** An oversized file is rounded up to this part of a segment, so that similar records reuse it. */
 const SIZE_STEP = 1 / 8;
 const SALTS = 2 ** 32;
 
@@ -65,16 +65,16 @@ export class SegmentLog {
   readonly segmentBytes: number;
   readonly #options: SegmentLogOptions;
   readonly #guard: CloseGuard;
-  /** Oldest first; the last one is written. */
+  /** Oldest first. Records are appended to the last one. */
   readonly #segments: Segment[] = [];
   /** Smallest first. */
   readonly #spare: LogFile[] = [];
-  /** Of all files. */
+  /** The highest file number so far. */
   #highestNumber = 0;
-  /** Where the next record goes. */
+  /** The offset of the next record. */
   #end = 0;
   #last = 0;
-  /** Found by a start, in the newest segment. */
+  /** The last record in the newest segment, as found during recovery. */
   #newestRecord: { readonly at: number; readonly bytes: Uint8Array } | undefined;
 
   private constructor(options: SegmentLogOptions) {
@@ -84,14 +84,14 @@ export class SegmentLog {
     this.#last = options.from - 1;
   }
 
-  /** Reads what is there. */
+  /** Replays the existing records. */
   static async open(options: SegmentLogOptions): Promise<SegmentLog> {
     const log = new SegmentLog(options);
     await log.#recover();
     return log;
   }
 
-  /** Of the newest record; one less than `from` while there is none. */
+  /** The sequence of the newest record, or `from - 1` if there is none. */
   get last(): number {
     return this.#last;
   }
@@ -101,17 +101,17 @@ export class SegmentLog {
     return this.#segments.at(-1)?.firstSequence ?? this.#last + 1;
   }
 
-  /** The size of the files that hold the segments from the one that begins with `first` on. */
+  /** The total file size of the segments, starting with the one whose first record is `first`. */
   bytesFrom(first: number): number {
     return sizeOf(this.#segments.filter(({ firstSequence }) => firstSequence >= first));
   }
 
-  /** The size of the files of all segments that are not released. */
+  /** The total file size of all segments that are not released. */
   get bytes(): number {
     return sizeOf(this.#segments);
   }
 
-  /** Resolves with the record's number when it survives the loss of power. */
+  /** Resolves with the record's sequence when the record is durable. */
   async append(content: readonly Uint8Array[]): Promise<number> {
     const sequence = this.#last + 1;
     await this.#guard.write(() => this.#write(content, sequence));
@@ -119,7 +119,7 @@ export class SegmentLog {
     return sequence;
   }
 
-  /** The records before this one are not needed any more. */
+  /** Releases the segments that hold only records before `from`. */
   async release(from: number): Promise<void> {
     assert(from <= this.#last + 1, () => `Record ${from} is not written yet`);
     while ((this.#segments[1]?.firstSequence ?? Number.POSITIVE_INFINITY) <= from) {
@@ -129,7 +129,7 @@ export class SegmentLog {
     }
   }
 
-  /** Returns the space of the files that are kept for reuse to the volume. */
+  /** Deletes the spare files to free their space. */
   async removeSpareFiles(): Promise<void> {
     for (const { number } of this.#spare.splice(0)) await this.#options.files.remove(number);
   }
@@ -168,7 +168,7 @@ export class SegmentLog {
     this.#spare.sort((a, b) => a.bytes - b.bytes);
   }
 
-  /** The next segment, with room for a record of this size. */
+  /** Starts the next segment, large enough for a record of this size. */
   async #begin(firstSequence: number, recordBytes: number): Promise<Segment> {
     const { files, random } = this.#options;
     await this.#discardEmpty(firstSequence);
@@ -186,7 +186,7 @@ export class SegmentLog {
     return segment;
   }
 
-  /** The newest segment has no record, and no room for this one: no two may begin alike. */
+  /** Discards an empty newest segment, because no two segments may have the same first sequence. */
   async #discardEmpty(firstSequence: number): Promise<void> {
     if (this.#segments.at(-1)?.firstSequence !== firstSequence) return;
     for (const segment of this.#segments.splice(-1)) {
@@ -222,12 +222,12 @@ export class SegmentLog {
     }
     await this.#writeNewestAgain();
     if (this.#last >= from - 1) return;
-    // The end is lost, but nobody needs it: the log begins anew.
+    // The lost tail has no record that is still needed, so the log restarts at `from`.
     for (const segment of this.#segments.splice(0)) await this.#recycle(segment);
     this.#last = from - 1;
   }
 
-  /** Those that hold what is needed. The others are kept to be written over, or removed. */
+  /** Returns the segments with needed records, and recycles the other files. */
   async #findSegments(): Promise<readonly Segment[]> {
     const { files, from } = this.#options;
     const found: Segment[] = [];
@@ -246,8 +246,8 @@ export class SegmentLog {
   }
 
   /**
-   * Of what the last process wrote last the system may have told us though the disk does not have
-   * it: from now on it counts.
+   * Rewrites the newest header and record to make them durable. After a process crash, recovery may
+   * have read them from the page cache although they never reached the disk.
    */
   async #writeNewestAgain(): Promise<void> {
     const { files } = this.#options;
@@ -259,7 +259,7 @@ export class SegmentLog {
     await files.write(newest.number, at, [bytes]);
   }
 
-  /** What comes behind a gap must not be found again once the log has gone on from here. */
+  /** Truncates the log at a gap, so that a later recovery cannot find the records after it. */
   async #endBefore(segment: number, later: number): Promise<void> {
     const { files, onLoss } = this.#options;
     const first = this.#last + 1;
@@ -270,12 +270,12 @@ export class SegmentLog {
       await files.write(number, 0, [Buffer.alloc(RECORDS_AT)]);
       await this.#recycle({ number, bytes });
     }
-    // Nothing fits behind the last record that is left: the next one begins a segment.
+    // Mark the remaining segment as full, so that the next record starts a new one.
     this.#end = Number.POSITIVE_INFINITY;
     this.#newestRecord = undefined;
   }
 
-  /** The first record behind a gap; undefined when there is none. */
+  /** Replays a segment. Returns the sequence of the first record after a gap, if there is a gap. */
   async #replay(segment: Segment, isNewest: boolean): Promise<number | undefined> {
     const { files, from, onRecord } = this.#options;
     if (segment.firstSequence > this.#last + 1) return segment.firstSequence;

@@ -9,7 +9,7 @@ import { decodeHeader, findLater, RECORDS_AT, type SegmentHeader } from './segme
 /** Left in the newest segment, so that the first turns need no new file. */
 const NEWEST_SPARE_BYTES = 64 * 1024;
 
-/** Truncates each file behind its last record. A short file is valid, and is not reused. */
+/** Truncates each file after its last record. A short file is valid, and is not reused. */
 export async function trimLogFiles(directory: string): Promise<void> {
   const found = [];
   for (const { number, bytes } of await listLogFiles(directory)) {
@@ -26,7 +26,7 @@ export async function trimLogFiles(directory: string): Promise<void> {
   }
 }
 
-/** Includes records behind a corrupt one, because they are the evidence of a loss. */
+/** Includes records after a corrupt one, because they are the evidence of a loss. */
 function endOfRecords(segment: Uint8Array, { salt, firstSequence }: SegmentHeader): number {
   let end = RECORDS_AT;
   for (;;) {

@@ -1,5 +1,5 @@
-// The contract of the Engine port as tests. Every engine proves itself by running them: what passes
-// here may be relied on everywhere else, on disk and in the simulator alike.
+// Contract tests for the Engine interface. Every engine runs them, so other code can rely on the
+// same behavior on a real disk and in the simulator.
 
 import assert from 'node:assert/strict';
 import { suite, type TestContext, test } from 'node:test';

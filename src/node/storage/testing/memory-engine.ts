@@ -1,7 +1,6 @@
-// The engine without a disk: the ground of tests and of the simulator. What a disk would hold after
-// the loss of power is a MemoryState, apart from the engine that works on it: a simulated crash
-// drops the engine, decides the fate of the write in flight, and opens a new engine on the same
-// state.
+// An in-memory engine for tests and the simulator. The durable data is a MemoryState, which is
+// separate from the engine. A simulated crash drops the engine, decides whether the write in flight
+// took effect, and opens a new engine on the same state.
 
 import { assert } from '../../../kernel/assert.ts';
 import { EMPTY, type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
@@ -20,19 +19,20 @@ import { assertCovered } from '../snapshot-guard.ts';
 import { SortedMap } from '../sorted-map.ts';
 
 /**
- * Makes one write durable: calls `apply` at most once, then resolves. To crash, never resolve, with
- * or without `apply` having been called. To fail, reject. `operations` are the write, to look at.
+ * Makes one write durable: calls `apply` at most once, then resolves. To simulate a crash, never
+ * resolve, with or without calling `apply`. To simulate a failure, reject. `operations` is the
+ * write, for inspection.
  */
 export type Commit = (apply: () => void, operations: readonly WriteOperation[]) => Promise<void>;
 
 export interface MemoryEngineOptions {
-  /** What was written before; a fresh, empty disk when left out. */
+  /** The existing data. An empty disk by default. */
   readonly state?: MemoryState;
-  /** When writes take effect; at once when left out. */
+  /** Controls when writes take effect. Immediately by default. */
   readonly commit?: Commit;
 }
 
-/** What is on the disk. The engine opened last owns it; those before count as crashed. */
+/** The contents of the disk. The engine opened last owns it, and earlier ones count as crashed. */
 export class MemoryState {
   readonly #entries: SortedMap;
   #owner: object | undefined;
@@ -41,7 +41,7 @@ export class MemoryState {
     this.#entries = entries;
   }
 
-  /** An independent disk with the same content, at the price of a snapshot. */
+  /** An independent copy of the disk, as cheap as a snapshot. */
   clone(): MemoryState {
     return new MemoryState(this.#entries.copy());
   }
@@ -56,12 +56,12 @@ export class MemoryState {
     return this.#owner === owner;
   }
 
-  /** Everything that lies here, in key order. It must not change while this is read. */
+  /** All entries in key order. The state must not change during the iteration. */
   records(): Iterable<EngineEntry> {
     return this.#entries.from(EMPTY);
   }
 
-  /** Changes a record without any engine's doing: what lies on a disk may decay. */
+  /** Changes a record without going through an engine, to simulate corruption. */
   decay(key: Uint8Array, value: Uint8Array): void {
     this.#entries.set(key, value);
   }
@@ -108,7 +108,7 @@ export class MemoryEngine implements Engine {
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
-    // The page is cut in this call, before any other write; only the answer comes later.
+    // The page is read synchronously, before any other write. Only the result is delayed.
     return this.#guard.run(async () => this.#page(options));
   }
 
