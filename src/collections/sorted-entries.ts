@@ -20,5 +20,5 @@ export function lowerBound(entries: readonly Keyed[], key: Uint8Array): number {
 }
 
 export function entryAt<Entry extends Keyed>(entries: readonly Entry[], at: number): Entry {
-  return must(entries[at], 'An entry inside its list');
+  return must(entries[at], 'Entry index is out of bounds');
 }

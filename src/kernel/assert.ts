@@ -20,7 +20,7 @@ export function assert(condition: boolean, message: Message): asserts condition 
 /** Every number that is stored or sent must be a non-negative safe integer. */
 export function assertSafeInteger(value: number): void {
   if (Number.isSafeInteger(value) && value >= 0) return;
-  throw new AssertionError(`${value} is no safe integer from 0 on`);
+  throw new AssertionError(`Expected a non-negative safe integer, got ${value}`);
 }
 
 /** Unwraps a value that an invariant guarantees to be defined. */

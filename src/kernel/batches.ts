@@ -30,7 +30,7 @@ export function describeKey(key: Uint8Array): string {
 
 /** A single write runs as a batch of one. This extracts its result. */
 export function onlyResult({ applied, results }: BatchResult): WriteResult {
-  const only = must(results[0], 'A write has a result');
+  const only = must(results[0], 'A write must have a result');
   return { applied, existed: only.existed, version: only.version };
 }
 

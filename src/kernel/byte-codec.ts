@@ -40,7 +40,7 @@ export class ByteWriter {
   }
 
   u32(value: number): this {
-    assert(value >>> 0 === value, () => `${value} does not fit into four bytes`);
+    assert(value >>> 0 === value, () => `${value} does not fit in four bytes`);
     this.#reserve(4);
     this.#put32(value);
     return this;
@@ -161,7 +161,7 @@ export class ByteReader {
   /** Rejects trailing bytes, which mean that the writer and the reader disagree on the format. */
   end(): void {
     if (this.remaining() > 0)
-      throw new DecodeError(`Record has ${this.remaining()} bytes too many`);
+      throw new DecodeError(`Record has ${this.remaining()} trailing bytes`);
   }
 
   /** The caller has checked the bounds. */
@@ -173,7 +173,7 @@ export class ByteReader {
 
   #take(count: number): number {
     if (this.remaining() < count) {
-      throw new DecodeError(`Record ends early: ${count} bytes wanted, ${this.remaining()} left`);
+      throw new DecodeError(`Record is truncated: ${count} bytes needed, ${this.remaining()} left`);
     }
     const at = this.#offset;
     this.#offset += count;

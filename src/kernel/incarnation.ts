@@ -56,8 +56,8 @@ export function continuesFrom({ incarnation, earlier }: Start, known: number): b
 export function copiedStore(store: string): MatrixError {
   return new MatrixError(
     'LEFT_BEHIND',
-    `Store ${store} runs on a copy of its data directory: since the copy was made the store has gone on without ` +
-      'it, so that it must not take part as it is. Give the node an empty data directory, or make the copies a ' +
-      'cluster of their own with `mkv recover plan --copy`',
+    `Store ${store} runs on a copy of its data directory and cannot join, because the store has been started ` +
+      'from the original since the copy was made. Give the node an empty data directory, or turn the copies into ' +
+      'a separate cluster with `mkv recover plan --copy`',
   );
 }

@@ -16,32 +16,32 @@ export function isObject(value: unknown): value is JsonObject {
 export function stringIn(object: JsonObject, name: string): string {
   const value = object[name];
   if (typeof value === 'string') return value;
-  throw new Error(`"${name}" is no text`);
+  throw new Error(`"${name}" is not a string`);
 }
 
 export function numberIn(object: JsonObject, name: string): number {
   const value = object[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new Error(`"${name}" is no whole number`);
+  throw new Error(`"${name}" is not a non-negative integer`);
 }
 
 export function booleanIn(object: JsonObject, name: string): boolean {
   const value = object[name];
   if (typeof value === 'boolean') return value;
-  throw new Error(`"${name}" is neither true nor false`);
+  throw new Error(`"${name}" is not a boolean`);
 }
 
 export function objectIn(object: JsonObject, name: string): JsonObject {
   const value = object[name];
   if (isObject(value)) return value;
-  throw new Error(`"${name}" is no object`);
+  throw new Error(`"${name}" is not an object`);
 }
 
 export function objectsIn(object: JsonObject, name: string): readonly JsonObject[] {
   const value: unknown = object[name];
-  if (!Array.isArray(value)) throw new Error(`"${name}" is no list`);
+  if (!Array.isArray(value)) throw new Error(`"${name}" is not an array`);
   return value.map((item: unknown) => {
-    if (!isObject(item)) throw new Error(`"${name}" holds something that is no object`);
+    if (!isObject(item)) throw new Error(`"${name}" contains an item that is not an object`);
     return item;
   });
 }

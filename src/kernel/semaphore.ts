@@ -32,7 +32,7 @@ export class Semaphore {
       };
       const timer = this.#clock.after(Math.max(0, deadline - this.#clock.now()), () => {
         this.#waiting.delete(go);
-        const text = `${this.#calls} calls are on their way, and none ended in time for this one`;
+        const text = `Timed out waiting for one of ${this.#calls} calls in flight to finish`;
         reject(new MatrixError('TIMEOUT', text, { outcome: 'not-applied' }));
       });
       this.#waiting.add(go);

@@ -114,7 +114,7 @@ export class WriteSession {
   /** Throws OVERLOADED if too many writes are outstanding. */
   begin(): OpenWrite {
     if (this.#outstanding >= this.#options.outstandingMax) {
-      throw new MatrixError('OVERLOADED', `${this.#outstanding} writes wait for their answer`);
+      throw new MatrixError('OVERLOADED', `Too many writes in flight: ${this.#outstanding}`);
     }
     if (spanOf(this.#current) >= this.#options.spanMax) this.#replace(0);
     const session = this.#current;

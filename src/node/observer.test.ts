@@ -76,7 +76,7 @@ test('metricsText() shows counters, gauges and histograms with their labels', as
 
 test('metrics refuse unknown names, other types and other labels at once', () => {
   const { metrics } = observe('json').observer;
-  assert.throws(() => metrics.count('matrixkv_surprise_total'), /not in the table/);
+  assert.throws(() => metrics.count('matrixkv_surprise_total'), /is not defined for this program/);
   assert.throws(() => metrics.gauge('matrixkv_shard_splits_total', 1), /is a counter/);
   assert.throws(() => metrics.count('matrixkv_shard_proposals_total'), /has the labels \[result\]/);
   assert.throws(() => metrics.gauge('matrixkv_store_shards', 1, { a: 'b' }), /has the labels \[\]/);

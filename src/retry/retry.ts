@@ -168,7 +168,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
 
   #moveOn(attempt: OpenAttempt<Target>): void {
     if (attempt !== this.#awaited) return;
-    const text = `No answer from ${attempt.call?.address ?? 'this node'}`;
+    const text = `No response from ${attempt.call?.address ?? 'this node'}`;
     this.#handleRejection(new MatrixError('TIMEOUT', text), attempt.target);
   }
 
@@ -258,7 +258,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
   #checkWanted(): void {
     if (this.#isWanted()) return;
     if (this.#policy.request.signal?.aborted === true) {
-      this.end(new MatrixError('UNAVAILABLE', 'The caller has gone', { retry: 'no' }));
+      this.end(new MatrixError('UNAVAILABLE', 'The caller cancelled the request', { retry: 'no' }));
     }
     const outcome = this.mayHaveApplied ? 'unknown' : 'not-applied';
     throw this.#policy.timeout({ outcome, cause: this.#lastError });

@@ -194,7 +194,7 @@ class PrometheusMetrics implements Metrics {
   #meter(name: string, type: MetricDefinition['type'], labels: Labels): Meter {
     const meter = must(
       this.#meters.get(name),
-      () => `Metric ${name} is not in the table of this program`,
+      () => `Metric ${name} is not defined for this program`,
     );
     assert(meter.definition.type === type, () => `Metric ${name} is a ${meter.definition.type}`);
     const wanted = meter.definition.labels ?? [];

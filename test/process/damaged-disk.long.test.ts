@@ -63,7 +63,7 @@ describe('damaged disks', () => {
     await damage(cluster, /\.ldb$/, 'flip');
     const refused = await cluster.start(VICTIM);
     assert.equal((await refused.ended).code, NODE_EXIT_CODES.damaged);
-    assert.match(refused.output(), /is damaged \(\d+\.ldb: .*\): move the directory away/);
+    assert.match(refused.output(), /is corrupt \(\d+\.ldb: .*\): move the directory away/);
 
     // The same bit again: the table is whole. What the log has lost then is lost.
     await damage(cluster, /\.ldb$/, 'flip');

@@ -23,6 +23,6 @@ describe('a stop during the start', { timeout: 60_000 }, () => {
     );
     node.signal('SIGTERM');
     assert.deepEqual(await node.ended, { code: 0, signal: undefined });
-    assert.doesNotMatch(node.output(), /storage opened/);
+    assert.doesNotMatch(node.output(), /Storage opened/);
   });
 });

@@ -48,7 +48,7 @@ describe('a lost majority', () => {
       join(files, name),
     ) as [string, string, string];
     const early = await mkv('recover', 'collect', cluster.dataDirectory(0), '--to', report0);
-    assert.match(early.output, /another process uses it/);
+    assert.match(early.output, /another process is using it/);
     await cluster.killAll();
 
     await run('collect', cluster.dataDirectory(0), '--to', report0);

@@ -155,7 +155,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     const thief = await nodes.start(1, '--data-dir', nodes.dataDirectory(0));
     const { code } = await thief.ended;
     assert.ok(code !== undefined && code > 0, `Exit code ${code}`);
-    assert.match(nodes.output(1), /another process uses it/);
+    assert.match(nodes.output(1), /another process is using it/);
     assert.ok(nodes.isRunning(0));
     await callJson(`${nodes.url(0)}/v1/health`);
   });

@@ -37,7 +37,7 @@ async function outcomeOf(known: KnownDatabase, directory: string): Promise<strin
     return loss === undefined ? mistake : 'lost';
   } catch (error) {
     const isInWords = error instanceof MatrixError && error.code === 'INTERNAL';
-    return isInWords && error.text.includes('is damaged') ? 'refused' : String(error);
+    return isInWords && error.text.includes('is corrupt') ? 'refused' : String(error);
   } finally {
     await rm(directory, { recursive: true });
   }

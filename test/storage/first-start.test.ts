@@ -46,7 +46,7 @@ for (const [name, files] of Object.entries(NEVER_USED)) {
 for (const name of ['000003.log', '000005.ldb', 'RAFTLOG-1', 'BLOB-1', 'TALLY', 'TALLY-2']) {
   test(`an empty manifest next to ${name} is corruption`, async (t) => {
     const directory = await directoryWith(t, { ...EMPTY_MANIFEST, [name]: 'data' });
-    await assert.rejects(open(directory), /is damaged \(MANIFEST-000001/);
+    await assert.rejects(open(directory), /is corrupt \(MANIFEST-000001/);
   });
 }
 
@@ -56,5 +56,5 @@ test('a directory that lost the content of its files after the first start is co
   await engine.write([{ type: 'put', key: utf8('a'), value: utf8('1') }]);
   await engine.close();
   for (const name of ['MANIFEST-000002', '000003.log']) await truncate(join(directory, name));
-  await assert.rejects(open(directory), /is damaged \(MANIFEST-000002/);
+  await assert.rejects(open(directory), /is corrupt \(MANIFEST-000002/);
 });

@@ -123,7 +123,7 @@ test('scan stops at the limit and says if there is more; its JSON is one list', 
  */
 async function lastWordOn(args: string[]): ReturnType<typeof mkv> {
   const result = await mkv(args);
-  return result.notes.includes('No answer from') ? await lastWordOn(args) : result;
+  return result.notes.includes('No response from') ? await lastWordOn(args) : result;
 }
 
 test('errors become one sentence and an exit code, or JSON', async () => {

@@ -84,10 +84,10 @@ test('each change of the level is told once, in both directions', async () => {
   }
   assert.deepEqual(world.levels, ['crowded', 'full', 'exhausted', 'roomy']);
   assert.deepEqual(world.logged, [
-    'Disk gets crowded',
+    'Disk usage is high: the store receives no new replicas',
     'Disk is nearly full: delete keys or enlarge the volume',
     'Disk is nearly full: delete keys or enlarge the volume',
-    'Disk has more room again',
+    'Disk usage has dropped to a lower level',
   ]);
   assert.equal(world.gauges.get('matrixkv_node_disk_level'), 0);
   assert.equal(world.gauges.get('matrixkv_node_disk_free_bytes'), 500 * MIB);
@@ -117,7 +117,7 @@ test('an exhausted disk gives the ballast up first, and is exhausted without it'
   await world.pass(1000);
   assert.equal(world.disk.ballastBytes, 0);
   assert.equal(world.watch.level, 'full');
-  assert.match(world.logged.join(), /ballast is given up/);
+  assert.match(world.logged.join(), /releasing the ballast file/);
   world.disk.fill(97.5);
   await world.pass(1000);
   assert.equal(world.watch.level, 'exhausted');
@@ -157,7 +157,7 @@ test('as long as the disk cannot be looked at it is taken to be as it was', asyn
   world.disk.isBroken = true;
   await world.pass(5000);
   assert.equal(world.watch.level, 'full');
-  assert.equal(world.logged.filter((text) => text.includes('looked after')).length, 1);
+  assert.equal(world.logged.filter((text) => text.includes('Cannot measure')).length, 1);
   world.disk.isBroken = false;
   world.disk.fill(10);
   await world.pass(1000);

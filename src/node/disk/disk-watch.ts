@@ -133,7 +133,8 @@ export class DiskWatch {
       await work();
       this.#isFailing = false;
     } catch (error) {
-      if (!this.#isFailing) log.warn({ error }, 'The space on the disk could not be looked after');
+      if (!this.#isFailing)
+        log.warn({ error }, 'Cannot measure the disk space or resize the ballast file');
       this.#isFailing = true;
     }
   }
@@ -166,7 +167,7 @@ export class DiskWatch {
     this.#ballastBytes = 0;
     this.#options.observer.log.error(
       { bytes, used: describeUsed(this.space) },
-      'Disk is exhausted, the ballast is given up: delete keys or enlarge the volume',
+      'Disk is exhausted; releasing the ballast file: delete keys or enlarge the volume',
     );
     await this.#options.ballast?.release();
   }
@@ -177,8 +178,9 @@ export class DiskWatch {
     this.#level = level;
     const { log } = this.#options.observer;
     const fields = { level, before, used: describeUsed(this.space), ...this.space };
-    if (rankOf(level) < rankOf(before)) log.info(fields, 'Disk has more room again');
-    else if (level === 'crowded') log.warn(fields, 'Disk gets crowded');
+    if (rankOf(level) < rankOf(before)) log.info(fields, 'Disk usage has dropped to a lower level');
+    else if (level === 'crowded')
+      log.warn(fields, 'Disk usage is high: the store receives no new replicas');
     else log.error(fields, 'Disk is nearly full: delete keys or enlarge the volume');
     this.#options.onLevel(level);
   }
@@ -235,6 +237,6 @@ export async function freeSpaceToOpen(
   const bytes = await ballast.size();
   if (bytes === 0) return;
   const fields = { bytes, used: describeUsed(space) };
-  observer.log.error(fields, 'Disk is exhausted, the ballast is given up to open the database');
+  observer.log.error(fields, 'Disk is exhausted; releasing the ballast file to open the database');
   await ballast.release();
 }

@@ -19,7 +19,7 @@ export class CorruptRecordError extends CorruptionError {
   readonly key: Uint8Array;
 
   constructor(key: Uint8Array, reason: string) {
-    super(`Record under key ${toHex(key)} is damaged: ${reason}`);
+    super(`Record under key ${toHex(key)} is corrupt: ${reason}`);
     this.key = Uint8Array.from(key);
   }
 }

@@ -30,7 +30,7 @@ export class CloseGuard {
   /** Calls `start` synchronously. */
   async write(start: () => Promise<void>): Promise<void> {
     this.requireOpen();
-    assert(!this.#isWriting, () => `A second write to ${this.#name} while one is in flight`);
+    assert(!this.#isWriting, () => `A write to ${this.#name} is already in flight`);
     if (this.#failure !== undefined) throw this.#failure;
     this.#isWriting = true;
     try {

@@ -12,7 +12,7 @@ export function openFailure(directory: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const root = rootOf(cause);
   if (isLocked(cause)) {
-    const text = `Cannot open storage in ${directory} as another process uses it: stop that process or give this node a directory of its own`;
+    const text = `Cannot open storage in ${directory} because another process is using it: stop that process or give this node its own directory`;
     return new MatrixError('UNAVAILABLE', text, { cause });
   }
   if (
@@ -23,10 +23,10 @@ export function openFailure(directory: string, cause: unknown): MatrixError {
     return corruptStorage(directory, root);
   }
   if (isDiskFull(root)) {
-    const text = `Cannot open storage in ${directory} as its disk is full: free space or enlarge the volume`;
+    const text = `Cannot open storage in ${directory} because its disk is full: free space or enlarge the volume`;
     return new MatrixError('DISK_FULL', text, { cause });
   }
-  const text = `Cannot open storage in ${directory} (${textOf(root)}): check that it is a directory which this user may write`;
+  const text = `Cannot open storage in ${directory} (${textOf(root)}): check that it is a directory that this user can write to`;
   return new MatrixError('UNAVAILABLE', text, { cause });
 }
 
@@ -38,9 +38,9 @@ export function isLocked(cause: unknown): boolean {
 /** Files are missing or corrupt. They are never repaired, because a repair could drop a vote. */
 function corruptStorage(directory: string, cause: unknown): MatrixError {
   const text =
-    `Cannot open storage in ${directory} as it is damaged (${textOf(cause)}): ` +
-    'move the directory away and start this node empty, as a new store; ' +
-    'a member of Prophet can only start again under another name, with the role data';
+    `Cannot open storage in ${directory} because it is corrupt (${textOf(cause)}): ` +
+    'move the directory away and restart this node as a new, empty store; ' +
+    'a Prophet member must also be replaced with `mkv prophet replace`';
   return new DiskFaultError('damaged', text, { cause });
 }
 
@@ -56,7 +56,7 @@ export function readFailure(name: string, cause: unknown): Error {
 export function writeFailure(name: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const code = isDiskFull(cause) ? 'DISK_FULL' : 'INTERNAL';
-  const text = `Cannot write to storage ${name}, the node must stop: ${textOf(cause)}`;
+  const text = `Cannot write to storage ${name}, so the node must stop: ${textOf(cause)}`;
   return new MatrixError(code, text, { cause, outcome: 'unknown' });
 }
 

@@ -228,7 +228,7 @@ test('open() takes its tuning and says what it opened', async (context) => {
   });
   await engine.close();
   assert.equal(said.length, 1);
-  assert.match(JSON.stringify(said), /storage opened.*directory/);
+  assert.match(JSON.stringify(said), /Storage opened.*directory/);
 });
 
 test('a small volume gets small files, so that a compaction fits beside what it replaces', () => {

@@ -81,7 +81,7 @@ export class LevelEngine implements Engine {
       const memoryBytesMax = tuning?.beforeImageBytes ?? BEFORE_IMAGE_BYTES;
       const snapshots = await LevelSnapshots.open({ database, observer, memoryBytesMax, maySpill });
       const engine = new LevelEngine(directory, database, snapshots);
-      observer.log.info({ directory, ...engine.stats() }, 'storage opened');
+      observer.log.info({ directory, ...engine.stats() }, 'Storage opened');
       return engine;
     } catch (cause) {
       await database.close();
@@ -110,7 +110,7 @@ export class LevelEngine implements Engine {
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#guard.run(() =>
       scanAt(this, options, (snapshot) => {
-        assert(snapshot instanceof SnapshotGuard, 'The snapshot of another engine');
+        assert(snapshot instanceof SnapshotGuard, 'The snapshot belongs to another engine');
         return snapshot.read((inner) => inner.scan(options));
       }),
     );

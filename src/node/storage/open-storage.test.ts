@@ -86,7 +86,7 @@ test('a loss that was found before the process died is known to the next one', a
 });
 
 function isRejection(error: unknown): boolean {
-  return error instanceof MatrixError && /is damaged \(.*\): move the/.test(error.text);
+  return error instanceof MatrixError && /is corrupt \(.*\): move the/.test(error.text);
 }
 
 test('a node that lost its identity with its last writes is refused, at every start', async (context) => {

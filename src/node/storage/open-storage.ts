@@ -140,7 +140,7 @@ function requireIdentity(engine: Engine, loss: string | undefined): void {
   const ident = engine.get(identKey());
   if (ident !== undefined) openRecord(identKey(), ident);
   else if (loss !== undefined)
-    throw new CorruptionError(`${loss}, the identity of the node among them`);
+    throw new CorruptionError(`${loss}; the identity of the node is lost`);
 }
 
 async function recordLoss(

@@ -22,7 +22,7 @@ export class SnapshotGuard<Inner extends EngineSnapshot> implements EngineSnapsh
   }
 
   async read(scan: (inner: Inner) => Promise<ScanPage>): Promise<ScanPage> {
-    assert(this.#closing === undefined, 'A snapshot was read after its close');
+    assert(this.#closing === undefined, 'A snapshot was read after it was closed');
     const reading = scan(this.#inner);
     this.#reading.add(reading);
     try {

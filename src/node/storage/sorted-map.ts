@@ -69,7 +69,7 @@ export class SortedMap {
     const at = this.#chunkFor(key);
     const { entries } = this.#writable(at);
     const [removed] = entries.splice(lowerBound(entries, key), 1);
-    const { value } = must(removed, 'The key was found a moment ago');
+    const { value } = must(removed, 'The key must be present');
     this.#bytes -= key.length + value.length;
     if (entries.length === 0) this.#chunks.splice(at, 1);
   }
@@ -109,7 +109,7 @@ export class SortedMap {
   }
 
   #chunk(at: number): Chunk {
-    return must(this.#chunks[at], 'A chunk inside the map');
+    return must(this.#chunks[at], 'Chunk index is out of bounds');
   }
 
   #writable(at: number): Chunk {

@@ -80,7 +80,7 @@ for (const speaks of ['frames', 'gRPC alone'] as const) {
       await endOf((events) => dialler.openExchange({ address }, events)),
       await endOf((events) => dialler.openSnapshot({ address }, events)),
     ];
-    const refusal = 'a port for users alone, nodes are answered at --listen';
+    const refusal = 'This is a client port; nodes must connect to the peer port (--listen)';
     const noAnswer = isFrames ? undefined : 'Stream was ended without answer';
     assert.deepEqual(await ends(nodes), [undefined, undefined, noAnswer]);
     assert.deepEqual(await ends(users), [undefined, refusal, refusal]);

@@ -263,7 +263,8 @@ const NO_CONNECTION = /Last error: (?:Error: )?(.*?)(?: \([^()]*Z\))?\.? Resolut
 const NO_PEER_HERE = /does not implement the method \/matrixkv\.v1\.Peer\//;
 
 function reasonIn(details: string): string {
-  if (NO_PEER_HERE.test(details)) return 'a port for users alone, nodes are answered at --listen';
+  if (NO_PEER_HERE.test(details))
+    return 'This is a client port; nodes must connect to the peer port (--listen)';
   const reason = NO_CONNECTION.exec(details)?.[1] ?? details;
   if (reason.startsWith('connect ECONNREFUSED ')) return 'connection refused';
   return reason === 'Protocol error' ? `${reason}, as of a port for HTTP/1 alone` : reason;

@@ -63,7 +63,7 @@ export function fromWriteRequest(request: PutRequest | DeleteRequest): WriteFiel
 
 export function checkedScan(scan: ScanRequest): ScanRequest {
   if (scan.limit >= 1 && scan.limit <= SCAN_LIMIT_CEILING) return scan;
-  throw new MatrixError('INVALID_ARGUMENT', `Limit ${scan.limit} of a scan is out of range`);
+  throw new MatrixError('INVALID_ARGUMENT', `Scan limit ${scan.limit} is out of range`);
 }
 
 export function toBatchRequest(writes: readonly KeyWrite[]): BatchRequestInit {
@@ -79,7 +79,7 @@ export function toBatchRequest(writes: readonly KeyWrite[]): BatchRequestInit {
 
 export function fromBatchRequest({ writes }: BatchRequest): readonly KeyWrite[] {
   if (writes.length === 0 || writes.length > BATCH_WRITES_MAX) {
-    const text = `A batch has 1 to ${BATCH_WRITES_MAX} writes, not ${writes.length}`;
+    const text = `A batch must have 1 to ${BATCH_WRITES_MAX} writes, not ${writes.length}`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
   return writes.map(fromBatchWrite);
@@ -88,7 +88,7 @@ export function fromBatchRequest({ writes }: BatchRequest): readonly KeyWrite[] 
 export function fromBatchWrite({ write }: BatchWrite): KeyWrite {
   if (write.case === 'put') return { type: 'put', ...fromPutRequest(write.value) };
   if (write.case === 'delete') return { type: 'delete', ...fromWriteRequest(write.value) };
-  throw invalid('A write of the batch is neither put nor delete');
+  throw invalid('A write in the batch is neither a put nor a delete');
 }
 
 export function fromScanResponse({ items, next }: ScanResponse): ScanResult {
@@ -104,7 +104,10 @@ export function fromSession(session: Session | undefined): SessionStamp {
     throw new MatrixError('INVALID_ARGUMENT', 'A write needs a session with a client id');
   }
   if (session.acknowledgedBelow > session.sequence) {
-    throw new MatrixError('INVALID_ARGUMENT', 'A write is acknowledged before it was answered');
+    throw new MatrixError(
+      'INVALID_ARGUMENT',
+      'Field acknowledged_below exceeds the sequence of the write',
+    );
   }
   return { ...session, clientId: session.clientId.slice() };
 }
@@ -130,10 +133,10 @@ function fromPrecondition(precondition: WirePrecondition | undefined): Precondit
     case 'absent':
     case 'present':
       if (condition.value) return { type: condition.case };
-      throw invalid(`Precondition ${condition.case} is false, leave it out`);
+      throw invalid(`Precondition ${condition.case} is false: set it to true or omit it`);
     case 'version':
       if (condition.value > 0) return { type: 'version', version: condition.value };
-      throw invalid('Precondition version is 0, use absent');
+      throw invalid('Precondition version is 0: use absent instead');
     case undefined:
       throw invalid('Precondition is empty');
   }

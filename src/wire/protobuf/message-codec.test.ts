@@ -211,21 +211,21 @@ describe('reading a message', () => {
   test('numbers pass up to 2^53-1 and not beyond', () => {
     const largest = { generation: Number.MAX_SAFE_INTEGER, confVersion: 2 ** 52 };
     assert.deepEqual(Epoch.decode(Epoch.encode(largest)), largest);
-    refuses(Epoch, '08 8080808080808010', /Field 1 is beyond 2\^53-1/);
+    refuses(Epoch, '08 8080808080808010', /Field 1 exceeds 2\^53-1/);
     refuses(Epoch, '08 ffffffffffffffffff01', /beyond/);
     refuses(Epoch, '08 8080808080808080808000', /more than ten bytes/);
-    refuses(ScanRequest, '18 8080808010', /beyond 32 bits/);
+    refuses(ScanRequest, '18 8080808010', /exceeds 32 bits/);
   });
 
   test('what protobuf does not allow is refused', () => {
     refuses(Epoch, '0a 01 00', /wire type 2, expected 0/);
     refuses(Shard, '10 01', /wire type 0, expected 2/);
     refuses(Epoch, '1b 1c', /unknown wire type 3/);
-    refuses(Epoch, '00 01', /names no field/);
-    refuses(Hello, '0a 01 ff', /no text in UTF-8/);
+    refuses(Epoch, '00 01', /has an invalid field number/);
+    refuses(Hello, '0a 01 ff', /not valid UTF-8/);
     // The epoch ends before its field does, though the shard goes on.
     refuses(Shard, '22 01 08 05', /longer than the message/);
-    refuses(Shard, '22 ffffffff07 08', /ends early/);
+    refuses(Shard, '22 ffffffff07 08', /is truncated/);
   });
 
   test('byte strings are plain arrays, and views of what was received', () => {

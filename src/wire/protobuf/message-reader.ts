@@ -62,7 +62,8 @@ export class MessageReader {
     const tag = this.#varint();
     this.#field = Math.floor(tag / 8);
     this.#type = tag % 8;
-    if (this.#field === 0 || tag > UINT32_MAX) throw new DecodeError(`Tag ${tag} names no field`);
+    if (this.#field === 0 || tag > UINT32_MAX)
+      throw new DecodeError(`Tag ${tag} has an invalid field number`);
     return this.#field;
   }
 
@@ -81,7 +82,7 @@ export class MessageReader {
     this.#expect(WIRE_TYPES.varint);
     const value = this.#varint();
     if (value <= UINT32_MAX) return value;
-    throw new DecodeError(`Field ${this.#field} is ${value}, beyond 32 bits`);
+    throw new DecodeError(`Field ${this.#field} is ${value}, which exceeds 32 bits`);
   }
 
   bool(): boolean {
@@ -105,7 +106,7 @@ export class MessageReader {
     try {
       return TEXTS.decode(bytes);
     } catch (cause) {
-      throw new DecodeError(`Field ${this.#field} is no text in UTF-8`, { cause });
+      throw new DecodeError(`Field ${this.#field} is not valid UTF-8`, { cause });
     }
   }
 
@@ -180,12 +181,12 @@ export class MessageReader {
   #length(): number {
     const length = this.#varint();
     if (length <= this.#bytes.length - this.#at) return length;
-    throw new DecodeError(`Field ${this.#field} ends early: ${length} bytes are wanted`);
+    throw new DecodeError(`Field ${this.#field} is truncated: expected ${length} bytes`);
   }
 
   #take(count: number): number {
     const at = this.#at;
-    if (count > this.#bytes.length - at) throw new DecodeError(`Field ${this.#field} ends early`);
+    if (count > this.#bytes.length - at) throw new DecodeError(`Field ${this.#field} is truncated`);
     this.#at += count;
     return at;
   }
@@ -207,9 +208,9 @@ export class MessageReader {
       factor *= 0x80;
       if (byte >= 0x80) continue;
       if (value <= Number.MAX_SAFE_INTEGER) return value;
-      throw new DecodeError(`Field ${this.#field} is beyond 2^53-1`);
+      throw new DecodeError(`Field ${this.#field} exceeds 2^53-1`);
     }
-    throw new DecodeError(`Field ${this.#field} holds a number of more than ten bytes`);
+    throw new DecodeError(`Field ${this.#field} has a varint of more than ten bytes`);
   }
 
   /** Does not check the range, because a newer release may send larger values. */
@@ -217,7 +218,7 @@ export class MessageReader {
     for (let count = 0; count < VARINT_BYTES_MAX; count += 1) {
       if ((this.#bytes[this.#take(1)] ?? 0) < 0x80) return;
     }
-    throw new DecodeError(`Field ${this.#field} holds a number of more than ten bytes`);
+    throw new DecodeError(`Field ${this.#field} has a varint of more than ten bytes`);
   }
 }
 

@@ -42,7 +42,7 @@ test('nothing is left of a message that could not be written', () => {
   for (const last of [large, { value: new Uint8Array(3_000), version: 1 }]) {
     // Written backwards, the first item is the one that fails.
     const items = [{ version: -1 }, ...Array.from({ length: 20 }, () => last)];
-    assert.throws(() => ScanResponse.encode({ items }), /no safe integer/);
+    assert.throws(() => ScanResponse.encode({ items }), /non-negative safe integer/);
     assert.deepEqual(ScanResponse.encode({ items: [small] }), kept);
   }
   assert.deepEqual(ScanResponse.decode(kept), { items: [small], next: undefined });

@@ -100,7 +100,7 @@ export class MessageWriter {
   }
 
   presentUint32(field: number, value: number): void {
-    assert(value <= UINT32_MAX, () => `${value} takes more than 32 bits`);
+    assert(value <= UINT32_MAX, () => `${value} does not fit in 32 bits`);
     this.#uint64(value);
     this.#tag(field, WIRE_TYPES.varint);
   }

@@ -31,7 +31,7 @@ export function checkedBound(bound: Uint8Array): Uint8Array {
   if (bound.length <= KEY_BYTES_CEILING) return bound;
   throw new MatrixError(
     'INVALID_ARGUMENT',
-    `A range that ends after ${bound.length} bytes is none`,
+    `A range bound of ${bound.length} bytes exceeds the limit of ${KEY_BYTES_CEILING}`,
   );
 }
 
@@ -57,7 +57,7 @@ export function fromReplica(replica: Replica | undefined): HintedReplica {
 /** Rejects 0, which means that the id is not set. */
 export function checkedId(value: number, field: string): number {
   if (value !== 0) return value;
-  throw new MatrixError('INVALID_ARGUMENT', `Field ${field} names nothing`);
+  throw new MatrixError('INVALID_ARGUMENT', `Field ${field} must not be 0`);
 }
 
 function fromRole(role: ReplicaRole): HintedReplica['role'] {

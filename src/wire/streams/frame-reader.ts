@@ -112,7 +112,7 @@ export class FrameReader {
     const kind = toKind(chunk[at]);
     const length = chunk.readUInt32BE(at + 1);
     if (length > Math.min(BODY_BYTES_MAX[kind], this.bodyBytesMax)) {
-      throw new DecodeError(`Frame of kind ${kind} has ${length} bytes`);
+      throw new DecodeError(`Frame of kind ${kind} is too large: ${length} bytes`);
     }
     const end = at + HEAD_BYTES + length;
     this.#offset = at + HEAD_BYTES;
@@ -164,7 +164,7 @@ export class FrameReader {
 
 function toKind(value: number | undefined): FrameKind {
   const kind = KINDS.find((known) => known === value);
-  if (kind === undefined) throw new DecodeError(`No frame begins with ${value}`);
+  if (kind === undefined) throw new DecodeError(`Unknown frame kind ${value}`);
   return kind;
 }
 

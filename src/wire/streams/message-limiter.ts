@@ -171,5 +171,5 @@ function readVarint(bytes: Buffer, at: number): { readonly value: number; readon
     value += (byte & 0x7f) * 2 ** (7 * index);
     if (byte < 0x80) return { value, end: at + index + 1 };
   }
-  throw new DecodeError('A number does not end');
+  throw new DecodeError('A varint is not terminated');
 }

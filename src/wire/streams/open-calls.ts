@@ -124,7 +124,7 @@ export class OpenCalls<Response> {
     const call = this.#remove(id);
     if (call === undefined) return;
     const outcome = call.isSent ? 'unknown' : 'not-applied';
-    call.reject(new MatrixError('TIMEOUT', `No answer from ${this.#address}`, { outcome }));
+    call.reject(new MatrixError('TIMEOUT', `No response from ${this.#address}`, { outcome }));
   }
 
   /** Fails all calls when the connection is lost. Unsent calls fail with `rejection` itself. */
@@ -136,7 +136,7 @@ export class OpenCalls<Response> {
   }
 
   #lost(cause: MatrixError): MatrixError {
-    const text = `Connection to ${this.#address} was lost before the answer`;
+    const text = `Connection to ${this.#address} was lost before the response arrived`;
     return new MatrixError('UNAVAILABLE', text, { outcome: 'unknown', cause });
   }
 

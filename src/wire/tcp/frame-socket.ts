@@ -175,7 +175,7 @@ export class FrameSocket {
     // A paused socket cannot receive keepalives.
     if (!this.#socket.isPaused()) this.#missedBeats += 1;
     if (this.#missedBeats >= MISSED_BEATS_MAX) {
-      this.#reason = 'Connection fell silent';
+      this.#reason = 'Connection timed out: no keepalive received';
       this.destroy();
       return;
     }

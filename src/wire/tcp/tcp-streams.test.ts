@@ -178,7 +178,7 @@ describe('a stream of frames', () => {
       }
       if (isPaused) dialled.pause();
       for (let beat = 1; beat <= 4; beat += 1) clock.advance(BEAT_MS);
-      assert.equal((await heard.closed)?.text, 'Connection fell silent');
+      assert.equal((await heard.closed)?.text, 'Connection timed out: no keepalive received');
     });
   }
 });

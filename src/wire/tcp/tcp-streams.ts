@@ -152,7 +152,7 @@ export function acceptTcp(
 }
 
 function rejectStream(frames: FrameSocket): void {
-  const text = 'a port for users alone, nodes are answered at --listen';
+  const text = 'This is a client port; nodes must connect to the peer port (--listen)';
   const error = new MatrixError('UNAVAILABLE', text);
   frames.write(smallFrame(FRAME_KINDS.error, toTrailer(error)));
   frames.finish();

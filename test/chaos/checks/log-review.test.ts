@@ -36,7 +36,7 @@ describe('the review of logs', () => {
     const found = await review(
       entry('error', 'Many stores are down, replicas are not made up'),
       entry('error', 'Disk is nearly full: delete keys or enlarge the volume'),
-      'Cannot write to storage /x/db, the node must stop: IO error: No space left on device',
+      'Cannot write to storage /x/db, so the node must stop: IO error: No space left on device',
       '',
     );
     assert.deepEqual(found, []);

@@ -144,7 +144,7 @@ export class BlobEngine implements Engine {
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#guard.run(() =>
       scanAt(this, options, (guard) => {
-        assert(guard instanceof SnapshotGuard, 'The snapshot of another engine');
+        assert(guard instanceof SnapshotGuard, 'The snapshot belongs to another engine');
         return guard.read((snapshot) => scanWithBlobs(this.#options, { ...options, snapshot }));
       }),
     );
@@ -229,7 +229,7 @@ export class BlobEngine implements Engine {
     const { live = [], emptied = [] } = collection ?? {};
     const values = await files.readMany(live);
     const moved = live.map(({ key }, at): WriteOperation => {
-      return { type: 'put', key, value: must(values[at], 'Each pointer has its value') };
+      return { type: 'put', key, value: must(values[at], 'Each pointer must have a value') };
     });
     const batch = new BlobBatch(this.#table, limits.fileBytes);
     for (const [at, operation] of lastOfEachKey([...moved, ...given]).entries()) {

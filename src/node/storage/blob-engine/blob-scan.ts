@@ -23,7 +23,7 @@ export async function scanWithBlobs(
   const values = (await files.readMany([...extents.values()])).values();
   const entries = page.entries.map((entry) => {
     if (!extents.has(entry)) return entry;
-    return { key: entry.key, value: must(values.next().value, 'Each pointer has its value') };
+    return { key: entry.key, value: must(values.next().value, 'Each pointer must have a value') };
   });
   return { entries, hasMore: page.hasMore };
 }

@@ -56,7 +56,7 @@ export async function openTable(
   const { number, size } = table;
   const handle = await open(join(directory, fileName(number, 'ldb')));
   const read: TableFile['read'] = async (offset, length) => {
-    if (offset < 0 || offset + length > size) throw new DecodeError('it ends early');
+    if (offset < 0 || offset + length > size) throw new DecodeError('it is truncated');
     const buffer = length > memory.length ? Buffer.allocUnsafe(length) : memory;
     await handle.read(buffer, 0, length, offset);
     return buffer.subarray(0, length);

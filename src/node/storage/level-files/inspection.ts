@@ -75,7 +75,7 @@ async function checkLogs({ directory, manifest, logs }: DatabaseFiles): Promise<
   for (const name of logs) {
     await withFileName(name, async () => {
       for await (const record of recordsOf(join(directory, name))) {
-        if (!hasFirst) throw new DecodeError('the log before it is missing');
+        if (!hasFirst) throw new DecodeError('the previous log is missing');
         expected = afterWrite(record, expected);
       }
     });
@@ -86,5 +86,5 @@ async function checkLogs({ directory, manifest, logs }: DatabaseFiles): Promise<
 function afterWrite(record: Buffer, expected: number): number {
   const { sequence, count } = headerOf(record);
   if (sequence <= expected) return sequence + count;
-  throw new DecodeError(`it goes on at operation ${sequence}, ${expected} expected`);
+  throw new DecodeError(`it continues at operation ${sequence}, expected ${expected}`);
 }

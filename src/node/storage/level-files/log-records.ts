@@ -30,7 +30,7 @@ export async function* readLogRecords(file: AsyncIterable<Buffer>): AsyncGenerat
       const { type, at } = fragment;
       const isStart = type === FULL || type === FIRST;
       const corruptAt = isStart ? (brokenAt ?? begun[0]?.at) : undefined;
-      if (corruptAt !== undefined) throw new DecodeError(`the record at ${corruptAt} is broken`);
+      if (corruptAt !== undefined) throw new DecodeError(`the record at ${corruptAt} is corrupt`);
       if (type === BROKEN || (!isStart && begun.length === 0)) {
         brokenAt ??= begun[0]?.at ?? at;
         begun = [];

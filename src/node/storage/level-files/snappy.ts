@@ -22,13 +22,14 @@ export function uncompress(block: Buffer): Buffer {
       const literal = reader.raw(
         1 + (high < 60 ? high : reader.raw(high - 59).readUIntLE(0, high - 59)),
       );
-      if (at + literal.length > length) throw new DecodeError('a block is longer than it says');
+      if (at + literal.length > length)
+        throw new DecodeError('a block exceeds its declared length');
       at += literal.copy(result, at);
       continue;
     }
     const [count, distance] = copyOf(kind, high, reader);
     if (distance === 0 || distance > at || at + count > length) {
-      throw new DecodeError('a block repeats what is not there');
+      throw new DecodeError('a block has an invalid back-reference');
     }
     // Copy byte by byte, because the source may overlap the destination to repeat a pattern.
     for (const end = at + count; at < end; at += 1) result[at] = result[at - distance] ?? 0;

@@ -25,7 +25,8 @@ export async function checkTable(file: TableFile, withData: boolean): Promise<vo
   // The blocks must be contiguous, which proves that no handle points to a different block.
   const dataEnd = endOf(dataBlocks, 0);
   const end = endOf([...filterBlocks, filters, index], dataEnd);
-  if (end !== file.size - FOOTER_BYTES) throw new DecodeError(`its blocks end at ${end}`);
+  if (end !== file.size - FOOTER_BYTES)
+    throw new DecodeError(`its blocks end at ${end}, not at the footer`);
   for (const filter of filterBlocks) await readStoredBlock(file, filter);
   if (!withData) return;
   for await (const _ of readStoredBlocks(file, dataBlocks)) {

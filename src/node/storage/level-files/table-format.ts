@@ -38,7 +38,7 @@ export async function readFooter(
 ): Promise<{ readonly filters: BlockHandle; readonly index: BlockHandle }> {
   const footer = await file.read(file.size - FOOTER_BYTES, FOOTER_BYTES);
   if (!footer.subarray(-MAGIC.length).equals(MAGIC))
-    throw new DecodeError('it does not end as a table');
+    throw new DecodeError('it has no valid table footer');
   const reader = new VarintReader(footer);
   return { filters: readHandle(reader), index: readHandle(reader) };
 }

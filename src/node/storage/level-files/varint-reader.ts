@@ -47,7 +47,7 @@ export class VarintReader {
   /** Returns the position before the step. */
   #advance(length: number): number {
     const start = this.#at;
-    if (start + length > this.#buffer.length) throw new DecodeError('it ends early');
+    if (start + length > this.#buffer.length) throw new DecodeError('it is truncated');
     this.#at += length;
     return start;
   }

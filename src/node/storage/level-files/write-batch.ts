@@ -9,7 +9,7 @@ const HEADER_BYTES = 12;
 export const TYPE_VALUE = 1;
 
 export function headerOf(batch: Buffer): { readonly sequence: number; readonly count: number } {
-  if (batch.length < HEADER_BYTES) throw new DecodeError('a record is no write');
+  if (batch.length < HEADER_BYTES) throw new DecodeError('a record is not a write batch');
   return { sequence: Number(batch.readBigUInt64LE(0)), count: batch.readUInt32LE(8) };
 }
 

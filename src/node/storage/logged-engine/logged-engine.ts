@@ -130,7 +130,7 @@ export class LoggedEngine implements Engine {
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#guard.run(() =>
       scanAt(this, options, (opened) => {
-        assert(opened instanceof LoggedSnapshot, 'The snapshot of another engine');
+        assert(opened instanceof LoggedSnapshot, 'The snapshot belongs to another engine');
         const { database: snapshot, layers } = opened;
         return scanMerged(options, {
           base: (range) => this.#database.scan({ ...options, ...range, snapshot }),

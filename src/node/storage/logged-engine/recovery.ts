@@ -63,7 +63,7 @@ export async function recover(options: RecoveryOptions): Promise<Recovered> {
     onLoss: (reason) => lose(`synced writes are missing: ${reason}`),
   });
   if (log.last < position.last) {
-    await lose(`synced writes are missing: the log ends before record ${position.last}`);
+    await lose(`synced writes are missing: the WAL ends before record ${position.last}`);
   }
   if (inDatabase > position.writes) {
     await lose(`synced writes are missing in the database: ${inDatabase - position.writes}`);

@@ -85,14 +85,14 @@ function isPart(value: Uint8Array): boolean {
 /** Keys and values are views of the record. Throws DecodeError if it is malformed. */
 export function decodeWrite(record: Uint8Array): LoggedWrite {
   const bytes = view(record);
-  if (bytes.length < NUMBERS_BYTES) throw new DecodeError('Record of the log is too short');
+  if (bytes.length < NUMBERS_BYTES) throw new DecodeError('WAL record is too short');
   const operations: LoggedOperation[] = [];
   for (let at = NUMBERS_BYTES; at < bytes.length; ) {
-    if (at + HEAD_BYTES > bytes.length) throw new DecodeError('Record of the log is cut');
+    if (at + HEAD_BYTES > bytes.length) throw new DecodeError('WAL record is malformed');
     const type = TYPES[bytes.readUInt8(at)];
     const valueAt = at + HEAD_BYTES + bytes.readUInt8(at + 1);
     const end = valueAt + bytes.readUInt32BE(at + 2);
-    if (type === undefined || end > bytes.length) throw new DecodeError('Record of the log is cut');
+    if (type === undefined || end > bytes.length) throw new DecodeError('WAL record is malformed');
     const key = bytes.subarray(at + HEAD_BYTES, valueAt);
     operations.push({ type, key, value: bytes.subarray(valueAt, end) });
     at = end;

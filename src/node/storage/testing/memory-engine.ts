@@ -147,7 +147,7 @@ export class MemoryEngine implements Engine {
   #entriesOf(options: ScanOptions): SortedMap {
     const { snapshot } = options;
     if (snapshot === undefined) return this.#entries;
-    assert(snapshot instanceof MemorySnapshot, 'The snapshot of another engine');
+    assert(snapshot instanceof MemorySnapshot, 'The snapshot belongs to another engine');
     assertCovered(snapshot.ranges, options);
     return snapshot.entries;
   }
@@ -163,7 +163,7 @@ class MemorySnapshot implements EngineSnapshot {
   }
 
   get entries(): SortedMap {
-    assert(this.#entries !== undefined, 'A snapshot was read after its close');
+    assert(this.#entries !== undefined, 'A snapshot was read after it was closed');
     return this.#entries;
   }
 
