@@ -283,7 +283,8 @@ test('prophet replace repeats a lost request with the id that it read first', as
 });
 
 test('prophet remove succeeds only when the member is gone', async () => {
-  const remove = (): Promise<Result> => mkv(['prophet', 'remove', 'node1', '--timeout', '300ms']);
+  const remove = (timeout = '1m'): Promise<Result> =>
+    mkv(['prophet', 'remove', 'node1', '--timeout', timeout]);
   serveMembers([[VOTER, LOST], [VOTER]]);
   assert.equal((await remove()).code, 0);
   assert.equal(seen[1], 'DELETE /v1/prophet/members/node1?id=2');
@@ -295,7 +296,7 @@ test('prophet remove succeeds only when the member is gone', async () => {
     [VOTER, LOST],
     [VOTER, { ...LOST, state: 'leaving' }],
   ]);
-  assert.equal((await remove()).code, 4);
+  assert.equal((await remove('1s')).code, 4);
   serveMembers([
     [VOTER, LOST],
     [VOTER, SUCCESSOR],

@@ -53,7 +53,7 @@ interface Stage {
 async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Promise<Stage> {
   const fake = await FakeApiServer.start();
   const clock = new SystemClock();
-  const api = connectApiServer({ clock, timeoutMs: 5_000, credentials: fake.credentials });
+  const api = connectApiServer({ clock, timeoutMs: 60_000, credentials: fake.credentials });
   t.after(async () => {
     api.close();
     await fake.close();

@@ -229,6 +229,12 @@ export class NodeCluster {
     await this.settle(this.#add(name, state));
   }
 
+  /** Closes the connections of a node without a graceful shutdown, like SIGKILL. */
+  kill(name: string): void {
+    this.#network.kill(name);
+    this.members.delete(name);
+  }
+
   async #add(name: string, state = new MemoryState()): Promise<void> {
     const clock = new SimulatedClock({ scheduler: this.scheduler });
     const random = fork(this.#random);

@@ -6,7 +6,7 @@ import { isObject } from '../../src/kernel/json-reader.ts';
 import { callJson } from './http-calls.ts';
 import { until } from './until.ts';
 
-const LEADER_KNOWN_MS = 10_000;
+const LEADER_KNOWN_MS = 60_000;
 
 export interface StoreView {
   readonly id: number;

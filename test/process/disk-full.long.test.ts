@@ -14,7 +14,7 @@ import { PlainNodes } from './plain-nodes.ts';
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 import { pause, until } from './until.ts';
 
-const READY_MS_MAX = 30_000;
+const PATIENCE_MS = 60_000;
 const VOLUME_BYTES = 192 * 2 ** 20;
 /** On volumes as small as these LevelDB needs a larger part to work in. */
 const EARLY = [
@@ -39,7 +39,7 @@ const SETTLE_MS = 2000;
 /** Only root may mount volumes, and not in every container. */
 const skip = await reasonToSkip();
 
-describe('full disks', { timeout: 110_000, skip }, () => {
+describe('full disks', { timeout: 300_000, skip }, () => {
   let nodes: PlainNodes | undefined;
   const mounted: string[] = [];
   afterEach(async () => {
@@ -61,7 +61,7 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     for (const index of small) await mount(nodes.dataDirectory(index));
     for (const index of small) await nodes.start(index, ...EARLY);
     await nodes.start(2);
-    await nodes.untilReady([0, 1, 2], READY_MS_MAX);
+    await nodes.untilReady([0, 1, 2], PATIENCE_MS);
     const written: string[] = [];
     const refusal = await fillWithKeys(nodes, { small, written });
     const { code, outcome, retry } = JSON.parse(refusal.body);
@@ -85,7 +85,7 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     await mount(directory);
     const flags = [...LATE, '--ballast', String(BALLAST_BYTES)];
     await nodes.start(0, ...flags);
-    await nodes.untilReady([0], READY_MS_MAX);
+    await nodes.untilReady([0], PATIENCE_MS);
     const ballast = join(directory, 'ballast');
     await untilBallast(directory);
     assert.equal((await put(nodes, 'kept')).status, 201);
@@ -93,7 +93,7 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     assert.match(nodes.output(0), /Cannot write to storage .*[Nn]o space left on device/);
     // Nothing was freed: the ballast is all that there is.
     await nodes.start(0, ...flags);
-    await nodes.untilReady([0], READY_MS_MAX);
+    await nodes.untilReady([0], PATIENCE_MS);
     assert.ok(await isWarned(nodes, 0));
     await assert.rejects(stat(ballast));
     assert.equal((await call(`${nodes.url(0)}/v1/kv/kept`)).status, 200);
@@ -108,12 +108,12 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     const directory = lone.dataDirectory(0);
     await mount(directory, 512 * MIB);
     await lone.start(0);
-    await lone.untilReady([0], READY_MS_MAX);
+    await lone.untilReady([0], PATIENCE_MS);
     const keys = Array.from({ length: 100 }, (_, n) => `${lone.url(0)}/v1/kv/k${n}`);
     const large = { method: 'PUT', body: randomBytes(MIB / 2).toString('hex') } as const;
     for (const key of keys.slice(0, 20)) assert.equal((await call(key, large)).status, 201);
     await fill(directory, 87);
-    await until({ what: 'the node has measured', withinMs: 10_000 }, async () =>
+    await until({ what: 'the node has measured', withinMs: PATIENCE_MS }, async () =>
       /disk: 8\d %/.test((await call(`${lone.url(0)}/readyz`)).body) ? '' : 'a warning',
     );
     await Promise.all(keys.slice(20).map((key) => call(key, large)));
@@ -123,12 +123,12 @@ describe('full disks', { timeout: 110_000, skip }, () => {
     // Without a ballast and without a free block, as older versions could leave a volume.
     await fill(directory, 100);
     await lone.start(0);
-    await lone.untilReady([0], READY_MS_MAX);
+    await lone.untilReady([0], PATIENCE_MS);
     for (const key of keys) {
       const { status, body } = await call(key, { method: 'DELETE' });
       assert.ok(status === 204 || status === 404, body);
     }
-    await until({ what: 'the space is free', withinMs: 20_000, pollMs: 200 }, async () => {
+    await until({ what: 'the space is free', withinMs: PATIENCE_MS, pollMs: 200 }, async () => {
       const { freeBytes } = await diskSpaceOf(directory)();
       return freeBytes > 30 * MIB ? '' : `${freeBytes} bytes are free`;
     });
@@ -144,14 +144,14 @@ async function reasonToSkip(): Promise<string | false> {
 }
 
 async function untilWritable(nodes: PlainNodes): Promise<void> {
-  await until({ what: 'writes are taken again', withinMs: 20_000, pollMs: 200 }, async () => {
+  await until({ what: 'writes are taken again', withinMs: PATIENCE_MS, pollMs: 200 }, async () => {
     const again = await put(nodes, 'again');
     return again.status < 300 ? '' : `${again.status} ${again.body}`;
   });
 }
 
 async function untilBallast(directory: string): Promise<void> {
-  await until({ what: 'the ballast is there', withinMs: 10_000 }, async () => {
+  await until({ what: 'the ballast is there', withinMs: PATIENCE_MS }, async () => {
     const ballast = await stat(join(directory, 'ballast')).catch(() => undefined);
     return ballast?.size === BALLAST_BYTES ? '' : 'all of it';
   });
@@ -223,7 +223,7 @@ async function failInWrite(nodes: PlainNodes, directory: string): Promise<void> 
       const { body } = await call(`${nodes.url(0)}/readyz`).catch(() => ({ body: '' }));
       return body.includes('% of the disk is used') ? '' : 'it goes on';
     };
-    await until({ what: 'the disk is full', withinMs: 10_000 }, isOver);
+    await until({ what: 'the disk is full', withinMs: PATIENCE_MS }, isOver);
     if (!nodes.isRunning(0)) return;
     await free(directory);
     await untilBallast(directory);

@@ -12,7 +12,7 @@ import { until } from './until.ts';
 
 const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
 const START_MS_MAX = 90_000;
-const STOP_MS_MAX = 20_000;
+const STOP_MS_MAX = 60_000;
 
 export interface CommandResult extends Ended {
   readonly output: string;

@@ -17,10 +17,11 @@ import { LocalCluster } from './local-cluster.ts';
 import { isAlive } from './started-processes.ts';
 import { until } from './until.ts';
 
-const REPLICATED_MS_MAX = 20_000;
-const UNAVAILABLE_MS_MAX = 2_000;
-/** For what has no promised time: a slow machine may be slow. */
-const PATIENCE_MS = 30_000;
+/**
+ * Only guards against hangs; test/node/failover.test.ts checks recovery times on a simulated clock.
+ * Shorter than the default of `--store-down-after`, so `mkv local` must still override that.
+ */
+const PATIENCE_MS = 120_000;
 const NAMES = ['node0', 'node1', 'node2', 'node3'] as const;
 
 function post(node: string, path: string, body: unknown): Promise<Reply> {
@@ -36,7 +37,7 @@ async function set(node: string, key: string, value: string): Promise<void> {
   assert.deepEqual([status, JSON.parse(body)], [200, { key, error: '' }]);
 }
 
-describe('the walk-through on four real processes', { timeout: 180_000 }, () => {
+describe('the walk-through on four real processes', { timeout: 600_000 }, () => {
   let cluster: LocalCluster;
   before(async () => {
     cluster = await LocalCluster.prepare();
@@ -61,10 +62,10 @@ describe('the walk-through on four real processes', { timeout: 180_000 }, () => 
     }
   }
 
-  async function untilReplicated(live: readonly string[], withinMs: number): Promise<number> {
+  async function untilReplicated(live: readonly string[]): Promise<number> {
     const node = cluster.urlOf(must(live[0], 'A node lives'));
     const stores = await Promise.all(live.map((name) => storeIdOf(node, name)));
-    return await until({ what: 'three live replicas of every shard', withinMs }, () =>
+    return await until({ what: 'three live replicas of every shard', withinMs: PATIENCE_MS }, () =>
       replicationProblem(node, { live: stores, replicas: 3 }),
     );
   }
@@ -146,7 +147,7 @@ describe('the walk-through on four real processes', { timeout: 180_000 }, () => 
 
   test('4: a stopped node is missed by nobody, and comes back', async (t) => {
     // A replica on node3 comes with the balance after the split.
-    await untilReplicated(NAMES, PATIENCE_MS);
+    await untilReplicated(NAMES);
     await until({ what: 'node3 holds a replica', withinMs: PATIENCE_MS }, async () =>
       (await readLocalShardIds(cluster.url(3))).length > 0 ? '' : 'no shard',
     );
@@ -159,7 +160,7 @@ describe('the walk-through on four real processes', { timeout: 180_000 }, () => 
       const answer = await callJson(`${cluster.url(index)}/get?key=during`);
       assert.deepEqual(answer, { key: 'during', value: `${index}`, found: true, error: '' });
     }
-    const took = await untilReplicated(['node0', 'node1', 'node2'], REPLICATED_MS_MAX);
+    const took = await untilReplicated(['node0', 'node1', 'node2']);
     t.diagnostic(`three live replicas of every shard after ${Math.round(took)} ms`);
     await writes.stop();
 
@@ -194,7 +195,7 @@ describe('the walk-through on four real processes', { timeout: 180_000 }, () => 
     for (let number = 0; number < 400; number += 1) {
       await set(cluster.url(number % 4), `many-${number}`, 'x'.repeat(100));
     }
-    await untilReplicated(NAMES, PATIENCE_MS);
+    await untilReplicated(NAMES);
     const wait = { what: 'many replicas on node3', withinMs: PATIENCE_MS };
     await until(wait, async () => {
       const { length } = await readLocalShardIds(cluster.url(3));
@@ -202,7 +203,7 @@ describe('the walk-through on four real processes', { timeout: 180_000 }, () => 
     });
     t.diagnostic(`${(await readShards(cluster.url(0))).length} shards`);
     await cluster.kill('node3');
-    const took = await untilReplicated(['node0', 'node1', 'node2'], REPLICATED_MS_MAX);
+    const took = await untilReplicated(['node0', 'node1', 'node2']);
     t.diagnostic(`three live replicas of every shard after ${Math.round(took)} ms`);
     const status = await cluster.local('status');
     assert.match(status.output, /node3 +stopped/);
@@ -215,9 +216,9 @@ describe('the walk-through on four real processes', { timeout: 180_000 }, () => 
     await assertEverywhere('during', { key: 'during', value: '2', found: true, error: '' });
   });
 
-  test('5: clients of other nodes miss a killed leader for at most 2 s', async (t) => {
+  test('5: clients of other nodes continue after the leader is killed', async (t) => {
     for (let round = 0; round < 3; round += 1) {
-      await untilReplicated(NAMES, PATIENCE_MS);
+      await untilReplicated(NAMES);
       const prefix = `five-${round}`;
       const leader = await leaderNameOf(cluster.url(0), prefix);
       const others = NAMES.filter((name) => name !== leader);
@@ -234,7 +235,6 @@ describe('the walk-through on four real processes', { timeout: 180_000 }, () => 
       const gaps = writers.map(({ gapMs }) => Math.round(gapMs));
       t.diagnostic(`${leader} killed; longest time without success: ${gaps.join(', ')} ms`);
       await Promise.all(writers.map((client) => client.stop()));
-      assert.ok(Math.max(...gaps) <= UNAVAILABLE_MS_MAX, `Without success for ${gaps.join()} ms`);
       assert.equal((await cluster.local('start', leader)).code, 0);
       for (const client of writers) {
         assert.deepEqual(await client.findLost(cluster.urlOf(leader)), []);

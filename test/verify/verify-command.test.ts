@@ -14,7 +14,11 @@ import {
   startMemoryNode,
 } from '../../src/node/server/testing/memory-node.ts';
 import { MemoryAdmin, type MemoryKv } from '../../src/node/server/testing/memory-services.ts';
+import { until } from '../process/until.ts';
 import { BUGS, FaultyKv } from './faulty-kv.ts';
+
+/** Enough calls for each bug of `FaultyKv` to occur many times. */
+const CALLS = 2_000;
 
 let directory = '';
 let runs = 0;
@@ -56,6 +60,23 @@ async function verify(...args: readonly string[]): Promise<Result> {
   return { code, out, notes: notes.join('\n') };
 }
 
+/** Ends the run with Ctrl-C after a number of calls, so that machine speed does not matter. */
+async function verifyCalls(kv: MemoryKv, ...args: readonly string[]): Promise<Result> {
+  const result = verify('--duration', '1h', ...args);
+  try {
+    await untilCalls(kv, CALLS);
+  } finally {
+    process.emit('SIGINT');
+  }
+  return await result;
+}
+
+async function untilCalls(kv: MemoryKv, count: number): Promise<void> {
+  await until({ what: `${count} calls`, withinMs: 100_000, pollMs: 5 }, () =>
+    kv.calls.length >= count ? '' : `${count - kv.calls.length} calls`,
+  );
+}
+
 function parse(json: string): Readonly<Record<string, unknown>> {
   const value: unknown = JSON.parse(json);
   assert.ok(isObject(value));
@@ -81,8 +102,8 @@ describe('a store that is right', () => {
     await kv.put({ key: Buffer.from('mine'), value: Buffer.from('1') }, context);
     const history = join(directory, 'good.jsonl');
     const report = join(directory, 'good.html');
-    const args = ['--duration', '1s', '--keys', '4', '--history', history, '--report', report];
-    const { code, out, notes } = await verify('-e', url, ...args);
+    const args = ['--keys', '4', '--history', history, '--report', report];
+    const { code, out, notes } = await verifyCalls(kv, '-e', url, ...args);
     assert.equal(code, 0, notes);
     assert.match(out, /^Linearizable: .*\n\nCalls: +[1-9]\d* answered/);
     assert.match(notes, /keys under mkv-verify\/[0-9a-f]{12}\/ \(seed \d+\)/);
@@ -110,16 +131,14 @@ describe('a store that is right', () => {
 
   test('that does not say which writes happened is asked until the end', async () => {
     const { url, kv } = await startNode();
-    const refusing = setInterval(() => {
-      kv.failure = kv.failure === undefined ? new Error('Out of order') : undefined;
-    }, 50);
-    try {
-      const { code, out } = await verify('-e', url, '--duration', '2s', '-o', 'json');
-      assert.equal(code, 0);
-      assert.ok(Number(parse(out)['unknown']) > 0);
-    } finally {
-      clearInterval(refusing);
-    }
+    const run = verifyCalls(kv, '-e', url, '-o', 'json');
+    await untilCalls(kv, 100);
+    kv.failure = new Error('Out of order');
+    await untilCalls(kv, kv.calls.length + 30);
+    kv.failure = undefined;
+    const { code, out } = await run;
+    assert.equal(code, 0);
+    assert.ok(Number(parse(out)['unknown']) > 0);
   });
 });
 
@@ -130,15 +149,7 @@ describe('a store that is wrong is convicted of', () => {
       const history = join(directory, `${bug}.jsonl`);
       const report = join(directory, `${bug}.html`);
       const files = ['--history', history, '--report', report];
-      const { code, out, notes } = await verify(
-        '-e',
-        url,
-        '--duration',
-        '2s',
-        '--keys',
-        '2',
-        ...files,
-      );
+      const { code, out, notes } = await verifyCalls(kv, '-e', url, '--keys', '2', ...files);
       assert.equal(code, 6, `${out}${notes}`);
       assert.match(out, /^NOT LINEARIZABLE\n\n.*key "mkv-verify/);
       assert.match(
@@ -155,21 +166,12 @@ describe('a store that is wrong is convicted of', () => {
   }
 
   test('keeps picture and history also when nobody asked for them', async () => {
-    const { url } = await startNode({ before: (sound) => new FaultyKv(sound, 'a lost write') });
+    const { url, kv } = await startNode({ before: (sound) => new FaultyKv(sound, 'a lost write') });
     const place = await mkdtemp(join(directory, 'place-'));
     const home = process.cwd();
     process.chdir(place);
     try {
-      const { code, out } = await verify(
-        '-e',
-        url,
-        '--duration',
-        '2s',
-        '--keys',
-        '2',
-        '-o',
-        'json',
-      );
+      const { code, out } = await verifyCalls(kv, '-e', url, '--keys', '2', '-o', 'json');
       assert.equal(code, 6);
       const { run, explanation } = parse(out);
       assert.match(String(explanation), /key "mkv-verify/);

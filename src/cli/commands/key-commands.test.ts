@@ -178,12 +178,13 @@ test('the next node is tried when one is away, and when all are that is said at 
 });
 
 test('a write whose node is lost has an unknown outcome', async () => {
-  node.kv.hold();
+  const release = node.kv.hold();
   const arrived = node.kv.nextCall();
   const late = mkv(['set', 'k', 'v']);
   await arrived;
   await node.close();
   const { code, notes } = await late;
+  release();
   assert.equal(code, 4);
   assert.match(notes, /^mkv: /);
 });

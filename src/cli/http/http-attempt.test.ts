@@ -2,8 +2,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { attempt, wasNeverSent } from './http-attempt.ts';
+import type { HttpRequest } from './http-exchange.ts';
+
+const GET = { method: 'GET', path: '/' } as const;
+/** Never contacted, because `fetch` is replaced. */
+const NOWHERE = 'http://node.invalid';
+const SLOW_BYTES = 30;
 
 /** As fetch throws it: the system's own error is its cause. */
 function fetchFailed(code: string, syscall?: string): TypeError {
@@ -33,24 +39,41 @@ test('a request may have been sent when a connection broke, whatever the code', 
   assert.ok(!wasNeverSent(new Error('odd')));
 });
 
-test('a response that arrives slowly is read until the total time is over', async (context) => {
-  const parts = 30;
-  const server = createServer((_request, response) => {
-    let sent = 0;
-    const timer = setInterval(() => {
-      sent += 1;
-      if (sent <= parts) response.write('.');
-      else response.end();
-    }, 100);
-    response.on('close', () => clearInterval(timer));
+/** A server whose response takes 3 s of mocked time: one byte every 100 ms. */
+function serveSlowly({ mock }: TestContext): void {
+  let nowMs = 0;
+  mock.timers.enable({ apis: ['setTimeout'] });
+  mock.method(performance, 'now', () => nowMs);
+  async function* body(signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    for (let sent = 0; sent < SLOW_BYTES; sent += 1) {
+      nowMs += 100;
+      mock.timers.tick(100);
+      signal.throwIfAborted();
+      yield Uint8Array.of(sent);
+    }
+  }
+  mock.method(globalThis, 'fetch', async (_url: string, { signal }: HttpRequest) => {
+    return { status: 200, body: body(signal) };
   });
+}
+
+test('the timeout restarts with each part of a slow response', async (context) => {
+  serveSlowly(context);
+  const result = await attempt(GET, { endpoint: NOWHERE, timeoutMs: 500, totalMs: 60_000 });
+  assert.equal('body' in result && result.body.length, SLOW_BYTES);
+});
+
+test('a slow response is read only until the total time is over', async (context) => {
+  serveSlowly(context);
+  const result = await attempt(GET, { endpoint: NOWHERE, timeoutMs: 500, totalMs: 500 });
+  assert.equal('error' in result && result.error.code, 'TIMEOUT');
+});
+
+test('a response that stalls in its body times out', async (context) => {
+  const server = createServer((_request, response) => response.write('.'));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   context.after(() => server.close().closeAllConnections());
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const [patient, impatient] = await Promise.all([
-    attempt({ method: 'GET', path: '/' }, { endpoint, timeoutMs: 1500, totalMs: 60_000 }),
-    attempt({ method: 'GET', path: '/' }, { endpoint, timeoutMs: 500, totalMs: 500 }),
-  ]);
-  assert.equal('body' in patient && patient.body.length, parts);
-  assert.equal('error' in impatient && impatient.error.code, 'TIMEOUT');
+  const result = await attempt(GET, { endpoint, timeoutMs: 1, totalMs: 1 });
+  assert.equal('error' in result && result.error.code, 'TIMEOUT');
 });

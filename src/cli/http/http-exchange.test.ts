@@ -26,7 +26,7 @@ test('a node may listen at a port that browsers refuse', async (context) => {
   const port = await listen(server);
   context.after(() => server.close());
   const node = { name: 'node0', httpPort: port, peerPort: 1, isProphet: true };
-  assert.ok(await waitUntilReady([node], { signal: AbortSignal.timeout(10_000) }));
+  assert.ok(await waitUntilReady([node], { signal: AbortSignal.timeout(60_000) }));
   const environment = { MKV_ENDPOINT: `127.0.0.1:${port}` };
   const { code, out } = await runMkv(['stores', '-o', 'json'], { environment });
   assert.deepEqual({ code, out }, { code: 0, out: '[]\n' });

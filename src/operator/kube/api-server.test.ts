@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
-import { SystemClock } from '../../kernel/clock.ts';
+import { HandClock } from '../../../test/operator/hand-clock.ts';
+import { until } from '../../../test/process/until.ts';
 import { type ApiServer, connectApiServer, type WatchEvent } from './api-server.ts';
 import { KINDS, KubeError } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
 
 const MAP = KINDS.configMap;
+const TIMEOUT_MS = 10_000;
 const SECOND = { namespace: 'kv', name: 'second' };
 
 test('a call reuses its connection, and four at once need four', async (t) => {
@@ -149,11 +151,13 @@ test('a refusal carries the words of the API', async (t) => {
 });
 
 test('a busy server is asked again after the time that it names', async (t) => {
-  const { fake, api } = await connect(t);
+  const { fake, api, clock } = await connect(t);
   fake.trouble({ on: /^GET/, times: 1, answer: { status: 429, retryAfterSeconds: 1 } });
-  const beganAt = performance.now();
-  assert.equal(await api.get(MAP, SECOND), undefined);
-  assert.ok(performance.now() - beganAt >= 990);
+  const result = api.get(MAP, SECOND);
+  await untilTrue('the retry is scheduled', () => clock.nextAlarmMs === 1_000);
+  assert.equal(fake.requests.length, 1);
+  clock.advance(1_000);
+  assert.equal(await result, undefined);
   assert.equal(fake.requests.length, 2);
 });
 
@@ -166,9 +170,12 @@ test('a server that is busy for longer than the limit is left to the caller', as
 });
 
 test('a call fails when the server is silent, hangs up or is not there', async (t) => {
-  const { fake, api } = await connect(t, { timeoutMs: 200 });
+  const { fake, api, clock } = await connect(t);
   fake.trouble({ on: /^GET/, answer: 'silence' });
-  await assert.rejects(api.get(MAP, SECOND), hasStatus(0, ''));
+  const unanswered = api.get(MAP, SECOND);
+  await untilTrue('the request arrives', () => fake.requests.length === 1);
+  clock.advance(TIMEOUT_MS);
+  await assert.rejects(unanswered, hasStatus(0, ''));
   fake.trouble({ on: /^GET/, answer: 'cut' });
   await assert.rejects(api.get(MAP, SECOND), hasStatus(0, ''));
   assert.equal(await api.get(MAP, SECOND), undefined);
@@ -221,16 +228,20 @@ interface Cleanup {
 
 async function connect(
   t: Cleanup,
-  { timeoutMs = 10_000 } = {},
-): Promise<{ fake: FakeApiServer; api: ApiServer }> {
+): Promise<{ fake: FakeApiServer; api: ApiServer; clock: HandClock }> {
   const fake = await FakeApiServer.start();
   const { credentials } = fake;
-  const api = connectApiServer({ clock: new SystemClock(), timeoutMs, credentials });
+  const clock = new HandClock();
+  const api = connectApiServer({ clock, timeoutMs: TIMEOUT_MS, credentials });
   t.after(async () => {
     api.close();
     await fake.close();
   });
-  return { fake, api };
+  return { fake, api, clock };
+}
+
+async function untilTrue(what: string, holds: () => boolean): Promise<void> {
+  await until({ what, withinMs: 60_000, pollMs: 2 }, () => (holds() ? '' : what));
 }
 
 function configMap(

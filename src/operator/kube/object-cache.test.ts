@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { FakeApiServer } from '../../../test/operator/fake-api-server.ts';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
 import { until } from '../../../test/process/until.ts';
-import { SystemClock } from '../../kernel/clock.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { connectApiServer } from './api-server.ts';
@@ -225,10 +224,9 @@ test('close() waits for no answer, and whoever waits for the first list is let g
   world.fake.trouble({ on: /^GET/, answer: 'silence' });
   const synced = world.cache.start();
   await world.until('list', () => world.lists() === 1);
-  const beganAt = performance.now();
+  // The request never times out, so close() returns only if it does not wait for the response.
   await world.cache.close();
   await synced;
-  assert.ok(performance.now() - beganAt < 5_000, 'a call has 10 s');
   assert.equal(world.cache.isSynced, false);
 });
 
@@ -248,7 +246,8 @@ class World {
       this.restarts += 1;
     };
     this.cache = new ObjectCache<Pod>({
-      api: connectApiServer({ clock: new SystemClock(), timeoutMs: 10_000, credentials }),
+      // This clock never advances, so no request times out.
+      api: connectApiServer({ clock: new HandClock(), timeoutMs: 10_000, credentials }),
       kind: KINDS.pod,
       namespace: 'kv',
       prune,
@@ -307,6 +306,6 @@ class World {
   }
 
   async until(what: string, isSo: () => boolean): Promise<void> {
-    await until({ what, withinMs: 10_000, pollMs: 2 }, () => (isSo() ? '' : 'all'));
+    await until({ what, withinMs: 60_000, pollMs: 2 }, () => (isSo() ? '' : 'all'));
   }
 }

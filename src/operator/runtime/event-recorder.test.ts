@@ -50,7 +50,7 @@ test('events are bounded for each object and reason, and crowd out no others', a
   const world = await World.open(t);
   for (let number = 0; number < 100; number += 1) world.record({ message: `Attempt ${number}` });
   world.record({ about: cluster('other'), message: 'Last' });
-  await until({ what: 'the last event', withinMs: 10_000, pollMs: 2 }, () =>
+  await until({ what: 'the last event', withinMs: 60_000, pollMs: 2 }, () =>
     world.events().some(({ note }) => note === 'Last') ? '' : 'all of it',
   );
   assert.equal(world.events().length, 26);
@@ -100,7 +100,7 @@ class World {
     this.fake = fake;
     const { credentials } = fake;
     this.recorder = new EventRecorder({
-      api: connectApiServer({ clock: new SystemClock(), timeoutMs: 10_000, credentials }),
+      api: connectApiServer({ clock: new SystemClock(), timeoutMs: 60_000, credentials }),
       clock: this.clock,
       random: new SeededRandom(1),
       observer: NOOP_OBSERVER,
@@ -135,7 +135,7 @@ class World {
     count: number,
     isSo: (event: Readonly<Record<string, unknown>>) => boolean = () => true,
   ): Promise<void> {
-    await until({ what: `${count} events`, withinMs: 10_000, pollMs: 2 }, () => {
+    await until({ what: `${count} events`, withinMs: 60_000, pollMs: 2 }, () => {
       const events = this.events();
       return events.length === count && events.every(isSo) ? '' : JSON.stringify(events);
     });

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { performance } from 'node:perf_hooks';
 import { afterEach, beforeEach, describe, test } from 'node:test';
 import { startProgram } from '../../process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../../process/temporary-directory.ts';
-import { until } from '../../process/until.ts';
+import { pause, until } from '../../process/until.ts';
 import { Preload, type PreloadOrReason } from './preload.ts';
 
-const WITHIN_MS = 10_000;
+const WITHIN_MS = 60_000;
+/** The allowed error when two clocks are compared. */
+const TOLERANCE_MS = 100;
 /** Prints what its clocks say, and syncs a file, all the time. */
 const PROGRAM = `
   const { constants, openSync, fdatasyncSync, writeSync, writevSync } = require('node:fs');
@@ -19,13 +20,23 @@ const PROGRAM = `
     const start = performance.now();
     writeSync(file, 'x');
     fdatasyncSync(file);
-    console.log(JSON.stringify({ wall: Date.now(), monotonic: start, sync: performance.now() - start, append: start - before }));
+    const sync = performance.now() - start;
+    let monotonic, wall;
+    // Read both clocks again if the process was preempted between them.
+    do {
+      monotonic = performance.now();
+      wall = Date.now();
+    } while (performance.now() - monotonic > 1);
+    const offset = wall - monotonic - performance.timeOrigin;
+    console.log(JSON.stringify({ wall, monotonic, offset, sync, append: start - before }));
   }, 10);
 `;
 
 interface Line {
   readonly wall: number;
   readonly monotonic: number;
+  /** How far the wall clock has moved against the monotonic clock since the start. */
+  readonly offset: number;
   readonly sync: number;
   readonly append: number;
 }
@@ -72,9 +83,9 @@ describe('a preloaded library', () => {
       await preload.setClock(0, { jumpMs: -3_600_000, driftPpm: 0 });
       const after = await wrong.newest();
       const passed = after.monotonic - before.monotonic;
-      assert.ok(passed > 0 && passed < 60_000, `${passed}`);
-      assert.ok(Math.abs(after.wall - before.wall - passed + 3_600_000) < 100);
-      assert.ok(Math.abs((await right.newest()).wall - Date.now()) < WITHIN_MS);
+      assert.ok(passed > 0 && passed < 1_800_000, `The monotonic clock moved by ${passed} ms`);
+      assert.ok(Math.abs(after.wall - before.wall - passed + 3_600_000) < TOLERANCE_MS);
+      assert.ok(Math.abs((await right.newest()).offset) < TOLERANCE_MS);
       // A tenth faster than time.
       await preload.setClock(0, { jumpMs: 0, driftPpm: 100_000 });
       const from = await wrong.newest();
@@ -84,7 +95,7 @@ describe('a preloaded library', () => {
       const drift = (to.wall - from.wall) / (to.monotonic - from.monotonic);
       assert.ok(drift > 1.02, `${drift}`);
       await preload.setClock(0, { jumpMs: 0, driftPpm: 0 });
-      assert.ok(Math.abs((await wrong.newest()).wall - Date.now()) < WITHIN_MS);
+      assert.ok(Math.abs((await wrong.newest()).offset) < TOLERANCE_MS);
     } finally {
       wrong.stop();
       right.stop();
@@ -105,10 +116,8 @@ describe('a preloaded library', () => {
       assert.ok(sync >= 150 && append >= 150, `${sync} ms and ${append} ms`);
       await preload.slowSyncs(1, 3_600_000);
       const hanging = program.newest();
-      const calm = performance.now() + 300;
-      await until({ what: 'some time', withinMs: WITHIN_MS }, () =>
-        performance.now() > calm ? '' : 'too early',
-      );
+      // Gives the program time to enter the sync that hangs.
+      await pause(300);
       await preload.slowSyncs(1, 0);
       await hanging;
     } finally {

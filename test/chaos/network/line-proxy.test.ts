@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { performance } from 'node:perf_hooks';
 import { afterEach, describe, test } from 'node:test';
 import { must } from '../../../src/kernel/assert.ts';
 import { isObject } from '../../../src/kernel/json-reader.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
+import { HandClock } from '../../operator/hand-clock.ts';
 import { until } from '../../process/until.ts';
 import { LineProxy } from './line-proxy.ts';
 import { Gate } from './link-shaper.ts';
 
 const HOST = '127.0.0.1';
-const WITHIN_MS = 10_000;
+const WITHIN_MS = 60_000;
 
 /** One end of a connection: what it heard, and how it ended. */
 class Peer {
@@ -46,6 +46,7 @@ describe('a line through a proxy', () => {
   });
 
   interface World {
+    readonly clock: HandClock;
     readonly there: Gate;
     readonly back: Gate;
     readonly arrived: readonly Peer[];
@@ -63,8 +64,9 @@ describe('a line through a proxy', () => {
     await once(server, 'listening');
     const address: unknown = server.address();
     const targetPort = isObject(address) ? Number(address['port']) : 0;
-    const there = new Gate(new SeededRandom(1));
-    const back = new Gate(new SeededRandom(2));
+    const clock = new HandClock();
+    const there = new Gate(new SeededRandom(1), clock);
+    const back = new Gate(new SeededRandom(2), clock);
     const proxy = await LineProxy.open({ host: HOST, targetPort, there, back });
     closers.push(
       () => proxy.close(),
@@ -75,7 +77,7 @@ describe('a line through a proxy', () => {
       closers.push(() => socket.destroy());
       return new Peer(socket);
     };
-    return { there, back, arrived, dial, server };
+    return { clock, there, back, arrived, dial, server };
   }
 
   /** A connection that has carried a word each way. */
@@ -164,22 +166,29 @@ describe('a line through a proxy', () => {
     const world = await build();
     const { near, far } = await connected(world);
     world.there.spoil({ delayMs: 60, lossPercent: 30 });
-    const start = performance.now();
     let sent = 'a';
     for (let number = 0; number < 20; number += 1) {
       near.socket.write(String(number % 10));
       sent += number % 10;
     }
-    await far.hears(sent);
-    assert.ok(performance.now() - start >= 59, 'It took its time');
+    await until({ what: 'delayed bytes', withinMs: WITHIN_MS, pollMs: 2 }, () =>
+      world.clock.alarms > 0 ? '' : 'a timer',
+    );
+    assert.ok(world.clock.nextAlarmMs >= 60);
+    assert.equal(far.heard, 'a');
+    await until({ what: sent, withinMs: WITHIN_MS, pollMs: 2 }, () => {
+      world.clock.advance(60);
+      return far.heard === sent ? '' : far.heard;
+    });
     world.there.spoil(undefined);
     world.there.set(false);
     // Much more than all buffers hold.
     near.socket.write(Buffer.alloc(64 << 20));
-    const calm = performance.now() + 300;
-    await until({ what: 'some time', withinMs: WITHIN_MS }, () =>
-      performance.now() > calm ? '' : 'no',
-    );
+    // Without backpressure, the proxy would read it all during these deliveries.
+    for (let count = 1; count <= 100; count += 1) {
+      far.socket.write('b');
+      await near.hears('b'.repeat(count + 1));
+    }
     assert.ok(near.socket.writableLength > 32 << 20, 'Most of it has not left');
     near.socket.destroy();
   });

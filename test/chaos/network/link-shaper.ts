@@ -3,7 +3,7 @@
 // closed, or that a process died. Then the gate opens, or the ends lose patience.
 
 import type { Socket } from 'node:net';
-import { performance } from 'node:perf_hooks';
+import { type Clock, SystemClock, type Timer } from '../../../src/kernel/clock.ts';
 import { chance, type Random } from '../../../src/kernel/random.ts';
 import type { BadLine } from '../faults/fault.ts';
 
@@ -13,12 +13,14 @@ const RETRANSMIT_MS = 300;
 const WAITING_BYTES_MAX = 1 << 20;
 
 export class Gate {
+  readonly clock: Clock;
   readonly #random: Random;
   readonly #listeners = new Set<() => void>();
   #isOpen = true;
   #line: BadLine | undefined;
 
-  constructor(random: Random) {
+  constructor(random: Random, clock: Clock = new SystemClock()) {
+    this.clock = clock;
     this.#random = random;
   }
 
@@ -63,7 +65,7 @@ export class Passage {
   readonly #forget: () => void;
   #waitingBytes = 0;
   #lastDueAt = 0;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
 
   constructor(ends: { readonly from: Socket; readonly to: Socket; readonly gate: Gate }) {
     this.#from = ends.from;
@@ -80,7 +82,7 @@ export class Passage {
 
   #take(news: News): void {
     // A line keeps the order.
-    this.#lastDueAt = Math.max(this.#lastDueAt, performance.now() + this.#gate.delayMs());
+    this.#lastDueAt = Math.max(this.#lastDueAt, this.#gate.clock.now() + this.#gate.delayMs());
     this.#waiting.push({ news, dueAt: this.#lastDueAt });
     if (news.type === 'bytes') this.#waitingBytes += news.bytes.length;
     if (this.#waitingBytes > WAITING_BYTES_MAX) this.#from.pause();
@@ -88,12 +90,12 @@ export class Passage {
   }
 
   #deliver(): void {
-    clearTimeout(this.#timer);
-    const now = performance.now();
+    this.#timer?.cancel();
+    const now = this.#gate.clock.now();
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       if (!this.#gate.isOpen || this.#to.destroyed || this.#to.writableNeedDrain) return;
       if (next.dueAt > now) {
-        this.#timer = setTimeout(() => this.#deliver(), next.dueAt - now);
+        this.#timer = this.#gate.clock.after(next.dueAt - now, () => this.#deliver());
         return;
       }
       this.#waiting.shift();
@@ -112,7 +114,7 @@ export class Passage {
   }
 
   #end(): void {
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
     this.#forget();
     this.#waiting.length = 0;
   }

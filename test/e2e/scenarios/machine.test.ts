@@ -19,8 +19,10 @@ import { seconds, underLoad } from '../load.ts';
 import { startMachine, stopMachine } from '../machines.ts';
 import { needsMachines } from '../session.ts';
 
-/** For noticing and copying, on top of what the cluster was told to wait. */
-const MARGIN_MS = 60_000;
+/**
+ * Guards against hangs. Shorter than the default store timeout, so the configured one must apply.
+ */
+const MARGIN_MS = 180_000;
 const CLEAN_MS = 180_000;
 
 test('a machine dies, and comes back later', needsMachines(), async (context) => {

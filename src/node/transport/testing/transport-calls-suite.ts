@@ -39,20 +39,24 @@ export function callTests(start: Start): void {
       },
     });
     const client = await start({ storeId: 7 });
-    await client.transport.call(server.address, clusterRequest(), soon(5000));
+    await client.transport.call(server.address, clusterRequest(), soon(50_000));
     assert.equal(asked[0]?.from.storeId, 7);
     assert.equal(asked[0]?.from.address, client.address);
-    assert.ok((asked[0]?.leftMs ?? 0) > 0 && (asked[0]?.leftMs ?? 0) <= 5000);
+    assert.ok((asked[0]?.leftMs ?? 0) > 0 && (asked[0]?.leftMs ?? 0) <= 50_000);
   });
 
   test('a call without answer ends at its deadline, and its outcome is unknown', async () => {
-    const server = await start({ handlers: { onCall: () => new Promise(() => {}) } });
+    let response = Promise.resolve(ok(1));
+    const server = await start({ handlers: { onCall: () => response } });
     const client = await start();
+    // Connect first, so that the deadline cannot pass before the call is sent.
+    await client.transport.call(server.address, clusterRequest(), soon());
+    response = new Promise(() => {});
     await assert.rejects(
       client.transport.call(server.address, clusterRequest(), soon(300)),
       hasCode('TIMEOUT', 'unknown'),
     );
-    assert.ok(client.frames.some((frame) => frame.calls === 1));
+    assert.equal(client.frames.filter((frame) => frame.calls === 1).length, 2);
   });
 
   test('a call whose deadline has passed is not sent', async () => {

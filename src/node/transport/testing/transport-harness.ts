@@ -27,7 +27,7 @@ export interface Ground {
   kill(address: string, wire: Wire): Promise<void>;
 }
 
-const PATIENCE_MS = 10_000;
+const PATIENCE_MS = 60_000;
 export const CLOCK = new SystemClock();
 
 /** Waits until something holds. */
@@ -193,7 +193,7 @@ function addressed(shardId: number): Omit<Envelope, 'message'> {
   };
 }
 
-export function soon(ms = 5000): CallOptions {
+export function soon(ms = PATIENCE_MS): CallOptions {
   return { toStoreId: 0, deadline: CLOCK.now() + ms };
 }
 

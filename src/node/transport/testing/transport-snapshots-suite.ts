@@ -2,10 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Sender, Start, TestNode } from './transport-harness.ts';
-import { hasCode, isUnavailable, until } from './transport-harness.ts';
+import { clusterRequest, hasCode, isUnavailable, soon, until } from './transport-harness.ts';
 
 const CHUNK_BYTES = 128 * 1024;
 
@@ -68,7 +67,10 @@ export function snapshotTests(start: Start): void {
     let before = -1;
     while (before !== produced) {
       before = produced;
-      await pause(100);
+      // Each round trip gives the snapshot stream a chance to make progress.
+      for (let trip = 0; trip < 20; trip += 1) {
+        await sender.transport.call(receiver.address, clusterRequest(), soon());
+      }
     }
     assert.ok(produced < count / 2, `${produced} chunks were taken from the source`);
     release();
