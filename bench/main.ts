@@ -17,7 +17,7 @@ async function run(options: BenchOptions, stop: AbortSignal): Promise<void> {
   const startedAt = new Date().toISOString();
   const machine = await describeMachine();
   say(`${machine.cores} cores, ${machine.processor}, ${machine.system}, Node ${machine.node}`);
-  say(`load ${machine.load.toFixed(1)}, ${machine.diskSyncsPerSecond} disk syncs a second`);
+  say(`load ${machine.load.toFixed(1)}, ${machine.diskSyncsPerSecond} fsyncs per second`);
   await fillCompileCache();
   const { text, data } = await runMode(options, stop);
   if (options.output === 'table') process.stdout.write(text);
@@ -30,7 +30,9 @@ function say(line: string): void {
 
 leaveSignalsToOthers();
 const interrupts = listenForInterrupts(process, () => performance.now());
-interrupts.stop.addEventListener('abort', () => say('\nStopping; again to end at once'));
+interrupts.stop.addEventListener('abort', () =>
+  say('\nStopping; press Ctrl-C again to exit immediately'),
+);
 interrupts.force.addEventListener('abort', () => process.exit(EXIT.interrupted));
 try {
   const options = parseOptions(process.argv.slice(2));

@@ -63,7 +63,7 @@ async function sayIdle(cluster: LocalCluster): Promise<void> {
   const shares = nodes.map(({ processorShare }) => processorShare * 100);
   const total = shares.reduce((sum, share) => sum + share, 0);
   const each = shares.map((share) => share.toFixed(1)).join(', ');
-  say(`processor, ${nodes.length} idle nodes`, `${total.toFixed(1)} % of one core (${each})`);
+  say(`CPU, ${nodes.length} idle nodes`, `${total.toFixed(1)} % of one core (${each})`);
   say('memory per idle node', `${list(nodes.map(({ residentBytes }) => residentBytes / MIB))} MiB`);
 }
 

@@ -41,37 +41,36 @@ const DATA_BYTES_MIN = 1e6;
 const DATA_BYTES_MAX = 1e12;
 const SHARDS_MAX = 50_000;
 
-export const HELP = `Measures MatrixKV: three members on this machine, with every write on their disks before it is acknowledged.
-Nothing else should run there: look at the load that is told first.
+export const HELP = `Benchmarks a three-node MatrixKV cluster on this machine. Every write is fsynced before it is acknowledged.
+Use an idle machine: check the load average that the benchmark prints first.
 
-  npm run bench -- [options]                  operations a second, latencies, processor time and memory
-  npm run bench -- --against etcd [options]   the same for etcd, in turn, and how they compare; needs Go
+  npm run bench -- [options]                  throughput, latency, CPU time and memory
+  npm run bench -- --against etcd [options]   compare with etcd in alternating runs; needs Go
                                               (https://go.dev/dl). About 25 minutes
-      --api http|grpc                         there: MatrixKV under the load of a program in Go, too, over HTTP/1.1
-                                              or unary calls of gRPC to all nodes, in place of the client library
-      --ask leader|all                        with these: both systems are asked at the leader, or both at all members
-  npm run bench -- --http [options]           the HTTP API, under the load of autocannon
-  npm run bench -- --recover [options]        how soon writes go on without a leader, a node is back, and the
-                                              replicas of a lost node are made up
-  npm run bench -- --grow [options]           speed, the longest call, memory, disk and shards with 100 MB, 1 GB and
-                                              4 GB of data; the nodes have 512 MiB for JavaScript. About 10 minutes
-  npm run bench -- --shards N [options]       processor time and memory of an idle cluster with so many shards
+      --api http|grpc                         drive MatrixKV with etcd's Go load generator instead of the client
+                                              library, over HTTP/1.1 or unary gRPC calls to all nodes
+      --ask leader|all                        with --api: send requests of both systems to the leader, or to all members
+  npm run bench -- --http [options]           the HTTP API, driven by autocannon
+  npm run bench -- --recover [options]        time to fail over, to restart a node, and to re-replicate a lost node
+  npm run bench -- --grow [options]           throughput, maximum latency, memory, disk usage and shards at 100 MB, 1 GB
+                                              and 4 GB of data, with a JavaScript heap of 512 MiB. About 10 minutes
+  npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
 
-  --workloads NAMES   some of ${ALL_WORKLOADS.join(',')} (default: all)
-  --values SIZES      of the values (default 128B,1KiB,16KiB)
-  --clients NUMBERS   that each do one operation after the other (default 1,64,256)
-  --keys N            that there are (default 10000)
-  --seconds N         for each measurement, without its warm-up (default 1.5; 5 with --grow, 30 with --shards)
-  --data SIZE         that a cluster has which recovers (default 1GB); with --grow several, such as 100MB,1GB
-  --rounds N          how often all is done: the median is shown (default 3)
-  --quick             one round, values of 128 B and 100MB of data, where nothing else is said
-  --output KIND       table or json: each measurement, the machine and the options (default table)
+  --workloads NAMES   any of ${ALL_WORKLOADS.join(',')} (default: all)
+  --values SIZES      value sizes (default 128B,1KiB,16KiB)
+  --clients NUMBERS   concurrent clients, each with one operation in flight (default 1,64,256)
+  --keys N            number of keys (default 10000)
+  --seconds N         duration of each measurement, excluding warm-up (default 1.5; 5 with --grow, 30 with --shards)
+  --data SIZE         data size for --recover (default 1GB); a list for --grow, such as 100MB,1GB
+  --rounds N          number of repetitions; the median is reported (default 3)
+  --quick             default to one round, values of 128 B and 100MB of data
+  --output KIND       table, or json with every measurement, the machine and the options (default table)
 
-mixed-95 and mixed-50 have as many reads in a hundred, the other operations write, and some keys are hot.
-A scan reads 100 keys in a row, a batch writes 16: that counts as one operation. The clients of etcd ask its
-leader, as our client library does.
-For a file, keep npm quiet: npm run --silent bench -- --output json > result.json
-Tables and charts for a page: node bench/report/main.ts result.json CHARTS > page.md
+mixed-95 and mixed-50 are 95 % and 50 % reads; the rest are writes, and some keys are hot.
+A scan reads 100 consecutive keys and a batch writes 16 keys; each counts as one operation.
+The etcd clients send requests to the leader, like the MatrixKV client library.
+To save the results: npm run --silent bench -- --output json > result.json
+To generate tables and charts: node bench/report/main.ts result.json CHARTS > page.md
 `;
 
 export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
@@ -120,7 +119,7 @@ function readApi(text: string | undefined, mode: BenchOptions['mode']): Api {
   const api = APIS.find((known) => known === (text ?? 'client'));
   if (api === undefined) throw new UsageError(`--api ${text} is not known: use ${APIS.join(', ')}`);
   if (text === undefined || mode === 'etcd') return api;
-  throw new UsageError('--api needs --against etcd, whose load generator speaks it');
+  throw new UsageError('--api needs --against etcd, because it uses that load generator');
 }
 
 function readAsk(text: string | undefined, api: Api): Asked | undefined {
@@ -136,13 +135,15 @@ function readData(values: Values, mode: BenchOptions['mode']): readonly number[]
   const usual = mode === 'grow' ? '100MB,1GB,4GB' : '1GB';
   const sizes = listOf(values.data ?? (values.quick ? '100MB' : usual)).map(readDataSize);
   if (mode === 'grow' || sizes.length === 1) return sizes.sort((a, b) => a - b);
-  throw new UsageError(`--data ${values.data} are several sizes: only --grow takes them`);
+  throw new UsageError(`--data ${values.data} lists several sizes: only --grow accepts a list`);
 }
 
 function readDataSize(text: string): number {
   const bytes = parseSize(text);
   if (bytes !== undefined && bytes >= DATA_BYTES_MIN && bytes <= DATA_BYTES_MAX) return bytes;
-  throw new UsageError(`--data ${JSON.stringify(text)} is no size from 1MB to 1000GB, such as 1GB`);
+  throw new UsageError(
+    `--data ${JSON.stringify(text)} is not a size from 1MB to 1000GB, such as 1GB`,
+  );
 }
 
 function parse(argv: readonly string[]) {
@@ -192,19 +193,19 @@ function listOf(text: string): readonly string[] {
 function readWorkload(name: string): WorkloadName {
   if (isWorkload(name)) return name;
   const known = ALL_WORKLOADS.join(',');
-  throw new UsageError(`--workloads ${JSON.stringify(name)} is not known: use some of ${known}`);
+  throw new UsageError(`--workloads ${JSON.stringify(name)} is not known: use any of ${known}`);
 }
 
 function readValueSize(text: string): number {
   const bytes = parseSize(text);
   if (bytes !== undefined && bytes >= 1 && bytes <= VALUE_BYTES_MAX) return bytes;
   throw new UsageError(
-    `--values ${JSON.stringify(text)} is no size from 1B to 1MiB, such as 16KiB`,
+    `--values ${JSON.stringify(text)} is not a size from 1B to 1MiB, such as 16KiB`,
   );
 }
 
 function readSeconds(text: string): number {
   const seconds = Number(text);
   if (seconds >= SECONDS_MIN && seconds <= SECONDS_MAX) return seconds;
-  throw new UsageError(`--seconds ${text} is no number from ${SECONDS_MIN} to ${SECONDS_MAX}`);
+  throw new UsageError(`--seconds ${text} is not a number from ${SECONDS_MIN} to ${SECONDS_MAX}`);
 }

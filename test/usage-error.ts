@@ -1,11 +1,11 @@
-// How the programs that are run by hand answer words that they do not understand.
+// Usage errors of the test and benchmark commands.
 
-/** A sentence for whoever typed it. */
+/** Printed to the user without a stack trace. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** What `parse` finds wrong is for whoever typed it. */
+/** Converts any error of `parse` into a `UsageError`. */
 export function orUsageError<Parsed>(parse: () => Parsed): Parsed {
   try {
     return parse();
@@ -14,7 +14,7 @@ export function orUsageError<Parsed>(parse: () => Parsed): Parsed {
   }
 }
 
-/** The value of an option that is a whole number. */
+/** Parses the value of an integer option. */
 export function readNumber(
   name: string,
   text: string,
@@ -22,5 +22,5 @@ export function readNumber(
 ): number {
   const number = Number(text);
   if (/^\d+$/.test(text) && number >= min && number <= max) return number;
-  throw new UsageError(`--${name} ${text} is no whole number from ${min} to ${max}`);
+  throw new UsageError(`--${name} ${text} is not an integer from ${min} to ${max}`);
 }

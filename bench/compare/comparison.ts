@@ -77,12 +77,12 @@ async function measureSystem(visit: Visit, stop: AbortSignal): Promise<readonly 
   const place = `${system.name}, round ${round} of ${plan.rounds}`;
   const measureMs = plan.seconds * 1_000;
   stop.throwIfAborted();
-  progress.step(`${place}: keys are written, ${formatSize(valueBytes)}`);
+  progress.step(`${place}: writing keys, ${formatSize(valueBytes)}`);
   const running = await system.start();
   try {
     await fillKeys(running, { keys: plan.keys, valueBytes }, stop);
     const common = { keys: plan.keys, valueBytes, warmupMs: WARMUP_MS };
-    progress.step(`${place}: warms up, ${formatSize(valueBytes)}`);
+    progress.step(`${place}: warming up, ${formatSize(valueBytes)}`);
     const firstLoad = {
       clients: FIRST_LOAD_CLIENTS,
       measureMs: Math.min(6 * measureMs, FIRST_LOAD_MS_MAX),

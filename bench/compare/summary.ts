@@ -12,8 +12,8 @@ const HEADS = [
   ...['servers µs/op', 'client µs/op', 'memory'],
 ];
 
-const NOTE = `A scan of 100 keys is one operation, and so is a batch of 16. Servers: all three together. The ratio is that of
-the first system to the second: above 1 is better for ops/s, below 1 for everything else.
+const NOTE = `A scan of 100 keys is one operation, and so is a batch of 16. Server figures are the sum of all three. The ratio is
+the first system divided by the second: above 1 is better for ops/s, below 1 for everything else.
 `;
 
 interface SystemMedians {
@@ -55,7 +55,7 @@ function describeFailures(measurements: readonly Measurement[]): string {
   const lines = failed.map(
     ({ system, round, workload, valueBytes, clients, failures, failureSample }) =>
       `${system}, round ${round}, ${workload}, ${formatSize(valueBytes)}, ${counted(clients, 'client')}: ` +
-      `${counted(failures, 'operation')} failed, one of them with: ${failureSample}\n`,
+      `${counted(failures, 'operation')} failed, for example with: ${failureSample}\n`,
   );
   return lines.join('');
 }

@@ -17,14 +17,14 @@ export const GROWTH_HEADS = [
   ...['memory', 'at most', 'disk', 'shards'],
 ];
 
-const NOTE = `Values of 4 KiB, 64 clients; a scan has 100 keys. Memory and disk: of the node that needs most, each with
---max-old-space-size=${HEAP_MEGABYTES}; files that are mapped into memory do not count. Goals: no call longer than 1 s, and memory that does not grow with the data.
+const NOTE = `Values of 4 KiB, 64 clients; a scan has 100 keys. Memory and disk are those of the largest node. Nodes run with
+--max-old-space-size=${HEAP_MEGABYTES}; memory-mapped files do not count. Goals: no call longer than 1 s, and memory that does not grow with the data.
 `;
 
 export function formatGrowth(stages: readonly GrowthStage[]): string {
   const failures = stages
     .filter((stage) => stage.failures > 0)
-    .map((stage) => `${stage.failures} calls failed, one of them with: ${stage.failureSample}\n`);
+    .map((stage) => `${stage.failures} calls failed, for example with: ${stage.failureSample}\n`);
   return `${formatTable(GROWTH_HEADS, growthRows(stages))}\n${NOTE}${failures.join('')}`;
 }
 

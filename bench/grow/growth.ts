@@ -131,7 +131,7 @@ class Growth {
     const { system, progress, stop } = this.#options;
     const loads: LoadResult[] = [];
     while (this.#keys * VALUE_BYTES < dataBytes) {
-      progress.step(`${dataBytes / 1e6} MB: data is written`);
+      progress.step(`${dataBytes / 1e6} MB: writing data`);
       const bytes = Math.min(dataBytes, this.#keys * VALUE_BYTES + PORTION_BYTES);
       const keys = Math.ceil(bytes / VALUE_BYTES);
       const added = { firstKey: this.#keys, keys, valueBytes: VALUE_BYTES };

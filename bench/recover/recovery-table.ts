@@ -16,9 +16,9 @@ export function recoveryRows(recovery: Recovery): readonly (readonly string[])[]
   const size = formatSize(dataBytes);
   const speed = `${(dataBytes / replicationMs / 1_000).toFixed(1)} MB/s`;
   return [
-    ['no write possible after a leader was killed', ...timesOf(failOverMs), 'below 0.3 s'],
+    ['write outage after a leader is killed', ...timesOf(failOverMs), 'below 0.3 s'],
     [`restart of a killed node, ${size} of data`, ...timesOf(restartMs), 'below 3 s'],
-    [`replicas of a lost node made up, ${size}`, speed, seconds(replicationMs), 'above 100 MB/s'],
+    [`re-replication of a lost node, ${size}`, speed, seconds(replicationMs), 'above 100 MB/s'],
   ];
 }
 

@@ -50,18 +50,18 @@ export async function measureRecovery(plan: RecoveryPlan, stop: AbortSignal): Pr
   try {
     const failOverMs: number[] = [];
     for (let round = 1; round <= rounds; round += 1) {
-      await step(`the leader is killed, ${round} of ${rounds}`);
+      await step(`killing the leader, ${round} of ${rounds}`);
       failOverMs.push(await measureFailOver(nodes, members));
     }
-    await step('data is written');
+    await step('writing data');
     const keys = Math.ceil(plan.dataBytes / VALUE_BYTES);
     await fillKeys(system, { keys, valueBytes: VALUE_BYTES }, stop);
     const restartMs: number[] = [];
     for (let round = 1; round <= rounds; round += 1) {
-      await step(`a node is killed and started, ${round} of ${rounds}`);
+      await step(`killing and restarting a node, ${round} of ${rounds}`);
       restartMs.push(await measureRestart(nodes, round % MEMBERS));
     }
-    await step('a node is lost, and its replicas are made up on another');
+    await step('re-replicating a lost node');
     const replicationMs = await measureReplication(nodes);
     return { failOverMs, restartMs, replicationMs, dataBytes: keys * VALUE_BYTES };
   } finally {

@@ -52,5 +52,5 @@ test('a result becomes a page with the medians of the rounds, and charts to them
 });
 
 test('readResult() refuses what is no result', () => {
-  assert.throws(() => readResult('{"format": 7}'), /no result of format 1/);
+  assert.throws(() => readResult('{"format": 7}'), /not a result in format 1/);
 });

@@ -31,8 +31,8 @@ const COLUMNS: readonly (readonly [keyof Figures, string])[] = [
 ];
 
 const CHARTS = [
-  { name: 'operations', figure: 'operationsPerSecond', title: 'Operations a second' },
-  { name: 'p99', figure: 'p99Ms', title: '99 of 100 done within, in ms (shorter is better)' },
+  { name: 'operations', figure: 'operationsPerSecond', title: 'Operations per second' },
+  { name: 'p99', figure: 'p99Ms', title: 'p99 latency in ms (shorter is better)' },
 ] as const;
 
 /** `chartsAt`: where the charts lie, as seen from the page. */
@@ -63,7 +63,7 @@ function describeMachine({ machine, versions, startedAt, options, measurements }
   return [
     `${startedAt.slice(0, 10)}: ${names}, Node ${machine.node}.`,
     `${machine.cores} cores (${machine.processor}), ${formatSize(machine.memoryBytes)} of memory, ${machine.system};`,
-    `${machine.diskSyncsPerSecond} disk syncs a second, load ${formatNumber(machine.load)} before it began.`,
+    `${machine.diskSyncsPerSecond} fsyncs per second, load average ${formatNumber(machine.load)} at the start.`,
     ...(measurements === undefined ? [] : [load]),
   ].join('\n');
 }

@@ -30,7 +30,7 @@ export function readResult(text: string): Result {
   // JSON has no NaN: it stands for what a system does not tell, and is written as null.
   const result = JSON.parse(text, (_, value: unknown) => (value === null ? Number.NaN : value));
   if (result?.format !== RESULT_FORMAT) {
-    throw new Error(`This is no result of format ${RESULT_FORMAT} of \`npm run bench\``);
+    throw new Error(`The file is not a result in format ${RESULT_FORMAT} of \`npm run bench\``);
   }
   return result as Result;
 }

@@ -52,17 +52,17 @@ export async function measureShards(
   try {
     const start = performance.now();
     for (let made = 1; made < shards; ) {
-      progress.step(`${made} of ${shards} shards are there`);
+      progress.step(`${made} of ${shards} shards created`);
       const next = Math.min(made + PORTION, shards);
       await addShards(nodes, { from: made, to: next }, stop);
       await untilThere(nodes, { shards: next, awakeMax: PORTION }, stop);
       made = next;
     }
-    progress.step('all shards fall asleep');
+    progress.step('waiting for all shards to hibernate');
     const awakeMax = AWAKE_MAX + Math.ceil(shards * AWAKE_SHARE_MAX);
     await untilThere(nodes, { shards, awakeMax }, stop);
     const madeMs = performance.now() - start;
-    progress.step(`the idle nodes are watched for ${seconds} s`);
+    progress.step(`measuring the idle nodes for ${seconds} s`);
     return { shards, madeMs, nodes: await watchIdle(system.pids, seconds * 1_000) };
   } finally {
     progress.close();

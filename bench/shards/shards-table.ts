@@ -8,7 +8,7 @@ import type { IdleShards } from './many-shards.ts';
 export const SHARDS_HEADS = ['node', 'shards', 'processor', 'memory', 'goal'];
 
 export function formatShards(idle: IdleShards): string {
-  const made = `All made by splits, and asleep after ${formatDuration(idle.madeMs)}.`;
+  const made = `All created by splits, and hibernating after ${formatDuration(idle.madeMs)}.`;
   return `${formatTable(SHARDS_HEADS, shardsRows(idle))}\n${made}\n`;
 }
 

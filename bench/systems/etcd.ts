@@ -52,7 +52,7 @@ async function findGo(): Promise<string> {
   } catch (error) {
     throw new UsageError(
       `etcd is built with Go, and \`go\` cannot be run (${error instanceof Error ? error.message : error}): ` +
-        'install Go from https://go.dev/dl and put it on the PATH, or leave --against away',
+        'install Go from https://go.dev/dl and put it on the PATH, or omit --against',
     );
   }
 }

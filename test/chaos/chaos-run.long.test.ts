@@ -43,7 +43,7 @@ describe('a chaos run', () => {
     t.diagnostic(output);
     assert.equal(code, 0, output);
     assert.match(output, /^Verdict: linearizable/m);
-    assert.match(output, /^Whole again after /m);
+    assert.match(output, /^Healthy again after /m);
     assert.match(output, /^Repeat: npm run chaos -- --duration 20s --seed 4550 --nodes 4 /m);
     // The file is the whole history, and anybody can judge it again.
     const reader = new HistoryReader();

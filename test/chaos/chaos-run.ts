@@ -195,7 +195,7 @@ export class ChaosRun {
     const begun = await this.#maker.begin(fault);
     if ('skipped' in begun) {
       this.#log.skip(label);
-      this.#say(`${describeFault(fault)}: left out, ${begun.skipped}`);
+      this.#say(`${describeFault(fault)}: skipped, ${begun.skipped}`);
       return;
     }
     const end = this.#log.begin(label, this.#now());
@@ -219,9 +219,9 @@ export class ChaosRun {
   async #awaitWholeness(): Promise<number | undefined> {
     this.#say('No more faults');
     try {
-      const wait = { what: 'the cluster is whole', withinMs: WHOLE_MS_MAX };
+      const wait = { what: 'the cluster is healthy', withinMs: WHOLE_MS_MAX };
       const tookMs = await until(wait, () => this.#findWound());
-      this.#say('The cluster is whole');
+      this.#say('The cluster is healthy');
       return tookMs;
     } catch (error) {
       this.#find(String(error));

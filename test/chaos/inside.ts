@@ -34,7 +34,7 @@ export async function runInside(options: ChaosOptions, room: Room): Promise<numb
   say(`Network: ${network.description}${room.missing === '' ? '' : ` (${room.missing})`}`);
   if (small.length > 0) say(`Small disks: ${small.map((node) => `node${node}`).join(', ')}`);
   for (const [kind, reason] of leftOut) {
-    if (options.kinds.includes(kind)) say(`Left out: ${kind} (${reason})`);
+    if (options.kinds.includes(kind)) say(`Skipped: ${kind} (${reason})`);
   }
   let code: number = EXIT.bad;
   try {

@@ -46,7 +46,7 @@ describe('the keeper of nodes', { timeout: 120_000 }, () => {
     await until({ what: 'it runs again', withinMs: PATIENCE_MS }, () =>
       nodes.isRunning(0) ? '' : 'it does not',
     );
-    assert.match(findings.join('\n'), /^node0 ended by itself with SIGKILL\. Its last words:/);
+    assert.match(findings.join('\n'), /^node0 exited unexpectedly with SIGKILL\. Its last output:/);
     assert.equal(findings.length, 1);
   });
 

@@ -84,7 +84,7 @@ export class NodeKeeper {
     if (!this.#nodes.isRunning(node)) return;
     const { code } = await (isPolite ? this.#nodes.stop(node) : this.#nodes.kill(node));
     const isGood = code === 0 || code === undefined || this.#of(node).excuses > 0;
-    if (isPolite && !isGood) this.#find(node, `was told to stop and ended with code ${code}`);
+    if (isPolite && !isGood) this.#find(node, `exited from a graceful shutdown with code ${code}`);
   }
 
   async #start(node: number): Promise<void> {
@@ -99,7 +99,7 @@ export class NodeKeeper {
   #ended(node: number, { code, signal }: Ended): void {
     const { downs, excuses } = this.#of(node);
     if (this.#isClosing || downs > 0) return;
-    if (excuses === 0) this.#find(node, `ended by itself with ${signal ?? `code ${code}`}`);
+    if (excuses === 0) this.#find(node, `exited unexpectedly with ${signal ?? `code ${code}`}`);
     pause(RESTART_MS)
       .then(() => this.#start(node))
       .catch((error: unknown) => this.#onFinding(`node${node} did not start: ${String(error)}`));
@@ -107,7 +107,7 @@ export class NodeKeeper {
 
   #find(node: number, what: string): void {
     const lastWords = this.#nodes.output(node).trim().split('\n').slice(-3).join('\n    ');
-    this.#onFinding(`node${node} ${what}. Its last words:\n    ${lastWords}`);
+    this.#onFinding(`node${node} ${what}. Its last output:\n    ${lastWords}`);
   }
 
   #of(node: number): Kept {

@@ -22,19 +22,19 @@ const SEEDS = 1_000_000;
 const DURATION_MS_MIN = 5_000;
 const DURATION_MS_MAX = 86_400_000;
 
-export const HELP = `Real nodes, real disks and real sockets, with faults from outside, and a judge of all answers.
+export const HELP = `Injects faults into a cluster of real processes, and checks that all responses are linearizable.
 
   npm run chaos -- [options]
 
-  --duration TIME    how long faults are made, from 5s to 24h (default 1m)
-  --seed N           repeats a plan (default: drawn)
-  --nodes N          from ${NODES_MIN} to ${NODES_MAX}, the first three with Prophet, the others with data only (default 4)
-  --faults KINDS     some of ${FAULT_KINDS.join(',')} (default: all that work here)
-  --network KIND     auto: network namespaces where they work; proxies: TCP proxies on loopback (default auto)
-  --history FILE     writes every call and its answer, one JSON object a line (src/verify/history-file.ts)
-  --keep             keeps data directories and logs, and says where
+  --duration TIME    how long to inject faults, from 5s to 24h (default 1m)
+  --seed N           repeat the fault plan of this seed (default: random)
+  --nodes N          from ${NODES_MIN} to ${NODES_MAX}; the first three run Prophet, the others only store data (default 4)
+  --faults KINDS     any of ${FAULT_KINDS.join(',')} (default: all that this machine supports)
+  --network KIND     auto: network namespaces if available; proxies: TCP proxies on loopback (default auto)
+  --history FILE     write every request and response as JSON lines (src/verify/history-file.ts)
+  --keep             keep the data directories and logs, and print their location
 
-Ends with 0 when all went well, 1 when not, 2 for wrong options, 130 after Ctrl-C.
+Exit codes: 0 passed, 1 failed, 2 usage error, 130 interrupted.
 `;
 
 export function parseOptions(
@@ -100,7 +100,7 @@ function readDuration(text: string): number {
   if (durationMs !== undefined && durationMs >= DURATION_MS_MIN && durationMs <= DURATION_MS_MAX) {
     return durationMs;
   }
-  throw new UsageError(`--duration ${text} is not a time from 5s to 24h: use one such as 5m`);
+  throw new UsageError(`--duration ${text} is not a duration from 5s to 24h, such as 5m`);
 }
 
 /**
@@ -111,6 +111,6 @@ function readKinds(text: string): readonly FaultKind[] {
   const unknown = names.find((name) => !FAULT_KINDS.some((kind) => kind === name));
   if (unknown === undefined) return FAULT_KINDS.filter((kind) => names.includes(kind));
   throw new UsageError(
-    `--faults ${JSON.stringify(unknown)} is no kind of fault: use some of ${FAULT_KINDS.join(',')}`,
+    `--faults ${JSON.stringify(unknown)} is not a fault kind: use any of ${FAULT_KINDS.join(',')}`,
   );
 }

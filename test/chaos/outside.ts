@@ -19,7 +19,7 @@ const PROGRAM = fileURLToPath(new URL('main.ts', import.meta.url));
 
 export async function runOutside(options: ChaosOptions): Promise<number> {
   for (const leftover of await removeLeftovers())
-    console.log(`Removed what was left of an earlier run: ${leftover}`);
+    console.log(`Removed the leftovers of an earlier run: ${leftover}`);
   const world = await findWorld({ wantsNetwork: options.network === 'auto' });
   const directory = await makeRunDirectory();
   const room: Room = {

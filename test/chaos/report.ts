@@ -14,13 +14,13 @@ export function exitCodeOf({ findings, wasInterrupted }: ChaosReport): number {
 
 export function describeReport(report: ChaosReport, repeat: string): string {
   const { findings, wholeAfterMs, keysJudged, operationsJudged } = report;
-  const whole = wholeAfterMs === undefined ? [] : [`Whole again after ${seconds(wholeAfterMs)}.`];
+  const whole = wholeAfterMs === undefined ? [] : [`Healthy again after ${seconds(wholeAfterMs)}.`];
   const judged = `${operationsJudged} operations on ${keysJudged} keys`;
   const verdict =
     findings.length === 0
-      ? [`Verdict: linearizable (${judged}), and nothing else was found.`]
+      ? [`Verdict: linearizable (${judged}), no other findings.`]
       : [
-          `Verdict: ${findings.length} findings (${judged} were judged).`,
+          `Verdict: ${findings.length} findings (${judged} were checked).`,
           ...findings.map((finding) => `\n${finding}`),
           '',
         ];
@@ -30,7 +30,7 @@ export function describeReport(report: ChaosReport, repeat: string): string {
     outcomeTable(report),
     describeBulk(report),
     ...whole,
-    ...(report.wasInterrupted ? ['Interrupted: the cluster was not waited for.'] : []),
+    ...(report.wasInterrupted ? ['Interrupted: did not wait for the cluster to recover.'] : []),
     ...verdict,
     `Repeat: ${repeat}`,
   ].join('\n');
@@ -50,7 +50,7 @@ function faultTable({ figures }: ChaosReport): string {
     longest === undefined ? '' : seconds(longestAfterMs),
     longest === undefined ? '' : `${seconds(longest.fromMs)}, slot ${longest.slot}`,
   ]);
-  const heads = ['FAULT', 'TIMES', 'LEFT OUT', 'LONGEST UNAVAILABLE', 'OF IT AFTERWARDS', 'AT'];
+  const heads = ['FAULT', 'TIMES', 'SKIPPED', 'LONGEST UNAVAILABLE', 'AFTER THE FAULT', 'AT'];
   return formatTable(heads, rows);
 }
 

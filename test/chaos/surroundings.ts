@@ -106,7 +106,7 @@ async function mountDisks({
   nodes,
   ownsMounts,
 }: SurroundingsOptions): Promise<{ readonly small: readonly number[]; readonly problem: string }> {
-  if (!ownsMounts) return { small: [], problem: 'no mounts of its own' };
+  if (!ownsMounts) return { small: [], problem: 'no private mount namespace' };
   const small: number[] = [];
   for (let node = 1; node < nodes; node += 2) {
     const problem = await mountSmallDisk(diskOf(directory, node));

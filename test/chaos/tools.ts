@@ -43,5 +43,5 @@ export async function mustRun(
 ): Promise<string> {
   const { code, output } = await runTool(command, options);
   if (code === 0) return output;
-  throw new Error(`${command.join(' ')} ended with ${code}: ${output.trim()}`);
+  throw new Error(`${command.join(' ')} exited with ${code}: ${output.trim()}`);
 }

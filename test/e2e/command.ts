@@ -47,7 +47,7 @@ export async function run(command: readonly string[], options: CommandOptions = 
   signal?.throwIfAborted();
   if (code === 0) return result();
   const reason = complaints().trim() || result().trim();
-  throw new CommandFailure(`${command.slice(0, 6).join(' ')} ended with ${code}: ${reason}`);
+  throw new CommandFailure(`${command.slice(0, 6).join(' ')} exited with ${code}: ${reason}`);
 }
 
 /** Whether it ends well; a program that is not there does not. */

@@ -1,5 +1,5 @@
-// The MatrixKV cluster that most promises are about: `demo` in the namespace `kv`, made when it is
-// not there, and whole before and after each promise.
+// The MatrixKV cluster that most scenarios use: `demo` in the namespace `kv`. It is created on
+// demand, and is healthy before and after each scenario.
 
 import { must } from '../../src/kernel/assert.ts';
 import { until } from '../process/until.ts';
@@ -131,7 +131,7 @@ export async function deleteDatabase(): Promise<void> {
 
 /** Resolves with the milliseconds that it took. */
 export function untilWhole(withinMs: number): Promise<number> {
-  return until({ what: `${NAME} is whole`, withinMs, pollMs: POLL_MS }, whatIsMissing);
+  return until({ what: `${NAME} is healthy`, withinMs, pollMs: POLL_MS }, whatIsMissing);
 }
 
 /** Resolves with the milliseconds that it took; `problem` answers in the words of a failed test. */
@@ -191,13 +191,13 @@ export async function busiestStore({ notOn = '' } = {}): Promise<Store> {
     ({ name, state }) => state === 'up' && name !== spared,
   );
   const [busiest] = stores.toSorted((a, b) => b.leaders - a.leaders || b.shards - a.shards);
-  return must(busiest, 'A whole cluster has a store that is up');
+  return must(busiest, 'A healthy cluster has a store that is up');
 }
 
 /** Where a data pod runs. */
 export async function machineOf(pod: string): Promise<string> {
   const found = (await dataPods()).find(({ metadata }) => metadata.name === pod);
-  return must(found?.spec.nodeName, `${pod} runs on no machine`);
+  return must(found?.spec.nodeName, `${pod} is not scheduled on a Node`);
 }
 
 /**
@@ -245,5 +245,7 @@ export async function thinShards(up: readonly Store[]): Promise<string> {
     const isFull = voters.length === REPLICATION && replicas.length === REPLICATION;
     return !isFull || !isUp.has(leaderStoreId);
   });
-  return thin === undefined ? '' : `shard ${thin.id} is not whole: ${JSON.stringify(thin)}`;
+  return thin === undefined
+    ? ''
+    : `shard ${thin.id} is not fully replicated: ${JSON.stringify(thin)}`;
 }

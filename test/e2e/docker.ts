@@ -71,10 +71,10 @@ async function startDaemon(): Promise<number> {
   const child = spawn('dockerd', { stdio: ['ignore', log, log], detached: true });
   child.on('error', () => {}); // The wait below ends with a sentence.
   child.unref();
-  const what = `dockerd answers (its log is ${LOG})`;
+  const what = `dockerd responds (its log is ${LOG})`;
   await until({ what, withinMs: START_MS }, async () => {
-    if (child.exitCode !== null) return `it ended with ${child.exitCode}`;
-    return (await succeeds(['docker', 'info'])) ? '' : 'an answer';
+    if (child.exitCode !== null) return `it exited with ${child.exitCode}`;
+    return (await succeeds(['docker', 'info'])) ? '' : 'a response';
   });
   return child.pid ?? 0;
 }

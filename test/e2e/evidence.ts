@@ -26,7 +26,7 @@ export async function saveEvidence(directory: string): Promise<void> {
     await save(directory, `${namespace}-${name}.log`, logs);
     await save(directory, `${namespace}-${name}.before.log`, [...logs, '--previous']);
   }
-  say(`What was found is in ${directory}`);
+  say(`Diagnostics are saved in ${directory}`);
 }
 
 async function save(directory: string, file: string, args: readonly string[]): Promise<void> {

@@ -28,9 +28,7 @@ export async function buildNodeImage(signal: AbortSignal): Promise<void> {
     await run([BUILD, 'programs'], build);
     return;
   }
-  await step('Building the node image (20 minutes if nothing is there yet)', () =>
-    run([BUILD], build),
-  );
+  await step('Building the node image (20 minutes the first time)', () => run([BUILD], build));
 }
 
 export async function createCluster(signal: AbortSignal): Promise<KindCluster> {
@@ -60,7 +58,7 @@ export async function createCluster(signal: AbortSignal): Promise<KindCluster> {
 export async function findCluster(name: string): Promise<KindCluster> {
   const names = await clusterNames();
   if (!names.includes(name)) {
-    throw new Error(`There is no cluster ${name}: ${names.join(', ') || 'none'} is there`);
+    throw new Error(`Cluster ${name} does not exist; available: ${names.join(', ') || 'none'}`);
   }
   for (const machine of await machinesOf(name)) {
     await startMachine(machine);

@@ -64,13 +64,13 @@ export async function look<Answer>(path: string): Promise<Answer> {
 export async function readText(path: string): Promise<string> {
   const { status, body } = await get(path);
   if (status === 200) return body;
-  throw new Error(`${path} answered ${status}: ${body.slice(0, 300)}`);
+  throw new Error(`${path} returned ${status}: ${body.slice(0, 300)}`);
 }
 
 export async function exists(path: string): Promise<boolean> {
   const { status, body } = await get(path);
   if (status === 200 || status === 404) return status === 200;
-  throw new Error(`${path} answered ${status}: ${body.slice(0, 300)}`);
+  throw new Error(`${path} returned ${status}: ${body.slice(0, 300)}`);
 }
 
 export async function podsOf(namespace: string, selector: string): Promise<readonly Pod[]> {
@@ -91,7 +91,7 @@ function get(path: string): Promise<{ readonly status: number; readonly body: st
       });
     });
     outgoing.on('timeout', () =>
-      outgoing.destroy(new Error(`${path}: no answer for ${CALL_MS} ms`)),
+      outgoing.destroy(new Error(`${path}: no response for ${CALL_MS} ms`)),
     );
     outgoing.on('error', reject);
     outgoing.end();

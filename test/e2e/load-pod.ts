@@ -1,4 +1,4 @@
-// The pod that uses the database while a promise is tested: `mkv verify` judges all answers, and
+// The pod that generates load during a scenario: `mkv verify` checks all responses, and
 // `markers.ts` writes keys that must not get lost. Both go through the Service, as users do.
 
 import { readFile } from 'node:fs/promises';

@@ -1,5 +1,5 @@
-// How each promise is judged: something is done to the cluster while it is used. Then it must be
-// whole again, all answers linearizable, and each key there whose write was acknowledged.
+// The checks of every scenario. After a disruption under load, the cluster must become healthy,
+// all responses must be linearizable, and every acknowledged key must exist.
 
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';

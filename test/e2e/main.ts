@@ -1,5 +1,5 @@
-// `npm run e2e`: gets a Kubernetes cluster, installs MatrixKV as its users do, and tests each
-// promise in a process of its own. However it ends, it takes away what it has made.
+// `npm run e2e`: gets a Kubernetes cluster, installs MatrixKV from its chart, and runs each
+// scenario in a separate process. It removes what it created, however the run ends.
 
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -20,13 +20,13 @@ import { type Session, sessionVariable } from './session.ts';
 import { findPlace, prepare } from './set-up.ts';
 
 const EXIT = { good: 0, bad: 1, usage: 2, interrupted: 130 } as const;
-const PROMISE_MS = 600_000;
+const SCENARIO_MS = 600_000;
 const PROXY_MS = 10_000;
 
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => {
-    say(stop.signal.aborted ? 'Clearing up, as it was asked to stop ...' : 'Stopping ...');
+    say(stop.signal.aborted ? 'Already stopping; cleaning up ...' : 'Stopping ...');
     stop.abort();
   });
 }
@@ -57,9 +57,9 @@ async function runEndToEnd(options: EndToEndOptions): Promise<number> {
     await step('Installing the chart', () => installChart(place.image, { signal }));
     const api = join(directory, 'api');
     undo.defer(await serveApi(api));
-    const isKept = await testPromises(options, { ...place, api, evidence: directory });
+    const hasPassed = await runScenarios(options, { ...place, api, evidence: directory });
     signal.throwIfAborted();
-    if (!isKept) return EXIT.bad;
+    if (!hasPassed) return EXIT.bad;
     await rm(directory, { recursive: true }); // There is no evidence in it.
     return EXIT.good;
   } catch (error) {
@@ -84,14 +84,14 @@ async function serveApi(socket: string): Promise<() => void> {
   };
 }
 
-/** Whether all are kept. */
-async function testPromises(options: EndToEndOptions, session: Session): Promise<boolean> {
-  say(`Testing ${options.promises.join(', ')}`);
+/** Returns whether all scenarios passed. */
+async function runScenarios(options: EndToEndOptions, session: Session): Promise<boolean> {
+  say(`Testing ${options.scenarios.join(', ')}`);
   let failures = 0;
   const results = run({
-    files: options.promises.map(fileOf),
+    files: options.scenarios.map(fileOf),
     concurrency: 1,
-    timeout: PROMISE_MS,
+    timeout: SCENARIO_MS,
     signal: stop.signal,
     env: { ...process.env, ...sessionVariable(session) },
   });

@@ -21,7 +21,7 @@ export interface MarkersReport {
 }
 
 const PACE_MS = 50;
-/** Enough for shards to be split while a promise is tested. */
+/** Enough for shards to be split while a scenario is tested. */
 const VALUE = 'x'.repeat(8_192);
 const CALL_MS = 2_000;
 const PAGE_KEYS = 1_000;

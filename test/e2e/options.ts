@@ -2,36 +2,38 @@
 
 import { parseArgs } from 'node:util';
 import { orUsageError, UsageError } from '../usage-error.ts';
-import { CORE, PROMISE_NAMES, PROMISES, type PromiseName } from './scenarios.ts';
+import { CORE, SCENARIO_NAMES, SCENARIOS, type ScenarioName } from './scenarios.ts';
 
 export interface EndToEndOptions {
-  readonly promises: readonly PromiseName[];
+  readonly scenarios: readonly ScenarioName[];
   readonly isKept: boolean;
   /** The name of a cluster that was kept. */
   readonly reuse: string | undefined;
   readonly image: string | undefined;
-  /** Only what takes long and stays is made ready. */
+  /** Only builds the cached prerequisites. */
   readonly isPreparation: boolean;
 }
 
-const WIDTH = Math.max(...PROMISE_NAMES.map((name) => name.length)) + 2;
+const WIDTH = Math.max(...SCENARIO_NAMES.map((name) => name.length)) + 2;
 
-export const HELP = `MatrixKV on Kubernetes, as its users have it: chart, operator, database, and an accident for each promise.
+export const HELP = `Installs the chart on Kubernetes and runs upgrade and failure scenarios against MatrixKV under load.
 
-  npm run e2e -- [PROMISE...] [options]
+  npm run e2e -- [SCENARIO...] [options]
 
-${PROMISE_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${PROMISES[name]}`).join('\n')}
+${SCENARIO_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${SCENARIOS[name]}`).join('\n')}
 
-  --core          adds the set that CI runs: ${CORE.join(', ')}
-  --keep          leaves the cluster, and says how to reach it
-  --reuse NAME    takes a cluster that was kept, and leaves it again
-  --prepare       only builds what takes long and is kept for later runs: the node image, kind, kubectl, helm,
+  --core          add the scenarios that CI runs: ${CORE.join(', ')}
+  --keep          keep the cluster, and print how to access it
+  --reuse NAME    use a cluster from an earlier --keep, and keep it again
+  --prepare       only build the cached prerequisites: the node image, kind, kubectl, helm,
                   and the image of the previous release
-  --image NAME    another image than the one built here, as REPOSITORY:VERSION; it must be reachable for the cluster
+  --image NAME    test this image (REPOSITORY:VERSION) instead of building one; the cluster must be able to pull it
 
-Without a cluster it makes one on this machine with kind, which needs root on Debian, or Docker, debootstrap and jq, and
-Go 1.26. With KUBECONFIG set it uses that cluster and --image; from-release and what stops machines are left out then.
-Ends with 0 when all promises are kept, 1 when not, 2 for wrong options, 130 after Ctrl-C.
+By default the command creates a kind cluster on this machine. That needs Go 1.26, and either root on Debian or
+Docker, debootstrap and jq. If KUBECONFIG is set, it uses that cluster with --image, and skips from-release and
+the scenarios that stop Nodes.
+
+Exit codes: 0 all scenarios passed, 1 failure, 2 usage error, 130 interrupted.
 `;
 
 export function readOptions(argv: readonly string[]): EndToEndOptions | 'help' {
@@ -50,18 +52,18 @@ export function readOptions(argv: readonly string[]): EndToEndOptions | 'help' {
     }),
   );
   if (values.help) return 'help';
-  const unknown = positionals.find((name) => !PROMISE_NAMES.some((one) => one === name));
+  const unknown = positionals.find((name) => !SCENARIO_NAMES.some((one) => one === name));
   if (unknown !== undefined) {
-    throw new UsageError(`There is no promise ${unknown}: use some of ${PROMISE_NAMES.join(', ')}`);
+    throw new UsageError(`Unknown scenario ${unknown}: use any of ${SCENARIO_NAMES.join(', ')}`);
   }
   if (values.image !== undefined && !/.:[^:/]+$/.test(values.image)) {
     throw new UsageError(
-      `--image ${values.image} has no version: write one such as matrixkv:0.1.0`,
+      `--image ${values.image} has no version: use a name such as matrixkv:0.1.0`,
     );
   }
   const chosen = [...positionals, ...(values.core ? CORE : [])];
   return {
-    promises: PROMISE_NAMES.filter((name) => chosen.length === 0 || chosen.includes(name)),
+    scenarios: SCENARIO_NAMES.filter((name) => chosen.length === 0 || chosen.includes(name)),
     isKept: values.keep,
     reuse: values.reuse,
     image: values.image,

@@ -31,6 +31,6 @@ export async function rollOut(change: () => Promise<void>): Promise<string> {
       return left.length === 0 && present.length === old.size ? '' : `${left.length} are old`;
     },
   });
-  assert.equal(mostAway, 1, 'Pods away at the same time');
+  assert.equal(mostAway, 1, 'Pods unavailable at the same time');
   return `${old.size} pods replaced in ${seconds(tookMs)}`;
 }

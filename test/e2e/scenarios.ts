@@ -1,21 +1,21 @@
-// The promises, in the order in which they are tested, each in a file of its own. The cluster is
-// whole before and after each, so that any of them can be tested alone.
+// The scenarios in the order in which they run, one file each. The cluster is healthy before and
+// after each scenario, so that any of them can run alone.
 
 import { fileURLToPath } from 'node:url';
 
-export const PROMISES = {
-  install: 'installed by its chart, and a cluster is ready within a minute',
+export const SCENARIOS = {
+  install: 'the chart installs, and a new cluster becomes ready',
   'from-release':
     'operator and nodes are upgraded from the previous release without a failed operation',
-  failover: 'a leader that is deleted or killed is replaced at once',
-  volume: 'a lost volume is made up for',
-  operators: 'the operator may die in the middle of its work, and only one of two leads',
-  upgrade: 'a changed option reaches all pods, one after the other, without a failed operation',
-  scale: 'from four data pods to five, and back',
-  'wrong-image': 'a version that does not exist is told, and harms nobody',
-  partition: 'a machine that is cut off does no harm, and comes back',
-  machine: 'the spare takes over from a dead machine, which is cleaned when it comes back',
-  gone: 'a machine that never returns costs a volume and nothing else, although the operator dies over it',
+  failover: 'leadership fails over when the pod of a leader is deleted or killed',
+  volume: 'the replicas of a lost volume are re-replicated',
+  operators: 'only one of two operators leads, and the other takes over during a rollout',
+  upgrade: 'a changed option rolls out one pod at a time without a failed operation',
+  scale: 'the cluster scales from four data pods to five, and back',
+  'wrong-image': 'a version that does not exist is reported and causes no outage',
+  partition: 'a partitioned Node causes no data loss, and rejoins',
+  machine: 'a spare store replaces a failed Node, whose stale replicas are deleted when it returns',
+  gone: 'the store of a permanently lost Node is replaced, even if the operator is killed meanwhile',
   member: 'a Prophet member that lost its volume is replaced without a failed operation',
   'prophet-scale':
     'from one Prophet member to three and back; the founder never starts a second cluster',
@@ -23,12 +23,12 @@ export const PROMISES = {
   uninstall: 'clusters outlive the operator and its chart',
 } as const;
 
-export type PromiseName = keyof typeof PROMISES;
+export type ScenarioName = keyof typeof SCENARIOS;
 
-export const PROMISE_NAMES = Object.keys(PROMISES) as readonly PromiseName[];
+export const SCENARIO_NAMES = Object.keys(SCENARIOS) as readonly ScenarioName[];
 
 /** What CI runs. Together they must take at most 10 minutes on two cores. */
-export const CORE: readonly PromiseName[] = [
+export const CORE: readonly ScenarioName[] = [
   'install',
   'from-release',
   'failover',
@@ -37,6 +37,6 @@ export const CORE: readonly PromiseName[] = [
   'uninstall',
 ];
 
-export function fileOf(name: PromiseName): string {
+export function fileOf(name: ScenarioName): string {
   return fileURLToPath(new URL(`scenarios/${name}.test.ts`, import.meta.url));
 }

@@ -1,5 +1,4 @@
-// What the program that sets everything up tells the files that test a promise: they are processes
-// of their own.
+// The settings that `npm run e2e` passes to the scenarios, which run in separate processes.
 
 import { must } from '../../src/kernel/assert.ts';
 
@@ -12,7 +11,7 @@ export interface Session {
   readonly image: { readonly repository: string; readonly version: string };
   /** Whether the machines of the cluster are containers here, which can be stopped. */
   readonly ownsMachines: boolean;
-  /** Where a failed promise leaves what helps to understand it. */
+  /** The directory for the diagnostics of a failed scenario. */
   readonly evidence: string;
 }
 
@@ -24,7 +23,7 @@ export function sessionVariable(session: Session): Readonly<Record<string, strin
 export function readSession(): Session {
   const text = must(
     process.env[VARIABLE],
-    'Promises are tested by `npm run e2e`, which sets all up, and not by themselves',
+    'Run scenarios with `npm run e2e`, which sets up the cluster',
   );
   return JSON.parse(text) as Session;
 }
@@ -32,5 +31,5 @@ export function readSession(): Session {
 /** For tests that stop a machine, or a program on it. */
 export function needsMachines(): { readonly skip?: string } {
   if (readSession().ownsMachines) return {};
-  return { skip: 'The machines of this cluster cannot be stopped from here' };
+  return { skip: 'The test cannot stop the Nodes of an external cluster' };
 }

@@ -43,7 +43,7 @@ export async function findPlace(setUp: SetUp): Promise<Place> {
       throw new Error(`${program} is missing`);
   }
   if (image === undefined)
-    throw new Error('KUBECONFIG is set: name an image it can pull by --image');
+    throw new Error('KUBECONFIG is set: use --image to name an image that the cluster can pull');
   say(`Using the cluster of ${(await run(['kubectl', 'config', 'current-context'])).trim()}`);
   return { image: imageOf(image), ownsMachines: false };
 }
@@ -69,14 +69,16 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
     await step(`Building ${image}`, () => run([process.execPath, BUILD], { signal }));
   }
   const isUpgraded =
-    options.promises.includes('from-release') && (await buildPreviousImage(signal));
+    options.scenarios.includes('from-release') && (await buildPreviousImage(signal));
   const cluster = reuse === undefined ? await createCluster(signal) : await findCluster(reuse);
   process.env['KUBECONFIG'] = cluster.kubeconfig;
   if (isKept || reuse !== undefined) {
     undo.defer(async () => {
-      say(`Kept: KUBECONFIG=${cluster.kubeconfig} ${PROGRAMS}/kubectl get pods -A`);
-      say(`Again: npm run e2e -- --reuse ${cluster.name}`);
-      say(`Away: ${PROGRAMS}/kind delete cluster --name ${cluster.name}`);
+      say(
+        `To access the cluster: KUBECONFIG=${cluster.kubeconfig} ${PROGRAMS}/kubectl get pods -A`,
+      );
+      say(`To reuse it: npm run e2e -- --reuse ${cluster.name}`);
+      say(`To delete it: ${PROGRAMS}/kind delete cluster --name ${cluster.name}`);
     });
   } else {
     undo.defer(() => deleteCluster(cluster));

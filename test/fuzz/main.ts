@@ -32,7 +32,7 @@ async function hunt({ seed, durationMs, roundsMax, targets }: HuntOptions): Prom
   let current = '';
   // What nobody caught ends this process as it would end a node, and is a finding all the same.
   process.on('uncaughtExceptionMonitor', () => {
-    process.stdout.write(`\nThe process ends\nAgain:  ${current}\n\n`);
+    process.stdout.write(`\nThe process crashed\nRepeat: ${current}\n\n`);
   });
   for (let round = 0; round < roundsMax && performance.now() < end && sound.size > 0; round += 1) {
     process.stdout.write(
@@ -50,6 +50,6 @@ async function hunt({ seed, durationMs, roundsMax, targets }: HuntOptions): Prom
   }
   const wrong = targets.length - sound.size;
   process.stdout.write(
-    `${inputs} inputs, ${wrong} of ${counted(targets.length, 'target')} did wrong\n`,
+    `${inputs} inputs, ${wrong} of ${counted(targets.length, 'target')} failed\n`,
   );
 }

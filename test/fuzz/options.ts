@@ -1,4 +1,4 @@
-// The command line of the hunt.
+// The command line of the fuzzer.
 
 import { parseArgs } from 'node:util';
 import { parseDuration } from '../../src/kernel/quantity.ts';
@@ -17,17 +17,17 @@ const SEED_MAX = 2 ** 31 - 1;
 const DURATION_MS_MAX = 86_400_000;
 
 export function helpText(targets: readonly Target[]): string {
-  return `Gives everything that takes input from outside what it does not expect: samples that are changed
-in a few places. What is wrong is reduced, and told with the input and the command that repeats it.
+  return `Sends mutated samples to every decoder and listener that accepts external input. A failing input is
+minimized, and printed with the command that reproduces it.
 
   npm run fuzz -- [options]
 
-  --duration TIME    how long, up to 24h (default 1m); the round that has begun is finished
-  --seed N           of the first round (default: drawn); the same seed is the same inputs
-  --rounds N         so many rounds at most
-  --only NAME,...    only these: ${wrapped(targets.map(({ name }) => name))}
+  --duration TIME    how long to run, up to 24h (default 1m); the current round always finishes
+  --seed N           seed of the first round (default: random); the same seed generates the same inputs
+  --rounds N         maximum number of rounds
+  --only NAME,...    only these targets: ${wrapped(targets.map(({ name }) => name))}
 
-Ends with 0 when all went well, 1 when something is wrong, 2 for wrong options.
+Exit codes: 0 passed, 1 a target failed, 2 usage error.
 `;
 }
 
@@ -66,12 +66,12 @@ function readDuration(text: string): number {
   if (durationMs !== undefined && durationMs > 0 && durationMs <= DURATION_MS_MAX) {
     return durationMs;
   }
-  throw new UsageError(`--duration ${text} is no time up to 24h: use one such as 5m`);
+  throw new UsageError(`--duration ${text} is not a duration up to 24h, such as 5m`);
 }
 
 function readNumber(name: string, text: string, max: number): number {
   if (/^\d{1,10}$/.test(text) && Number(text) <= max) return Number(text);
-  throw new UsageError(`--${name} ${text} is no whole number up to ${max}`);
+  throw new UsageError(`--${name} ${text} is not an integer up to ${max}`);
 }
 
 function chosen(targets: readonly Target[], text: string): readonly Target[] {

@@ -34,7 +34,7 @@ for (const [fault, decode] of Object.entries(FAULTS)) {
     assert.ok(finding);
     assert.match(
       describeFinding(finding),
-      /Input: {2}hex \w+\nAgain: {2}npm run fuzz -- --only faulty/,
+      /Input: {2}hex \w+\nRepeat: npm run fuzz -- --only faulty/,
     );
     assert.equal((await runRound(faulty(decode), 7))?.input, finding.input);
   });

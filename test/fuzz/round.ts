@@ -36,7 +36,7 @@ export async function runRound(target: Target, seed: number): Promise<Finding | 
 export function describeFinding({ target, seed, input, error }: Finding): string {
   const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
   const again = commandOf(target, seed);
-  return `${target} does wrong\n\n${reason}\n\nInput:  ${input}\nAgain:  ${again}\n`;
+  return `${target} failed\n\n${reason}\n\nInput:  ${input}\nRepeat: ${again}\n`;
 }
 
 export function commandOf(target: string, seed: number): string {

@@ -133,5 +133,5 @@ function interruption(): AbortSignal {
 
 function tell(failure: SeedFailure, again: string): void {
   console.log(`${failure.kind}: ${failure.story}`);
-  console.log(`Once more: ${again}`);
+  console.log(`Repeat: ${again}`);
 }

@@ -12,13 +12,13 @@ const HELP = `Writes to the real storage stack for a long time, and checks every
   npm run soak -- model|node [options]
 
   model            the storage stack in this process, compared with a map
-  node             a real node with hash checks every 2 s and splits; reads back table borders
+  node             a real node with consistency checks every 2 s and splits; reads back keys at table boundaries
 
   --megabytes N    how much to write (default 5000)
   --keys N         about 1 kB each; more than 110000 reach LevelDB's level 3 (default 150000)
   --seed N         repeats the operations (default: random)
 
-Exits with 0 when every read was right, 1 when not, and 2 for wrong options.
+Exit codes: 0 every read was correct, 1 failed, 2 usage error.
 `;
 
 interface SoakOptions {
@@ -65,7 +65,7 @@ async function main(): Promise<void> {
   const seed = readNumber('seed', values.seed, { min: 0, max: 2 ** 32 - 1 });
   console.log(`Seed ${seed}`);
   await MODES[mode]({ bytes, keys, seed });
-  console.log('Every read was right');
+  console.log('Every read was correct');
 }
 
 try {

@@ -48,7 +48,7 @@ async function findOrphans(nodes: PlainNodes): Promise<string> {
     const isKnown = (id: number): boolean => known.some((shard) => shard.id === id);
     return ids.filter((id) => !isKnown(id)).map((id) => `node${node} has shard ${id}`);
   });
-  return orphans.length === 0 ? '' : `replicas that nobody knows of: ${orphans.join(', ')}`;
+  return orphans.length === 0 ? '' : `orphaned replicas: ${orphans.join(', ')}`;
 }
 
 /** Of several stores of one name only the newest has a disk. */

@@ -28,7 +28,7 @@ describe('the review of logs', () => {
     const damaged = entry('error', 'Replica is damaged and out of service');
     const found = await review(entry('info', 'x'), damaged, damaged, entry('warn', 'y'));
     assert.deepEqual(found, [
-      `node0 said: Replica is damaged and out of service (2 times)\n    ${damaged}`,
+      `node0 logged: Replica is damaged and out of service (2 times)\n    ${damaged}`,
     ]);
   });
 
@@ -44,7 +44,10 @@ describe('the review of logs', () => {
 
   test('finds what is no log at all', async () => {
     const [found, ...more] = await review('TypeError: x is undefined', '    at y (z.ts:1:2)');
-    assert.match(found ?? '', /^node0 said: something that is no log \(2 times\)\n +TypeError: x/);
+    assert.match(
+      found ?? '',
+      /^node0 logged: a line that is not a log record \(2 times\)\n +TypeError: x/,
+    );
     assert.deepEqual(more, []);
   });
 });

@@ -29,7 +29,7 @@ export async function reviewLogs(logs: readonly NodeLog[]): Promise<readonly str
     for await (const line of lines) {
       const problem = problemIn(line);
       if (problem === '') continue;
-      const name = `${node} said: ${problem}`;
+      const name = `${node} logged: ${problem}`;
       const known = found.get(name);
       if (known === undefined) {
         found.set(name, { count: 1, example: line.slice(0, EXAMPLE_LENGTH_MAX) });
@@ -43,7 +43,7 @@ export async function reviewLogs(logs: readonly NodeLog[]): Promise<readonly str
 function problemIn(line: string): string {
   const entry = entryIn(line);
   if (entry === undefined) {
-    return line.trim() === '' || LAST_WORDS.test(line) ? '' : 'something that is no log';
+    return line.trim() === '' || LAST_WORDS.test(line) ? '' : 'a line that is not a log record';
   }
   const message = String(entry['msg']);
   const isError = entry['level'] === 'error' || entry['level'] === 'fatal';

@@ -79,7 +79,7 @@ export class FaultMaker {
 
   /** Empty when every shard has three live replicas, as the first node that answers tells. */
   async findMissingReplicas(): Promise<string> {
-    let problem = 'nobody answers';
+    let problem = 'no node responds';
     for (const url of this.#nodes.urls()) {
       try {
         return await findMissingReplicas(url);
@@ -113,7 +113,7 @@ export class FaultMaker {
     const wound = await this.findMissingReplicas();
     if (wound !== '') {
       this.#isWiping = false;
-      return { skipped: `not whole: ${wound.slice(0, WOUND_LENGTH_MAX)}` };
+      return { skipped: `not healthy: ${wound.slice(0, WOUND_LENGTH_MAX)}` };
     }
     const directory = this.#nodes.dataDirectory(node);
     const empty = async (): Promise<void> => {

@@ -65,23 +65,23 @@ function describeWhat(fault: Fault): string {
     case 'pause':
       return `pause ${names(fault.nodes)}`;
     case 'restart':
-      return `stop politely ${names(fault.nodes)}`;
+      return `gracefully stop ${names(fault.nodes)}`;
     case 'partition':
       return `cut ${names(fault.from)} ${fault.isOneWay ? '->' : '|'} ${names(fault.to)}`;
     case 'slow-line':
-      return `slow line of ${names(fault.nodes)}, ${fault.line.delayMs} ms, ${fault.line.lossPercent} % lost`;
+      return `slow down the network of ${names(fault.nodes)}, ${fault.line.delayMs} ms, ${fault.line.lossPercent} % packet loss`;
     case 'full-disk':
       return `fill the disk of ${names([fault.node])} to ${fault.percent} %`;
     case 'slow-disk':
-      return `slow disk of ${names(fault.nodes)}, ${formatDuration(fault.syncMs)} a sync`;
+      return `slow down the disk of ${names(fault.nodes)}, ${formatDuration(fault.syncMs)} per fsync`;
     case 'wipe':
       return `wipe the disk of ${names([fault.node])}`;
     case 'clock': {
       const { jumpMs, driftPpm } = fault.error;
-      return `wrong clock of ${names(fault.nodes)}, ${jumpMs} ms and ${driftPpm} ppm`;
+      return `skew the clock of ${names(fault.nodes)}, ${jumpMs} ms and ${driftPpm} ppm`;
     }
     case 'transfer':
-      return `lead ${fault.count === 'all' ? 'all' : fault.count} shards from ${names([fault.node])}`;
+      return `transfer leadership of ${fault.count === 'all' ? 'all' : fault.count} shards from ${names([fault.node])}`;
     default:
       return unreachable(fault);
   }

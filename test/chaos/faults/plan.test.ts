@@ -82,12 +82,12 @@ describe('the options of a chaos run', () => {
 
   test('are refused with the value and a remedy', () => {
     const cases: readonly [readonly string[], RegExp][] = [
-      [['--duration', '5'], /--duration 5 is not a time from 5s to 24h: use one such as 5m/],
+      [['--duration', '5'], /--duration 5 is not a duration from 5s to 24h, such as 5m/],
       [['--duration', '1s'], /--duration 1s/],
       [['--seed', '-1'], /'--seed'/],
-      [['--seed', '1.5'], /--seed 1\.5 is no whole number/],
-      [['--nodes', '2'], /--nodes 2 is no whole number from 3 to 9/],
-      [['--faults', 'kill,meteor'], /--faults "meteor" is no kind of fault: use some of kill,/],
+      [['--seed', '1.5'], /--seed 1\.5 is not an integer/],
+      [['--nodes', '2'], /--nodes 2 is not an integer from 3 to 9/],
+      [['--faults', 'kill,meteor'], /--faults "meteor" is not a fault kind: use any of kill,/],
       [['--network', 'pigeons'], /--network pigeons is not known: use auto or proxies/],
       [['--surprise'], /'--surprise'/],
     ];

@@ -106,7 +106,7 @@ export class Preload {
 
 /** Empty when it is there. */
 async function compile(library: string): Promise<string> {
-  if (process.platform !== 'linux') return `LD_PRELOAD is not there on ${process.platform}`;
+  if (process.platform !== 'linux') return `LD_PRELOAD is not supported on ${process.platform}`;
   let problem = '';
   for (const compiler of COMPILERS) {
     const options = ['-O2', '-Wall', '-Werror', '-shared', '-fPIC'];

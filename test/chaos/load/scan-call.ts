@@ -28,7 +28,7 @@ export async function scanPage(scan: ScanCall): Promise<CheckedPage | undefined>
   const { status, body } = reply;
   if (status !== 200) {
     if (/"outcome":/.test(body) && !/"code":"INTERNAL"/.test(body)) return undefined;
-    throw new Error(`${node} answered a scan with ${status}: ${body}`);
+    throw new Error(`${node} responded to a scan with ${status}: ${body}`);
   }
   const json = parseObject(body);
   const items = objectsIn(json, 'items').map((item) => ({

@@ -29,8 +29,10 @@ export class NamespaceNetwork implements Network {
   private constructor(keepers: readonly ChildProcess[], hasNetem: boolean) {
     this.#keepers = keepers;
     this.#hasNetem = hasNetem;
-    const bad = hasNetem ? 'netem for bad ones' : 'no netem here: bad ones are thin (tbf)';
-    this.description = `network namespaces, a router between them, ${bad}`;
+    const bad = hasNetem
+      ? 'netem for slow links'
+      : 'rate limits (tbf) for slow links, because netem is unavailable';
+    this.description = `network namespaces with a router, ${bad}`;
     this.places = keepers.map((keeper, node) => ({
       host: addressOf(node),
       httpPort: HTTP_PORT,

@@ -20,7 +20,7 @@ test('the pod of the busiest leader is deleted', async (context) => {
   });
 });
 
-test('the program of the busiest leader is killed', needsMachines(), async (context) => {
+test('the process of the busiest leader is killed', needsMachines(), async (context) => {
   await underLoad({ context }, async ({ tell }) => {
     const pod = await busiestPod();
     const machine = must(pod.spec.nodeName, 'A pod that runs has a machine');

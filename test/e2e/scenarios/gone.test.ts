@@ -22,7 +22,7 @@ import { needsMachines } from '../session.ts';
 const NOTICE_MS = 180_000;
 const REPLACE_MS = 300_000;
 
-test('a machine is gone for good', needsMachines(), async (context) => {
+test('a Node is lost permanently', needsMachines(), async (context) => {
   await underLoad({ context }, async ({ tell, loadMachine }) => {
     const lost = await busiestStore({ notOn: loadMachine });
     const machine = await machineOf(lost.name);
@@ -37,7 +37,7 @@ test('a machine is gone for good', needsMachines(), async (context) => {
         },
       });
       await killLeader();
-      const tookMs = await untilTrue('a new store has its place, and each shard three replicas', {
+      const tookMs = await untilTrue('a new store replaces it, and each shard has three replicas', {
         withinMs: REPLACE_MS,
         problem: () => missingReplicas(DATA_PODS),
       });

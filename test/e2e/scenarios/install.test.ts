@@ -11,7 +11,7 @@ const EXAMPLE = fileURLToPath(new URL('../../../deploy/examples/small.yaml', imp
 const NAMESPACE = 'first-steps';
 const READY_MS = 300_000;
 
-test('helm test finds the operator well', async () => {
+test('helm test passes', async () => {
   await run(['helm', 'test', RELEASE, '--namespace', OPERATOR_NAMESPACE]);
 });
 

@@ -25,7 +25,7 @@ import { needsMachines } from '../session.ts';
 const MARGIN_MS = 180_000;
 const CLEAN_MS = 180_000;
 
-test('a machine dies, and comes back later', needsMachines(), async (context) => {
+test('a Node fails and returns later', needsMachines(), async (context) => {
   await underLoad({ context }, async ({ tell, loadMachine }) => {
     const store = await busiestStore({ notOn: loadMachine });
     const machine = await machineOf(store.name);
@@ -41,16 +41,16 @@ test('a machine dies, and comes back later', needsMachines(), async (context) =>
         },
       });
       tell(
-        `the spare has taken over after ${seconds(tookMs)}, of which ${seconds(DOWN_AFTER_MS)} are set`,
+        `the spare has taken over after ${seconds(tookMs)}, including the store timeout of ${seconds(DOWN_AFTER_MS)}`,
       );
     } finally {
       await startMachine(machine);
     }
-    const cleanMs = await untilTrue('it holds nothing that belongs to others now', {
+    const cleanMs = await untilTrue('its stale replicas are deleted', {
       withinMs: CLEAN_MS,
       problem: () => staleShards(store),
     });
-    tell(`clean ${seconds(cleanMs)} after its start`);
+    tell(`stale replicas deleted ${seconds(cleanMs)} after its start`);
   });
 });
 

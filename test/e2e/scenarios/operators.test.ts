@@ -25,7 +25,7 @@ test('one of two operators leads', async () => {
   assert.deepEqual(leads.toSorted(), ['0', '1']);
 });
 
-test('the one that leads is killed in the middle of its work', needsMachines(), async (context) => {
+test('the leading operator is killed during a rollout', needsMachines(), async (context) => {
   await underLoad({ context }, async ({ tell }) => {
     await changeOption('data');
     await untilTrue('the work has begun', {
@@ -34,10 +34,10 @@ test('the one that leads is killed in the middle of its work', needsMachines(), 
         (await readCluster()).status?.operation === undefined ? 'an operation' : '',
     });
     const leader = await killLeader();
-    const tookMs = await untilTrue('another one leads', {
+    const tookMs = await untilTrue('another operator leads', {
       withinMs: TAKE_OVER_MS,
       problem: async () => ((await holder()) === leader ? `${leader} does` : ''),
     });
-    tell(`another one leads after ${seconds(tookMs)}`);
+    tell(`another operator leads after ${seconds(tookMs)}`);
   });
 });

@@ -8,13 +8,13 @@ import { needsMachines } from '../session.ts';
 
 const NOTICE_MS = 60_000;
 
-test('a machine is cut off, and connected again', needsMachines(), async (context) => {
+test('a Node is partitioned and reconnected', needsMachines(), async (context) => {
   await underLoad({ context }, async ({ tell, loadMachine }) => {
     const store = await busiestStore({ notOn: loadMachine });
     const machine = await machineOf(store.name);
     await cutOff(machine);
     try {
-      const tookMs = await untilTrue(`${store.name} is missed, and leads nothing`, {
+      const tookMs = await untilTrue(`${store.name} is reported down and leads no shard`, {
         withinMs: NOTICE_MS,
         problem: async () => {
           const { state, leaders } =
@@ -22,7 +22,7 @@ test('a machine is cut off, and connected again', needsMachines(), async (contex
           return state === 'up' || leaders > 0 ? `it is ${state} and leads ${leaders}` : '';
         },
       });
-      tell(`missed after ${seconds(tookMs)}`);
+      tell(`reported down after ${seconds(tookMs)}`);
     } finally {
       await reconnect(machine);
     }

@@ -9,10 +9,10 @@ import { seconds, underLoad } from '../load.ts';
 const MOVE_MS = 240_000;
 const LAST = `/api/v1/namespaces/${NAMESPACE}/persistentvolumeclaims/data-${NAME}-data-${DATA_PODS}`;
 
-test('one data pod more, and one less', async (context) => {
+test('a data pod is added and removed', async (context) => {
   await underLoad({ context }, async ({ tell }) => {
-    tell(`a fifth store is there after ${seconds(await scaleTo(DATA_PODS + 1))}`);
-    const takenMs = await untilTrue('it has its part of the data', {
+    tell(`a fifth store is up after ${seconds(await scaleTo(DATA_PODS + 1))}`);
+    const takenMs = await untilTrue('it receives replicas', {
       withinMs: MOVE_MS,
       problem: async () => {
         const last = (await readStores()).find(({ name }) => name === `${NAME}-data-${DATA_PODS}`);
@@ -20,10 +20,10 @@ test('one data pod more, and one less', async (context) => {
       },
     });
     tell(`it has its first shard ${seconds(takenMs)} later`);
-    tell(`it is empty and gone after ${seconds(await scaleTo(DATA_PODS))}`);
+    tell(`it is drained and removed after ${seconds(await scaleTo(DATA_PODS))}`);
     await untilTrue('its volume is gone', {
       withinMs: MOVE_MS,
-      problem: async () => ((await exists(LAST)) ? 'its claim' : ''),
+      problem: async () => ((await exists(LAST)) ? 'its PVC' : ''),
     });
   });
 });

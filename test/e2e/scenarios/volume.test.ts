@@ -18,7 +18,7 @@ test('a volume and its pod are deleted', async (context) => {
   await underLoad({ context }, async ({ tell }) => {
     const lost = await busiestStore();
     await deleteWithVolume(lost.name);
-    const tookMs = await untilTrue('a new store has its place, and each shard three replicas', {
+    const tookMs = await untilTrue('a new store replaces it, and each shard has three replicas', {
       withinMs: REPAIR_MS,
       problem: async () => {
         const stores = await readStores();

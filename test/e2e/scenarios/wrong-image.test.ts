@@ -11,7 +11,7 @@ const TELL_MS = 120_000;
 test('a version that does not exist', async (context) => {
   await underLoad({ context }, async ({ tell }) => {
     await changeCluster({ version: WRONG });
-    const tookMs = await untilTrue('the status names what is wrong', {
+    const tookMs = await untilTrue('the status reports the cause', {
       withinMs: TELL_MS,
       problem: async () => {
         const ready = conditionOf(await readCluster(), 'Ready');
@@ -19,7 +19,7 @@ test('a version that does not exist', async (context) => {
         return isTold ? '' : `Ready is ${JSON.stringify(ready)}`;
       },
     });
-    tell(`told after ${seconds(tookMs)}`);
+    tell(`reported after ${seconds(tookMs)}`);
     await changeCluster({ version: readSession().image.version });
   });
 });

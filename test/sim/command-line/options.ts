@@ -30,19 +30,19 @@ interface Parsed extends Omit<SimulatorOptions, 'reduction' | 'mutants'> {
 }
 
 const EXAMPLES = `
-A seed decides everything: the nodes and their settings, the load, every fault, every delay. The same
-seed of the same code is the same run, event by event.
+The seed determines everything: the nodes and their settings, the load, every fault and every delay.
+The same seed on the same code reproduces a run event by event.
 
-  npm run sim -- --seed 42                      one run, and its whole story if it fails
-  npm run sim -- --seeds 1000 --from 1 --jobs 2 many, with a table of what happened
-  npm run sim -- --seed 42 --shrink             the least that still fails, as a command
+  npm run sim -- --seed 42                      run one seed, and print its trace if it fails
+  npm run sim -- --seeds 1000 --from 1 --jobs 2 run many seeds, and print a summary
+  npm run sim -- --seed 42 --shrink             find the smallest run that still fails
   npm run sim -- --seed 42 --keep 3,7 --without lossiness,drift
-                                                a run with less than its seed draws
-  npm run sim -- --mutants --jobs 2             plants bugs, and looks whether each is noticed
+                                                run a seed with only some of its faults
+  npm run sim -- --mutants --jobs 2             plant bugs, and check that each is detected
   npm run sim -- --mutants vote-forgotten --seed 1
-                                                one planted bug, and the story of one run
+                                                plant one bug, and print the trace of one run
 
-Exit codes: 0 all passed, 1 a violation, or a planted bug that nothing noticed, 2 a wrong option.
+Exit codes: 0 all passed, 1 a violation or an undetected planted bug, 2 usage error.
 `;
 
 /** Throws CommanderError, which has printed what is wrong. */
@@ -61,10 +61,10 @@ export function readOptions(args: readonly string[]): SimulatorOptions {
   const isReduced = Object.keys(reduction).some((key) => key !== 'wipes');
   if (rest.shrink || isReduced) {
     if (rest.seed === undefined) {
-      program.error('error: --shrink and less than a whole run need --seed', { exitCode: 2 });
+      program.error('error: --shrink and options that reduce a run need --seed', { exitCode: 2 });
     }
     if (mutants !== undefined) {
-      program.error('error: runs with --mutants are whole, and are not cut down', { exitCode: 2 });
+      program.error('error: runs with --mutants cannot be reduced', { exitCode: 2 });
     }
   }
   if (mutants === undefined) return { ...rest, reduction };
@@ -91,38 +91,42 @@ export function commandOf(seed: number, reduction: Reduction = {}): string {
 function command(): Command {
   const program = new Command('npm run sim --');
   program.description(
-    'Runs the real node in simulated clusters under faults, and judges every run.',
+    'Runs the real node in simulated clusters under faults, and checks every run.',
   );
-  program.option('--seed <n>', 'run this seed only, and tell its story', whole);
-  program.option('--shrink', 'with --seed: cut the failing run down', false);
-  program.option('--seeds <n>', 'run so many seeds', whole, 100);
-  program.option('--from <n>', 'the first of them', whole, 1);
-  program.option('--jobs <n>', 'so many at a time, each on a core', positive, 1);
+  program.option('--seed <n>', 'run only this seed, and print its trace if it fails', whole);
+  program.option('--shrink', 'with --seed: minimize the failing run', false);
+  program.option('--seeds <n>', 'number of seeds to run', whole, 100);
+  program.option('--from <n>', 'first seed', whole, 1);
+  program.option('--jobs <n>', 'number of parallel processes', positive, 1);
   program.option(
     '--wipes',
     'wipe disks in every run; these are short, with at least four nodes',
     false,
   );
-  program.option('--mutants [names]', 'look for planted bugs: all, or these', mutants);
+  program.option(
+    '--mutants [names]',
+    'check that planted bugs are detected: all, or the named ones',
+    mutants,
+  );
   program.option(
     '--keep <positions>',
-    'with --seed: only these faults of the plan; none',
+    'with --seed: keep only these faults of the plan, or none',
     positions,
   );
   program.addOption(
     new Option('--without <parts>', `with --seed: leave out ${PARTS.join(', ')}`).argParser(parts),
   );
-  program.option('--clients <n>', 'with --seed: so many clients', positive);
-  program.option('--keys <n>', 'with --seed: so many keys', positive);
-  program.option('--nodes <n>', 'with --seed: the first so many nodes', positive);
-  program.option('--until <ms>', 'with --seed: faults until this simulated moment', positive);
+  program.option('--clients <n>', 'with --seed: number of clients', positive);
+  program.option('--keys <n>', 'with --seed: number of keys', positive);
+  program.option('--nodes <n>', 'with --seed: use only the first n nodes', positive);
+  program.option('--until <ms>', 'with --seed: inject faults until this simulated time', positive);
   return program.addHelpText('after', EXAMPLES);
 }
 
 function whole(text: string): number {
   const number = Number(text);
   if (Number.isSafeInteger(number) && number >= 0 && text !== '') return number;
-  throw new InvalidArgumentError('It must be a whole number.');
+  throw new InvalidArgumentError('It must be a non-negative integer.');
 }
 
 function positive(text: string): number {
@@ -140,7 +144,7 @@ function mutants(text: string): readonly Mutant[] {
     const mutant = mutantNamed(name);
     if (mutant !== undefined) return mutant;
     const names = MUTANTS.map((known) => known.name).join(', ');
-    throw new InvalidArgumentError(`There is no mutant ${name}; known are ${names}.`);
+    throw new InvalidArgumentError(`Unknown mutant ${name}; use any of ${names}.`);
   });
 }
 
@@ -148,6 +152,6 @@ function parts(text: string): readonly Part[] {
   return text.split(',').map((name) => {
     const part = PARTS.find((known) => known === name);
     if (part !== undefined) return part;
-    throw new InvalidArgumentError(`There is no part ${name}; known are ${PARTS.join(', ')}.`);
+    throw new InvalidArgumentError(`Unknown part ${name}; use any of ${PARTS.join(', ')}.`);
   });
 }

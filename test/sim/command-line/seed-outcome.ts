@@ -60,7 +60,7 @@ function takeStray(): SeedFailure | undefined {
   if (strayError === undefined) return undefined;
   const story = describe(strayError.error);
   strayError = undefined;
-  return { kind: 'stray', reason: 'A rejection was left that nobody took', story };
+  return { kind: 'stray', reason: 'A promise rejection was not handled', story };
 }
 
 function failureOf(error: unknown): SeedFailure {

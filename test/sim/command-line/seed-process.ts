@@ -39,7 +39,7 @@ export async function hear<Word>(
 }
 
 function deathOf(seed: number, end: string): SeedOutcome {
-  const reason = `The process of the run ended with ${end}`;
+  const reason = `The process of the run exited with ${end}`;
   const failure = { kind: 'died', reason, story: reason };
   return { seed, processorMs: 0, figures: undefined, report: undefined, failure };
 }

@@ -64,7 +64,7 @@ export class Totals {
       ['  succeeded', number(this.#succeeded)],
       ['  certainly not applied', number(this.#failed)],
       ['  of unknown outcome', number(this.#unknown)],
-      ['longest silence', `${(this.#silenceMsMax / 1000).toFixed(1)} s`],
+      ['longest outage', `${(this.#silenceMsMax / 1000).toFixed(1)} s`],
       ['violations', number(this.#failures.length)],
     ];
     const faults = [...this.#faults].sort(([a], [b]) => (a < b ? -1 : 1));

@@ -4,7 +4,7 @@ import { formatTable } from '../../../src/cli/output/table.ts';
 import type { SeedFailure } from '../command-line/seed-outcome.ts';
 import type { Catch } from './hunt.ts';
 
-const HEADS = ['MUTANT', 'RUNS', 'SECONDS', 'WHAT IS WRONG, AND WHO NOTICED'];
+const HEADS = ['MUTANT', 'RUNS', 'SECONDS', 'BUG, AND THE CHECK THAT DETECTED IT'];
 const NOTICED_LENGTH = 110;
 
 /** What notices a failure of this kind. */
@@ -21,7 +21,7 @@ const NOTICED_BY: Readonly<Record<string, string>> = {
 export function describeCatches(catches: readonly Catch[]): string {
   const rows = catches.flatMap(({ mutant, runs, seconds, failure }) => [
     [mutant.name, runs, seconds.toFixed(1), mutant.text],
-    [' ', ' ', ' ', failure === undefined ? 'NOBODY' : noticed(failure)],
+    [' ', ' ', ' ', failure === undefined ? 'NOT DETECTED' : noticed(failure)],
   ]);
   return formatTable(HEADS, rows);
 }
