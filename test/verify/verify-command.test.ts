@@ -19,6 +19,7 @@ import { BUGS, FaultyKv } from './faulty-kv.ts';
 
 /** Enough calls for each bug of `FaultyKv` to occur many times. */
 const CALLS = 2_000;
+const PATIENCE_MS = 100_000;
 
 let directory = '';
 let runs = 0;
@@ -72,7 +73,7 @@ async function verifyCalls(kv: MemoryKv, ...args: readonly string[]): Promise<Re
 }
 
 async function untilCalls(kv: MemoryKv, count: number): Promise<void> {
-  await until({ what: `${count} calls`, withinMs: 100_000, pollMs: 5 }, () =>
+  await until({ what: `${count} calls`, withinMs: PATIENCE_MS, pollMs: 5 }, () =>
     kv.calls.length >= count ? '' : `${count - kv.calls.length} calls`,
   );
 }
@@ -134,7 +135,10 @@ describe('a store that is right', () => {
     const run = verifyCalls(kv, '-e', url, '-o', 'json');
     await untilCalls(kv, 100);
     kv.failure = new Error('Out of order');
-    await untilCalls(kv, kv.calls.length + 30);
+    const from = kv.calls.length;
+    await until({ what: 'a failed write', withinMs: PATIENCE_MS, pollMs: 5 }, () =>
+      kv.calls.includes('put', from) ? '' : 'a put',
+    );
     kv.failure = undefined;
     const { code, out } = await run;
     assert.equal(code, 0);
