@@ -1,79 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Replica } from '../../src/node/shard/replica.ts';
+import {
+  awakeIn,
+  FAIL_OVER_MS,
+  hibernatingCluster,
+  MINUTE_MS,
+  replacedAfter,
+  untilHibernating,
+} from './hibernating-cluster.ts';
 import { createShards, createShardsOn, keyOf, shardIdAt } from './many-shards.ts';
 import { StoreCluster } from './store-cluster.ts';
 
-const MINUTE_MS = 60_000;
-/** One or two elections: what losing a leader costs a shard that is awake. */
-const FAIL_OVER_MS = 5_000;
 /** A hibernating leader sends a heartbeat within 30 s, and a follower waits for two of them. */
 const TURN_MS = 31_000;
 const MISSED_TURNS_MS = 70_000;
-/** More than wake at a time when a store falls silent. */
-const MANY = 600;
-
-/** Three stores whose shards all hibernate. */
-async function hibernatingCluster(shards: number): Promise<StoreCluster> {
-  const cluster = new StoreCluster();
-  for (const storeId of [1, 2, 3]) await cluster.add(storeId);
-  await createShards(cluster, shards);
-  await untilHibernating(cluster);
-  return cluster;
-}
-
-async function untilHibernating(cluster: StoreCluster): Promise<void> {
-  for (let second = 0; awakeIn(cluster).length > 0; second += 1) {
-    assert.ok(second < 30, `${awakeIn(cluster).length} replicas do not hibernate`);
-    await cluster.run(1_000);
-  }
-}
-
-function awakeIn(cluster: StoreCluster): Replica[] {
-  const replicas = [...cluster.nodes.values()].flatMap(({ store }) =>
-    store.shards().flatMap(({ meta }) => store.replica(meta.id) ?? []),
-  );
-  return replicas.filter((replica) => !replica.isHibernating);
-}
-
-/** Simulated milliseconds until a store other than this one leads the shard. */
-async function replacedAfter(cluster: StoreCluster, shardId: number, old: number): Promise<number> {
-  const begun = cluster.scheduler.now();
-  const others = [...cluster.nodes.values()].filter(({ storeId }) => storeId !== old);
-  const isLed = (): boolean => others.some(({ store }) => store.shard(shardId)?.isLeader === true);
-  while (!isLed() && cluster.scheduler.now() - begun < 2 * MINUTE_MS) await cluster.run(50);
-  return cluster.scheduler.now() - begun;
-}
-
-/** What an idle minute costs: what is sent, what is written, and for how many time passes. */
-async function idleMinute(shards: number) {
-  const cluster = await hibernatingCluster(shards);
-  const cost = { messages: 0, writes: 0, awake: 0 };
-  cluster.allow = () => {
-    cost.messages += 1;
-    return true;
-  };
-  cluster.fate = () => {
-    cost.writes += 1;
-    return 'done';
-  };
-  for (let second = 0; second < 60; second += 1) {
-    await cluster.run(1_000);
-    cost.awake = Math.max(cost.awake, awakeIn(cluster).length);
-  }
-  return cost;
-}
-
-test('lesson 19: many idle shards cost no more than few, in messages, writes and time', async () => {
-  const few = await idleMinute(10);
-  const many = await idleMinute(300);
-  assert.equal(few.writes + many.writes, 0);
-  assert.ok(many.messages < 1.2 * few.messages, `${many.messages}, not ${few.messages}`);
-  // Three stores tell each of two others every 150 ms that they are there, and are answered.
-  const heartbeats = (3 * 2 * 2 * MINUTE_MS) / 150;
-  assert.ok(many.messages < 1.1 * heartbeats, `${many.messages}, not ${heartbeats}`);
-  assert.ok(many.awake <= 6, `${many.awake} replicas are awake at once`);
-});
 
 test('lesson 19: a shard that has hibernated for long takes a write and a read at once', async () => {
   const cluster = await hibernatingCluster(3);
@@ -106,43 +46,6 @@ for (const fault of ['dies', 'has a disk that hangs'] as const) {
     assert.ok(took < FAIL_OVER_MS, `${took} ms`);
   });
 }
-
-test('lesson 19: a store that is silent for a moment wakes few of the many shards that rely on it', async () => {
-  const cluster = await hibernatingCluster(MANY);
-  cluster.allow = ({ from }) => from.storeId !== 1;
-  await cluster.run(2_300);
-  cluster.allow = () => true;
-  await cluster.run(500);
-  const { length } = awakeIn(cluster);
-  assert.ok(length > 0 && length < MANY, `${length} of ${3 * MANY} replicas are awake`);
-  await untilHibernating(cluster);
-});
-
-test('lesson 19: a store that starts again with many shards begins with a few of them', async () => {
-  const cluster = await hibernatingCluster(MANY);
-  cluster.kill(3);
-  await cluster.add(3);
-  await cluster.run(500);
-  const others = awakeIn(cluster).filter(({ shardId, replicaId }) => replicaId !== shardId + 3);
-  assert.ok(others.length < MANY, `${others.length} of ${2 * MANY} others are awake`);
-  await untilHibernating(cluster);
-});
-
-test('lesson 19: of many shards that lost their leader, one that is asked for does not wait for the others', async () => {
-  const cluster = await hibernatingCluster(MANY);
-  const ids = Array.from({ length: MANY }, (_, position) => shardIdAt(position));
-  const led = ids.filter((id) => cluster.leader(id)?.node.storeId === 1);
-  const last = Math.max(...led);
-  cluster.kill(1);
-  await cluster.run(2_050);
-  const other = cluster.nodes.get(2);
-  assert.ok(other);
-  const request = { shardId: last, generation: 1, key: keyOf(ids.indexOf(last)) };
-  await assert.rejects(other.store.get(request, other.clock.now() + 10), { code: 'NOT_LEADER' });
-  const took = await replacedAfter(cluster, last, 1);
-  const waiting = led.filter((id) => cluster.leader(id) === undefined);
-  assert.ok(waiting.length > led.length / 4, `${took} ms, and ${waiting.length} wait`);
-});
 
 test('lesson 19: a hibernating follower that is cut off notices it', async () => {
   const cluster = await hibernatingCluster(3);
