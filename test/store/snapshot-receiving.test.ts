@@ -60,7 +60,7 @@ test('lesson 23: what a peer has damaged is refused, and nothing of it stays', a
   value[value.length - 1] = (value[value.length - 1] ?? 0) ^ 1;
   const spoilt = [chunks[0] ?? EMPTY, entriesPart([{ ...entry, value }]), ...chunks.slice(2)];
   const received = cluster.settle(node.store.receiveSnapshot(header, passing(spoilt)));
-  await assert.rejects(received, /damaged/);
+  await assert.rejects(received, /is corrupt/);
   assert.equal(node.store.shard(1), undefined);
   assert.equal(await stagedKeys(node, 1), 0);
   assert.deepEqual(cluster.failures, []);

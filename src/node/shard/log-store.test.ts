@@ -164,7 +164,7 @@ test('lesson 23: a flipped byte in an entry or in a state record is refused', as
     await rig.put(entriesOf(1, 1, 3));
     await rig.state({ commit: 3 });
     await rig.flip(key);
-    assert.match(await rig.refusal(), /damaged/);
+    assert.match(await rig.refusal(), /is corrupt/);
   }
 });
 

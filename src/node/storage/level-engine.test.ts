@@ -105,7 +105,7 @@ test('open() refuses a damaged database instead of starting with less', async (c
     await context.test(name, async (inner) => {
       const directory = await filledDirectory(inner);
       await damage(directory);
-      await assert.rejects(openAt(directory), isRejection('INTERNAL', directory, 'damaged'));
+      await assert.rejects(openAt(directory), isRejection('INTERNAL', directory, 'is corrupt'));
     });
   }
 });

@@ -212,7 +212,7 @@ describe('reading a message', () => {
     const largest = { generation: Number.MAX_SAFE_INTEGER, confVersion: 2 ** 52 };
     assert.deepEqual(Epoch.decode(Epoch.encode(largest)), largest);
     refuses(Epoch, '08 8080808080808010', /Field 1 exceeds 2\^53-1/);
-    refuses(Epoch, '08 ffffffffffffffffff01', /beyond/);
+    refuses(Epoch, '08 ffffffffffffffffff01', /exceeds 2\^53-1/);
     refuses(Epoch, '08 8080808080808080808000', /more than ten bytes/);
     refuses(ScanRequest, '18 8080808010', /exceeds 32 bits/);
   });

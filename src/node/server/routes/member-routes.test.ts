@@ -37,7 +37,7 @@ test('a malformed membership request is rejected with its cause, and changes not
     ['', post(), /Body is empty/],
     ['', post({ name: 'p3' }), /"address" is missing/],
     ['', post({ ...good, forced: true }), /"forced" is unknown/],
-    ['', post({ ...good, force: 'true' }), /"force" is not a boolean/],
+    ['', post({ ...good, force: 'true' }), /"force" is neither true nor false/],
     ...['', 'a=b', 'a,b', '-a', 'a'.repeat(64)].map(
       (name) => ['', post({ ...good, name }), /not a node name/] as const,
     ),
