@@ -5,12 +5,12 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { createServer, type Socket } from 'node:net';
 import type {
-  ConnectionInjector,
+  Metadata,
   ServerDuplexStream,
   ServerReadableStream,
   sendUnaryData,
 } from '@grpc/grpc-js';
-import { Server, ServerCredentials } from '@grpc/grpc-js';
+import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { type OperateResponseInit, Operations } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import {
@@ -25,6 +25,7 @@ import {
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import { toMethodDefinition, toServiceDefinition, toServiceOfBytes } from '../../wire/grpc/grpc.ts';
+import { type CallGuard, GrpcHost, type ServiceHost } from '../../wire/grpc/grpc-host.ts';
 import { limitMessages, resetStream } from '../../wire/grpc/grpc-intake.ts';
 import {
   acceptDuplex,
@@ -33,8 +34,6 @@ import {
   dialUpload,
   STREAM_OPTIONS,
 } from '../../wire/grpc/grpc-streams.ts';
-import { interceptCalls, type NewCall } from '../../wire/grpc/server-ports.ts';
-import { widenWindows } from '../../wire/grpc/server-windows.ts';
 import type { Intake, Link, LinkEvents } from '../../wire/streams/link.ts';
 import { closeServer, listenOn } from './listen.ts';
 import { OpenLinks } from './open-links.ts';
@@ -48,12 +47,6 @@ const SERVER_OPTIONS = { ...STREAM_OPTIONS, 'grpc.max_concurrent_streams': 1024 
 /** Bounds what grpc-js decompresses: the largest value that can be configured, and its request. */
 const USER_OPTIONS = { ...SERVER_OPTIONS, 'grpc.max_receive_message_length': 9 * 1024 * 1024 };
 
-/** What services can be added to. */
-interface ServiceHost extends Pick<Server, 'addService'> {
-  /** Sees each call before grpc-js does. */
-  interceptCalls(intercept: (call: NewCall) => void): void;
-}
-
 export interface GrpcWireOptions {
   /** Adds what else is served, to nodes and users alike: the public API. */
   readonly addServices?: (host: ServiceHost) => void;
@@ -62,9 +55,9 @@ export interface GrpcWireOptions {
 export class GrpcWire implements Wire {
   readonly #options: GrpcWireOptions;
   readonly #port = createServer({ noDelay: true }, (connection) => this.acceptNode(connection));
-  #servers: readonly Server[] = [];
-  #forNodes: ConnectionInjector | undefined;
-  #forUsers: ConnectionInjector | undefined;
+  #servers: readonly GrpcHost[] = [];
+  #forNodes: GrpcHost | undefined;
+  #forUsers: GrpcHost | undefined;
   readonly #dialled = new OpenLinks();
   #isClosed = false;
 
@@ -79,19 +72,18 @@ export class GrpcWire implements Wire {
 
   /** Connections may be handed in from now on. */
   serve(acceptor: Acceptor): void {
-    const forNodes = new Server(SERVER_OPTIONS);
-    const forUsers = new Server(USER_OPTIONS);
+    const forNodes = new GrpcHost(SERVER_OPTIONS);
+    const forUsers = new GrpcHost(USER_OPTIONS);
     this.#servers = [forNodes, forUsers];
-    this.#forNodes = forNodes.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#forUsers = forUsers.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#servers.forEach(widenWindows);
+    this.#forNodes = forNodes;
+    this.#forUsers = forUsers;
     addPeer(forNodes, acceptor);
     const everywhere: ServiceHost = {
-      addService: (service, methods) => {
-        for (const server of this.#servers) server.addService(service, methods);
+      addService: (service, handlers, guard) => {
+        for (const server of this.#servers) server.addService(service, handlers, guard);
       },
-      interceptCalls: (intercept) => {
-        for (const server of this.#servers) interceptCalls(server, intercept);
+      drain: (graceMs) => {
+        for (const server of this.#servers) server.drain(graceMs);
       },
     };
     addOperations(everywhere, acceptor);
@@ -127,57 +119,47 @@ export class GrpcWire implements Wire {
     this.#isClosed = true;
     this.#dialled.breakAll(new MatrixError('UNAVAILABLE', 'This node is closing'));
     const closed = closeServer(this.#port);
-    await Promise.all(this.#servers.map(shutDown));
+    await Promise.all(this.#servers.map((server) => server.close()));
     await closed;
   }
 
-  #inject(connection: Socket, injector: ConnectionInjector | undefined): void {
-    if (injector === undefined || this.#isClosed) connection.destroy();
-    else injector.injectConnection(connection);
+  #inject(connection: Socket, server: GrpcHost | undefined): void {
+    if (server === undefined || this.#isClosed) connection.destroy();
+    else server.accept(connection);
   }
 }
 
-function addPeer(host: Server, acceptor: Acceptor): void {
-  host.addService(toServiceDefinition(Peer), {
+function addPeer(host: ServiceHost, acceptor: Acceptor): void {
+  const handlers = {
     exchange: (call: ServerDuplexStream<ExchangeRequest, ExchangeResponseInit>) =>
       acceptDuplex(call, (link) => acceptor.onExchange(link)),
     installSnapshot: (
       call: ServerReadableStream<InstallSnapshotRequest, InstallSnapshotResponseInit>,
-      answer: sendUnaryData<InstallSnapshotResponseInit>,
-    ) => acceptUpload({ call, answer }, (link) => acceptor.onSnapshot(link)),
-  });
+      respond: sendUnaryData<InstallSnapshotResponseInit>,
+    ) => acceptUpload({ call, answer: respond }, (link) => acceptor.onSnapshot(link)),
+  };
+  // Only the message limit of the server applies to peers.
+  host.addService(toServiceDefinition(Peer), handlers, () => undefined);
 }
 
 function addOperations(host: ServiceHost, acceptor: Acceptor): void {
-  // grpc-js calls the handler while it is handed the stream, but does not pass the stream on.
-  let opening: ServerHttp2Stream | undefined;
-  host.interceptCalls(({ stream, headers, handOver }) => {
-    opening = stream;
-    handOver(headers);
-    opening = undefined;
-    // Health checks and reflection.
-    if (headers[':path']?.startsWith('/grpc.') === true) limitMessages(stream);
-  });
-  host.addService(toServiceOfBytes(Operations), {
-    operate: (call: ServerDuplexStream<Uint8Array, OperateResponseInit>) => {
-      const stream = opening;
-      let intake: Intake | undefined;
-      acceptDuplex(call, (link) => {
-        const events = acceptor.onOperations({
-          ...link,
-          abort: () => stream && resetStream(stream),
-        });
-        intake = events.intake;
-        return events;
-      });
-      if (stream !== undefined && intake !== undefined) limitMessages(stream, intake);
+  // A handler cannot reach the stream of its call, but it shares the metadata with the guard.
+  const streams = new WeakMap<Metadata, ServerHttp2Stream>();
+  const guard: CallGuard = ({ stream }) => ({
+    onReceiveMetadata: (metadata, next) => {
+      streams.set(metadata, stream);
+      next(metadata);
     },
   });
-}
-
-function shutDown(server: Server): Promise<void> {
-  return new Promise((resolve) => {
-    server.tryShutdown(() => resolve());
-    server.forceShutdown();
-  });
+  const operate = (call: ServerDuplexStream<Uint8Array, OperateResponseInit>): void => {
+    const stream = must(streams.get(call.metadata), 'A call bypassed its guard');
+    let intake: Intake | undefined;
+    acceptDuplex(call, (link) => {
+      const events = acceptor.onOperations({ ...link, abort: () => resetStream(stream) });
+      intake = events.intake;
+      return events;
+    });
+    if (intake !== undefined) limitMessages(stream, intake);
+  };
+  host.addService(toServiceOfBytes(Operations), { operate }, guard);
 }

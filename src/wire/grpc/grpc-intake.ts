@@ -1,34 +1,31 @@
 // Puts a `MessageLimiter` between an HTTP/2 stream and grpc-js, which by itself buffers any message
 // up to the one limit that it has for all methods.
 
-import type { EventEmitter } from 'node:events';
 import { constants, type ServerHttp2Stream } from 'node:http2';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import type { Intake } from '../streams/link.ts';
 import { MessageLimiter } from '../streams/message-limiter.ts';
 import { InflationCheck } from './inflation-check.ts';
+import { filterRequestBytes } from './server-internals.ts';
 
 const UNCOMPRESSED = 0;
 const NO_MEMORY: Intake = { reserve: () => false, onProgress() {}, onDiscarded() {} };
 
 /**
- * Call this after grpc-js has been handed the stream, in the same tick. Without an intake, only
- * small messages are accepted. Clients report the reset as RESOURCE_EXHAUSTED.
+ * Call this before grpc-js starts to read the call. Without an intake, only small messages are
+ * accepted. A larger one resets the stream, which clients report as RESOURCE_EXHAUSTED.
  */
 export function limitMessages(stream: ServerHttp2Stream, intake?: Intake): void {
-  const emitter: EventEmitter = stream;
-  const listeners = emitter.listeners('data');
-  if (listeners.length === 0) return;
   const inflation = intake === undefined ? new InflationCheck() : undefined;
   const limiter = new MessageLimiter({
     intake: intake ?? NO_MEMORY,
     kind: intake && UNCOMPRESSED,
     pass: (bytes) => {
       inflation?.push(bytes);
-      for (const listener of listeners) listener.call(stream, bytes);
+      pass(bytes);
     },
   });
-  stream.on('data', (chunk: Buffer) => {
+  const pass = filterRequestBytes(stream, (chunk) => {
     if (stream.closed) return;
     try {
       limiter.push(chunk);
@@ -37,7 +34,6 @@ export function limitMessages(stream: ServerHttp2Stream, intake?: Intake): void 
       resetStream(stream);
     }
   });
-  for (const listener of listeners) emitter.off('data', listener);
 }
 
 /** Drops what the stream has not sent. */

@@ -1,21 +1,20 @@
-// How much a client may send ahead of what a gRPC server has read. grpc-js heeds its option for
-// that at clients only (grpc-node#3058), and servers keep the 64 KiB of HTTP/2: a larger message
-// then waits for a round trip at each 64 KiB of it. So the HTTP/2 servers inside are told by
-// themselves.
+// Sets the HTTP/2 flow-control windows of a gRPC server. grpc-js applies its window option to
+// clients only (grpc-node#3058), so servers keep the default of 64 KiB, and a larger message waits
+// one round trip per 64 KiB. This file configures the underlying HTTP/2 servers directly.
 
-import { portsOf } from './server-ports.ts';
+import { http2ServersOf } from './server-internals.ts';
 
 /**
- * Of a stream, and of a connection. Room for the largest message that is sent often: a value, or
- * the appends of one turn. It bounds what waits in memory of a stream that is not read, too.
+ * The window of each stream and each connection. It holds the largest common message: a value, or
+ * the appends of one turn. It also bounds the memory that a paused stream buffers.
  */
 export const WINDOW_BYTES = 4 * 1024 * 1024;
 
-/** For the ports that the server has by now. */
+/** Applies to the ports and connection injectors that the server has so far. */
 export function widenWindows(server: object): void {
-  for (const port of portsOf(server)) {
-    port.updateSettings({ initialWindowSize: WINDOW_BYTES });
-    port.on('session', (session) => {
+  for (const http2 of http2ServersOf(server)) {
+    http2.updateSettings({ initialWindowSize: WINDOW_BYTES });
+    http2.on('session', (session) => {
       if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES);
     });
   }

@@ -6,14 +6,7 @@ import { createFileRegistry, fromBinary } from '@bufbuild/protobuf';
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import type { CallOptions, ServiceError } from '@grpc/grpc-js';
-import {
-  Client,
-  compressionAlgorithms,
-  credentials,
-  makeClientConstructor,
-  Server,
-  ServerCredentials,
-} from '@grpc/grpc-js';
+import { Client, compressionAlgorithms, credentials, makeClientConstructor } from '@grpc/grpc-js';
 import { service as healthService } from 'grpc-health-check';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
@@ -21,11 +14,11 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toClientConstructor } from '../../../wire/grpc/grpc.ts';
-import { interceptCalls } from '../../../wire/grpc/server-ports.ts';
 import { decodeError } from '../../../wire/protobuf/error-codec.ts';
 import { ERROR_TRAILER } from '../../../wire/protobuf/status.ts';
 import type { ServerLimits } from '../limits.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
+import { startGrpcListener } from '../testing/grpc-listener.ts';
 import { ManualClock, MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
 import type { KvServiceHandle } from './grpc-server.ts';
 import { addKvService } from './grpc-server.ts';
@@ -43,51 +36,40 @@ interface Started {
   checkHealth(service: string): Promise<object>;
 }
 
-/** Who reads a call, and how a client brings that about. */
-const READERS = {
-  plain: {},
-  'grpc-js': { 'grpc.default_compression_algorithm': compressionAlgorithms.gzip },
+/** The client options for each message encoding. */
+const ENCODINGS = {
+  identity: {},
+  gzip: { 'grpc.default_compression_algorithm': compressionAlgorithms.gzip },
 } as const;
-type Reader = keyof typeof READERS;
+type Encoding = keyof typeof ENCODINGS;
 
-function testEachReader(name: string, body: (reader: Reader) => Promise<void>): void {
-  for (const reader of ['plain', 'grpc-js'] as const)
-    test(`${name} (${reader})`, () => body(reader));
+function testEachEncoding(name: string, body: (encoding: Encoding) => Promise<void>): void {
+  for (const encoding of ['identity', 'gzip'] as const)
+    test(`${name} (${encoding})`, () => body(encoding));
 }
 
 async function start(
-  changes: { clock?: Clock; limits?: Partial<ServerLimits>; reader?: Reader } = {},
+  changes: { clock?: Clock; limits?: Partial<ServerLimits>; encoding?: Encoding } = {},
 ): Promise<Started> {
   const clock = changes.clock ?? new SystemClock();
-  const server = new Server();
+  const { host, port, close } = await startGrpcListener();
   const kv = new MemoryKv(clock);
   const admin = new MemoryAdmin();
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
-      error === null ? resolve(bound) : reject(error),
-    );
-  });
-  const handle = addKvService(
-    {
-      addService: (service, methods) => server.addService(service, methods),
-      interceptCalls: (intercept) => interceptCalls(server, intercept),
-    },
-    { kv, admin, clock, observer: NOOP_OBSERVER, limits },
-  );
+  const handle = addKvService(host, { kv, admin, clock, observer: NOOP_OBSERVER, limits });
   const address = `127.0.0.1:${port}`;
   const insecure = credentials.createInsecure();
   const client = new (toClientConstructor(KV))(
     address,
     insecure,
-    READERS[changes.reader ?? 'plain'],
+    ENCODINGS[changes.encoding ?? 'identity'],
   );
   const health = new (makeClientConstructor(healthService, 'Health'))(address, insecure);
   after(async () => {
     await handle.close();
     client.close();
     health.close();
-    server.forceShutdown();
+    await close();
   });
   return {
     address,
@@ -132,10 +114,10 @@ function pick(message: object, ...names: string[]): Record<string, unknown> {
   return Object.fromEntries(names.map((name) => [name, Reflect.get(message, name)]));
 }
 
-testEachReader(
+testEachEncoding(
   'Put, Get and Delete carry any bytes, versions and whether the key was there',
-  async (reader) => {
-    const { call } = await start({ reader });
+  async (encoding) => {
+    const { call } = await start({ encoding });
     const written = await call('put', { key: KEY, value: bytes(0, 255) });
     assert.deepEqual(pick(written, 'applied', 'existed', 'version'), {
       applied: true,
@@ -252,10 +234,10 @@ function absentIs(value: boolean): object {
   return { condition: { case: 'absent', value } };
 }
 
-testEachReader(
+testEachEncoding(
   'a request that is no message, or holds a number beyond 2^53-1, is refused',
-  async (reader) => {
-    const { client, kv } = await start({ reader });
+  async (encoding) => {
+    const { client, kv } = await start({ encoding });
     const version = new BinaryWriter()
       .tag(3, 0)
       .uint64(2n ** 60n)
@@ -277,8 +259,8 @@ testEachReader(
   },
 );
 
-testEachReader('a failure travels whole in the trailer', async (reader) => {
-  const { call, kv } = await start({ reader });
+testEachEncoding('a failure travels whole in the trailer', async (encoding) => {
+  const { call, kv } = await start({ encoding });
   kv.failure = new MatrixError('OUTCOME_UNKNOWN', 'The leader went away');
   const { error } = await failureOf(call('put', { key: KEY, value: bytes(1) }));
   assert.deepEqual(
@@ -287,10 +269,10 @@ testEachReader('a failure travels whole in the trailer', async (reader) => {
   );
 });
 
-testEachReader(
+testEachEncoding(
   'a request beyond the bound of requests in flight is told to come back',
-  async (reader) => {
-    const { call, kv } = await start({ reader, limits: { requestsInFlightMax: 1 } });
+  async (encoding) => {
+    const { call, kv } = await start({ encoding, limits: { requestsInFlightMax: 1 } });
     const release = kv.hold();
     const arrived = kv.nextCall();
     const first = call('get', { key: KEY });
@@ -304,22 +286,25 @@ testEachReader(
   },
 );
 
-testEachReader('the deadline of the client reaches the service, and is bounded', async (reader) => {
-  const { call, kv } = await start({ reader });
-  const clock = new SystemClock();
-  const { timeoutDefaultMs, timeoutMaxMs } = DEFAULT_SERVER_LIMITS;
-  const long = kv.nextCall();
-  const before = clock.now();
-  await call('get', { key: KEY }, { deadline: Date.now() + 3_600_000 });
-  const { deadline } = await long;
-  assert.ok(deadline <= clock.now() + timeoutMaxMs && deadline > before + timeoutDefaultMs);
-  const none = kv.nextCall();
-  await call('get', { key: KEY });
-  assert.ok((await none).deadline <= clock.now() + timeoutDefaultMs);
-});
+testEachEncoding(
+  'the deadline of the client reaches the service, and is bounded',
+  async (encoding) => {
+    const { call, kv } = await start({ encoding });
+    const clock = new SystemClock();
+    const { timeoutDefaultMs, timeoutMaxMs } = DEFAULT_SERVER_LIMITS;
+    const long = kv.nextCall();
+    const before = clock.now();
+    await call('get', { key: KEY }, { deadline: Date.now() + 3_600_000 });
+    const { deadline } = await long;
+    assert.ok(deadline <= clock.now() + timeoutMaxMs && deadline > before + timeoutDefaultMs);
+    const none = kv.nextCall();
+    await call('get', { key: KEY });
+    assert.ok((await none).deadline <= clock.now() + timeoutDefaultMs);
+  },
+);
 
-testEachReader('a cancelled call is aborted in the service', async (reader) => {
-  const { client, kv } = await start({ reader });
+testEachEncoding('a cancelled call is aborted in the service', async (encoding) => {
+  const { client, kv } = await start({ encoding });
   kv.hold();
   const arrived = kv.nextCall();
   const stub: unknown = Reflect.get(client, 'get');
@@ -397,9 +382,9 @@ async function watchHealth(address: string, service: string): Promise<Watching> 
   return { heard, until };
 }
 
-testEachReader('close() waits for calls in flight, for a bounded time', async (reader) => {
+testEachEncoding('close() waits for calls in flight, for a bounded time', async (encoding) => {
   const clock = new ManualClock();
-  const { call, kv, handle } = await start({ reader, clock });
+  const { call, kv, handle } = await start({ encoding, clock });
   for (const isInTime of [true, false]) {
     const release = kv.hold();
     const arrived = kv.nextCall();

@@ -1,16 +1,17 @@
-// The gRPC server: adds the public KV service, the standard health service and server reflection to
-// the grpc-js servers of both ports, the one for users and the one for nodes. Well-formed calls of
-// the KV service never reach grpc-js: `plain-call.ts` gives them to the `UnaryRunner` at once.
+// The public gRPC API: adds the KV service, the standard health service and server reflection to
+// the grpc-js servers of the client port and the peer port.
 
-import type { handleUnaryCall, Server } from '@grpc/grpc-js';
+import type { handleUnaryCall, Metadata, ServiceDefinition } from '@grpc/grpc-js';
+import { status } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
+import { view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { every } from '../../../kernel/clock.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
-import { toMethodDefinition, toServiceError, toServiceOfBytes } from '../../../wire/grpc/grpc.ts';
-import type { NewCall } from '../../../wire/grpc/server-ports.ts';
+import { toServiceError, toServiceOfBytes } from '../../../wire/grpc/grpc.ts';
+import type { CallGuard, ServiceHost } from '../../../wire/grpc/grpc-host.ts';
 import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
@@ -19,7 +20,7 @@ import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
 import { GrpcKv } from './grpc-kv.ts';
 import { OpenStreams } from './open-streams.ts';
-import { takeCall } from './plain-call.ts';
+import { UnaryIntake } from './unary-intake.ts';
 import { type Rpc, UnaryRunner } from './unary-runner.ts';
 
 export interface KvServiceOptions {
@@ -32,11 +33,8 @@ export interface KvServiceOptions {
   readonly admission?: Admission;
 }
 
-/** One server, or several that serve the same. */
-interface ServiceHost extends Pick<Server, 'addService'> {
-  /** Without it grpc-js reads every call. */
-  interceptCalls?(intercept: (call: NewCall) => void): void;
-}
+/** The intake of each unary call. Its metadata is the one object that guard and handler share. */
+type Intakes = WeakMap<Metadata, UnaryIntake>;
 
 export interface KvServiceHandle {
   /**
@@ -54,13 +52,14 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const runner = new UnaryRunner(options);
-  const named = Object.entries(rpcsOf(new GrpcKv(options)));
-  const handlers = named.map(([name, rpc]) => [name, unary(rpc, { runner, admission })]);
-  server.addService(toServiceOfBytes(KV), Object.fromEntries(handlers));
-  const rpcs = new Map(named.map(([, rpc]) => [toMethodDefinition(KV, rpc.method).path, rpc]));
   const streams = new OpenStreams(admission);
-  const service = { clock, limits, runner, rpcs, streams };
-  server.interceptCalls?.((call) => takeCall(call, service));
+  const intakes: Intakes = new WeakMap();
+  const handlers = Object.entries(rpcsOf(new GrpcKv(options))).map(([name, rpc]) => [
+    name,
+    unary(rpc, { runner, intakes, clock }),
+  ]);
+  const guard = unaryGuard({ streams, intakes, limits });
+  server.addService(kvServiceOfBytes(), Object.fromEntries(handlers), guard);
   addReflection(server);
   const health = new HealthImplementation();
   health.addToServer(server);
@@ -69,9 +68,9 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
     // Who watches is told each time that a status is set, and wants to hear of changes only.
     if (isServing === said) return;
     said = isServing;
-    const status = isServing ? 'SERVING' : 'NOT_SERVING';
     // The empty name stands for the server as a whole.
-    for (const name of ['', KV.typeName]) health.setStatus(name, status);
+    for (const name of ['', KV.typeName])
+      health.setStatus(name, isServing ? 'SERVING' : 'NOT_SERVING');
   };
   say(options.admin.health().isReady);
   const timer = every(clock, HEALTH_INTERVAL_MS, () => say(options.admin.health().isReady));
@@ -79,6 +78,8 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
     close: async () => {
       timer.cancel();
       say(false);
+      // GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere.
+      server.drain(limits.closeGraceMs);
       const late = Promise.withResolvers<void>();
       const grace = clock.after(limits.closeGraceMs, late.resolve);
       await Promise.race([Promise.all([runner.settled(), streams.drain()]), late.promise]);
@@ -112,27 +113,67 @@ function rpcOf<Request>(
   };
 }
 
-/** For a host that cannot intercept calls: grpc-js reads them, and only then are they counted. */
+/** The handlers also encode their responses, because the budget needs the encoded size. */
+function kvServiceOfBytes(): ServiceDefinition {
+  const methods = Object.entries(toServiceOfBytes(KV));
+  return Object.fromEntries(
+    methods.map(([name, method]) => [name, { ...method, responseSerialize: view }]),
+  );
+}
+
+function unaryGuard(options: {
+  readonly streams: OpenStreams;
+  readonly intakes: Intakes;
+  readonly limits: ServerLimits;
+}): CallGuard {
+  const { streams, intakes, limits } = options;
+  return (call) => {
+    const account = streams.add(call.stream);
+    const intake = account && UnaryIntake.admit(call, account, limits);
+    if (intake === undefined) return undefined;
+    return {
+      onReceiveMetadata: (metadata, next) => {
+        intakes.set(metadata, intake);
+        next(metadata);
+      },
+      onReceiveMessage: (message, next) => intake.onMessage(message, next),
+      onCancel: () => intake.release(),
+    };
+  };
+}
+
 function unary(
   rpc: Rpc,
-  { runner, admission }: { readonly runner: UnaryRunner; readonly admission: Admission },
-): handleUnaryCall<Uint8Array, object> {
-  return (call, answer) => {
+  options: { readonly runner: UnaryRunner; readonly intakes: Intakes; readonly clock: Clock },
+): handleUnaryCall<Uint8Array, Uint8Array> {
+  const { runner, intakes, clock } = options;
+  return (call, respond) => {
+    const intake = intakes.get(call.metadata);
+    // grpc-js reports the deadline in wall-clock time, or as Infinity. Its timer can fire late.
+    const timeoutMs = Number(call.getDeadline()) - clock.wallNow();
+    const ticket = timeoutMs > 0 ? intake?.takeTicket() : undefined;
+    if (intake === undefined || ticket === undefined) {
+      respond({ code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
+      return;
+    }
     const abort = new AbortController();
     const giveUp = (): void => abort.abort();
-    const end: typeof answer = (error, response) => {
-      // gRPC says so at the end of every call, and each abort makes an error with its stack.
+    const end: typeof respond = (error, response) => {
+      // grpc-js emits `cancelled` after every call, and each abort builds an error with a stack.
       call.off('cancelled', giveUp);
-      answer(error, response);
+      respond(error, response);
     };
     call.on('cancelled', giveUp);
     runner.run(rpc, {
       request: call.request,
-      admit: () => admission.enter(call.request.length),
-      // gRPC gives wall-clock time, or Infinity.
-      timeoutMs: Number(call.getDeadline()) - admission.clock.wallNow(),
+      ticket,
+      timeoutMs,
       abort,
-      answer: (response) => end(null, response),
+      answer: (response) => {
+        const bytes = rpc.method.response.encode(response);
+        intake.countResponse(bytes.length);
+        end(null, bytes);
+      },
       fail: (failure) => end(toServiceError(failure)),
     });
   };

@@ -1,5 +1,6 @@
-// The streams of HTTP/2 that carry unary calls, for a node that stops. An answer is whole only with
-// its trailers, which leave some turns of the event loop after it was given.
+// Tracks the HTTP/2 streams of unary calls and the budget account of each connection. A graceful
+// shutdown waits for the streams, because a response is complete only with its trailers, which are
+// sent a few event-loop ticks after the handler returns.
 
 import type { Http2Session, ServerHttp2Stream } from 'node:http2';
 import type { Account, Admission } from '../admission.ts';
@@ -7,43 +8,38 @@ import type { Account, Admission } from '../admission.ts';
 export class OpenStreams {
   readonly #admission: Admission;
   readonly #streams = new Set<ServerHttp2Stream>();
-  /** All that have brought such a call, each with its part of the budget. */
-  readonly #sessions = new Map<Http2Session, Account>();
+  readonly #accounts = new Map<Http2Session, Account>();
   #isDraining = false;
 
   constructor(admission: Admission) {
     this.#admission = admission;
   }
 
-  /** Returns the account of the stream's connection; undefined if that is closed. */
+  /** Returns the account of the stream's connection, or undefined if the connection is closed. */
   add(stream: ServerHttp2Stream): Account | undefined {
     const { session } = stream;
     if (session === undefined) return undefined;
     this.#streams.add(stream);
     stream.on('close', () => this.#streams.delete(stream));
-    return this.#sessions.get(session) ?? this.#addSession(session);
+    // The drain of grpc-js sends GOAWAY only on the connections that were open when it began.
+    if (this.#isDraining) session.close();
+    return this.#accounts.get(session) ?? this.#openAccount(session);
   }
 
-  #addSession(session: Http2Session): Account {
+  #openAccount(session: Http2Session): Account {
     const account = this.#admission.openClient(() => session.destroy());
-    this.#sessions.set(session, account);
+    this.#accounts.set(session, account);
     session.on('close', () => {
-      this.#sessions.delete(session);
+      this.#accounts.delete(session);
       account.close();
     });
-    if (this.#isDraining) session.close();
     return account;
   }
 
-  /**
-   * Clients are told to go away (GOAWAY): from that they know which calls were not taken, and ask
-   * another node. Resolves when the streams that are open now have closed.
-   */
+  /** Resolves when the streams that are open now have closed. */
   async drain(): Promise<void> {
     this.#isDraining = true;
     const closeOf = (stream: ServerHttp2Stream) => new Promise((done) => stream.on('close', done));
-    const closed = [...this.#streams].map(closeOf);
-    for (const session of this.#sessions.keys()) session.close();
-    await Promise.all(closed);
+    await Promise.all([...this.#streams].map(closeOf));
   }
 }

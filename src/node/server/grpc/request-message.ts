@@ -1,23 +1,22 @@
-// Reads the one message of a unary call. Its length prefix is checked before any of it is kept, and
-// its bytes count against the budget as they arrive and as they are decompressed.
+// Collects the single request message of a unary call. The length prefix is checked before the
+// message is buffered, and bytes count against the budget as they arrive and as they are
+// decompressed.
 
 import { createGunzip, createInflate } from 'node:zlib';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Status } from '../../../wire/protobuf/status.ts';
-import { MESSAGE_BYTES_MAX } from '../../../wire/streams/frame-reader.ts';
+import { HEAD_BYTES, MESSAGE_BYTES_MAX } from '../../../wire/streams/frame-reader.ts';
 import type { Ticket } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 import { Pieces } from '../pieces.ts';
 
-/** Before each message: whether it is compressed in one byte, and its length in four. */
-export const PREFIX_BYTES = 5;
 const RESOURCE_EXHAUSTED = 8;
 const UNIMPLEMENTED = 12;
 const INTERNAL = 13;
-/** Data that does not compress grows a little. */
+/** Incompressible data grows slightly when it is compressed. */
 const COMPRESSED_GROWTH = 1.01;
 
-/** A violation of gRPC itself, reported in the words of grpc-js and without our trailer. */
+/** A violation of the gRPC protocol. It gets the status that grpc-js uses, without our trailer. */
 export class ProtocolError extends Error {
   readonly status: Status;
 
@@ -28,83 +27,71 @@ export class ProtocolError extends Error {
 }
 
 export interface RequestMessageOptions {
-  readonly path: string;
   readonly encoding: string;
   readonly limits: ServerLimits;
   readonly ticket: Ticket;
 }
 
-/** All methods throw or reject with a ProtocolError, TOO_LARGE or OVERLOADED. */
+/** The methods throw or reject with a ProtocolError, TOO_LARGE or OVERLOADED. */
 export class RequestMessage {
   readonly #options: RequestMessageOptions;
-  /** All that has arrived, until the prefix is complete. Most messages need no more. */
+  /** The bytes received until the prefix is complete. For most messages, that is all of them. */
   #first: Buffer | undefined;
   #pieces: Pieces | undefined;
   #readBytes = 0;
-  /** With the prefix; undefined until that is complete. */
+  /** The length including the prefix, or undefined until the prefix is complete. */
   #bytes: number | undefined;
+  #isCompressed = false;
 
   constructor(options: RequestMessageOptions) {
     this.#options = options;
   }
 
-  add(chunk: Buffer): void {
-    const { ticket, path } = this.#options;
+  get isCompressed(): boolean {
+    return this.#isCompressed;
+  }
+
+  /**
+   * Returns the message with its prefix once it is complete. The prefix always marks it as
+   * uncompressed, so that grpc-js leaves decompression to `decompress`.
+   */
+  add(chunk: Buffer): Buffer | undefined {
+    const { ticket, encoding } = this.#options;
     if (this.#bytes === undefined) this.#addToPrefix(chunk);
     else this.#pieces?.add(chunk);
     this.#readBytes += chunk.length;
-    if (this.#readBytes > (this.#bytes ?? PREFIX_BYTES)) {
-      const text = `Received a second request message for server streaming method ${path}`;
-      throw new ProtocolError(UNIMPLEMENTED, text);
+    if (this.#readBytes > (this.#bytes ?? HEAD_BYTES)) {
+      throw new ProtocolError(UNIMPLEMENTED, 'Received a second request message in a unary call');
     }
     ticket.grow(chunk.length);
+    if (this.#readBytes !== this.#bytes) return undefined;
+    const message = this.#pieces?.join() ?? this.#first;
+    if (message === undefined) return undefined;
+    this.discard();
+    this.#isCompressed = message[0] === 1 && encoding !== 'identity';
+    message[0] = 0;
+    return message;
   }
 
-  /** After the last chunk. Returns a promise only if the message is compressed. */
-  finish(): Buffer | Promise<Buffer> {
-    const { ticket, path, encoding } = this.#options;
-    ticket.received();
-    const whole = this.#pieces?.join() ?? this.#first;
-    if (whole === undefined || whole.length !== this.#bytes) {
-      const text = `Received no request message for server streaming method ${path}`;
-      throw new ProtocolError(UNIMPLEMENTED, text);
-    }
-    const message = whole.subarray(PREFIX_BYTES);
-    return whole[0] === 1 && encoding !== 'identity' ? this.#decompress(message) : message;
+  /** Drops the buffered bytes. */
+  discard(): void {
+    this.#first = undefined;
+    this.#pieces = undefined;
   }
 
-  #addToPrefix(chunk: Buffer): void {
-    const { limits } = this.#options;
-    const first = this.#first === undefined ? chunk : Buffer.concat([this.#first, chunk]);
-    this.#first = first;
-    if (first.length < PREFIX_BYTES) return;
-    const length = first.readUInt32BE(1);
-    if (length > MESSAGE_BYTES_MAX) {
-      const text = `Received message larger than max (${length} vs ${MESSAGE_BYTES_MAX})`;
-      throw new ProtocolError(RESOURCE_EXHAUSTED, text);
-    }
-    const growth = first[0] === 1 ? COMPRESSED_GROWTH : 1;
-    if (length > messageBytesMax(limits) * growth) throw messageTooLarge(limits);
-    this.#bytes = PREFIX_BYTES + length;
-    if (first.length >= this.#bytes) return;
-    this.#pieces = new Pieces();
-    this.#pieces.add(first);
-  }
-
-  async #decompress(message: Buffer): Promise<Buffer> {
+  /** Takes the message without its prefix. */
+  async decompress(message: Buffer): Promise<Buffer> {
     const { encoding, limits, ticket } = this.#options;
     if (encoding !== 'gzip' && encoding !== 'deflate') {
       const text = `Received message compressed with unsupported encoding "${encoding}"`;
       throw new ProtocolError(UNIMPLEMENTED, text);
     }
+    const decompressor = encoding === 'gzip' ? createGunzip() : createInflate();
     const pieces = new Pieces();
     try {
-      for await (const chunk of (encoding === 'gzip' ? createGunzip() : createInflate()).end(
-        message,
-      )) {
+      for await (const chunk of decompressor.end(message)) {
         if (pieces.length + chunk.length > messageBytesMax(limits)) throw messageTooLarge(limits);
         ticket.grow(chunk.length);
-        ticket.received();
         pieces.add(chunk);
       }
     } catch (error) {
@@ -112,5 +99,23 @@ export class RequestMessage {
       throw new ProtocolError(INTERNAL, 'Failed to decompress message');
     }
     return pieces.join();
+  }
+
+  #addToPrefix(chunk: Buffer): void {
+    const { limits } = this.#options;
+    const first = this.#first === undefined ? chunk : Buffer.concat([this.#first, chunk]);
+    this.#first = first;
+    if (first.length < HEAD_BYTES) return;
+    const length = first.readUInt32BE(1);
+    if (length > MESSAGE_BYTES_MAX) {
+      const text = `Received message larger than max (${length} vs ${MESSAGE_BYTES_MAX})`;
+      throw new ProtocolError(RESOURCE_EXHAUSTED, text);
+    }
+    const growth = first[0] === 1 ? COMPRESSED_GROWTH : 1;
+    if (length > messageBytesMax(limits) * growth) throw messageTooLarge(limits);
+    this.#bytes = HEAD_BYTES + length;
+    if (first.length >= this.#bytes) return;
+    this.#pieces = new Pieces();
+    this.#pieces.add(first);
   }
 }

@@ -26,8 +26,8 @@ export interface Rpc {
 /** A call whose request has come in whole. Either `answer` or `fail` is called, once. */
 export interface UnaryCall {
   readonly request: Uint8Array;
-  /** Returns the ticket, which the runner releases after the response. May throw OVERLOADED. */
-  admit(): Ticket;
+  /** The runner releases it after the response. */
+  readonly ticket: Ticket;
   /** What the client has left; Infinity when it named no deadline. */
   readonly timeoutMs: number;
   /** Aborted by the server when the client goes away, and here when waiting ends. */
@@ -59,14 +59,12 @@ export class UnaryRunner {
 
   async #perform(rpc: Rpc, call: UnaryCall): Promise<void> {
     const { clock, observer } = this.#options;
-    let ticket: Ticket | undefined;
     try {
-      ticket = call.admit();
-      call.answer(await this.#attempt(rpc, call, ticket));
+      call.answer(await this.#attempt(rpc, call));
     } catch (error) {
       call.fail(toFailure(error, { clock, observer, route: `gRPC ${rpc.method.name}` }));
     } finally {
-      ticket?.release();
+      call.ticket.release();
     }
   }
 
@@ -74,7 +72,8 @@ export class UnaryRunner {
    * The node's own timeout does not end a read in a moving queue: a client that reads its responses
    * waits as long as its own deadline allows.
    */
-  async #attempt(rpc: Rpc, call: UnaryCall, ticket: Ticket): Promise<object> {
+  async #attempt(rpc: Rpc, call: UnaryCall): Promise<object> {
+    const { ticket } = call;
     const { reads } = ticket;
     const { clock } = this.#options;
     const { signal } = call.abort;

@@ -1,0 +1,105 @@
+// Applies the memory budget and the size limits to one unary call (ADR 0037). By itself, grpc-js
+// would buffer and decompress the whole request before anything could count it.
+
+import type { ServerHttp2Stream } from 'node:http2';
+import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
+import { MatrixError } from '../../../kernel/errors.ts';
+import { toServiceError } from '../../../wire/grpc/grpc.ts';
+import type { NewCall } from '../../../wire/grpc/grpc-host.ts';
+import { filterRequestBytes } from '../../../wire/grpc/server-internals.ts';
+import type { Account, Ticket } from '../admission.ts';
+import type { ServerLimits } from '../limits.ts';
+import { ProtocolError, RequestMessage } from './request-message.ts';
+
+export class UnaryIntake {
+  readonly #call: ServerInterceptingCallInterface;
+  readonly #stream: ServerHttp2Stream;
+  readonly #account: Account;
+  readonly #message: RequestMessage;
+  readonly #pass: (bytes: Buffer) => void;
+  /** Undefined once the handler has taken it, or the call has ended. */
+  #ticket: Ticket | undefined;
+
+  /** Returns undefined if the budget is exhausted, in which case the call has been rejected. */
+  static admit(call: NewCall, account: Account, limits: ServerLimits): UnaryIntake | undefined {
+    try {
+      return new UnaryIntake(call, account, limits);
+    } catch (error) {
+      reject(call.call, error);
+      return undefined;
+    }
+  }
+
+  private constructor({ call, stream, headers }: NewCall, account: Account, limits: ServerLimits) {
+    const ticket = account.enter(0);
+    ticket.expectMore();
+    this.#call = call;
+    this.#stream = stream;
+    this.#account = account;
+    this.#ticket = ticket;
+    const encoding = String(headers['grpc-encoding'] ?? 'identity');
+    this.#message = new RequestMessage({ encoding, limits, ticket });
+    this.#pass = filterRequestBytes(stream, (chunk) => this.#read(chunk));
+    stream.on('close', () => this.release());
+  }
+
+  /** Decompresses the message if necessary. Calls `next` unless the call is rejected. */
+  onMessage(message: Buffer, next: (message: Buffer) => void): void {
+    const ticket = this.#ticket;
+    if (ticket === undefined) return;
+    if (!this.#message.isCompressed) {
+      next(message);
+      return;
+    }
+    // The output stays counted even if the call is cancelled in the meantime.
+    ticket.retain();
+    void this.#message
+      .decompress(message)
+      .then(next, (error: unknown) => this.#reject(error))
+      .finally(() => ticket.release());
+  }
+
+  /** Transfers the ticket to the handler. Returns undefined if the call has already ended. */
+  takeTicket(): Ticket | undefined {
+    const ticket = this.#ticket;
+    this.#ticket = undefined;
+    ticket?.received();
+    return ticket;
+  }
+
+  /** Counts the response until the stream closes. */
+  countResponse(bytes: number): void {
+    if (this.#stream.destroyed || this.#stream.closed) return;
+    this.#account.queued(bytes);
+    this.#stream.on('close', () => this.#account.sent(bytes));
+  }
+
+  /** Frees the memory of a call that ended before its handler ran. Idempotent. */
+  release(): void {
+    this.#message.discard();
+    this.takeTicket()?.release();
+  }
+
+  #read(chunk: Buffer): void {
+    // The rest of a rejected request is discarded as it arrives.
+    if (this.#ticket === undefined) return;
+    try {
+      const complete = this.#message.add(chunk);
+      if (complete !== undefined) this.#pass(complete);
+    } catch (error) {
+      this.#reject(error);
+    }
+  }
+
+  #reject(error: unknown): void {
+    this.release();
+    reject(this.#call, error);
+  }
+}
+
+/** Rethrows any other kind of error, because that is a bug. */
+function reject(call: ServerInterceptingCallInterface, error: unknown): void {
+  if (error instanceof ProtocolError) call.sendStatus(error.status);
+  else if (error instanceof MatrixError) call.sendStatus(toServiceError(error));
+  else throw error;
+}

@@ -1,0 +1,103 @@
+// A grpc-js server for connections that were accepted elsewhere. It adds wide flow-control windows,
+// the deadline clamp, and an interceptor that lets each service bound the memory of its requests.
+
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { Socket } from 'node:net';
+import type {
+  ChannelOptions,
+  ConnectionInjector,
+  ServerInterceptingCallInterface,
+  ServerListener,
+  ServiceDefinition,
+  UntypedServiceImplementation,
+} from '@grpc/grpc-js';
+import { Server, ServerCredentials, ServerInterceptingCall } from '@grpc/grpc-js';
+import { must } from '../../kernel/assert.ts';
+import { limitMessages } from './grpc-intake.ts';
+import { clampTimeout } from './grpc-timeout.ts';
+import { http2ServersOf } from './server-internals.ts';
+import { widenWindows } from './server-windows.ts';
+
+/** A call that grpc-js has created and has not yet started to read. */
+export interface NewCall {
+  readonly call: ServerInterceptingCallInterface;
+  readonly stream: ServerHttp2Stream;
+  readonly headers: IncomingHttpHeaders;
+}
+
+/** Runs as the first interceptor of a call. The listener that it returns sees the call's events. */
+export type CallGuard = (call: NewCall) => ServerListener | undefined;
+
+/** One server, or several that offer the same services. */
+export interface ServiceHost {
+  /** Without a guard, the service accepts only small messages. */
+  addService(
+    service: ServiceDefinition,
+    handlers: UntypedServiceImplementation,
+    guard?: CallGuard,
+  ): void;
+  /** Sends GOAWAY on all open connections, and closes those that are still open after `graceMs`. */
+  drain(graceMs: number): void;
+}
+
+export class GrpcHost implements ServiceHost {
+  readonly #server: Server;
+  readonly #injector: ConnectionInjector;
+  /** By method path. */
+  readonly #guards = new Map<string, CallGuard>();
+  /** Set while grpc-js handles a new stream. It creates the call and its interceptors at once. */
+  #opening: Omit<NewCall, 'call'> | undefined;
+
+  constructor(options: ChannelOptions) {
+    this.#server = new Server({
+      ...options,
+      interceptors: [({ path }, call) => this.#intercept(path, call)],
+    });
+    this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+    widenWindows(this.#server);
+    for (const http2 of http2ServersOf(this.#server)) {
+      http2.prependListener('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+        clampTimeout(headers);
+        this.#opening = { stream, headers };
+      });
+      http2.on('stream', () => {
+        this.#opening = undefined;
+      });
+    }
+  }
+
+  addService(
+    service: ServiceDefinition,
+    handlers: UntypedServiceImplementation,
+    guard: CallGuard = allowSmallMessages,
+  ): void {
+    for (const { path } of Object.values(service)) this.#guards.set(path, guard);
+    this.#server.addService(service, handlers);
+  }
+
+  accept(connection: Socket): void {
+    this.#injector.injectConnection(connection);
+  }
+
+  drain(graceMs: number): void {
+    this.#injector.drain(graceMs);
+  }
+
+  /** Closes all connections at once. */
+  close(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#server.tryShutdown(() => resolve());
+      this.#server.forceShutdown();
+    });
+  }
+
+  #intercept(path: string, call: ServerInterceptingCallInterface): ServerInterceptingCall {
+    const opening = must(this.#opening, 'grpc-js created a call without a new stream');
+    const listener = this.#guards.get(path)?.({ call, ...opening });
+    return new ServerInterceptingCall(call, { start: (next) => next(listener) });
+  }
+}
+
+function allowSmallMessages({ stream }: NewCall): undefined {
+  limitMessages(stream);
+}
