@@ -75,11 +75,10 @@ test('bytes behind an unanswered write do not say that it was not applied', asyn
 test('a request that comes in slowly, as the node does not read on, is no fault of the client', async () => {
   const holds = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const times = { requestTimeout: 50, headersTimeout: 50, connectionsCheckingInterval: 10 };
-  const server = createServer(times, async (_request, response) => {
-    await holds.shift()?.promise;
-    response.end();
+  const server = createServer(times);
+  keepConnections(server, new SystemClock(), ({ response }) => {
+    void Promise.resolve(holds.shift()?.promise).then(() => response.end());
   });
-  keepConnections(server, new SystemClock());
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const [first, second] = holds;

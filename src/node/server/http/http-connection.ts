@@ -16,7 +16,7 @@ import { every } from '../../../kernel/clock.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
 
-interface Exchange {
+export interface Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
 }
@@ -38,12 +38,8 @@ const LAST_ROUNDS_MAX = 12;
 const LAST_BYTES_MAX = 1024 * 1024 * 1024;
 
 /** Stands between the server and who serves its requests from now on. */
-export function keepConnections(server: Server, clock: Clock): ClosesIdle {
+export function keepConnections(server: Server, clock: Clock, serve: Serve): ClosesIdle {
   const connections = new Map<Socket, HttpConnection>();
-  const listeners = server.listeners('request');
-  const serve: Serve = ({ request, response }) => {
-    for (const listener of listeners) listener.call(server, request, response);
-  };
   const take = (request: IncomingMessage, response: ServerResponse): void => {
     const connection = must(connections.get(request.socket), 'A request has no connection');
     connection.take({ request, response });
@@ -51,7 +47,6 @@ export function keepConnections(server: Server, clock: Clock): ClosesIdle {
   // Node would close the connection of a client that has ended its side, whatever is still to be
   // said.
   Object.assign(server, { httpAllowHalfOpen: true });
-  server.removeAllListeners('request').removeAllListeners('clientError');
   server
     .on('connection', (socket) => {
       connections.set(socket, new HttpConnection(socket, { clock, serve }));

@@ -1,40 +1,29 @@
-// The HTTP server, the one file that knows the web framework. Most requests never come to it: they
-// are served by `plain-connection.ts`, which gives their route to the `RouteRunner` at once. The
-// way of all others:
+// Assembles the HTTP server, opens its port and shuts it down. A connection passes these stages:
 //
-// 1. `http-connection.ts` lets it begin when those before it on its connection allow it;
-// 2. `admit` takes a place for it before its body is read, or refuses it;
-// 3. `takeBody` reads the body, if the route wants so much (`request-body.ts`);
-// 4. `serve` gives it to the `RouteRunner`, which calls the handler of its route under a deadline.
-//    For a key that is in `kv-routes.ts`: it decodes the key and asks the `KvService`;
-// 5. `send` answers.
+// 1. `shared-port.ts` diverts gRPC and the native protocol.
+// 2. `plain-connection.ts` serves common requests directly from the socket. At the first request
+//    that it cannot serve, it hands the connection to Node's HTTP server.
+// 3. `http-connection.ts` orders the pipelined requests that Node has parsed, and
+//    `request-handler.ts` serves them.
 //
-// What a request means is decided by its route; all routes are listed in `route-table.ts`.
+// Both paths use the same routes (`route-table.ts`), `Router` and `RouteRunner`.
 
-import type { ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { fastify } from 'fastify';
-import { must } from '../../../kernel/assert.ts';
-import { EMPTY } from '../../../kernel/bytes.ts';
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
-import type { Account, Ticket } from '../admission.ts';
 import { Admission } from '../admission.ts';
 import { assertLimits } from '../limits.ts';
-import { errorAnswer, optionsAnswer, translateFrameworkError } from '../routes/http-errors.ts';
-import { KV_PREFIX } from '../routes/kv-routes.ts';
-import type { Answer, Route } from '../routes/route.ts';
-import { pathOf, queryOf, RouteRunner } from '../routes/route-runner.ts';
-import type { RouteOptions } from '../routes/route-table.ts';
-import { allRoutes, noRouteAnswer } from '../routes/route-table.ts';
+import { RouteRunner } from '../routes/route-runner.ts';
+import { allRoutes, type RouteOptions } from '../routes/route-table.ts';
+import { Router } from '../routes/router.ts';
 import { SharedPort, type SharedPortOptions } from '../shared-port.ts';
 import { keepConnections } from './http-connection.ts';
 import { idleSearch } from './idle-connections.ts';
 import type { OpenConnections } from './open-connections.ts';
 import { PlainConnections } from './plain-connections.ts';
-import { announcedBytes, readBody, skipBody } from './request-body.ts';
+import { RequestHandler } from './request-handler.ts';
 import { socketAccounts } from './socket-accounts.ts';
 
 export interface HttpServerOptions extends RouteOptions {
@@ -72,6 +61,8 @@ export interface HttpServer {
 const HEADER_BYTES_MAX = 64 * 1024;
 /** A client that sends its request slower than this is cut off. */
 const REQUEST_TIMEOUT_MS = 60_000;
+/** Longer than the 60 s idle timeout of common load balancers, so that they close first. */
+const KEEP_ALIVE_TIMEOUT_MS = 72_000;
 /** A connection that is silent for longer is unlikely to be used in the moment of its closing. */
 const DRAIN_MS = 1_000;
 
@@ -83,41 +74,25 @@ const LISTEN_REASONS: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'this name could not be looked up',
 };
 
-/** What `admit` leaves with a request for those who read its body and serve it. */
-interface Admitted {
-  readonly route: Route;
-  readonly response: ServerResponse;
-  readonly abort: AbortController;
-  readonly account: Account;
-  readonly ticket: Ticket | undefined;
-  /** Releases the connection's hold on the ticket. Idempotent. */
-  readonly release: () => void;
-}
-
-declare module 'fastify' {
-  interface FastifyInstance {
-    /** From now on every answer is the last of its connection. */
-    isClosing: boolean;
-  }
-  interface FastifyRequest {
-    admitted: Admitted | undefined;
-  }
-}
-
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
   const { host, port, clock, observer, limits, acceptHttp2 } = options;
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const service = {
-    routes: allRoutes(options),
+    router: new Router(allRoutes(options)),
     runner: new RouteRunner(options),
-    admission,
     accountOf: socketAccounts(admission),
   };
-  const app = buildApp(service);
-  const { server } = app;
-  const connections = keepConnections(server, clock);
-  const plain = new PlainConnections({ server, clock, ...service });
+  const server = createServer({
+    maxHeaderSize: HEADER_BYTES_MAX,
+    requestTimeout: REQUEST_TIMEOUT_MS,
+    keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
+    // Node would reject a missing Host header without a body, so `RequestHandler` checks it.
+    requireHostHeader: false,
+  });
+  const handler = new RequestHandler({ ...service, admission, isClosing: () => plain.isClosing });
+  const connections = keepConnections(server, clock, (exchange) => handler.handle(exchange));
+  const plain: PlainConnections = new PlainConnections({ server, clock, ...service });
   const makeRoom = idleSearch(clock, [connections, plain]);
   server.maxConnections = limits.connectionsMax;
   // Too late for the one that was refused. Whoever asks next, and be it whether the node lives, is
@@ -125,12 +100,12 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   server.on('drop', makeRoom);
   const sharedPort = acceptHttp2 && new SharedPort({ server, clock, acceptHttp2 });
   try {
-    // The framework would give the second address of this name a server that knows no limit and no
-    // gRPC.
-    await app.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port });
+    // `localhost` can resolve to ::1 first, which clients that use 127.0.0.1 could not reach.
+    server.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port });
+    await once(server, 'listening');
   } catch (error) {
     plain.close();
-    await app.close();
+    server.close();
     throw listenError(options, error);
   }
   const address = server.address();
@@ -140,9 +115,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   let closing: Promise<void> | undefined;
   return {
     port: actualPort,
-    drain: () => drainApp(clock, { app, plain, sharedPort }),
+    drain: () => drainServer(clock, plain),
     close: () => {
-      closing ??= closeApp(options, { app, plain, sharedPort });
+      closing ??= closeServer(options, { server, plain, sharedPort });
       return closing;
     },
   };
@@ -160,203 +135,29 @@ function listenError({ host, port }: HttpServerOptions, error: unknown): MatrixE
 }
 
 interface Listening {
-  readonly app: FastifyInstance;
+  readonly server: Server;
   readonly plain: PlainConnections;
   readonly sharedPort: SharedPort | undefined;
 }
 
-async function drainApp(clock: Clock, { app, plain }: Listening): Promise<void> {
-  app.isClosing = true;
+async function drainServer(clock: Clock, plain: PlainConnections): Promise<void> {
   const timeout = Promise.withResolvers<void>();
   const timer = clock.after(DRAIN_MS, timeout.resolve);
   await Promise.race([plain.drain(), timeout.promise]);
   timer.cancel();
 }
 
-async function closeApp(
+async function closeServer(
   { clock, limits }: HttpServerOptions,
-  { app, plain, sharedPort }: Listening,
+  { server, plain, sharedPort }: Listening,
 ): Promise<void> {
-  app.isClosing = true;
   const timer = clock.after(limits.closeGraceMs, () => {
-    app.server.closeAllConnections();
+    server.closeAllConnections();
     plain.destroyAll();
   });
   plain.close();
-  const closed = app.close();
+  const closed = new Promise((resolve) => server.close(resolve));
   // The server itself is closed when its connections of HTTP/2 have ended, too.
   await (sharedPort?.close() ?? closed);
   timer.cancel();
-}
-
-/** What requests meet, whoever has read them. */
-interface Service {
-  readonly routes: readonly Route[];
-  readonly runner: RouteRunner;
-  readonly admission: Admission;
-  readonly accountOf: (socket: Socket) => Account;
-}
-
-function buildApp(service: Service): FastifyInstance {
-  const app = fastify({
-    logger: false,
-    // A request that still comes in on an open connection is served; the connection closes after
-    // it.
-    return503OnClosing: false,
-    requestTimeout: REQUEST_TIMEOUT_MS,
-    // Node's own answer to a missing Host has no body; ours is in `admit`.
-    http: { maxHeaderSize: HEADER_BYTES_MAX, requireHostHeader: false },
-    rewriteUrl: ({ url = '/' }) => hideKey(originForm(url)),
-    // Handlers read the query from the raw address, as bytes.
-    routerOptions: { querystringParser: () => ({}) },
-    frameworkErrors: (error, _request, reply) => {
-      // The framework types this reply for no route in particular; it is one as any other.
-      send(reply as unknown as FastifyReply, errorAnswer(translateFrameworkError(error)));
-    },
-  });
-  app.removeAllContentTypeParsers();
-  app.addContentTypeParser('*', takeBody);
-  app.decorate('isClosing', false);
-  app.decorateRequest('admitted', undefined);
-  addRoutes(app, service);
-  return app;
-}
-
-function addRoutes(app: FastifyInstance, service: Service): void {
-  const { routes, runner } = service;
-  for (const route of routes) {
-    app.route({
-      method: route.method,
-      url: route.path.replaceAll(/\{(\w+)\}/g, ':$1'),
-      errorHandler: (error, _request, reply) => {
-        send(reply, runner.refuse(route, translateFrameworkError(error)));
-      },
-      onRequest: (request, reply, done) => {
-        try {
-          admit({ request, reply, route }, service);
-          done();
-        } catch (error) {
-          // The body will not be read, and neither will what may follow it.
-          if (hasBody(request)) reply.header('connection', 'close');
-          done(MatrixError.from(error));
-        }
-      },
-      handler: (request, reply) => serve({ request, reply, route, runner }),
-    });
-  }
-  app.setNotFoundHandler((request, reply) => {
-    if (!request.raw.complete && hasBody(request)) reply.header('connection', 'close');
-    const path = pathOf(originForm(request.originalUrl));
-    if (request.method !== 'OPTIONS') send(reply, noRouteAnswer(routes, path));
-    // The star stands for the whole server, and asks just whether it is there (RFC 9110, 9.3.7).
-    else send(reply, optionsAnswer(noRouteAnswer(routes, path === '*' ? '/' : path)));
-  });
-  app.setErrorHandler((error, _request, reply) => {
-    send(reply, errorAnswer(translateFrameworkError(error)));
-  });
-}
-
-interface Exchange {
-  readonly request: FastifyRequest;
-  readonly reply: FastifyReply;
-  readonly route: Route;
-}
-
-/** Before the body is read: takes room for the request, and watches for the client going away. */
-function admit({ request, reply, route }: Exchange, { admission, accountOf }: Service): void {
-  if (request.raw.httpVersion === '1.1' && request.headers.host === undefined) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Header Host is missing, as no HTTP/1.1 request may');
-  }
-  // Every body is bytes; what the client calls it, even wrongly, is no reason to refuse it.
-  request.headers['content-type'] = undefined;
-  const account = accountOf(request.raw.socket);
-  let ticket: Ticket | undefined;
-  if (route.kind !== 'probe') {
-    admission.expect(Math.min(announcedBytes(request.headers) ?? 0, route.bodyBytesMax));
-    ticket = account.enter(0);
-  }
-  // Node gives a pipelined response the socket when those before it have left.
-  if (reply.raw.socket === null) {
-    ticket?.reads?.sendAfter(new Promise((go) => reply.raw.once('socket', go).once('close', go)));
-  }
-  let held = ticket;
-  const release = (): void => {
-    held?.release();
-    held = undefined;
-  };
-  const abort = new AbortController();
-  request.admitted = { route, response: reply.raw, abort, account, ticket, release };
-  reply.raw.once('close', () => {
-    if (!reply.raw.writableFinished) abort.abort();
-    release();
-  });
-}
-
-function hasBody({ headers }: FastifyRequest): boolean {
-  return announcedBytes(headers) !== 0;
-}
-
-/** For the framework, which calls this for every request that has a body. */
-function takeBody(
-  request: FastifyRequest,
-  _payload: unknown,
-  done: (error: Error | null, body?: Uint8Array) => void,
-): void {
-  const { raw, admitted } = request;
-  if (admitted === undefined) {
-    skipBody(raw, done);
-    return;
-  }
-  const { route, response, ticket } = admitted;
-  // Where nothing is wanted, the end of a line does no harm.
-  const bytesMax = Math.max(1, route.bodyBytesMax);
-  readBody({ request: raw, response, bytesMax, ticket }, done);
-}
-
-async function serve(options: Exchange & { readonly runner: RouteRunner }): Promise<void> {
-  const { request, reply, route, runner } = options;
-  const admitted = must(request.admitted, 'A request is served that was not admitted');
-  const { abort, account, ticket } = admitted;
-  ticket?.retain();
-  ticket?.received();
-  const answer = await runner.run(route, {
-    rawUrl: originForm(request.originalUrl),
-    // What the router found in the path: always an object of strings.
-    params: request.params as Readonly<Record<string, string>>,
-    headers: request.headers,
-    body: request.body instanceof Uint8Array ? request.body : EMPTY,
-    abort,
-    ticket,
-  });
-  const { body } = answer;
-  const bytes = typeof body === 'string' ? Buffer.byteLength(body) : (body?.length ?? 0);
-  account.queued(bytes);
-  reply.raw.once('close', () => account.sent(bytes));
-  admitted.release();
-  ticket?.release();
-  // An open connection without a request would hold up the end until its time is over.
-  if (request.server.isClosing) reply.header('connection', 'close');
-  send(reply, answer);
-}
-
-function send(reply: FastifyReply, answer: Answer): void {
-  reply.code(answer.status).headers(answer.headers).send(answer.body);
-}
-
-/**
- * Who speaks through a proxy may send the whole address, and a server has to take it (RFC 9112,
- * 3.2.2).
- */
-function originForm(url: string): string {
-  const path = url.replace(/^https?:\/\/[^/?]*/i, '');
-  return path === url || path.startsWith('/') ? path : `/${path}`;
-}
-
-/**
- * The router decodes paths as UTF-8 and splits them at slashes, so it gets to see no key at all.
- */
-function hideKey(rawUrl: string): string {
-  if (!rawUrl.startsWith(KV_PREFIX)) return rawUrl;
-  const query = queryOf(rawUrl);
-  return query === '' ? `${KV_PREFIX}-` : `${KV_PREFIX}-?${query}`;
 }

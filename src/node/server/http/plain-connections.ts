@@ -7,9 +7,9 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Clock, every, formatHttpDate, type Timer } from '../../../kernel/clock.ts';
 import type { Account } from '../admission.ts';
-import { KEY_PATH, KV_PREFIX } from '../routes/kv-routes.ts';
 import type { Route } from '../routes/route.ts';
-import { pathOf, type RouteRunner } from '../routes/route-runner.ts';
+import type { RouteRunner } from '../routes/route-runner.ts';
+import type { Router } from '../routes/router.ts';
 import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
 import { PlainConnection, type PlainService } from './plain-connection.ts';
 import type { PlainRequest } from './plain-request.ts';
@@ -17,7 +17,7 @@ import type { PlainRequest } from './plain-request.ts';
 export interface PlainConnectionsOptions {
   readonly server: Server;
   readonly clock: Clock;
-  readonly routes: readonly Route[];
+  readonly router: Router;
   readonly runner: RouteRunner;
   readonly accountOf: (socket: Socket) => Account;
 }
@@ -32,8 +32,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
   readonly #server: Server;
   /** What Node's server does with a connection. */
   readonly #listeners: ReturnType<Server['listeners']>;
-  /** By path. */
-  readonly #routes: ReadonlyMap<string, readonly Route[]>;
+  readonly #router: Router;
   readonly #connections = new Set<PlainConnection>();
   /** Those that were handed over to Node, too. */
   readonly #sockets = new Set<Socket>();
@@ -43,12 +42,12 @@ export class PlainConnections implements PlainService, ClosesIdle {
   #date = '';
 
   /** Stands between the server and its connections from now on. */
-  constructor({ server, clock, routes, runner, accountOf }: PlainConnectionsOptions) {
+  constructor({ server, clock, router, runner, accountOf }: PlainConnectionsOptions) {
     this.clock = clock;
     this.runner = runner;
     this.accountOf = accountOf;
     this.#server = server;
-    this.#routes = Map.groupBy(routes, ({ path }) => path);
+    this.#router = router;
     this.#listeners = server.listeners('connection');
     server.removeAllListeners('connection').on('connection', (socket) => this.#take(socket));
     this.#watch = every(clock, WATCH_INTERVAL_MS, () => this.#watchSilent());
@@ -89,8 +88,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
   }
 
   routeOf({ method, url }: PlainRequest): Route | undefined {
-    const path = url.startsWith(KV_PREFIX) ? KEY_PATH : pathOf(url);
-    return this.#routes.get(path)?.find((route) => route.method === method);
+    return this.#router.findExact(method, url);
   }
 
   connectionLines(isLast: boolean): string {

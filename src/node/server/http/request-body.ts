@@ -2,7 +2,6 @@
 // nobody knows yet nor one that was only announced keeps others out (lesson 18).
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Ticket } from '../admission.ts';
 import { Pieces } from '../pieces.ts';
@@ -60,10 +59,10 @@ export function readBody(options: BodyOptions, take: BodyTaker): void {
  * For a request that is refused whatever it holds: lets a short body pass, and leaves a long one
  * unread.
  */
-export function skipBody(request: IncomingMessage, take: BodyTaker): void {
+export function skipBody(request: IncomingMessage, done: () => void): void {
   const bytes = announcedBytes(request.headers) ?? Number.POSITIVE_INFINITY;
-  if (bytes > UNWANTED_BYTES_MAX || awaitsContinue(request)) take(null, EMPTY);
-  else request.once('end', () => take(null, EMPTY)).resume();
+  if (bytes > UNWANTED_BYTES_MAX || awaitsContinue(request)) done();
+  else request.once('end', done).resume();
 }
 
 /** From HTTP/1.0 the same words mean nothing (RFC 9110, 10.1.1). */

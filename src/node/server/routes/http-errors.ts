@@ -63,22 +63,6 @@ export function wrongMethodAnswer(path: string, allowed: readonly string[]): Ans
   return errorAnswer(error, { status: 405, headers: { allow } });
 }
 
-/** What the framework found wrong before a handler ran, in our words. */
-export function translateFrameworkError(error: unknown): MatrixError {
-  if (error instanceof MatrixError) return error;
-  const { code, statusCode } = describeError(error);
-  if (code === 'FST_ERR_BAD_URL') {
-    return new MatrixError('INVALID_ARGUMENT', 'Path has a broken percent escape', {
-      cause: error,
-    });
-  }
-  if (statusCode >= 400 && statusCode < 500) {
-    const text = error instanceof Error ? error.message : String(error);
-    return new MatrixError('INVALID_ARGUMENT', text, { cause: error });
-  }
-  return MatrixError.from(error);
-}
-
 /** To OPTIONS, by what is said to a wrong method: load balancers ask so whether a node is there. */
 export function optionsAnswer(refusal: Answer): Answer {
   const { allow } = refusal.headers;
@@ -149,11 +133,4 @@ function retryAfter(status: number, error: MatrixError): Record<string, string> 
   if (status !== 429 && status !== 503) return {};
   const delayMs = error.retryAfterMs ?? RETRY_AFTER_DEFAULT_MS;
   return { 'retry-after': String(Math.max(1, Math.ceil(delayMs / 1000))) };
-}
-
-function describeError(error: unknown): { code: unknown; statusCode: number } {
-  if (typeof error !== 'object' || error === null) return { code: undefined, statusCode: 0 };
-  const code = 'code' in error ? error.code : undefined;
-  const statusCode = 'statusCode' in error ? Number(error.statusCode) : 0;
-  return { code, statusCode };
 }

@@ -168,7 +168,7 @@ export function pathOf(rawUrl: string): string {
 }
 
 /** What stands behind the question mark, without it. */
-export function queryOf(rawUrl: string): string {
+function queryOf(rawUrl: string): string {
   const start = rawUrl.indexOf('?');
   return start === -1 ? '' : rawUrl.slice(start + 1);
 }

@@ -9,8 +9,7 @@ import { batchRoutes } from './batch-routes.ts';
 import { compatRoutes } from './compat-routes.ts';
 import type { MetricsText } from './health-routes.ts';
 import { healthRoutes } from './health-routes.ts';
-import { unknownPathAnswer, wrongMethodAnswer } from './http-errors.ts';
-import { KV_PREFIX, kvRoutes } from './kv-routes.ts';
+import { kvRoutes } from './kv-routes.ts';
 import { memberRoutes } from './member-routes.ts';
 import type { GivenNames } from './origin-check.ts';
 import type { Answer, Route } from './route.ts';
@@ -72,25 +71,4 @@ async function readDescription(): Promise<Answer> {
       cause: error,
     });
   }
-}
-
-/** What to say where no route fits: the wrong method for a known path, or no such path. */
-export function noRouteAnswer(routes: readonly Route[], rawPath: string): Answer {
-  const methods = routes
-    .filter((route) => isPathOf(route, rawPath))
-    .flatMap(({ method }) => (method === 'GET' ? ['GET', 'HEAD'] : [method]));
-  return methods.length === 0
-    ? unknownPathAnswer(rawPath)
-    : wrongMethodAnswer(rawPath, [...new Set(methods)]);
-}
-
-function isPathOf(route: Route, rawPath: string): boolean {
-  // A key may hold slashes.
-  if (route.path.startsWith(KV_PREFIX)) return rawPath.startsWith(KV_PREFIX);
-  const wanted = route.path.split('/');
-  const given = rawPath.split('/');
-  return (
-    wanted.length === given.length &&
-    wanted.every((part, at) => part === given[at] || (part.startsWith('{') && given[at] !== ''))
-  );
 }

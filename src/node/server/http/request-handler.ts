@@ -1,0 +1,187 @@
+// Serves the requests that Node's HTTP server has parsed, which are those that the fast path does
+// not take. It finds the route, admits the request before its body is read, reads the body, runs
+// the route in the `RouteRunner`, and sends the response.
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { EMPTY } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { Account, Admission, Ticket } from '../admission.ts';
+import { errorAnswer } from '../routes/http-errors.ts';
+import type { Answer, Route } from '../routes/route.ts';
+import type { RouteRunner } from '../routes/route-runner.ts';
+import type { RouteMatch, Router } from '../routes/router.ts';
+import type { Exchange } from './http-connection.ts';
+import { announcedBytes, readBody, skipBody } from './request-body.ts';
+
+export interface RequestHandlerOptions {
+  readonly router: Router;
+  readonly runner: RouteRunner;
+  readonly admission: Admission;
+  readonly accountOf: (socket: Socket) => Account;
+  /** True once the server shuts down. Every response is then the last of its connection. */
+  readonly isClosing: () => boolean;
+}
+
+interface Admitted extends Exchange, RouteMatch {
+  readonly rawUrl: string;
+  readonly abort: AbortController;
+  readonly account: Account;
+  readonly ticket: Ticket | undefined;
+  /** Releases the connection's hold on the ticket. Idempotent. */
+  readonly release: () => void;
+}
+
+/** The body of any other method is ignored. */
+const BODY_METHODS: ReadonlySet<string | undefined> = new Set([
+  'PUT',
+  'POST',
+  'DELETE',
+  'PATCH',
+  'OPTIONS',
+  'QUERY',
+]);
+const MEDIA_TYPE = /^[\w!#$%&'*+.^`|~-]+\/[\w!#$%&'*+.^`|~-]+\s*(?:;|$)/;
+
+export class RequestHandler {
+  readonly #options: RequestHandlerOptions;
+
+  constructor(options: RequestHandlerOptions) {
+    this.#options = options;
+  }
+
+  handle(exchange: Exchange): void {
+    const { method = '', url = '/' } = exchange.request;
+    const rawUrl = originForm(url);
+    let match: RouteMatch | undefined;
+    try {
+      match = this.#options.router.find(method, rawUrl);
+    } catch (error) {
+      this.#send(exchange, errorAnswer(MatrixError.from(error)));
+      return;
+    }
+    if (match === undefined) this.#handleNoRoute(exchange, rawUrl);
+    else this.#handleRoute(exchange, match, rawUrl);
+  }
+
+  #handleNoRoute(exchange: Exchange, rawUrl: string): void {
+    const { request, response } = exchange;
+    if (hasMalformedContentType(request)) {
+      const error = new MatrixError('INVALID_ARGUMENT', 'Content-Type is not a valid media type');
+      this.#send(exchange, errorAnswer(error));
+      return;
+    }
+    const respond = (): void => {
+      if (!request.complete && hasBody(request)) closeAfter(response);
+      this.#send(exchange, this.#options.router.noRouteAnswer(request.method ?? '', rawUrl));
+    };
+    if (shouldReadBody(request)) skipBody(request, respond);
+    else respond();
+  }
+
+  #handleRoute(exchange: Exchange, match: RouteMatch, rawUrl: string): void {
+    const { request, response } = exchange;
+    let admitted: Admitted;
+    try {
+      admitted = this.#admit(exchange, match, rawUrl);
+    } catch (error) {
+      this.#reject(exchange, match.route, error);
+      return;
+    }
+    if (!shouldReadBody(request)) {
+      void this.#serve(admitted, EMPTY);
+      return;
+    }
+    // A route that takes no body still tolerates a line break.
+    const bytesMax = Math.max(1, match.route.bodyBytesMax);
+    readBody({ request, response, bytesMax, ticket: admitted.ticket }, (error, body = EMPTY) => {
+      if (error === null) void this.#serve(admitted, body);
+      else this.#reject(exchange, match.route, error);
+    });
+  }
+
+  /** Counts the request against the budget, and watches for the client to disconnect. */
+  #admit({ request, response }: Exchange, { route, params }: RouteMatch, rawUrl: string): Admitted {
+    const { admission, accountOf } = this.#options;
+    if (request.httpVersion === '1.1' && request.headers.host === undefined) {
+      throw new MatrixError('INVALID_ARGUMENT', 'Missing Host header, required by HTTP/1.1');
+    }
+    const account = accountOf(request.socket);
+    let ticket: Ticket | undefined;
+    if (route.kind !== 'probe') {
+      admission.expect(Math.min(announcedBytes(request.headers) ?? 0, route.bodyBytesMax));
+      ticket = account.enter(0);
+    }
+    // Node assigns the socket to a pipelined response only after the earlier ones have been sent.
+    if (response.socket === null) {
+      ticket?.reads?.sendAfter(new Promise((go) => response.once('socket', go).once('close', go)));
+    }
+    let held = ticket;
+    const release = (): void => {
+      held?.release();
+      held = undefined;
+    };
+    const abort = new AbortController();
+    response.once('close', () => {
+      if (!response.writableFinished) abort.abort();
+      release();
+    });
+    return { request, response, route, params, rawUrl, abort, account, ticket, release };
+  }
+
+  async #serve(admitted: Admitted, body: Uint8Array): Promise<void> {
+    const { request, response, route, params, rawUrl, abort, account, ticket } = admitted;
+    ticket?.retain();
+    ticket?.received();
+    const call = { rawUrl, params, headers: request.headers, body, abort, ticket };
+    const result = await this.#options.runner.run(route, call);
+    const bytes = Buffer.byteLength(result.body ?? EMPTY);
+    account.queued(bytes);
+    response.once('close', () => account.sent(bytes));
+    admitted.release();
+    ticket?.release();
+    this.#send(admitted, result);
+  }
+
+  #reject(exchange: Exchange, route: Route, error: unknown): void {
+    // The rest of the body is not read, so the connection cannot carry another request.
+    if (hasBody(exchange.request)) closeAfter(exchange.response);
+    this.#send(exchange, this.#options.runner.refuse(route, MatrixError.from(error)));
+  }
+
+  #send({ request, response }: Exchange, { status, headers, body }: Answer): void {
+    // An idle connection would delay the shutdown until the grace period ends.
+    if (this.#options.isClosing()) closeAfter(response);
+    const hasLength = body !== undefined || request.method === 'HEAD';
+    const length = hasLength ? { 'content-length': Buffer.byteLength(body ?? EMPTY) } : {};
+    // Node omits the body of a response to HEAD.
+    response.writeHead(status, { ...headers, ...length }).end(body);
+  }
+}
+
+function closeAfter(response: ServerResponse): void {
+  response.setHeader('connection', 'close');
+}
+
+function hasBody({ headers }: IncomingMessage): boolean {
+  return announcedBytes(headers) !== 0;
+}
+
+function shouldReadBody({ method, headers }: IncomingMessage): boolean {
+  const { 'transfer-encoding': coding, 'content-length': length = '0' } = headers;
+  return BODY_METHODS.has(method) && (coding !== undefined || length !== '0');
+}
+
+/** Checked only when no route matches, because every route takes its body as bytes. */
+function hasMalformedContentType({ method, headers }: IncomingMessage): boolean {
+  const type = headers['content-type'];
+  // The QUERY method requires the header.
+  if (type === undefined) return method === 'QUERY';
+  return BODY_METHODS.has(method) && !MEDIA_TYPE.test(type);
+}
+
+/** A server must accept the absolute form that clients send to proxies (RFC 9112, 3.2.2). */
+function originForm(url: string): string {
+  const path = url.replace(/^https?:\/\/[^/?]*/i, '');
+  return path === url || path.startsWith('/') ? path : `/${path}`;
+}
