@@ -17,7 +17,7 @@ export interface SharedPortOptions {
 }
 
 /** Clients of both send at once. Who has not by then is left to HTTP/1, whose time-outs end it. */
-const SILENCE_MS = 5_000;
+const PREFACE_TIMEOUT_MS = 5_000;
 
 export class SharedPort {
   readonly #options: SharedPortOptions;
@@ -26,7 +26,7 @@ export class SharedPort {
   readonly #undecided = new Set<Socket>();
   #http1Connections = 0;
   #isClosed = false;
-  readonly #quiet = Promise.withResolvers<void>();
+  readonly #closed = Promise.withResolvers<void>();
 
   /** Stands between the server and its connections from now on. */
   constructor(options: SharedPortOptions) {
@@ -41,8 +41,8 @@ export class SharedPort {
   close(): Promise<void> {
     this.#isClosed = true;
     for (const socket of this.#undecided) socket.destroy();
-    this.#tellQuiet();
-    return this.#quiet.promise;
+    this.#checkClosed();
+    return this.#closed.promise;
   }
 
   #take(socket: Socket): void {
@@ -52,7 +52,7 @@ export class SharedPort {
     }
     this.#undecided.add(socket);
     detectProtocol(socket, {
-      ...{ clock: this.#options.clock, idleTimeoutMs: SILENCE_MS },
+      ...{ clock: this.#options.clock, idleTimeoutMs: PREFACE_TIMEOUT_MS },
       decide: (protocol) => {
         this.#undecided.delete(socket);
         if (protocol === 'http1') this.#giveToHttp1(socket);
@@ -65,7 +65,7 @@ export class SharedPort {
     this.#http1Connections += 1;
     socket.once('close', () => {
       this.#http1Connections -= 1;
-      this.#tellQuiet();
+      this.#checkClosed();
     });
     for (const listener of this.#http1) listener.call(this.#options.server, socket);
   }
@@ -77,7 +77,7 @@ export class SharedPort {
     this.#options.acceptHttp2(socket, protocol);
   }
 
-  #tellQuiet(): void {
-    if (this.#isClosed && this.#http1Connections === 0) this.#quiet.resolve();
+  #checkClosed(): void {
+    if (this.#isClosed && this.#http1Connections === 0) this.#closed.resolve();
   }
 }

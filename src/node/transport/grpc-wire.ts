@@ -136,7 +136,7 @@ function addPeer(host: ServiceHost, acceptor: Acceptor): void {
     installSnapshot: (
       call: ServerReadableStream<InstallSnapshotRequest, InstallSnapshotResponseInit>,
       respond: sendUnaryData<InstallSnapshotResponseInit>,
-    ) => acceptUpload({ call, answer: respond }, (link) => acceptor.onSnapshot(link)),
+    ) => acceptUpload({ call, respond }, (link) => acceptor.onSnapshot(link)),
   };
   // Only the message limit of the server applies to peers.
   host.addService(toServiceDefinition(Peer), handlers, () => undefined);

@@ -161,11 +161,11 @@ export function acceptDuplex<Received, Sent>(
 export function acceptUpload<Received, Sent>(
   stream: {
     readonly call: ServerReadableStream<Received, Sent>;
-    readonly answer: sendUnaryData<Sent>;
+    readonly respond: sendUnaryData<Sent>;
   },
   accept: (link: Link<Sent>) => LinkEvents<Received>,
 ): void {
-  const { call, answer } = stream;
+  const { call, respond } = stream;
   let response: Sent | undefined;
   const close = new OneClose((error) => events.onClose(error));
   const events = accept({
@@ -176,11 +176,11 @@ export function acceptUpload<Received, Sent>(
     end: () => {
       if (!close.soon(undefined)) return;
       const nothing = new MatrixError('INTERNAL', 'Stream was ended without answer');
-      if (response === undefined) answer(toServiceError(nothing));
-      else answer(null, response);
+      if (response === undefined) respond(toServiceError(nothing));
+      else respond(null, response);
     },
     destroy: (error) => {
-      if (close.soon(error)) answer(toServiceError(error));
+      if (close.soon(error)) respond(toServiceError(error));
     },
     pause: () => call.pause(),
     resume: () => call.resume(),

@@ -10,7 +10,7 @@ import { type MemoryNode, startMemoryNode } from '../../../src/node/server/testi
 import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';
 import { FRAME_KINDS, smallFrame } from '../../../src/wire/streams/frame-reader.ts';
 import { FRAMES_PREFACE } from '../../../src/wire/tcp/first-bytes.ts';
-import { type HttpAnswer, readAnswers } from '../http-answers.ts';
+import { type HttpResponse, readResponses } from '../http-responses.ts';
 import { mutatedText } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
 
@@ -79,10 +79,10 @@ export const HTTP: readonly Target[] = [
 interface Talk {
   readonly samples: readonly string[];
   readonly runs: number;
-  readonly check: (answers: Buffer) => void;
+  readonly check: (responses: Buffer) => void;
 }
 
-function talking(name: string, { samples, runs, check: judge }: Talk): Target {
+function talking(name: string, { samples, runs, check: checkBytes }: Talk): Target {
   return target<string>({
     name,
     input: mutatedText(samples),
@@ -90,10 +90,10 @@ function talking(name: string, { samples, runs, check: judge }: Talk): Target {
     open: async () => {
       const node = await startMemoryNode();
       return {
-        take: async (text) => judge(await talk(node, text)),
+        take: async (text) => checkBytes(await talk(node, text)),
         close: async () => {
-          const [answer] = readAnswers(await talk(node, request('GET /livez')));
-          assert.equal(answer?.status, 200);
+          const [response] = readResponses(await talk(node, request('GET /livez')));
+          assert.equal(response?.status, 200);
           await node.close();
         },
       };
@@ -113,15 +113,15 @@ function request(
 }
 
 function check(bytes: Buffer): void {
-  for (const answer of readAnswers(bytes)) checkAnswer(answer);
+  for (const response of readResponses(bytes)) checkResponse(response);
 }
 
-function checkAnswer({ status, type, body }: HttpAnswer): void {
+function checkResponse({ status, type, body }: HttpResponse): void {
   assert.ok(status < 500 || status === TIMEOUT_STATUS, `Answer ${status}: ${body}`);
   if (status < 400) return;
-  assert.equal(type, 'application/json; charset=utf-8', `Type of answer ${status}`);
+  assert.equal(type, 'application/json; charset=utf-8', `Type of response ${status}`);
   const error = JSON.parse(body);
-  assert.ok(ERROR_CODES.includes(error.code), `Code of answer ${status}: ${error.code}`);
+  assert.ok(ERROR_CODES.includes(error.code), `Code of response ${status}: ${error.code}`);
   assert.ok(typeof error.error === 'string' && error.error !== '');
   assert.ok(['no', 'later', 'elsewhere'].includes(error.retry));
   assert.equal(error.outcome, status === TIMEOUT_STATUS ? error.outcome : 'not-applied');

@@ -35,9 +35,9 @@ export interface ClientStreamOptions {
 }
 
 /** Beyond this no further operations are read from a client that does not take its answers. */
-const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 const FRAME_BYTES = 1024 * 1024;
-const ANSWER_BYTES = 16;
+const RESPONSE_BYTES = 16;
 /** The heap size of a queued error. A request of two bytes can cause one. */
 const ERROR_BYTES = 512;
 
@@ -49,12 +49,12 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   readonly #link: Link<OperateResponseInit>;
   readonly #feed: OperationFeed;
   readonly #account: Account;
-  readonly #answers: ResponseQueue<OperationAnswerInit>;
+  readonly #responses: ResponseQueue<OperationAnswerInit>;
   /**
    * Where operations were carried out that this node had to pass on; told with the next answers,
    * once a range.
    */
-  readonly #placesToTell = new Map<Uint8Array, Place>();
+  readonly #placesToReport = new Map<Uint8Array, Place>();
   #lastId = 0;
   #hasGreeted = false;
   #isPaused = false;
@@ -69,14 +69,14 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       take: (slice) => this.#takeSlice(slice),
     });
     this.#account = options.admission.openClient(() => link.abort?.());
-    this.#answers = new ResponseQueue({
+    this.#responses = new ResponseQueue({
       clock: options.clock,
       counter: this.#account,
       frameBytes: FRAME_BYTES,
       write: (answers) => this.#send(answers),
     });
     // An operation can be discarded before the first message is read, but the greeting comes first.
-    this.#answers.hold();
+    this.#responses.hold();
     this.intake = new StreamIntake({
       account: this.#account,
       limits: options.limits,
@@ -90,12 +90,12 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 
   /** The client cannot see how far its upload is, because buffers on the way hide that. */
   onProgress(): void {
-    if (!this.#hasGreeted || this.#answers.isHeld) return;
-    if (!this.#link.write({ receivingAfter: this.#lastId })) this.#answers.hold();
+    if (!this.#hasGreeted || this.#responses.isHeld) return;
+    if (!this.#link.write({ receivingAfter: this.#lastId })) this.#responses.hold();
   }
 
   onDrain(): void {
-    this.#answers.resume();
+    this.#responses.resume();
   }
 
   onEnd(): void {
@@ -107,7 +107,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#feed.close();
     this.intake.release();
     this.#account.close();
-    this.#answers.clear();
+    this.#responses.clear();
   }
 
   #takeSlice({ clusterId, operations }: OperationSlice): void {
@@ -128,7 +128,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
     this.#hasGreeted = true;
     this.#link.write({ clusterId });
-    this.#answers.resume();
+    this.#responses.resume();
     return true;
   }
 
@@ -141,16 +141,16 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       this.#reject(operation, toFailure(error, { clock, observer, route }));
       ticket?.release();
     };
-    const answer = (value: unknown): void => {
+    const respond = (value: unknown): void => {
       // An answer has the name of its question.
       const result = { case: request.case, value } as Result;
-      this.#answer(operation, result, answerBytes(result));
+      this.#respond(operation, result, responseBytes(result));
       ticket?.release();
     };
     try {
       if (operation.error !== undefined) throw operation.error;
       ticket = this.#account.enter(operation.bytes);
-      this.#perform(operation, ticket).then(answer, fail);
+      this.#perform(operation, ticket).then(respond, fail);
     } catch (error) {
       fail(error);
     }
@@ -190,29 +190,29 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       deadline: clock.now() + Math.min(wanted, limits.timeoutMaxMs),
       budget: ticket.reads,
       ticket,
-      onPassedOn: (place) => this.#placesToTell.set(place.start, place),
+      onPassedOn: (place) => this.#placesToReport.set(place.start, place),
       ...(session === undefined ? {} : { session: fromSession(session) }),
     };
   }
 
   #reject(operation: Pick<Operation, 'id'>, error: MatrixError): void {
-    this.#answer(operation, { case: 'error', value: toErrorMessage(error) }, ERROR_BYTES);
+    this.#respond(operation, { case: 'error', value: toErrorMessage(error) }, ERROR_BYTES);
   }
 
-  #answer({ id }: Pick<Operation, 'id'>, result: Result, bytes: number): void {
+  #respond({ id }: Pick<Operation, 'id'>, result: Result, bytes: number): void {
     if (this.#isClosed) return;
-    this.#answers.push({ id, result }, ANSWER_BYTES + bytes);
-    if (this.#isPaused || this.#answers.bytes <= ANSWER_BYTES_MAX) return;
+    this.#responses.push({ id, result }, RESPONSE_BYTES + bytes);
+    if (this.#isPaused || this.#responses.bytes <= RESPONSE_BYTES_MAX) return;
     this.#isPaused = true;
     this.#feed.pause();
   }
 
   #send(answers: OperationAnswerInit[]): boolean {
     if (this.#isClosed) return true;
-    const places = [...this.#placesToTell.values()];
-    this.#placesToTell.clear();
+    const places = [...this.#placesToReport.values()];
+    this.#placesToReport.clear();
     const isFree = this.#link.write({ answers, places });
-    if (this.#isPaused && this.#answers.bytes <= ANSWER_BYTES_MAX / 2) {
+    if (this.#isPaused && this.#responses.bytes <= RESPONSE_BYTES_MAX / 2) {
       this.#isPaused = false;
       this.#feed.resume();
     }
@@ -220,13 +220,13 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   }
 }
 
-function answerBytes(result: Result): number {
+function responseBytes(result: Result): number {
   if (result.case === 'get') return result.value.value?.length ?? 0;
-  if (result.case === 'batch') return ANSWER_BYTES * (result.value.results?.length ?? 0);
+  if (result.case === 'batch') return RESPONSE_BYTES * (result.value.results?.length ?? 0);
   if (result.case !== 'scan') return 0;
   const items = result.value.items ?? [];
   return items.reduce(
-    (sum, { key, value }) => sum + ANSWER_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
+    (sum, { key, value }) => sum + RESPONSE_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
     0,
   );
 }

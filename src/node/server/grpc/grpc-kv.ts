@@ -60,10 +60,10 @@ export class GrpcKv {
   }
 
   batch({ writes }: BatchRequest, context: CallContext): Promise<BatchResult> {
-    const plain = writes.map(fromBatchWrite);
-    checkBatch(plain, this.#limits);
-    context.ticket?.charge(plain.length * BATCH_WRITE_BYTES);
-    return this.#kv.batch(plain, context);
+    const decoded = writes.map(fromBatchWrite);
+    checkBatch(decoded, this.#limits);
+    context.ticket?.charge(decoded.length * BATCH_WRITE_BYTES);
+    return this.#kv.batch(decoded, context);
   }
 
   count({ start, end }: CountRequest, context: CallContext): Promise<CountResult> {

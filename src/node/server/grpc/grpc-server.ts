@@ -63,21 +63,21 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   addReflection(server);
   const health = new HealthImplementation();
   health.addToServer(server);
-  let said: boolean | undefined;
-  const say = (isServing: boolean): void => {
+  let reported: boolean | undefined;
+  const report = (isServing: boolean): void => {
     // Who watches is told each time that a status is set, and wants to hear of changes only.
-    if (isServing === said) return;
-    said = isServing;
+    if (isServing === reported) return;
+    reported = isServing;
     // The empty name stands for the server as a whole.
     for (const name of ['', KV.typeName])
       health.setStatus(name, isServing ? 'SERVING' : 'NOT_SERVING');
   };
-  say(options.admin.health().isReady);
-  const timer = every(clock, HEALTH_INTERVAL_MS, () => say(options.admin.health().isReady));
+  report(options.admin.health().isReady);
+  const timer = every(clock, HEALTH_INTERVAL_MS, () => report(options.admin.health().isReady));
   return {
     close: async () => {
       timer.cancel();
-      say(false);
+      report(false);
       // GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere.
       server.drain(limits.closeGraceMs);
       const late = Promise.withResolvers<void>();
@@ -169,7 +169,7 @@ function unary(
       ticket,
       timeoutMs,
       abort,
-      answer: (response) => {
+      respond: (response) => {
         const bytes = rpc.method.response.encode(response);
         intake.countResponse(bytes.length);
         end(null, bytes);

@@ -32,7 +32,7 @@ export interface UnaryCall {
   readonly timeoutMs: number;
   /** Aborted by the server when the client goes away, and here when waiting ends. */
   readonly abort: AbortController;
-  answer(response: object): void;
+  respond(response: object): void;
   fail(failure: MatrixError): void;
 }
 
@@ -60,7 +60,7 @@ export class UnaryRunner {
   async #perform(rpc: Rpc, call: UnaryCall): Promise<void> {
     const { clock, observer } = this.#options;
     try {
-      call.answer(await this.#attempt(rpc, call));
+      call.respond(await this.#attempt(rpc, call));
     } catch (error) {
       call.fail(toFailure(error, { clock, observer, route: `gRPC ${rpc.method.name}` }));
     } finally {

@@ -13,7 +13,7 @@ import {
   startMemoryNode,
 } from '../testing/memory-node.ts';
 import { ManualClock } from '../testing/memory-services.ts';
-import { keepConnections } from './http-connection.ts';
+import { manageConnections } from './http-connection.ts';
 
 async function start(changes: MemoryNodeOptions = {}): Promise<MemoryNode> {
   const node = await startMemoryNode(changes);
@@ -57,7 +57,7 @@ function statusesOf(answers: string): string[] {
 
 const LAST = 'Connection: close\r\n';
 
-test('bytes behind an unanswered write do not say that it was not applied', async () => {
+test('bytes behind an pending write do not say that it was not applied', async () => {
   const node = await start();
   const miscounted = 'PUT /v1/kv/k HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nh\xc3\xa9llo';
   for (const text of [
@@ -76,7 +76,7 @@ test('a request that comes in slowly, as the node does not read on, is no fault 
   const holds = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const times = { requestTimeout: 50, headersTimeout: 50, connectionsCheckingInterval: 10 };
   const server = createServer(times);
-  keepConnections(server, new SystemClock(), ({ response }) => {
+  manageConnections(server, new SystemClock(), ({ response }) => {
     void Promise.resolve(holds.shift()?.promise).then(() => response.end());
   });
   server.listen(0, '127.0.0.1');

@@ -4,7 +4,7 @@
 //
 // - requests of one connection run side by side only while all are safe (RFC 9112, 9.3.2): a read
 //   sees the write that was sent before it. While one waits for its turn, nothing more is read;
-// - a complaint about later bytes never says of an unanswered write that it was not applied;
+// - a complaint about later bytes never says of an pending write that it was not applied;
 // - who has ended his side gets his answers, and who is gone altogether is found out;
 // - the last answer arrives, and nothing behind it is done (`endInStages`).
 
@@ -29,16 +29,16 @@ const RUNNING_MAX = 32;
 /** How often a half-open connection is probed: is the client still there to read? */
 export const PROBE_INTERVAL_MS = 1_000;
 /** Means nothing to a client (RFC 9110, 15.2), and makes the machine of one that is gone object. */
-export const STILL_THERE = 'HTTP/1.1 100 Continue\r\n\r\n';
+export const HALF_OPEN_PROBE = 'HTTP/1.1 100 Continue\r\n\r\n';
 
 /** A client that says nothing for this long after its last answer will not read it, either. */
-const LAST_SILENCE_MS = 5_000;
+const LINGER_IDLE_MS = 5_000;
 /** As long as a request may take to come in. */
-const LAST_ROUNDS_MAX = 12;
-const LAST_BYTES_MAX = 1024 * 1024 * 1024;
+const LINGER_ROUNDS_MAX = 12;
+const LINGER_BYTES_MAX = 1024 * 1024 * 1024;
 
 /** Stands between the server and who serves its requests from now on. */
-export function keepConnections(server: Server, clock: Clock, serve: Serve): ClosesIdle {
+export function manageConnections(server: Server, clock: Clock, serve: Serve): ClosesIdle {
   const connections = new Map<Socket, HttpConnection>();
   const take = (request: IncomingMessage, response: ServerResponse): void => {
     const connection = must(connections.get(request.socket), 'A request has no connection');
@@ -87,9 +87,9 @@ class HttpConnection {
   #waiting: Exchange[] = [];
   #isEnding = false;
   #probe: Timer | undefined;
-  #answers = 0;
+  #responses = 0;
   /** What was found when somebody last looked whether this connection is idle. */
-  #seen = { answers: -1, at: 0 };
+  #seen = { responses: -1, at: 0 };
 
   constructor(socket: Socket, { clock, serve }: { readonly clock: Clock; readonly serve: Serve }) {
     this.#socket = socket;
@@ -114,7 +114,8 @@ class HttpConnection {
   /** Time is read only when somebody asks, not for each request: so the first time says no. */
   hasLongBeenIdle(now: number): boolean {
     if (this.#running.size > 0 || this.#isEnding) return false;
-    if (this.#seen.answers !== this.#answers) this.#seen = { answers: this.#answers, at: now };
+    if (this.#seen.responses !== this.#responses)
+      this.#seen = { responses: this.#responses, at: now };
     return now - this.#seen.at >= IDLE_MS;
   }
 
@@ -134,8 +135,8 @@ class HttpConnection {
     // Not the client is slow: nobody reads what it has sent.
     if (errorCode === 'ERR_HTTP_REQUEST_TIMEOUT' && this.#waiting.length > 0) return;
     const all = [...this.#running, ...this.#waiting];
-    const unanswered = all.filter(({ response }) => !isOnItsWay(response));
-    const [first, second] = unanswered;
+    const pending = all.filter(({ response }) => !isBeingSent(response));
+    const [first, second] = pending;
     if (first === undefined) {
       // An answer that is just leaving may have said that it is the last.
       this.#end(all.length > 0 ? '' : parserErrorResponse(errorCode, 'not-applied'));
@@ -161,7 +162,7 @@ class HttpConnection {
 
   #finish(exchange: Exchange): void {
     this.#running.delete(exchange);
-    this.#answers += 1;
+    this.#responses += 1;
     if (this.#waiting.length === 0) return;
     let [next] = this.#waiting;
     while (next !== undefined && this.#mayRun(next)) {
@@ -185,8 +186,8 @@ class HttpConnection {
   #probeHalfOpen(): void {
     this.#probe = every(this.#clock, PROBE_INTERVAL_MS, () => {
       const [first] = this.#running;
-      if (this.#isEnding || first === undefined || isOnItsWay(first.response)) return;
-      if (first.request.httpVersion === '1.1') this.#socket.write(STILL_THERE);
+      if (this.#isEnding || first === undefined || isBeingSent(first.response)) return;
+      if (first.request.httpVersion === '1.1') this.#socket.write(HALF_OPEN_PROBE);
     });
   }
 }
@@ -199,7 +200,7 @@ function isSafe({ request }: Exchange): boolean {
  * All of it was given to the socket. An answer out of turn waits in memory until those before it
  * have left.
  */
-function isOnItsWay(response: ServerResponse): boolean {
+function isBeingSent(response: ServerResponse): boolean {
   return response.writableFinished || (response.writableEnded && response.socket !== null);
 }
 
@@ -217,9 +218,9 @@ export function endInStages(
   let bytes = 0;
   let bytesBefore = 0;
   let rounds = 0;
-  const timer = every(clock, LAST_SILENCE_MS, () => {
+  const timer = every(clock, LINGER_IDLE_MS, () => {
     rounds += 1;
-    if (bytes === bytesBefore || rounds === LAST_ROUNDS_MAX) socket.destroy();
+    if (bytes === bytesBefore || rounds === LINGER_ROUNDS_MAX) socket.destroy();
     bytesBefore = bytes;
   });
   socket.once('close', () => timer.cancel());
@@ -228,7 +229,7 @@ export function endInStages(
   socket.removeAllListeners('data');
   socket.on('data', (chunk) => {
     bytes += chunk.length;
-    if (bytes > LAST_BYTES_MAX) socket.destroy();
+    if (bytes > LINGER_BYTES_MAX) socket.destroy();
   });
   socket.end(lastResponse);
   socket.resume();

@@ -1,7 +1,8 @@
 // Assembles the HTTP server, opens its port and shuts it down. A connection passes these stages:
 //
 // 1. `shared-port.ts` diverts gRPC and the native protocol.
-// 2. `plain-connection.ts` serves common requests directly from the socket. At the first request
+// 2. `fast-path-connection.ts` serves common requests directly from the socket. At the first
+// request
 //    that it cannot serve, it hands the connection to Node's HTTP server.
 // 3. `http-connection.ts` orders the pipelined requests that Node has parsed, and
 //    `request-handler.ts` serves them.
@@ -19,10 +20,10 @@ import { RouteRunner } from '../routes/route-runner.ts';
 import { allRoutes, type RouteOptions } from '../routes/route-table.ts';
 import { Router } from '../routes/router.ts';
 import { SharedPort, type SharedPortOptions } from '../shared-port.ts';
-import { keepConnections } from './http-connection.ts';
+import { FastPath } from './fast-path.ts';
+import { manageConnections } from './http-connection.ts';
 import { idleSearch } from './idle-connections.ts';
 import type { OpenConnections } from './open-connections.ts';
-import { PlainConnections } from './plain-connections.ts';
 import { RequestHandler } from './request-handler.ts';
 import { socketAccounts } from './socket-accounts.ts';
 
@@ -90,34 +91,38 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     // Node would reject a missing Host header without a body, so `RequestHandler` checks it.
     requireHostHeader: false,
   });
-  const handler = new RequestHandler({ ...service, admission, isClosing: () => plain.isClosing });
-  const connections = keepConnections(server, clock, (exchange) => handler.handle(exchange));
-  const plain: PlainConnections = new PlainConnections({ server, clock, ...service });
-  const makeRoom = idleSearch(clock, [connections, plain]);
+  const handler = new RequestHandler({
+    ...service,
+    admission,
+    isClosing: () => fastPath.isClosing,
+  });
+  const connections = manageConnections(server, clock, (exchange) => handler.handle(exchange));
+  const fastPath: FastPath = new FastPath({ server, clock, ...service });
+  const evictIdle = idleSearch(clock, [connections, fastPath]);
   server.maxConnections = limits.connectionsMax;
   // Too late for the one that was refused. Whoever asks next, and be it whether the node lives, is
   // let in.
-  server.on('drop', makeRoom);
+  server.on('drop', evictIdle);
   const sharedPort = acceptHttp2 && new SharedPort({ server, clock, acceptHttp2 });
   try {
     // `localhost` can resolve to ::1 first, which clients that use 127.0.0.1 could not reach.
     server.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port });
     await once(server, 'listening');
   } catch (error) {
-    plain.close();
+    fastPath.close();
     server.close();
     throw listenError(options, error);
   }
   const address = server.address();
   const actualPort = typeof address === 'object' && address !== null ? address.port : port;
-  options.openConnections?.protectFrom({ port: actualPort, makeRoom });
+  options.openConnections?.setClientPort({ port: actualPort, evictIdle });
   observer.log.info({ host, port: actualPort }, 'HTTP is served');
   let closing: Promise<void> | undefined;
   return {
     port: actualPort,
-    drain: () => drainServer(clock, plain),
+    drain: () => drainServer(clock, fastPath),
     close: () => {
-      closing ??= closeServer(options, { server, plain, sharedPort });
+      closing ??= closeServer(options, { server, fastPath, sharedPort });
       return closing;
     },
   };
@@ -136,26 +141,26 @@ function listenError({ host, port }: HttpServerOptions, error: unknown): MatrixE
 
 interface Listening {
   readonly server: Server;
-  readonly plain: PlainConnections;
+  readonly fastPath: FastPath;
   readonly sharedPort: SharedPort | undefined;
 }
 
-async function drainServer(clock: Clock, plain: PlainConnections): Promise<void> {
+async function drainServer(clock: Clock, fastPath: FastPath): Promise<void> {
   const timeout = Promise.withResolvers<void>();
   const timer = clock.after(DRAIN_MS, timeout.resolve);
-  await Promise.race([plain.drain(), timeout.promise]);
+  await Promise.race([fastPath.drain(), timeout.promise]);
   timer.cancel();
 }
 
 async function closeServer(
   { clock, limits }: HttpServerOptions,
-  { server, plain, sharedPort }: Listening,
+  { server, fastPath, sharedPort }: Listening,
 ): Promise<void> {
   const timer = clock.after(limits.closeGraceMs, () => {
     server.closeAllConnections();
-    plain.destroyAll();
+    fastPath.destroyAll();
   });
-  plain.close();
+  fastPath.close();
   const closed = new Promise((resolve) => server.close(resolve));
   // The server itself is closed when its connections of HTTP/2 have ended, too.
   await (sharedPort?.close() ?? closed);

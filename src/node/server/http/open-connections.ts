@@ -18,10 +18,10 @@ export interface OpenConnectionsOptions {
  * The port for users. All others are for nodes, and neither kind can take the last places of the
  * other.
  */
-export interface UsersDoor {
+export interface ClientPort {
   readonly port: number;
   /** Closes a connection that has been idle for long. False: there is none. */
-  makeRoom(): boolean;
+  evictIdle(): boolean;
 }
 
 /** Tells of each connection as soon as a server of this process has taken it. */
@@ -38,10 +38,10 @@ const LOG_INTERVAL_MS = 60_000;
 export class OpenConnections {
   readonly #options: OpenConnectionsOptions;
   readonly #max: number;
-  #users: UsersDoor | undefined;
-  #openToUsers = 0;
-  #openToNodes = 0;
-  #refused = 0;
+  #clientPort: ClientPort | undefined;
+  #clientConnections = 0;
+  #peerConnections = 0;
+  #rejected = 0;
   #loggedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: OpenConnectionsOptions) {
@@ -52,8 +52,8 @@ export class OpenConnections {
   }
 
   /** From now on. */
-  protectFrom(users: UsersDoor): void {
-    this.#users = users;
+  setClientPort(users: ClientPort): void {
+    this.#clientPort = users;
   }
 
   close(): void {
@@ -64,34 +64,34 @@ export class OpenConnections {
     // What the channel promises to send.
     const { socket } = message as { readonly socket: Socket };
     if (socket.destroyed) return;
-    const isUser = socket.localPort === this.#users?.port;
-    this.#add(1, isUser);
-    socket.once('close', () => this.#add(-1, isUser));
+    const isClient = socket.localPort === this.#clientPort?.port;
+    this.#add(1, isClient);
+    socket.once('close', () => this.#add(-1, isClient));
     const shareMax = this.#max - Math.min(SHARE_FILES, Math.floor(this.#max / 2));
-    const isShareFull = (isUser ? this.#openToUsers : this.#openToNodes) > shareMax;
-    const isFull = this.#openToUsers + this.#openToNodes > this.#max;
+    const isShareFull = (isClient ? this.#clientConnections : this.#peerConnections) > shareMax;
+    const isFull = this.#clientConnections + this.#peerConnections > this.#max;
     if (!isShareFull && !isFull) return;
     // A user who is gone makes room for another one, and for a node if users have taken it.
-    if ((isUser || !isShareFull) && this.#users?.makeRoom() === true) return;
+    if ((isClient || !isShareFull) && this.#clientPort?.evictIdle() === true) return;
     socket.destroy();
     this.#report();
   };
 
-  #add(connections: 1 | -1, isUser: boolean): void {
-    if (isUser) this.#openToUsers += connections;
-    else this.#openToNodes += connections;
+  #add(connections: 1 | -1, isClient: boolean): void {
+    if (isClient) this.#clientConnections += connections;
+    else this.#peerConnections += connections;
   }
 
   #report(): void {
     const { clock, observer, openFilesMax } = this.#options;
-    this.#refused += 1;
+    this.#rejected += 1;
     if (clock.now() - this.#loggedAt < LOG_INTERVAL_MS) return;
     this.#loggedAt = clock.now();
     observer.log.warn(
       {
-        users: this.#openToUsers,
-        nodes: this.#openToNodes,
-        refused: this.#refused,
+        users: this.#clientConnections,
+        nodes: this.#peerConnections,
+        refused: this.#rejected,
         openFilesMax,
       },
       'Connections are refused, as this process may open no more files: raise its limit (ulimit -n)',

@@ -7,8 +7,8 @@ import type { Socket } from 'node:net';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
-import { errorAnswer } from '../routes/http-errors.ts';
-import type { Answer, Route } from '../routes/route.ts';
+import { errorResponse } from '../routes/http-errors.ts';
+import type { Route, RouteResponse } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
 import type { RouteMatch, Router } from '../routes/router.ts';
 import type { Exchange } from './http-connection.ts';
@@ -57,7 +57,7 @@ export class RequestHandler {
     try {
       match = this.#options.router.find(method, rawUrl);
     } catch (error) {
-      this.#send(exchange, errorAnswer(MatrixError.from(error)));
+      this.#send(exchange, errorResponse(MatrixError.from(error)));
       return;
     }
     if (match === undefined) this.#handleNoRoute(exchange, rawUrl);
@@ -68,12 +68,12 @@ export class RequestHandler {
     const { request, response } = exchange;
     if (hasMalformedContentType(request)) {
       const error = new MatrixError('INVALID_ARGUMENT', 'Content-Type is not a valid media type');
-      this.#send(exchange, errorAnswer(error));
+      this.#send(exchange, errorResponse(error));
       return;
     }
     const respond = (): void => {
       if (!request.complete && hasBody(request)) closeAfter(response);
-      this.#send(exchange, this.#options.router.noRouteAnswer(request.method ?? '', rawUrl));
+      this.#send(exchange, this.#options.router.noRouteResponse(request.method ?? '', rawUrl));
     };
     if (shouldReadBody(request)) skipBody(request, respond);
     else respond();
@@ -146,10 +146,10 @@ export class RequestHandler {
   #reject(exchange: Exchange, route: Route, error: unknown): void {
     // The rest of the body is not read, so the connection cannot carry another request.
     if (hasBody(exchange.request)) closeAfter(exchange.response);
-    this.#send(exchange, this.#options.runner.refuse(route, MatrixError.from(error)));
+    this.#send(exchange, this.#options.runner.reject(route, MatrixError.from(error)));
   }
 
-  #send({ request, response }: Exchange, { status, headers, body }: Answer): void {
+  #send({ request, response }: Exchange, { status, headers, body }: RouteResponse): void {
     // An idle connection would delay the shutdown until the grace period ends.
     if (this.#options.isClosing()) closeAfter(response);
     const hasLength = body !== undefined || request.method === 'HEAD';

@@ -6,11 +6,11 @@ import type { AdminService, ShardView } from '../../routing/services.ts';
 import { bytesToJson } from './byte-text.ts';
 import { idField, parseJsonObject } from './json-body.ts';
 import { parseInteger } from './query.ts';
-import type { Answer, Route, RouteRequest } from './route.ts';
-import { jsonAnswer } from './route.ts';
+import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { jsonResponse } from './route.ts';
 
 /** Orders are a few words long. */
-const ORDER_BYTES_MAX = 4096;
+const BODY_BYTES_MAX = 4096;
 
 export function adminRoutes(admin: AdminService): Route[] {
   return [
@@ -21,7 +21,7 @@ export function adminRoutes(admin: AdminService): Route[] {
       kind: 'read',
       bodyBytesMax: 0,
       query: [],
-      handle: async ({ context }) => jsonAnswer(await admin.cluster(context)),
+      handle: async ({ context }) => jsonResponse(await admin.cluster(context)),
     },
     {
       method: 'GET',
@@ -30,7 +30,7 @@ export function adminRoutes(admin: AdminService): Route[] {
       kind: 'read',
       bodyBytesMax: 0,
       query: [],
-      handle: async ({ context }) => jsonAnswer({ stores: await admin.stores(context) }),
+      handle: async ({ context }) => jsonResponse({ stores: await admin.stores(context) }),
     },
     {
       method: 'GET',
@@ -41,14 +41,14 @@ export function adminRoutes(admin: AdminService): Route[] {
       bodyBytesMax: 0,
       query: [],
       handle: async (request) =>
-        jsonAnswer(await admin.safety(idOf(request, 'Store id'), request.context)),
+        jsonResponse(await admin.safety(idOf(request, 'Store id'), request.context)),
     },
     {
       method: 'POST',
       path: '/v1/stores/{id}/drain',
       summary: 'Starts to move every replica off a store',
       kind: 'write',
-      bodyBytesMax: ORDER_BYTES_MAX,
+      bodyBytesMax: BODY_BYTES_MAX,
       query: [],
       handle: (request) => drain(admin, request),
     },
@@ -75,7 +75,7 @@ export function adminRoutes(admin: AdminService): Route[] {
       path: '/v1/shards/{id}/leader',
       summary: 'Makes the replica on a store the leader of a shard: {"storeId":2}',
       kind: 'write',
-      bodyBytesMax: ORDER_BYTES_MAX,
+      bodyBytesMax: BODY_BYTES_MAX,
       query: [],
       handle: (request) => transferLeader(admin, request),
     },
@@ -83,28 +83,31 @@ export function adminRoutes(admin: AdminService): Route[] {
 }
 
 /** 202: the order is taken; how far it is shows in the list of stores. */
-async function drain(admin: AdminService, request: RouteRequest): Promise<Answer> {
+async function drain(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const storeId = idOf(request, 'Store id');
   await admin.drain(storeId, request.context);
-  return jsonAnswer({ storeId, draining: true }, 202);
+  return jsonResponse({ storeId, draining: true }, 202);
 }
 
-async function cancelDrain(admin: AdminService, request: RouteRequest): Promise<Answer> {
+async function cancelDrain(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const storeId = idOf(request, 'Store id');
   await admin.cancelDrain(storeId, request.context);
-  return jsonAnswer({ storeId, draining: false });
+  return jsonResponse({ storeId, draining: false });
 }
 
-async function shards(admin: AdminService, { query, context }: RouteRequest): Promise<Answer> {
+async function shards(
+  admin: AdminService,
+  { query, context }: RouteRequest,
+): Promise<RouteResponse> {
   const found = await admin.shards({ isLocal: query.flag('local') }, context);
-  return jsonAnswer({ shards: found.map(shardToJson) });
+  return jsonResponse({ shards: found.map(shardToJson) });
 }
 
-async function transferLeader(admin: AdminService, request: RouteRequest): Promise<Answer> {
+async function transferLeader(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const shardId = idOf(request, 'Shard id');
   const storeId = idField(parseJsonObject(request.body), 'storeId');
   await admin.transferLeader({ shardId, storeId }, request.context);
-  return jsonAnswer({ shardId, storeId });
+  return jsonResponse({ shardId, storeId });
 }
 
 function shardToJson(shard: ShardView): unknown {

@@ -10,11 +10,11 @@ import { describeVersion } from '../../../kernel/kv-types.ts';
 import type { KvService } from '../../routing/services.ts';
 import { BATCH_WRITE_BYTES, batchBodyBytesMax, checkBatch, type ServerLimits } from '../limits.ts';
 import { bytesFromJson } from './byte-text.ts';
-import { errorAnswer } from './http-errors.ts';
+import { errorResponse } from './http-errors.ts';
 import { allowFields, idField, objectsField, parseJsonObject, stringField } from './json-body.ts';
 import { writePrecondition } from './preconditions.ts';
 import type { Route } from './route.ts';
-import { type Answer, jsonAnswer } from './route.ts';
+import { jsonResponse, type RouteResponse } from './route.ts';
 
 export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
   return [
@@ -35,18 +35,18 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
         checkBatch(writes, limits);
         context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
         const result = await kv.batch(writes, context);
-        return result.applied ? jsonAnswer(result) : preconditionFailed(result);
+        return result.applied ? jsonResponse(result) : preconditionFailed(result);
       },
     },
   ];
 }
 
 /** As for a single write, and with what every key of the batch has. */
-function preconditionFailed(result: BatchResult): Answer {
+function preconditionFailed(result: BatchResult): RouteResponse {
   const at = result.results.findIndex(({ conditionHeld }) => !conditionHeld);
   const now = describeVersion(result.results[at]?.version ?? 0);
   const text = `Nothing was written as the precondition of write ${at + 1} does not hold: ${now}`;
-  return errorAnswer(new MatrixError('PRECONDITION_FAILED', text), { fields: { ...result } });
+  return errorResponse(new MatrixError('PRECONDITION_FAILED', text), { fields: { ...result } });
 }
 
 export function parseBatch(body: Uint8Array): readonly KeyWrite[] {

@@ -12,8 +12,8 @@ import { checkKey, checkValue, KEY_BODY_BYTES_MAX, setBodyBytesMax } from '../li
 import { bytesToJson } from './byte-text.ts';
 import { parseJsonObject, stringField } from './json-body.ts';
 import { preconditionIn } from './preconditions.ts';
-import type { Answer, Route, RouteRequest } from './route.ts';
-import { jsonAnswer } from './route.ts';
+import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { jsonResponse } from './route.ts';
 
 export interface CompatOptions {
   readonly kv: KvService;
@@ -65,15 +65,19 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
   ];
 }
 
-async function set(kv: KvService, limits: ServerLimits, request: RouteRequest): Promise<Answer> {
+async function set(
+  kv: KvService,
+  limits: ServerLimits,
+  request: RouteRequest,
+): Promise<RouteResponse> {
   const { text, value } = readSetBody(request.body);
   const key = utf8(text);
   checkKey(key);
   checkValue(value, limits);
-  refuseUnlessApplied(
+  throwUnlessApplied(
     await kv.put({ key, value, ...preconditionIn(request.headers) }, request.context),
   );
-  return jsonAnswer({ key: text, error: '' });
+  return jsonResponse({ key: text, error: '' });
 }
 
 /** Separate from `set`, which would keep the ignored fields in memory while it waits. */
@@ -82,38 +86,36 @@ function readSetBody(bytes: Uint8Array): { readonly text: string; readonly value
   return { text: stringField(body, 'key'), value: utf8(stringField(body, 'value')) };
 }
 
-async function remove(kv: KvService, request: RouteRequest): Promise<Answer> {
+async function remove(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
   const text = stringField(parseJsonObject(request.body), 'key');
   const key = utf8(text);
   checkKey(key);
-  refuseUnlessApplied(
-    await kv.delete({ key, ...preconditionIn(request.headers) }, request.context),
-  );
-  return jsonAnswer({ key: text, error: '' });
+  throwUnlessApplied(await kv.delete({ key, ...preconditionIn(request.headers) }, request.context));
+  return jsonResponse({ key: text, error: '' });
 }
 
-function refuseUnlessApplied({ applied, version }: WriteResult): void {
+function throwUnlessApplied({ applied, version }: WriteResult): void {
   if (applied) return;
   const text = `Nothing was written as ${describeVersion(version)}`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
-async function get(kv: KvService, request: RouteRequest): Promise<Answer> {
+async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
   const text = request.query.text('key');
   if (text === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Parameter key is missing');
   const key = utf8(text);
   checkKey(key);
   const result = await kv.get(key, request.context);
-  if (!result.found) return jsonAnswer({ key: text, value: '', found: false, error: '' });
+  if (!result.found) return jsonResponse({ key: text, value: '', found: false, error: '' });
   const { value, ...encoding } = bytesToJson({ value: result.value });
-  return jsonAnswer({ key: text, value, ...encoding, found: true, error: '' });
+  return jsonResponse({ key: text, value, ...encoding, found: true, error: '' });
 }
 
-async function shards(admin: AdminService, request: RouteRequest): Promise<Answer> {
+async function shards(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   // The ancestor takes any text but the empty one for yes, even "false".
   const isLocal = (request.query.text('local') ?? '') !== '';
   const found = await admin.shards({ isLocal }, request.context);
-  return jsonAnswer({ 'store-id': admin.storeId, shards: found.map(compatShard) });
+  return jsonResponse({ 'store-id': admin.storeId, shards: found.map(compatShard) });
 }
 
 /** The ancestor's words, and behind them what it did not tell. */

@@ -3,8 +3,8 @@
 // anything else: a full node that fails its probes would be killed for being popular.
 
 import type { AdminService, Health } from '../../routing/services.ts';
-import type { Answer, Route, RouteRequest } from './route.ts';
-import { jsonAnswer, rawAnswer, textAnswer } from './route.ts';
+import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { jsonResponse, rawResponse, textResponse } from './route.ts';
 
 export interface MetricsText {
   readonly contentType: string;
@@ -24,22 +24,22 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
     {
       ...PROBE,
       path: '/livez',
-      isForAll: true,
+      allowsAnyOrigin: true,
       summary: 'Whether the node should go on living: 200 or 503, ?verbose for all checks',
-      handle: (request) => probe(request, { name: 'livez', isWell: 'isLive' }, admin.health()),
+      handle: (request) => probe(request, { name: 'livez', field: 'isLive' }, admin.health()),
     },
     {
       ...PROBE,
       path: '/readyz',
-      isForAll: true,
+      allowsAnyOrigin: true,
       summary: 'Whether the node can serve: 200 or 503 with the reasons, ?verbose for all checks',
-      handle: (request) => probe(request, { name: 'readyz', isWell: 'isReady' }, admin.health()),
+      handle: (request) => probe(request, { name: 'readyz', field: 'isReady' }, admin.health()),
     },
     {
       ...PROBE,
       path: '/v1/health',
       summary: 'The same as JSON',
-      handle: () => jsonAnswer(healthToJson(admin)),
+      handle: () => jsonResponse(healthToJson(admin)),
     },
     {
       ...PROBE,
@@ -47,7 +47,7 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
       summary: 'Numbers for Prometheus',
       handle: async () => {
         const { contentType, body } = await metricsText();
-        return rawAnswer(body, { 'content-type': contentType });
+        return rawResponse(body, { 'content-type': contentType });
       },
     },
   ];
@@ -55,18 +55,18 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
 
 interface Probe {
   readonly name: string;
-  readonly isWell: 'isLive' | 'isReady';
+  readonly field: 'isLive' | 'isReady';
 }
 
-function probe({ query }: RouteRequest, { name, isWell }: Probe, health: Health): Answer {
-  const isOk = health[isWell];
+function probe({ query }: RouteRequest, { name, field }: Probe, health: Health): RouteResponse {
+  const isOk = health[field];
   const lines = [`${name} ${isOk ? 'ok' : 'failed'}`];
   for (const check of health.checks) {
     if (check.problem !== '') lines.push(`[-] ${check.name}: ${check.problem}`);
     else if (check.warning !== undefined) lines.push(`[!] ${check.name}: ${check.warning}`);
     else if (query.flag('verbose')) lines.push(`[+] ${check.name} ok`);
   }
-  return textAnswer(`${lines.join('\n')}\n`, isOk ? 200 : 503);
+  return textResponse(`${lines.join('\n')}\n`, isOk ? 200 : 503);
 }
 
 function healthToJson(admin: AdminService): unknown {

@@ -3,8 +3,8 @@
 
 import type { ErrorCode, Outcome } from '../../../kernel/errors.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { Answer } from './route.ts';
-import { emptyAnswer, jsonAnswer } from './route.ts';
+import type { RouteResponse } from './route.ts';
+import { emptyResponse, jsonResponse } from './route.ts';
 
 const RETRY_AFTER_DEFAULT_MS = 1000;
 
@@ -31,7 +31,7 @@ const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   DISK_FULL: 507,
 };
 
-export interface ErrorAnswerOptions {
+export interface ErrorResponseOptions {
   /** What the body carries besides: the ancestor's routes echo the key. */
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly headers?: Readonly<Record<string, string>>;
@@ -39,7 +39,10 @@ export interface ErrorAnswerOptions {
   readonly status?: number;
 }
 
-export function errorAnswer(error: MatrixError, options: ErrorAnswerOptions = {}): Answer {
+export function errorResponse(
+  error: MatrixError,
+  options: ErrorResponseOptions = {},
+): RouteResponse {
   const status = options.status ?? HTTP_STATUS[error.code];
   const body = {
     ...options.fields,
@@ -48,28 +51,28 @@ export function errorAnswer(error: MatrixError, options: ErrorAnswerOptions = {}
     retry: error.retry,
     outcome: error.outcome,
   };
-  return jsonAnswer(body, status, { ...retryAfter(status, error), ...options.headers });
+  return jsonResponse(body, status, { ...retryAfter(status, error), ...options.headers });
 }
 
 /** No such path: UNSUPPORTED rather than NOT_FOUND, which is said of keys, stores and shards. */
-export function unknownPathAnswer(path: string): Answer {
+export function unknownPathResponse(path: string): RouteResponse {
   const text = `No such path: ${path}; GET / lists the routes`;
-  return errorAnswer(new MatrixError('UNSUPPORTED', text), { status: 404 });
+  return errorResponse(new MatrixError('UNSUPPORTED', text), { status: 404 });
 }
 
-export function wrongMethodAnswer(path: string, allowed: readonly string[]): Answer {
+export function wrongMethodResponse(path: string, allowed: readonly string[]): RouteResponse {
   const allow = allowed.join(', ');
   const error = new MatrixError('UNSUPPORTED', `${path} takes only ${allow}`);
-  return errorAnswer(error, { status: 405, headers: { allow } });
+  return errorResponse(error, { status: 405, headers: { allow } });
 }
 
 /** To OPTIONS, by what is said to a wrong method: load balancers ask so whether a node is there. */
-export function optionsAnswer(refusal: Answer): Answer {
-  const { allow } = refusal.headers;
-  return allow === undefined ? refusal : emptyAnswer(204, { allow: `${allow}, OPTIONS` });
+export function optionsResponse(rejection: RouteResponse): RouteResponse {
+  const { allow } = rejection.headers;
+  return allow === undefined ? rejection : emptyResponse(204, { allow: `${allow}, OPTIONS` });
 }
 
-interface ParserRefusal {
+interface ParserRejection {
   readonly status: string;
   readonly code: ErrorCode;
   readonly text: string;
@@ -80,12 +83,12 @@ interface ParserRefusal {
  * answer to the request before them: the outcome is that one's, too.
  */
 export function parserErrorResponse(errorCode: string, outcome: Outcome): string {
-  const refusal = describeParserError(errorCode);
+  const rejection = describeParserError(errorCode);
   const { status, error } =
     outcome === 'unknown'
-      ? withUnknownOutcome(refusal)
-      : { ...refusal, error: new MatrixError(refusal.code, refusal.text, { outcome }) };
-  const body = errorAnswer(error).body ?? '';
+      ? withUnknownOutcome(rejection)
+      : { ...rejection, error: new MatrixError(rejection.code, rejection.text, { outcome }) };
+  const body = errorResponse(error).body ?? '';
   const head = [
     `HTTP/1.1 ${status}`,
     'content-type: application/json; charset=utf-8',
@@ -96,7 +99,7 @@ export function parserErrorResponse(errorCode: string, outcome: Outcome): string
   return `${head.join('\r\n')}\r\n\r\n${body}`;
 }
 
-function withUnknownOutcome({ text }: ParserRefusal): { status: string; error: MatrixError } {
+function withUnknownOutcome({ text }: ParserRejection): { status: string; error: MatrixError } {
   const cause = `Request may have happened, but what follows it is wrong: is its length right? ${text}`;
   return {
     status: '504 Gateway Timeout',
@@ -104,7 +107,7 @@ function withUnknownOutcome({ text }: ParserRefusal): { status: string; error: M
   };
 }
 
-function describeParserError(errorCode: string): ParserRefusal {
+function describeParserError(errorCode: string): ParserRejection {
   switch (errorCode) {
     case 'HPE_HEADER_OVERFLOW':
       return {

@@ -6,11 +6,11 @@ import { describeVersion } from '../../../kernel/kv-types.ts';
 import type { KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
 import { checkKey, checkValue } from '../limits.ts';
-import { errorAnswer } from './http-errors.ts';
+import { errorResponse } from './http-errors.ts';
 import { entityTag, isNotModified, preconditionIn, readMismatch } from './preconditions.ts';
 import { decodePercent } from './query.ts';
-import type { Answer, Route, RouteRequest } from './route.ts';
-import { emptyAnswer, jsonAnswer, rawAnswer } from './route.ts';
+import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { emptyResponse, jsonResponse, rawResponse } from './route.ts';
 
 export const KV_PREFIX = '/v1/kv/';
 export const KEY_PATH = `${KV_PREFIX}{key}`;
@@ -48,7 +48,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
   ];
 }
 
-async function get(kv: KvService, request: RouteRequest): Promise<Answer> {
+async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
   const key = keyOf(request);
   const result = await kv.get(key, request.context);
   if (!result.found) throw new MatrixError('NOT_FOUND', 'Key is not there');
@@ -61,8 +61,8 @@ async function get(kv: KvService, request: RouteRequest): Promise<Answer> {
     // A cache may keep the value but has to ask whether it is still the newest.
     'cache-control': 'no-cache',
   };
-  if (isNotModified(request.headers, version)) return emptyAnswer(304, headers);
-  return rawAnswer(result.value, {
+  if (isNotModified(request.headers, version)) return emptyResponse(304, headers);
+  return rawResponse(result.value, {
     ...headers,
     // A value is data, never a page: browsers must not guess that it is one.
     'content-type': 'application/octet-stream',
@@ -70,7 +70,11 @@ async function get(kv: KvService, request: RouteRequest): Promise<Answer> {
   });
 }
 
-async function put(kv: KvService, limits: ServerLimits, request: RouteRequest): Promise<Answer> {
+async function put(
+  kv: KvService,
+  limits: ServerLimits,
+  request: RouteRequest,
+): Promise<RouteResponse> {
   const key = keyOf(request);
   checkValue(request.body, limits);
   const result = await kv.put(
@@ -80,15 +84,15 @@ async function put(kv: KvService, limits: ServerLimits, request: RouteRequest): 
   if (!result.applied) return preconditionFailed(result.version);
   const { version, existed } = result;
   const headers = { etag: entityTag(version) };
-  return jsonAnswer({ version, existed }, existed ? 200 : 201, headers);
+  return jsonResponse({ version, existed }, existed ? 200 : 201, headers);
 }
 
-async function remove(kv: KvService, request: RouteRequest): Promise<Answer> {
+async function remove(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
   const key = keyOf(request);
   if (request.body.length > 0) throw new MatrixError('INVALID_ARGUMENT', 'DELETE takes no body');
   const result = await kv.delete({ key, ...preconditionIn(request.headers) }, request.context);
   if (!result.applied) return preconditionFailed(result.version);
-  return emptyAnswer(204, {
+  return emptyResponse(204, {
     'x-existed': String(result.existed),
     'x-version': String(result.version),
   });
@@ -104,9 +108,9 @@ function keyOf(request: RouteRequest): Uint8Array {
 function preconditionFailed(
   version: number,
   text = `Nothing was written as ${describeVersion(version)}`,
-): Answer {
+): RouteResponse {
   const error = new MatrixError('PRECONDITION_FAILED', text);
-  return errorAnswer(error, {
+  return errorResponse(error, {
     fields: { version },
     headers: version === 0 ? {} : { etag: entityTag(version) },
   });

@@ -6,7 +6,7 @@ import { NODE_NAME, readHostPort } from '../../../kernel/node-names.ts';
 import { formatHostPort } from '../../../kernel/quantity.ts';
 import type { AdminService } from '../../routing/services.ts';
 import { allowFields, flagField, parseJsonObject, stringField } from './json-body.ts';
-import { type Answer, jsonAnswer, type Route, type RouteRequest } from './route.ts';
+import { jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 
 const BODY_BYTES_MAX = 4096;
 /** The limit of DNS. */
@@ -44,20 +44,20 @@ export function memberRoutes(admin: AdminService): Route[] {
   ];
 }
 
-async function add(admin: AdminService, request: RouteRequest): Promise<Answer> {
+async function add(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const body = parseJsonObject(request.body);
   allowFields(body, ['name', 'address', 'force']);
   const name = checkName(stringField(body, 'name'));
   const address = normalizeAddress(stringField(body, 'address'));
   const isForced = flagField(body, 'force');
   await admin.changeMember({ action: 'add', name, address, isForced }, request.context);
-  return jsonAnswer({ action: 'add', name, address }, 202);
+  return jsonResponse({ action: 'add', name, address }, 202);
 }
 
 async function retire(
   action: 'remove' | 'replace',
   { admin, request }: { readonly admin: AdminService; readonly request: RouteRequest },
-): Promise<Answer> {
+): Promise<RouteResponse> {
   const name = checkName(request.params['name'] ?? '');
   // An id in the body would be ignored, and the request could then hit the member's successor.
   if (request.body.length > 0) allowFields(parseJsonObject(request.body), []);
@@ -65,7 +65,7 @@ async function retire(
   if (id === 0) throw invalid('Parameter id is 0, ids begin at 1');
   const forced = action === 'remove' && request.query.flag('force') ? { isForced: true } : {};
   await admin.changeMember({ action, name, id, ...forced }, request.context);
-  return jsonAnswer({ action, name }, 202);
+  return jsonResponse({ action, name }, 202);
 }
 
 function checkName(name: string): string {

@@ -24,7 +24,7 @@ export interface OwnNames extends GivenNames {
 const IS_ADDRESS = /^\[|(?:^|\.)\d+$/;
 
 /** Why this request is not served, as a sentence; nothing when it is. */
-export function originObjection(
+export function originRejection(
   { method }: Route,
   headers: Headers,
   own: OwnNames,

@@ -9,10 +9,16 @@ import type { Ticket } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
-import { errorAnswer } from './http-errors.ts';
-import { type OwnNames, originObjection } from './origin-check.ts';
+import { errorResponse } from './http-errors.ts';
+import { type OwnNames, originRejection } from './origin-check.ts';
 import { parseInteger, Query } from './query.ts';
-import { type Answer, type Headers, headerOf, type Route, type RouteRequest } from './route.ts';
+import {
+  type Headers,
+  headerOf,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+} from './route.ts';
 
 /** As `curl -C - -T` sends a whole file. It gives an unknown length as -1. */
 const FROM_THE_START = /^bytes 0-(-?\d+)\/(-?\d+)$/i;
@@ -50,21 +56,21 @@ export class RouteRunner {
   }
 
   /** Never rejects. */
-  async run(route: Route, call: IncomingCall): Promise<Answer> {
+  async run(route: Route, call: IncomingCall): Promise<RouteResponse> {
     const { clock, limits } = this.#options;
-    const objection = route.isForAll
+    const rejection = route.allowsAnyOrigin
       ? undefined
-      : originObjection(route, call.headers, this.#options);
-    if (objection !== undefined) {
-      return this.refuse(route, new MatrixError('UNSUPPORTED', objection), { status: 403 });
+      : originRejection(route, call.headers, this.#options);
+    if (rejection !== undefined) {
+      return this.reject(route, new MatrixError('UNSUPPORTED', rejection), { status: 403 });
     }
     const startedAt = clock.now();
     let request: RouteRequest | undefined;
-    let answer: Answer;
+    let response: RouteResponse;
     try {
       const query = Query.parse(queryOf(call.rawUrl));
       if (route.query !== 'any') query.allowOnly([...route.query, 'timeout']);
-      if (route.kind === 'write') checkWholeBody(call.headers, call.body);
+      if (route.kind === 'write') checkCompleteBody(call.headers, call.body);
       const timeoutMs = timeoutOf(query, call.headers, limits);
       const { ticket } = call;
       const budget = ticket?.reads;
@@ -77,7 +83,7 @@ export class RouteRunner {
         body: call.body,
         context: { deadline: startedAt + timeoutMs, signal: call.abort.signal, budget, ticket },
       };
-      answer = await withinDeadline(Promise.resolve(route.handle(request)), {
+      response = await withinDeadline(Promise.resolve(route.handle(request)), {
         clock,
         timeoutMs,
         outcome: route.kind === 'write' ? 'unknown' : 'not-applied',
@@ -89,24 +95,28 @@ export class RouteRunner {
         await call.ticket?.reads?.turn;
         return this.run(route, call);
       }
-      answer = this.#failure(route, error, { request });
+      response = this.#failure(route, error, { request });
     }
-    this.#measure(route, answer.status, clock.now() - startedAt);
-    return answer;
+    this.#measure(route, response.status, clock.now() - startedAt);
+    return response;
   }
 
   /** The answer to a request that was refused before its handler ran. */
-  refuse(route: Route, error: MatrixError, options: { readonly status?: number } = {}): Answer {
-    const answer = this.#failure(route, error, options);
-    this.#measure(route, answer.status);
-    return answer;
+  reject(
+    route: Route,
+    error: MatrixError,
+    options: { readonly status?: number } = {},
+  ): RouteResponse {
+    const response = this.#failure(route, error, options);
+    this.#measure(route, response.status);
+    return response;
   }
 
-  #failure(route: Route, error: unknown, { request, status }: FailureDetails): Answer {
+  #failure(route: Route, error: unknown, { request, status }: FailureDetails): RouteResponse {
     const { clock, observer } = this.#options;
     const failure = toFailure(error, { clock, observer, route: nameOf(route) });
     const fields = route.errorFields?.(request) ?? {};
-    return errorAnswer(failure, status === undefined ? { fields } : { fields, status });
+    return errorResponse(failure, status === undefined ? { fields } : { fields, status });
   }
 
   #measure(route: Route, status: number, elapsedMs?: number): void {
@@ -138,9 +148,9 @@ function timeoutOf(query: Query, headers: Headers, limits: ServerLimits): number
  * Headers can say that a body is not the whole of what is to be written. Who passes them over
  * stores a part as the whole value.
  */
-function checkWholeBody(headers: Headers, { length }: Uint8Array): void {
+function checkCompleteBody(headers: Headers, { length }: Uint8Array): void {
   const range = headerOf(headers, 'content-range')?.trim() ?? '';
-  if (range !== '' && !isWhole(range, length)) {
+  if (range !== '' && !coversWholeBody(range, length)) {
     // RFC 9110, 9.3.4.
     const text = `Content-Range ${range} is a part, and only whole values are written`;
     throw new MatrixError('INVALID_ARGUMENT', text);
@@ -152,7 +162,7 @@ function checkWholeBody(headers: Headers, { length }: Uint8Array): void {
   }
 }
 
-function isWhole(range: string, length: number): boolean {
+function coversWholeBody(range: string, length: number): boolean {
   const [, last, total] = FROM_THE_START.exec(range)?.map(Number) ?? [];
   if (last === undefined || total === undefined) return false;
   return last === total - 1 && (total === length || total === -1);

@@ -12,8 +12,8 @@ import { healthRoutes } from './health-routes.ts';
 import { kvRoutes } from './kv-routes.ts';
 import { memberRoutes } from './member-routes.ts';
 import type { GivenNames } from './origin-check.ts';
-import type { Answer, Route } from './route.ts';
-import { jsonAnswer, rawAnswer } from './route.ts';
+import type { Route, RouteResponse } from './route.ts';
+import { jsonResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
 
 const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
@@ -52,10 +52,10 @@ function aboutRoutes(others: readonly Route[]): Route[] {
     ...probe,
     path: '/',
     summary: 'This list',
-    handle: () => answer,
+    handle: () => response,
   };
   const routes = [...others, description, list];
-  const answer = jsonAnswer({
+  const response = jsonResponse({
     name: 'MatrixKV',
     openapi: '/v1/openapi.yaml',
     routes: routes.map(({ method, path, summary }) => ({ method, path, summary })),
@@ -63,9 +63,9 @@ function aboutRoutes(others: readonly Route[]): Route[] {
   return [description, list];
 }
 
-async function readDescription(): Promise<Answer> {
+async function readDescription(): Promise<RouteResponse> {
   try {
-    return rawAnswer(await readFile(DESCRIPTION), { 'content-type': 'application/yaml' });
+    return rawResponse(await readFile(DESCRIPTION), { 'content-type': 'application/yaml' });
   } catch (error) {
     throw new MatrixError('UNSUPPORTED', 'This build does not carry its API description', {
       cause: error,

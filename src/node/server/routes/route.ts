@@ -22,10 +22,10 @@ export interface Route {
   /**
    * Answered whatever page asks, and under whatever name: balancers probe with names of their own.
    */
-  readonly isForAll?: true;
+  readonly allowsAnyOrigin?: true;
   /** Responds with a value as it is stored. In JSON it can take several times the memory. */
   readonly isRaw?: true;
-  handle(request: RouteRequest): Promise<Answer> | Answer;
+  handle(request: RouteRequest): Promise<RouteResponse> | RouteResponse;
   /** What an error body carries besides the error; the request is absent when it was never read. */
   errorFields?(request?: RouteRequest): Readonly<Record<string, string>>;
 }
@@ -49,26 +49,30 @@ export function headerOf(headers: Headers, name: string): string | undefined {
   return value === undefined || typeof value === 'string' ? value : value.join(', ');
 }
 
-export interface Answer {
+export interface RouteResponse {
   readonly status: number;
-  readonly headers: AnswerHeaders;
+  readonly headers: ResponseHeaders;
   /** Absent where HTTP allows no body (204, 304). */
   readonly body?: string | Uint8Array;
 }
 
-type AnswerHeaders = Readonly<Record<string, string>>;
+type ResponseHeaders = Readonly<Record<string, string>>;
 
 /**
  * Every answer is of one moment, also that a key is missing. A cache that is not told so may guess
  * how long it is good for (RFC 9111, 4.2.2), and gives it away after a write. So whoever makes an
  * answer begins with this.
  */
-const NO_STORE: AnswerHeaders = { 'cache-control': 'no-store' };
+const NO_STORE: ResponseHeaders = { 'cache-control': 'no-store' };
 
 const JSON_TYPE = 'application/json; charset=utf-8';
 const TEXT_TYPE = 'text/plain; charset=utf-8';
 
-export function jsonAnswer(body: unknown, status = 200, headers: AnswerHeaders = {}): Answer {
+export function jsonResponse(
+  body: unknown,
+  status = 200,
+  headers: ResponseHeaders = {},
+): RouteResponse {
   return {
     status,
     headers: { ...NO_STORE, 'content-type': JSON_TYPE, ...headers },
@@ -76,15 +80,15 @@ export function jsonAnswer(body: unknown, status = 200, headers: AnswerHeaders =
   };
 }
 
-export function textAnswer(body: string, status = 200): Answer {
+export function textResponse(body: string, status = 200): RouteResponse {
   return { status, headers: { ...NO_STORE, 'content-type': TEXT_TYPE }, body };
 }
 
 /** A body as it is, with its type among the headers. */
-export function rawAnswer(body: string | Uint8Array, headers: AnswerHeaders): Answer {
+export function rawResponse(body: string | Uint8Array, headers: ResponseHeaders): RouteResponse {
   return { status: 200, headers: { ...NO_STORE, ...headers }, body };
 }
 
-export function emptyAnswer(status: 204 | 304, headers: AnswerHeaders = {}): Answer {
+export function emptyResponse(status: 204 | 304, headers: ResponseHeaders = {}): RouteResponse {
   return { status, headers: { ...NO_STORE, ...headers } };
 }

@@ -1,9 +1,9 @@
 // Finds the route of a request in the route table, for the fast path and for Node's HTTP server.
 
 import { MatrixError } from '../../../kernel/errors.ts';
-import { optionsAnswer, unknownPathAnswer, wrongMethodAnswer } from './http-errors.ts';
+import { optionsResponse, unknownPathResponse, wrongMethodResponse } from './http-errors.ts';
 import { KEY_PATH, KV_PREFIX } from './kv-routes.ts';
-import type { Answer, Route } from './route.ts';
+import type { Route, RouteResponse } from './route.ts';
 import { pathOf } from './route-runner.ts';
 
 export interface RouteMatch {
@@ -47,20 +47,20 @@ export class Router {
   }
 
   /** The response to a request without a route: 404, 405, or for OPTIONS the allowed methods. */
-  noRouteAnswer(method: string, rawUrl: string): Answer {
+  noRouteResponse(method: string, rawUrl: string): RouteResponse {
     const rawPath = pathOf(rawUrl);
     if (method !== 'OPTIONS') return this.#rejection(rawPath);
     // `OPTIONS *` addresses the server as a whole (RFC 9110, 9.3.7).
-    return optionsAnswer(this.#rejection(rawPath === '*' ? '/' : rawPath));
+    return optionsResponse(this.#rejection(rawPath === '*' ? '/' : rawPath));
   }
 
-  #rejection(rawPath: string): Answer {
+  #rejection(rawPath: string): RouteResponse {
     const methods = this.#routes
       .filter((route) => isPathOf(route, rawPath))
       .flatMap(({ method }) => (method === 'GET' ? ['GET', 'HEAD'] : [method]));
     return methods.length === 0
-      ? unknownPathAnswer(rawPath)
-      : wrongMethodAnswer(rawPath, [...new Set(methods)]);
+      ? unknownPathResponse(rawPath)
+      : wrongMethodResponse(rawPath, [...new Set(methods)]);
   }
 }
 

@@ -12,8 +12,8 @@ import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT } from '../limits.ts';
 import type { Encoding } from './byte-text.ts';
 import { bytesToJson } from './byte-text.ts';
 import type { Query } from './query.ts';
-import type { Answer, Route, RouteRequest } from './route.ts';
-import { jsonAnswer } from './route.ts';
+import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { jsonResponse } from './route.ts';
 
 const TOKEN_VERSION = 1;
 
@@ -50,7 +50,7 @@ export function scanRoutes(kv: KvService): Route[] {
   ];
 }
 
-async function scan(kv: KvService, { query, context }: RouteRequest): Promise<Answer> {
+async function scan(kv: KvService, { query, context }: RouteRequest): Promise<RouteResponse> {
   const limit = query.integer('limit') ?? SCAN_LIMIT_DEFAULT;
   checkScanLimit(limit);
   const isReverse = query.flag('reverse');
@@ -61,13 +61,13 @@ async function scan(kv: KvService, { query, context }: RouteRequest): Promise<An
     ? { items: [] }
     : await kv.scan({ ...range, limit, reverse: isReverse, keysOnly }, context);
   const items = page.items.map((item) => itemToJson(item, { keysOnly, encoding }));
-  return jsonAnswer({ items, ...nextToJson(page, isReverse) });
+  return jsonResponse({ items, ...nextToJson(page, isReverse) });
 }
 
-async function count(kv: KvService, { query, context }: RouteRequest): Promise<Answer> {
+async function count(kv: KvService, { query, context }: RouteRequest): Promise<RouteResponse> {
   const range = rangeOf(query, false);
   const result: CountResult = isEmptyRange(range) ? { count: 0 } : await kv.count(range, context);
-  return jsonAnswer({ count: result.count, ...nextToJson(result, false) });
+  return jsonResponse({ count: result.count, ...nextToJson(result, false) });
 }
 
 function nextToJson(
@@ -134,17 +134,17 @@ export function encodeScanToken(position: ScanPosition): string {
 export function decodeScanToken(token: string): ScanPosition {
   const bytes = Buffer.from(token, 'base64url');
   // Node skips what is no base64; a token that was cut or changed must not scan something else.
-  if (bytes.toString('base64url') !== token) throw notOurs();
+  if (bytes.toString('base64url') !== token) throw invalidToken();
   const reader = new ByteReader(bytes);
   try {
-    if (reader.u8() !== TOKEN_VERSION) throw notOurs();
+    if (reader.u8() !== TOKEN_VERSION) throw invalidToken();
     return { isReverse: reader.bool(), next: reader.rest() };
   } catch (error) {
-    if (error instanceof DecodeError) throw notOurs();
+    if (error instanceof DecodeError) throw invalidToken();
     throw error;
   }
 }
 
-function notOurs(): MatrixError {
+function invalidToken(): MatrixError {
   return new MatrixError('INVALID_ARGUMENT', 'Parameter continue is not a token of this server');
 }

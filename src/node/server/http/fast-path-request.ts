@@ -4,7 +4,7 @@
 
 import type { Headers } from '../routes/route.ts';
 
-export interface PlainRequest {
+export interface FastPathRequest {
   readonly method: string;
   /** Path and query as they came. */
   readonly url: string;
@@ -25,7 +25,7 @@ const HEADER_LINES = /^(?:[A-Za-z\d-]+:[\t -~]*\r\n)+$/;
 const LENGTH = /^\d{1,9}$/;
 
 /** What the lines behind the first say. */
-type Fields = Pick<PlainRequest, 'headers' | 'bodyBytes'>;
+type Fields = Pick<FastPathRequest, 'headers' | 'bodyBytes'>;
 
 /** Of one connection, whose client mostly sends the same headers again: they are read once. */
 export class LastHeaders {
@@ -40,7 +40,10 @@ export class LastHeaders {
 }
 
 /** Undefined when bytes do not begin with the whole head of a plain request. */
-export function readPlainRequest(bytes: Buffer, last?: LastHeaders): PlainRequest | undefined {
+export function readFastPathRequest(
+  bytes: Buffer,
+  last?: LastHeaders,
+): FastPathRequest | undefined {
   const end = bytes.indexOf(HEAD_END);
   if (end === -1 || end > HEAD_BYTES_MAX) return undefined;
   const head = bytes.toString('latin1', 0, end + LINE_END.length);
@@ -72,11 +75,11 @@ function readHeaders(lines: string): Readonly<Record<string, string>> | undefine
     headers[name] = value;
     start = end + LINE_END.length;
   }
-  return isPlain(headers) ? headers : undefined;
+  return isEligible(headers) ? headers : undefined;
 }
 
 /** Others change what the body is, or what becomes of the connection. */
-function isPlain(headers: Readonly<Record<string, string>>): boolean {
+function isEligible(headers: Readonly<Record<string, string>>): boolean {
   return (
     headers['host'] !== undefined &&
     headers['transfer-encoding'] === undefined &&

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LastHeaders, readPlainRequest } from './plain-request.ts';
+import { LastHeaders, readFastPathRequest } from './fast-path-request.ts';
 
-function read(text: string): ReturnType<typeof readPlainRequest> {
-  return readPlainRequest(Buffer.from(text, 'latin1'));
+function read(text: string): ReturnType<typeof readFastPathRequest> {
+  return readFastPathRequest(Buffer.from(text, 'latin1'));
 }
 
 test('a plain request is read with its headers, and with how long it will be', () => {
@@ -73,6 +73,6 @@ test('what came before on a connection does not change how a request is read', (
   ];
   const last = new LastHeaders();
   for (const text of requests.flatMap((one) => requests.flatMap((next) => [one, next]))) {
-    assert.deepEqual(readPlainRequest(Buffer.from(text), last), read(text), text);
+    assert.deepEqual(readFastPathRequest(Buffer.from(text), last), read(text), text);
   }
 });

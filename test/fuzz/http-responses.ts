@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly type: string;
   readonly body: string;
@@ -13,8 +13,8 @@ const NO_BODY = [204, 304];
 /**
  * One that was cut off at the end is left out: the server may reset a client that sends nonsense.
  */
-export function readAnswers(bytes: Buffer): readonly HttpAnswer[] {
-  const answers: HttpAnswer[] = [];
+export function readResponses(bytes: Buffer): readonly HttpResponse[] {
+  const responses: HttpResponse[] = [];
   let text = bytes.toString('latin1');
   while (text !== '') {
     const headEnd = text.indexOf('\r\n\r\n');
@@ -28,10 +28,10 @@ export function readAnswers(bytes: Buffer): readonly HttpAnswer[] {
     const bodyEnd = headEnd + 4 + Number(length);
     if (bodyEnd > text.length) break;
     const body = Buffer.from(text.slice(headEnd + 4, bodyEnd), 'latin1').toString('utf8');
-    if (status >= 200) answers.push({ status, type: headers.get('content-type') ?? '', body });
+    if (status >= 200) responses.push({ status, type: headers.get('content-type') ?? '', body });
     text = text.slice(bodyEnd);
   }
-  return answers;
+  return responses;
 }
 
 function splitHeader(line: string): [string, string] {

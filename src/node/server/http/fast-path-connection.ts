@@ -1,36 +1,37 @@
-// One connection whose requests are plain (`plain-request.ts`). They are served straight from the
-// socket, one at a time. As soon as something is not plain the connection is given to Node's HTTP
-// server for good, with every byte that was not served: another kind of request, one that comes
-// before the answer to the last, one that there is no room for. So all of that is decided there.
+// One connection whose requests are plain (`fast-path-request.ts`). They are served straight from
+// the socket, one at a time. As soon as something is not plain the connection is given to Node's
+// HTTP server for good, with every byte that was not served: another kind of request, one that
+// comes before the answer to the last, one that there is no room for. So all of that is decided
+// there.
 
 import type { Socket } from 'node:net';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
-import type { Answer, Route } from '../routes/route.ts';
+import type { Route, RouteResponse } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
-import { answerBytes } from './answer-bytes.ts';
-import { endInStages, PROBE_INTERVAL_MS, STILL_THERE } from './http-connection.ts';
-import { LastHeaders, type PlainRequest, readPlainRequest } from './plain-request.ts';
+import { encodeResponse } from './encode-response.ts';
+import { type FastPathRequest, LastHeaders, readFastPathRequest } from './fast-path-request.ts';
+import { endInStages, HALF_OPEN_PROBE, PROBE_INTERVAL_MS } from './http-connection.ts';
 
 /** What all these connections share. */
-export interface PlainService {
+export interface FastPathHost {
   readonly clock: Clock;
   readonly runner: RouteRunner;
   accountOf(socket: Socket): Account;
   /** From now on every answer is the last of its connection. */
   readonly isClosing: boolean;
   /** Undefined where only the framework's router knows. */
-  routeOf(request: PlainRequest): Route | undefined;
+  routeOf(request: FastPathRequest): Route | undefined;
   /** The last lines of an answer's head. */
   connectionLines(isLast: boolean): string;
-  giveToNode(connection: PlainConnection, socket: Socket): void;
+  handToNodeServer(connection: FastPathConnection, socket: Socket): void;
 }
 
 /** A request whose body may still be coming in. */
 interface Incoming {
-  readonly request: PlainRequest;
+  readonly request: FastPathRequest;
   readonly route: Route;
   readonly ticket: Ticket | undefined;
 }
@@ -40,9 +41,9 @@ const PIECES_MIN = 16;
 /** More of them must hold so much on average: a small one takes far more memory than it holds. */
 const PIECE_BYTES_MIN = 1024;
 
-export class PlainConnection {
+export class FastPathConnection {
   readonly #socket: Socket;
-  readonly #service: PlainService;
+  readonly #service: FastPathHost;
   readonly #account: Account;
   readonly #lastHeaders = new LastHeaders();
   /** What came and was not served yet. */
@@ -53,7 +54,7 @@ export class PlainConnection {
   #watched: Incoming | undefined;
   /** Of the request that is being served, until its answer has left. */
   #abort: AbortController | undefined;
-  #answers = 0;
+  #responses = 0;
   /** Of the response that is leaving. */
   #unsentBytes = 0;
   #isEnding = false;
@@ -61,7 +62,7 @@ export class PlainConnection {
   /** What was found when somebody last looked whether anything happens here. */
   #seen = { bytes: -1, at: 0 };
 
-  constructor(socket: Socket, service: PlainService) {
+  constructor(socket: Socket, service: FastPathHost) {
     this.#socket = socket;
     this.#service = service;
     this.#account = service.accountOf(socket);
@@ -87,11 +88,11 @@ export class PlainConnection {
 
   /** Nothing is known of a request that follows the last answer. */
   get isBetweenRequests(): boolean {
-    return this.#answers > 0 && this.#pieces.length === 0;
+    return this.#responses > 0 && this.#pieces.length === 0;
   }
 
   /** Time is read only when somebody asks, not for each request: so the first time says 0. */
-  silentMs(now: number): number {
+  idleMs(now: number): number {
     const { bytesRead } = this.#socket;
     if (this.isServing || this.#seen.bytes !== bytesRead)
       this.#seen = { bytes: bytesRead, at: now };
@@ -110,7 +111,7 @@ export class PlainConnection {
     socket.off('error', ignore);
     socket.pause();
     if (this.#pieces.length > 0) socket.unshift(Buffer.concat(this.#pieces));
-    this.#service.giveToNode(this, socket);
+    this.#service.handToNodeServer(this, socket);
     socket.resume();
   }
 
@@ -133,11 +134,11 @@ export class PlainConnection {
     this.#missingBytes -= chunk.length;
     if (this.#incoming === undefined || this.#missingBytes < 0) this.handOver();
     else if (this.#missingBytes === 0) this.#serve(this.#incoming);
-    else if (this.#isInCrumbs(this.#incoming)) this.handOver();
+    else if (this.#isFragmented(this.#incoming)) this.handOver();
   };
 
   /** Who reads for Node's server joins them (`request-body.ts`). */
-  #isInCrumbs({ request }: Incoming): boolean {
+  #isFragmented({ request }: Incoming): boolean {
     const pieces = this.#pieces.length;
     const bytes = request.headBytes + request.bodyBytes - this.#missingBytes;
     return pieces > PIECES_MIN && bytes < pieces * PIECE_BYTES_MIN;
@@ -145,7 +146,7 @@ export class PlainConnection {
 
   /** Undefined for what is not plain. */
   #begin(chunk: Buffer): Incoming | undefined {
-    const request = readPlainRequest(chunk, this.#lastHeaders);
+    const request = readFastPathRequest(chunk, this.#lastHeaders);
     if (request === undefined) return undefined;
     const route = this.#service.routeOf(request);
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
@@ -172,18 +173,18 @@ export class PlainConnection {
       ticket,
       body: request.bodyBytes === 0 ? EMPTY : bytes.subarray(request.headBytes),
     };
-    void this.#service.runner.run(route, call).then((answer) => {
+    void this.#service.runner.run(route, call).then((response) => {
       ticket?.release();
-      this.#answer(answer);
+      this.#respond(response);
     });
   }
 
-  #answer(answer: Answer): void {
+  #respond(response: RouteResponse): void {
     const socket = this.#socket;
     if (socket.destroyed) return;
     this.#probe?.cancel();
     const isLast = this.#service.isClosing || socket.readableEnded;
-    const bytes = answerBytes(answer, this.#service.connectionLines(isLast));
+    const bytes = encodeResponse(response, this.#service.connectionLines(isLast));
     this.#unsentBytes = bytes.length;
     this.#account.queued(bytes.length);
     this.#releaseTicket();
@@ -196,7 +197,7 @@ export class PlainConnection {
     if (socket.destroyed) return;
     this.#release();
     this.#abort = undefined;
-    this.#answers += 1;
+    this.#responses += 1;
     this.#probe?.cancel();
     if (socket.readableLength > 0) this.handOver();
     else if (socket.readableEnded) socket.end();
@@ -208,7 +209,7 @@ export class PlainConnection {
     if (this.isServing) {
       this.#probe = every(clock, PROBE_INTERVAL_MS, () => {
         // An answer that is leaving asks by itself, and nothing may stand behind it.
-        if (this.#socket.writableLength === 0) this.#socket.write(STILL_THERE);
+        if (this.#socket.writableLength === 0) this.#socket.write(HALF_OPEN_PROBE);
       });
     } else if (this.#pieces.length > 0) {
       this.#endWith(parserErrorResponse('HPE_INVALID_EOF_STATE', 'not-applied'));

@@ -10,11 +10,11 @@ import type { Account } from '../admission.ts';
 import type { Route } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
 import type { Router } from '../routes/router.ts';
+import { FastPathConnection, type FastPathHost } from './fast-path-connection.ts';
+import type { FastPathRequest } from './fast-path-request.ts';
 import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
-import { PlainConnection, type PlainService } from './plain-connection.ts';
-import type { PlainRequest } from './plain-request.ts';
 
-export interface PlainConnectionsOptions {
+export interface FastPathOptions {
   readonly server: Server;
   readonly clock: Clock;
   readonly router: Router;
@@ -25,7 +25,7 @@ export interface PlainConnectionsOptions {
 /** How often silent connections are looked for, and how long a request may take to come in. */
 const WATCH_INTERVAL_MS = 5_000;
 
-export class PlainConnections implements PlainService, ClosesIdle {
+export class FastPath implements FastPathHost, ClosesIdle {
   readonly clock: Clock;
   readonly runner: RouteRunner;
   readonly accountOf: (socket: Socket) => Account;
@@ -33,7 +33,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
   /** What Node's server does with a connection. */
   readonly #listeners: ReturnType<Server['listeners']>;
   readonly #router: Router;
-  readonly #connections = new Set<PlainConnection>();
+  readonly #connections = new Set<FastPathConnection>();
   /** Those that were handed over to Node, too. */
   readonly #sockets = new Set<Socket>();
   readonly #watch: Timer;
@@ -42,7 +42,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
   #date = '';
 
   /** Stands between the server and its connections from now on. */
-  constructor({ server, clock, router, runner, accountOf }: PlainConnectionsOptions) {
+  constructor({ server, clock, router, runner, accountOf }: FastPathOptions) {
     this.clock = clock;
     this.runner = runner;
     this.accountOf = accountOf;
@@ -50,7 +50,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
     this.#router = router;
     this.#listeners = server.listeners('connection');
     server.removeAllListeners('connection').on('connection', (socket) => this.#take(socket));
-    this.#watch = every(clock, WATCH_INTERVAL_MS, () => this.#watchSilent());
+    this.#watch = every(clock, WATCH_INTERVAL_MS, () => this.#checkIdle());
   }
 
   get isClosing(): boolean {
@@ -59,7 +59,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
 
   closeIdle(now: number): boolean {
     for (const connection of this.#connections) {
-      if (connection.silentMs(now) < IDLE_MS) continue;
+      if (connection.idleMs(now) < IDLE_MS) continue;
       this.#connections.delete(connection);
       connection.destroy();
       return true;
@@ -87,7 +87,7 @@ export class PlainConnections implements PlainService, ClosesIdle {
     for (const connection of this.#connections) connection.destroy();
   }
 
-  routeOf({ method, url }: PlainRequest): Route | undefined {
+  routeOf({ method, url }: FastPathRequest): Route | undefined {
     return this.#router.findExact(method, url);
   }
 
@@ -102,13 +102,13 @@ export class PlainConnections implements PlainService, ClosesIdle {
     return `Date: ${this.#date}\r\nConnection: keep-alive\r\nKeep-Alive: timeout=${seconds}\r\n`;
   }
 
-  giveToNode(connection: PlainConnection, socket: Socket): void {
+  handToNodeServer(connection: FastPathConnection, socket: Socket): void {
     this.#connections.delete(connection);
     for (const listener of this.#listeners) listener.call(this.#server, socket);
   }
 
   #take(socket: Socket): void {
-    const connection = new PlainConnection(socket, this);
+    const connection = new FastPathConnection(socket, this);
     this.#connections.add(connection);
     this.#sockets.add(socket);
     socket.once('close', () => {
@@ -121,17 +121,17 @@ export class PlainConnections implements PlainService, ClosesIdle {
    * Who says nothing after an answer is left, as Node does; all others have Node's time-outs. So
    * has a request that comes in slowly, as each byte would be a sign of life.
    */
-  #watchSilent(): void {
+  #checkIdle(): void {
     const now = this.clock.now();
     for (const connection of this.#connections) {
       if (connection.isStillReceiving()) {
         connection.handOver();
         continue;
       }
-      const silentMs = connection.silentMs(now);
-      if (silentMs < WATCH_INTERVAL_MS) continue;
+      const idleMs = connection.idleMs(now);
+      if (idleMs < WATCH_INTERVAL_MS) continue;
       if (!connection.isBetweenRequests) connection.handOver();
-      else if (silentMs >= this.#server.keepAliveTimeout) connection.destroy();
+      else if (idleMs >= this.#server.keepAliveTimeout) connection.destroy();
     }
   }
 }
