@@ -74,9 +74,11 @@ test('bytes behind an pending write do not say that it was not applied', async (
 
 test('a request that comes in slowly, as the node does not read on, is no fault of the client', async () => {
   const holds = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  const times = { requestTimeout: 50, headersTimeout: 50, connectionsCheckingInterval: 10 };
-  const server = createServer(times);
+  const server = createServer({ connectionsCheckingInterval: 10 });
   manageConnections(server, new SystemClock(), ({ response }) => {
+    // Set only after the requests have arrived, so that only the incomplete one can time out.
+    server.requestTimeout = 50;
+    server.headersTimeout = 50;
     void Promise.resolve(holds.shift()?.promise).then(() => response.end());
   });
   server.listen(0, '127.0.0.1');
