@@ -1,4 +1,4 @@
-// The operator's options, from flags or the environment; flags win. Refuses with one sentence.
+// Parses the operator's options from flags and the environment. Flags take precedence.
 
 import { parseArgs } from 'node:util';
 import { type HostPort, parseHostPort } from '../kernel/quantity.ts';
@@ -6,7 +6,7 @@ import { type HostPort, parseHostPort } from '../kernel/quantity.ts';
 export interface OperatorConfig {
   /** Empty for all namespaces. */
   readonly watchNamespaces: readonly string[];
-  /** Of clusters that name no image of their own. */
+  /** The default for clusters that do not set `spec.image.repository`. */
   readonly imageRepository: string;
   readonly http: HostPort;
   readonly lease: { readonly name: string; readonly namespace: string; readonly identity: string };
@@ -68,7 +68,7 @@ export function operatorHelp(): string {
   ].join('\n');
 }
 
-/** Throws an Error whose message is the sentence to print. */
+/** Throws an Error with a message for the user if an option is invalid. */
 export function parseOperatorConfig(
   argv: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,

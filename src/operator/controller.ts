@@ -1,6 +1,6 @@
-// Looks at one cluster, plans, acts, and says how it is. Level-triggered: an event only says "look
-// again", and whatever was left undone is found again by the next look. The queue lets one look at
-// a cluster run at a time.
+// Reconciles one cluster: observes it, plans, writes the status and executes the plan. The
+// controller is level-triggered: a watch event only requests a reconcile, and the next reconcile
+// finds any unfinished work. The work queue runs at most one reconcile per cluster at a time.
 
 import type { Clock } from '../kernel/clock.ts';
 import { type ClusterStatus, type MatrixKVCluster, readSpec } from './cluster/custom-resource.ts';
@@ -32,11 +32,11 @@ export interface ControllerOptions extends Omit<ExecutorOptions, 'lookLive' | 'w
   readonly platformAssignsUserIds: boolean;
 }
 
-/** What a look leaves behind. */
+/** The result of a reconcile. */
 export interface Outcome {
-  /** Undefined when the cluster is gone. */
+  /** Undefined if the cluster was deleted. */
   readonly status: ClusterStatus | undefined;
-  /** Undefined when only a change of the resource can bring anything new. */
+  /** Undefined if the cluster needs no reconcile until its resource changes. */
   readonly lookAgainMs: number | undefined;
 }
 
@@ -47,8 +47,8 @@ export class Controller {
   readonly #writer: ObjectWriter;
   readonly #executor: Executor;
   /**
-   * What stood in the way the last time, for the status. Forgotten with the process: it is tried
-   * again.
+   * The errors of each cluster's last reconcile, for its status. They need not survive a restart,
+   * because the operator retries the actions.
    */
   readonly #obstacles = new Map<string, string>();
 
@@ -137,7 +137,7 @@ function mayClearDeletionFlag(objects: ClusterObjects): boolean {
   );
 }
 
-/** Why a resource cannot be carried out although its schema allows it; empty when it can. */
+/** Returns why a spec that passed schema validation is invalid, or '' if it is valid. */
 function describeInvalid(cluster: MatrixKVCluster): string {
   try {
     return objectionToSpec(readSpec(cluster));
@@ -146,7 +146,7 @@ function describeInvalid(cluster: MatrixKVCluster): string {
   }
 }
 
-/** Volumes of a set are refused alike, each in a sentence of its own. */
+/** Shows only the first error, because the PVCs of a StatefulSet usually all fail the same way. */
 function describeFew([first, ...others]: readonly string[]): string {
   if (first === undefined) return '';
   return others.length === 0 ? first : `${first} (and ${others.length} more like this)`;

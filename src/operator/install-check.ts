@@ -1,5 +1,5 @@
-// The program behind `helm test`: is the operator at work, and does a cluster keep a key? Ends with
-// 0 or with a sentence that says what is wrong.
+// The program that `helm test` runs. It checks that the operator reconciles a cluster and that the
+// cluster stores a key. On failure it prints the cause and exits with code 1.
 
 import { parseArgs } from 'node:util';
 import { SystemClock } from '../kernel/clock.ts';

@@ -1,6 +1,6 @@
-// The operator program: two of them run, one holds the lease and works, the other one stands by
-// with everything at hand. Whoever loses the lease ends and starts anew: half stopped, it could
-// still act beside its successor.
+// The operator's entry point. By default two replicas run: the leader holds the Lease and
+// reconciles, and the standby keeps its informer caches warm. A leader that loses the Lease exits,
+// because work in flight could otherwise overlap with that of its successor.
 
 import { SystemClock } from '../kernel/clock.ts';
 import { SystemRandom } from '../kernel/random.ts';
@@ -21,7 +21,7 @@ import { LeaderLease } from './runtime/leader-lease.ts';
 import { WorkQueue } from './runtime/work-queue.ts';
 import { ConditionGauges } from './status/condition-gauges.ts';
 
-/** Of one call to the API server. */
+/** The timeout of one call to the API server. */
 const CALL_MS = 10_000;
 
 async function run(config: OperatorConfig, program: ProgramObserver): Promise<void> {
@@ -52,7 +52,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   });
   const watches = new Watches({
     ...{ ...common, api, namespaces, mayReadNodes },
-    // The one that stands by watches, too, so that it can go on at once.
+    // The standby watches too, so that it can take over immediately.
     onChange: (key) => {
       if (lease.isLeader) queue.add(formatKey(key));
     },
@@ -78,7 +78,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   });
   await Promise.race([stopped, working.then(() => stopped)]);
   observer.log.info({}, 'The operator is stopping');
-  // The lease is given back last: until then nobody else may act.
+  // Release the Lease only after the queue has stopped, so that no two replicas act at once.
   await queue.close();
   await lease.close();
   await Promise.all([events.close(), watches.close(), server.close()]);
@@ -87,14 +87,14 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   program.close();
 }
 
-/** Resolves on SIGTERM or SIGINT; a process with the number 1 would ignore them otherwise. */
+/** Resolves on SIGTERM or SIGINT. Without a handler, PID 1 would ignore these signals. */
 function stopWanted(): Promise<void> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => resolve());
   });
 }
 
-/** Says why, as the last line, and ends. */
+/** Prints the reason as the last line of output and exits. */
 function die(reason: unknown, code = 1): never {
   const text = reason instanceof Error ? (reason.stack ?? reason.message) : String(reason);
   return streams.exit(code, text);

@@ -1,8 +1,8 @@
-// Every metric of the operator in one table. A name that is not here is refused.
+// The table of all operator metrics. Recording a metric that is not listed here is an error.
 
 import type { MetricTable } from '../telemetry/program-observer.ts';
 
-/** 10 ms, doubled up to 41 s. */
+/** Exponential buckets from 10 ms to 41 s. */
 const SECONDS = Array.from({ length: 13 }, (_, step) => 0.01 * 2 ** step);
 
 export const LOOP_DELAY = 'matrixkv_operator_event_loop_delay_seconds';

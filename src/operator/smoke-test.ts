@@ -1,6 +1,6 @@
-// Does a cluster work, seen from a pod beside it: it becomes ready, keeps a key and tells its
-// metrics. A cluster that is made for the trial is gone afterwards with its volumes, however the
-// trial ends.
+// A smoke test that runs in a pod: it checks that a cluster becomes ready, stores a key and serves
+// metrics. If the test creates the cluster, it deletes the cluster and its volumes afterwards, even
+// after a failure.
 
 import { type Clock, sleep } from '../kernel/clock.ts';
 import type { JsonObject } from '../kernel/json-reader.ts';
@@ -14,25 +14,28 @@ export interface Trial {
   readonly clock: Clock;
   readonly namespace: string;
   readonly name: string;
-  /** Of the cluster to make. Without it there is one, which is left as it is. */
+  /**
+   * The spec of the cluster to create. If undefined, the test uses an existing cluster and keeps
+   * it.
+   */
   readonly spec: JsonObject | undefined;
-  /** Where the cluster's Service answers. */
+  /** The URL of the cluster's Service. */
   readonly url: string;
   readonly fetch: typeof fetch;
   readonly timeoutMs: number;
-  /** Ends the trial early; what it made is removed all the same. */
+  /** Aborts the test. The cleanup still runs. */
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
 }
 
 const POLL_MS = 1_000;
-/** Of one request, which may meet a node that has just gone. */
+/** The timeout of one request, which may reach a node that has just stopped. */
 const ANSWER_MS = 5_000;
-/** Volumes are deleted once no pod has them any more. */
+/** The cleanup timeout. PVCs are deleted only after their pods have terminated. */
 const REMOVAL_MS = 50_000;
 const KEY = '/v1/kv/matrixkv-install-check';
 
-/** Throws an Error that says what did not come to pass. */
+/** Throws an Error that names the step that failed. */
 export async function tryCluster(trial: Trial): Promise<void> {
   if (trial.spec === undefined) return await useCluster(trial);
   try {
@@ -86,7 +89,7 @@ async function whatIsNotReady({ kube, namespace, name }: Trial): Promise<string>
 async function removeCluster(trial: Trial): Promise<void> {
   const { kube, clock, namespace, name } = trial;
   const labelSelector = `${LABELS.instance}=${name}`;
-  // Also when the trial was stopped: nothing may stay behind.
+  // Uses a new signal, because the cleanup must also run after an abort.
   const wait = { until: clock.now() + REMOVAL_MS, signal: new AbortController().signal };
   await reach(trial, { ...wait, what: 'deleted the cluster and its volumes' }, async () => {
     const cluster = await kube.get(KINDS.cluster, { namespace, name });
@@ -99,15 +102,15 @@ async function removeCluster(trial: Trial): Promise<void> {
 }
 
 interface Wait {
-  /** What is so afterwards, for the log. */
+  /** The step's name, for the log. */
   readonly what: string;
   readonly until: number;
   readonly signal: AbortSignal;
 }
 
 /**
- * Tries until nothing is missing. What fails may still come: DNS, routes and leaders take their
- * time.
+ * Retries until `attempt` returns ''. Errors are retried too, because DNS, routes and leaders take
+ * time to become available.
  */
 async function reach({ clock, say }: Trial, wait: Wait, attempt: () => Promise<string>) {
   let said = '';
@@ -122,7 +125,7 @@ async function reach({ clock, say }: Trial, wait: Wait, attempt: () => Promise<s
   }
 }
 
-/** A cluster that the API server finds wrong stays wrong. */
+/** Returns the message of a retryable error. Rethrows a validation error, which is permanent. */
 function whatMayPass(error: unknown): string {
   if (error instanceof KubeError && error.reason === 'Invalid') throw error;
   return error instanceof Error ? error.message : String(error);

@@ -14,7 +14,7 @@ import { until } from '../process/until.ts';
 import type { Program } from './programs.ts';
 
 const HOST = '127.0.0.1';
-/** Known to this server alone, which is gone after the test. */
+/** Valid only for this server, which is stopped after the test. */
 const TOKEN = 'test-token';
 const READY_MS_MAX = 90_000;
 const STOP_MS_MAX = 10_000;
@@ -28,7 +28,7 @@ const CONTROLLERS = [
 
 export interface Call {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** With its query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly body?: unknown;
   readonly contentType?: string;
@@ -57,7 +57,7 @@ export class ApiServer {
     return join(this.#directory, 'kubeconfig.json');
   }
 
-  /** For the operator's client. Without a token, those of an administrator. */
+  /** Credentials for the operator's client. Without a token, they are an administrator's. */
   credentials(token = TOKEN): Credentials {
     const options = { ca: this.#certificate, headers: { authorization: `Bearer ${token}` } };
     return { server: `https://${HOST}:${this.#port}`, forRequest: async () => options };
@@ -152,7 +152,7 @@ export class ApiServer {
     });
   }
 
-  /** JSON is YAML. */
+  /** JSON is valid YAML. */
   #access(): object {
     const cluster = {
       server: `https://${HOST}:${this.#port}`,
@@ -166,7 +166,7 @@ export class ApiServer {
     };
   }
 
-  /** The file is all of Kubernetes; the name that it is called by says which program is meant. */
+  /** One binary contains all Kubernetes programs, and the name that it is called by selects one. */
   async #run(kube: string, name: string, flags: Readonly<Record<string, string>>) {
     const link = join(this.#directory, name);
     await symlink(kube, link);
@@ -199,13 +199,13 @@ export class ApiServer {
       });
       sent.on('error', reject);
       const payload = body === undefined ? '' : JSON.stringify(body);
-      // Node sends the body of a DELETE without any framing otherwise.
+      // Node.js otherwise sends the body of a DELETE without any framing.
       sent.setHeader('content-length', Buffer.byteLength(payload));
       sent.end(payload);
     });
   }
 
-  /** The last first: without its etcd the API server would not end. */
+  /** Stops the processes in reverse order, because the API server cannot exit without etcd. */
   async close(): Promise<void> {
     for (const process of this.#processes.toReversed()) {
       process.signal('SIGTERM');

@@ -1,6 +1,6 @@
-// The chart as `helm template` renders it, for several sets of values in golden/. After a change,
-// `GOLDEN_REWRITE=1 npx node --test test/deploy/chart.test.ts` writes what comes out now beside the
-// values. Read that difference before committing it.
+// Compares the output of `helm template` with golden files, for the sets of values in golden/.
+// After a change, `GOLDEN_REWRITE=1 npx node --test test/deploy/chart.test.ts` regenerates the
+// files. Review the diff before committing it.
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';

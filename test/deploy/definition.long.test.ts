@@ -1,5 +1,5 @@
-// MatrixKVCluster on a real API server: what it completes, what it refuses and in which words. Each
-// refusal has to say what to write instead.
+// Tests the CRD on a real API server: its defaults, its validation and its error messages. Each
+// message must tell the user how to correct the field.
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';

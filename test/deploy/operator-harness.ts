@@ -188,7 +188,7 @@ export class Scenario {
     return this.admin.create({ ...body, apiVersion, kind, metadata });
   }
 
-  /** As another field manager than the operator, like kubectl. */
+  /** Uses a different field manager than the operator, like kubectl. */
   async patch({ apiVersion, plural }: Kind, name: string, body: JsonObject): Promise<void> {
     const group = apiVersion === 'v1' ? '/api/v1' : `/apis/${apiVersion}`;
     const path = `${group}/namespaces/${this.namespace}/${plural}/${name}?fieldManager=kubectl`;
@@ -215,7 +215,7 @@ export class Scenario {
     return (await this.list(kind)).map(({ metadata }) => metadata.name);
   }
 
-  /** Of the objects that are not being deleted. */
+  /** Excludes objects that are being deleted. */
   async uids(kind: Kind): Promise<readonly (string | undefined)[]> {
     const kept = (await this.list(kind)).filter(({ metadata }) => !metadata.deletionTimestamp);
     return kept.map(({ metadata }) => metadata.uid);

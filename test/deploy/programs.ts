@@ -1,6 +1,6 @@
-// Programs that these tests use and that npm does not bring: helm, prometheus, and `kube`, which is
-// all of Kubernetes in one file. Where one is missing its tests are skipped with a sentence that
-// says so.
+// Finds the programs that these tests need and npm does not install: helm, prometheus and `kube`, a
+// single binary with all Kubernetes components. If one is missing, its tests are skipped with a
+// message.
 
 import { execFile } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
@@ -14,7 +14,7 @@ const FOLDERS = [...path.split(delimiter), join(work, 'bin')];
 
 export interface Program {
   readonly path: string | undefined;
-  /** For the options of a test: false, or why it cannot run. */
+  /** The `skip` option of a test: false, or why the test cannot run. */
   readonly skip: string | false;
 }
 
@@ -36,7 +36,7 @@ function isProgram(file: string): boolean {
 const execute = promisify(execFile);
 const OUTPUT_BYTES_MAX = 16 * 2 ** 20;
 
-/** Its standard output; throws with all that it said when it does not end well. */
+/** Returns the program's standard output. If it fails, the error contains all its output. */
 export async function runProgram(
   program: Program,
   args: readonly string[],

@@ -1,5 +1,5 @@
-// A Prometheus of one test: the program on a free loopback port, with a folder of its own, reading
-// the nodes of a local cluster as if they were pods.
+// Runs Prometheus for one test, on a free loopback port and in its own directory. It scrapes the
+// nodes of a local cluster as if they were pods.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import type { Program } from './programs.ts';
 
 const READY_MS_MAX = 30_000;
 
-/** What Prometheus is told about a pod, beside its own metrics. */
+/** The target labels that Prometheus adds to a pod's metrics. */
 export interface Target {
   readonly address: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -37,7 +37,7 @@ export class Prometheus {
   static async start(program: Program, targets: readonly Target[]): Promise<Prometheus> {
     const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(1)]);
     const config = join(directory, 'prometheus.json');
-    // JSON is YAML.
+    // JSON is valid YAML.
     await writeFile(config, JSON.stringify(configuration(targets)));
     const process = startCommand([
       must(program.path, 'The program was found'),
@@ -59,7 +59,7 @@ export class Prometheus {
     return prometheus;
   }
 
-  /** Throws with the complaint of Prometheus when it cannot read the expression. */
+  /** Throws Prometheus' error if it cannot parse the expression. */
   async query(expression: string): Promise<readonly Series[]> {
     const body = new URLSearchParams({ query: expression });
     const answer = await fetch(`${this.#url}/api/v1/query`, { method: 'POST', body });

@@ -1,15 +1,15 @@
-// Server-side apply, as far as the operator's objects need it. A manager owns the fields that it
-// named last. What it names no more is dropped, unless another manager owns it, too; what nobody
-// named stays.
+// Models as much of server-side apply as the operator's objects need. A manager owns the fields of
+// its last apply. A field that it omits later is removed, unless another manager also owns it.
+// Fields without an owner are kept.
 //
-// Believed of the real one: maps are merged, lists are merged by the keys of their schema and
-// otherwise replaced as a whole; an apply that changes nothing leaves the version alone. There are
-// no schemas here, so no unknown field is refused and no default is filled in.
+// Assumptions about the real API server: maps are merged; lists are merged by the keys in their
+// schema, and otherwise replaced; an apply that changes nothing keeps the version. The model has no
+// schemas, so it neither rejects unknown fields nor fills in defaults.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
 
-/** The keys by which lists are merged, by the list's name. */
+/** The merge keys of each list, by the list's name. */
 const LIST_KEYS: Readonly<Record<string, readonly string[]>> = {
   conditions: ['type'],
   containers: ['name'],
@@ -26,7 +26,7 @@ const LIST_KEYS: Readonly<Record<string, readonly string[]>> = {
 
 type Path = readonly string[];
 
-/** Every field that a configuration names, containers before what is in them, as texts of paths. */
+/** The paths of all fields in a configuration, parents before their children. */
 export function fieldsOf(value: unknown, path: Path = []): readonly string[] {
   const own = path.length === 0 ? [] : [JSON.stringify(path)];
   return [
@@ -38,16 +38,16 @@ export function fieldsOf(value: unknown, path: Path = []): readonly string[] {
 export function applyFields(options: {
   readonly live: JsonObject;
   readonly applied: JsonObject;
-  /** What the same manager named last time. */
+  /** The fields of this manager's previous apply. */
   readonly named: readonly string[];
-  /** What other managers own. */
+  /** The fields that other managers own. */
   readonly foreign: ReadonlySet<string>;
 }): JsonObject {
   const { live, applied, named, foreign } = options;
   const still = new Set(fieldsOf(applied));
   const dropped = named.filter((field) => !still.has(field) && !foreign.has(field));
   let result: unknown = merged(live, applied, '');
-  // What is inside goes first, so that a container that others have put something into stays.
+  // Remove children first, so that a parent with fields of other managers is kept.
   for (const field of dropped.toReversed()) result = without(result, JSON.parse(field), '');
   return isObject(result) ? result : {};
 }
@@ -81,14 +81,14 @@ function without(value: unknown, path: Path, name: string): unknown {
   return value.flatMap((item) => {
     if (itemName(item, name) !== head) return [item];
     if (tail.length > 0) return [without(item, tail, '')].filter(isObject);
-    // Only its keys are left of an item that nobody else has put anything into.
+    // If no other manager has fields in an item, only its keys are left.
     return Object.keys(item).every((key) => LIST_KEYS[name]?.includes(key)) ? [] : [item];
   });
 }
 
 function partsOf(value: unknown, path: Path): readonly (readonly [string, unknown])[] {
   const keys = LIST_KEYS[path.at(-2) ?? ''] ?? [];
-  // The keys of an item stay for as long as it does.
+  // An item keeps its keys as long as it exists.
   if (isObject(value)) return Object.entries(value).filter(([key]) => !keys.includes(key));
   const name = path.at(-1) ?? '';
   return isKeyed(value, name) ? value.map((item) => [itemName(item, name), item]) : [];

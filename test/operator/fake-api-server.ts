@@ -1,11 +1,12 @@
-// A small API server over real HTTP, for the operator's tests: the objects of `object-store.ts`
-// behind the paths, answers and watches of the real one, and on demand its bad days. What it relies
-// on being true is written down there and here, and was compared with kube-apiserver 1.34.4:
+// A fake API server over real HTTP, for the operator's tests. It serves the objects of
+// `object-store.ts` with the paths, responses and watches of the real server, and injects faults on
+// demand. Its assumptions are listed there and here, and were checked against kube-apiserver
+// 1.34.4:
 //
-// - Items of a list do not say their kind, watched objects do.
-// - A watch whose version is too old is accepted, and says 410 in its stream.
-// - With a selector, an object that no longer matches is told as deleted.
-// - A bookmark holds nothing but a version.
+// - List items do not state their kind, but watched objects do.
+// - A watch whose version is too old is accepted, and reports 410 in its stream.
+// - With a selector, an object that no longer matches is reported as deleted.
+// - A bookmark contains only a version.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -18,16 +19,16 @@ import { selects } from './label-selector.ts';
 import { ObjectStore, Refusal } from './object-store.ts';
 
 export interface Trouble {
-  /** Requests such as `GET /api/v1/pods?watch=true`, that the trouble befalls. */
+  /** Matches the requests that the fault affects, such as `GET /api/v1/pods?watch=true`. */
   readonly on: RegExp;
-  /** So many of them; by default one. */
+  /** The number of requests to affect. Defaults to one. */
   readonly times?: number;
-  /** `silence`: it is taken and never answered. `cut`: the connection is closed. */
+  /** `silence` accepts the request and never responds. `cut` closes the connection. */
   readonly answer?:
     | 'silence'
     | 'cut'
     | { readonly status: number; readonly reason?: string; readonly retryAfterSeconds?: number };
-  /** Happens just before the request is handled, and is how somebody else comes first. */
+  /** Runs just before the request is handled, to simulate a concurrent writer. */
   readonly before?: () => void;
 }
 
@@ -43,11 +44,11 @@ export class FakeApiServer {
   readonly watches: FakeWatches;
   /** Method and path of every request so far. */
   readonly requests: string[] = [];
-  /** How many connections were ever opened. */
+  /** The total number of connections opened. */
   connections = 0;
   readonly #server: Server;
   readonly #troubles: (Trouble & { times: number })[] = [];
-  /** What a list goes on with, by its continue token. */
+  /** The remaining items of each list, by continue token. */
   readonly #pages = new Map<
     string,
     { readonly rest: readonly KubeObject[]; readonly version: number }
@@ -84,7 +85,7 @@ export class FakeApiServer {
     this.#troubles.push({ times: 1, ...trouble });
   }
 
-  /** Pages that were begun cannot be gone on with, and old versions cannot be watched from. */
+  /** Expires all continue tokens and all old versions for watches. */
   forgetChanges(): void {
     this.objects.forgetChanges();
     this.#pages.clear();
@@ -114,7 +115,7 @@ export class FakeApiServer {
     response.end(JSON.stringify(answer));
   }
 
-  /** True when the trouble was the answer. */
+  /** Returns true if the fault replaced the response. */
   #befall(line: string, response: ServerResponse): boolean {
     const trouble = this.#troubles.find(({ on, times }) => times > 0 && on.test(line));
     if (trouble === undefined) return false;

@@ -1,4 +1,4 @@
-// The watches of the fake API server, and what can befall them.
+// The watches of the fake API server, with fault injection.
 
 import type { ServerResponse } from 'node:http';
 import type { Kind } from '../../src/operator/kube/kube-client.ts';
@@ -14,7 +14,7 @@ interface Watched {
 interface Watch extends Watched {
   readonly response: ServerResponse;
   isSilent: boolean;
-  /** Nothing more is said, whether or not the connection is still there. */
+  /** The watch sends nothing more, whether or not its connection is open. */
   forget(): void;
 }
 
@@ -26,17 +26,17 @@ export class FakeWatches {
     this.#objects = objects;
   }
 
-  /** How many are open, of one kind or of all. */
+  /** The number of open watches, of one kind or of all kinds. */
   count(kind?: Kind): number {
     return this.#of(kind).length;
   }
 
-  /** The server wants them renewed. */
+  /** Ends the watches normally, like the server's timeout. */
   end(kind?: Kind): void {
     for (const watch of this.#of(kind)) finish(watch);
   }
 
-  /** The connection breaks in the middle of a line. */
+  /** Breaks the connections in the middle of a line. */
   cut(kind?: Kind): void {
     for (const { response, forget } of this.#of(kind)) {
       forget();
@@ -44,17 +44,17 @@ export class FakeWatches {
     }
   }
 
-  /** They stay open, and nothing comes through any more. */
+  /** Keeps the watches open but delivers no more events. */
   silence(kind?: Kind): void {
     for (const watch of this.#of(kind)) watch.isSilent = true;
   }
 
-  /** They go on, without what happened meanwhile. */
+  /** Resumes the watches without the events that they missed. */
   speak(kind?: Kind): void {
     for (const watch of this.#of(kind)) watch.isSilent = false;
   }
 
-  /** They say that they have fallen too far behind. */
+  /** Fails the watches because their version is too old. */
   expire(kind?: Kind): void {
     for (const watch of this.#of(kind)) {
       send(watch, 'ERROR', statusOf(new Refusal(410, 'Expired', 'too old resource version')));

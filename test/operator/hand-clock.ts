@@ -1,5 +1,4 @@
-// A clock that a test moves by hand, for code that waits long and talks to a real socket in
-// between.
+// A manually advanced clock, for tests of code that has long timeouts and uses real sockets.
 
 import type { Clock, Timer } from '../../src/kernel/clock.ts';
 
@@ -30,23 +29,23 @@ export class HandClock implements Clock {
     setImmediate(callback);
   }
 
-  /** How many timers are set: none when everything was closed. */
+  /** The number of pending timers, which is 0 after everything was closed. */
   get alarms(): number {
     return this.#alarms.size;
   }
 
-  /** Until the next timer rings; nothing when none is set. */
+  /** The time until the next timer fires, if one is pending. */
   get nextAlarmMs(): number {
     const times = [...this.#alarms].map(({ at }) => at);
     return times.length === 0 ? 0 : Math.min(...times) - this.#now;
   }
 
-  /** Time passes and nothing rings, as when the whole process stood still. */
+  /** Advances the time without firing timers, as if the process were paused. */
   jump(byMs: number): void {
     this.#now += byMs;
   }
 
-  /** What is due rings in its order, at its time; what that sets may ring as well. */
+  /** Fires the due timers in order, each at its own time, including timers that they set. */
   advance(byMs: number): void {
     const end = this.#now + byMs;
     for (;;) {

@@ -1,15 +1,14 @@
-// What a small API server holds, without the HTTP around it. Tests play everybody else through it:
-// users, controllers, kubelets. Written down here is what the operator relies on:
+// The storage of the fake API server, without HTTP. Tests use it to act as users, controllers and
+// kubelets. It models the behaviour that the operator relies on:
 //
-// - One version grows with every change of any object, and a write that changes nothing is no
-//   change.
-// - `generation` grows when the specification changes, and not with status, labels or annotations.
-// - A write to an object with a status of its own leaves the status alone, and one to the status
-//   the rest.
-// - A deletion with another uid is a conflict. A pod on a machine is only marked, and gone when its
-//   kubelet is done with it. Nothing here has finalizers: everything else is gone at once.
-// - Most fields of a StatefulSet's specification are final.
-// - Times of leases and events have six digits behind the point.
+// - A global version increases with every change to any object. A no-op write is not a change.
+// - `generation` increases when the spec changes, but not with the status, labels or annotations.
+// - If an object has a status subresource, a write to the object keeps the status, and a write to
+//   the status keeps the rest.
+// - A deletion with a different uid is a conflict. A scheduled pod is only marked as terminating
+//   until its kubelet finishes. There are no finalizers, so other objects are deleted immediately.
+// - Most fields of a StatefulSet's spec are immutable.
+// - Timestamps of Leases and events have six fractional digits.
 
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -23,7 +22,7 @@ export interface StoredChange {
   readonly kind: Kind;
   readonly version: number;
   readonly before: KubeObject | undefined;
-  /** After a deletion the last state, with the version of the deletion. */
+  /** For a deletion, the last state with the version of the deletion. */
   readonly after: KubeObject;
   readonly isGone: boolean;
 }
@@ -77,20 +76,20 @@ export class ObjectStore {
     return this.#objects.get(placeOf(kind, key));
   }
 
-  /** In the order of their names, as the real one. */
+  /** Sorted by name, like the real API server's lists. */
   list(kind: Kind, namespace?: string): readonly KubeObject[] {
     const prefix = `${kind.plural} ${namespace === undefined ? '' : `${namespace}/`}`;
     const places = [...this.#objects.keys()].filter((place) => place.startsWith(prefix));
     return places.sort().flatMap((place) => this.#objects.get(place) ?? []);
   }
 
-  /** Somebody makes an object or writes all of it, status included. */
+  /** Creates or overwrites an object, including its status, as another client. */
   put(object: KubeObject): KubeObject {
     const kind = kindOf(object);
     return this.#write(kind, { object, isWhole: true });
   }
 
-  /** Somebody changes an object that must be there. */
+  /** Changes an existing object as another client. */
   change(kind: Kind, key: ObjectKey, change: (object: KubeObject) => KubeObject): KubeObject {
     return this.#write(kind, { object: change(this.#mustGet(kind, key)), isWhole: true });
   }
@@ -143,13 +142,14 @@ export class ObjectStore {
       named: managers.get(name) ?? [],
       foreign: new Set(foreign),
     });
-    // What was an object stays one: its kind and metadata are among what is applied or alive.
+    // The result is still an object: its kind and metadata come from the applied or the live
+    // object.
     const written = this.#write(kind, { object: result as unknown as KubeObject, isStatus });
     this.#named.set(place, managers.set(name, fieldsOf(applied)));
     return written;
   }
 
-  /** What a DELETE does. Answers what is left, or was there last. */
+  /** Handles a DELETE. Returns the terminating object, or the last state of the deleted one. */
   askToDelete(kind: Kind, key: ObjectKey, uid: string | undefined): KubeObject {
     const object = this.#mustGet(kind, key);
     checkUid(object, uid);
@@ -162,7 +162,10 @@ export class ObjectStore {
     return this.change(kind, key, (pod) => withMetadata(pod, { deletionTimestamp }));
   }
 
-  /** It is gone, as when its kubelet is done with a pod. False: there was none. */
+  /**
+   * Removes the object immediately, like a kubelet that has stopped a pod. False if it did not
+   * exist.
+   */
   delete(kind: Kind, key: ObjectKey, uid?: string): boolean {
     const object = this.get(kind, key);
     if (object === undefined) return false;
@@ -175,7 +178,7 @@ export class ObjectStore {
     return true;
   }
 
-  /** Every later change. Fails with 410 when what came after `version` is no longer known. */
+  /** Subscribes to changes after `version`. Fails with 410 if they were compacted. */
   watch(version: number, watcher: (change: StoredChange) => void): () => void {
     if (version < this.#forgottenVersion) {
       const text = `too old resource version: ${version} (${this.#forgottenVersion})`;
@@ -188,7 +191,10 @@ export class ObjectStore {
     };
   }
 
-  /** As the real one does after some minutes: who has not seen these changes must list again. */
+  /**
+   * Compacts the history, as the real server does after a few minutes. Clients that are behind must
+   * relist.
+   */
   forgetChanges(): void {
     this.#version += 1;
     this.#changes = [];
@@ -311,7 +317,7 @@ function generationOf(change: { before: KubeObject | undefined; next: KubeObject
   return isDeepStrictEqual(specOf(before), specOf(next)) ? generation : generation + 1;
 }
 
-/** Without what the server itself sets. */
+/** Excludes the fields that the server sets. */
 function comparable({ metadata, ...rest }: KubeObject): JsonObject {
   const {
     uid: _,

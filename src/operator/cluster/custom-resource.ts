@@ -1,6 +1,6 @@
-// MatrixKVCluster as the API server stores it, and the reading of it. The schema in deploy/crds has
-// checked and completed every object, but one that is older than a field lacks that field's
-// default: so each default that the operator relies on stands here as well.
+// The MatrixKVCluster types and the parser of the spec. The API server validates each object
+// against the CRD in deploy/crds and fills in defaults. An object that predates a field lacks that
+// field's default, so the defaults that the operator relies on are repeated here.
 
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import type { Condition, KubeObject } from '../kube/objects.ts';
@@ -16,18 +16,18 @@ export interface ComponentSpec {
   readonly replicas: number;
   readonly storage: { readonly size: string; readonly storageClassName: string | undefined };
   readonly resources: JsonObject | undefined;
-  /** Options of the node program, without the dashes in front. */
+  /** Node options, without the leading dashes. */
   readonly config: Readonly<Record<string, string>>;
-  /** Laid over the pod template that the operator makes. */
+  /** Merged into the pod template that the operator generates. */
   readonly template: JsonObject;
 }
 
 export interface ClusterSpec {
   readonly version: string;
-  /** Undefined: the operator makes one, once. */
+  /** If undefined, the operator generates an ID once. */
   readonly clusterId: string | undefined;
   readonly image: {
-    /** Undefined: the operator's own. */
+    /** If undefined, the operator's default repository is used. */
     readonly repository: string | undefined;
     readonly pullPolicy: string;
     readonly pullSecrets: readonly JsonObject[];
@@ -78,7 +78,7 @@ export type OperationType =
   | 'RemoveMember'
   | 'ReplaceMember';
 
-/** What the operator is in the middle of; it goes on with it after a restart. */
+/** The operation in progress. The operator resumes it after a restart. */
 export interface Operation {
   readonly type: OperationType;
   readonly pod: string;
@@ -106,9 +106,9 @@ export interface ClusterStatus {
   readonly data?: ComponentStatus;
   readonly stores?: readonly StoreLine[];
   readonly operation?: Operation;
-  /** Emptied by the operator, as fewer are wanted. */
+  /** The data pod that the operator is draining for a scale-in. */
   readonly leavingPod?: string;
-  /** Some PVC has an owner reference that deletes it with the cluster. */
+  /** At least one PVC has an owner reference that deletes it with the cluster. */
   readonly volumesDeletedWithCluster?: boolean;
   readonly conditions?: readonly ClusterCondition[];
 }
@@ -120,7 +120,7 @@ const DURATION_UNITS: Readonly<Record<string, number>> = {
   h: 60 * MINUTE_MS,
 };
 
-/** Throws an Error that names the field when the object is not as its schema demands. */
+/** Throws an Error that names the field if the object violates the schema. */
 export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
   const spec = cluster.spec ?? {};
   const image = part(spec, 'image');
@@ -179,7 +179,7 @@ function text(object: JsonObject, name: string): string | undefined {
   return typeof value === 'string' && value !== '' ? value : undefined;
 }
 
-/** A plain number of bytes is a quantity too. */
+/** An integer is also a valid quantity, in bytes. */
 function quantity(object: JsonObject, name: string): string | undefined {
   return text(object, name) ?? count(object, name)?.toString();
 }
@@ -189,7 +189,7 @@ function count(object: JsonObject, name: string): number | undefined {
   return typeof value === 'number' ? value : undefined;
 }
 
-/** `90s`, `1h30m`. */
+/** Parses a duration such as `90s` or `1h30m` into milliseconds. */
 function duration(object: JsonObject, name: string): number | undefined {
   const value = text(object, name);
   if (value === undefined) return undefined;

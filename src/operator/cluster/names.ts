@@ -1,5 +1,5 @@
-// What the objects of a cluster are called, how they are labelled, and where its nodes are found.
-// Names are derived, never remembered: whoever looks again finds the same objects.
+// Names, labels and addresses of a cluster's objects. Names are derived from the resource and never
+// stored, so every reconcile finds the same objects.
 
 import type { Component, MatrixKVCluster } from './custom-resource.ts';
 
@@ -13,11 +13,11 @@ export const LABELS = {
   instance: 'app.kubernetes.io/instance',
   component: 'app.kubernetes.io/component',
   managedBy: 'app.kubernetes.io/managed-by',
-  /** On claims: which cluster's data their volumes hold. */
+  /** On PVCs: the ID of the cluster whose data the volume holds. */
   clusterId: 'matrixkv.io/cluster-id',
 } as const;
 
-/** On the PVCs of a bootstrapped cluster: how many members Prophet has. */
+/** On the PVCs of a bootstrapped cluster: the number of Prophet members. */
 export const MEMBERS_ANNOTATION = 'matrixkv.io/prophet-members';
 
 export const MANAGER = 'matrixkv-operator';
@@ -30,7 +30,7 @@ export function instanceLabels(cluster: MatrixKVCluster): Readonly<Record<string
   };
 }
 
-/** What selectors name: it never changes for a cluster, as selectors cannot. */
+/** Selector labels. They must never change for a cluster, because selectors are immutable. */
 export function selectorOf(
   cluster: MatrixKVCluster,
   component?: Component,
@@ -60,7 +60,7 @@ export function peerServiceName(cluster: MatrixKVCluster): string {
   return `${cluster.metadata.name}-peers`;
 }
 
-/** Under which every pod finds this one, in any namespace. */
+/** The pod's DNS name, which resolves from any namespace. */
 export function podHost(cluster: MatrixKVCluster, pod: string): string {
   return `${pod}.${peerServiceName(cluster)}.${cluster.metadata.namespace ?? 'default'}.svc`;
 }
@@ -75,13 +75,13 @@ export function claimName(pod: string): string {
   return `${CLAIM_TEMPLATE}-${pod}`;
 }
 
-/** Undefined for a name that no StatefulSet of this cluster gives to a PVC. */
+/** Returns undefined unless a StatefulSet of this cluster would give a PVC this name. */
 export function parseClaimName(cluster: MatrixKVCluster, name: string): Slot | undefined {
   const slots = COMPONENTS.map((component) => ({ component, ordinal: ordinalOf(name) }));
   return slots.find((slot) => claimName(podName(cluster, slot)) === name);
 }
 
-/** The number at the end of a pod's name; -1 for a pod that no StatefulSet made. */
+/** The number at the end of a pod's name, or -1 for a pod that no StatefulSet created. */
 export function ordinalOf(pod: string): number {
   const match = /-(\d+)$/.exec(pod);
   return match === null ? -1 : Number(match[1]);

@@ -1,4 +1,4 @@
-// Quantities as Kubernetes writes them: `2Gi`, `500m`, `1e3`.
+// Parses Kubernetes quantities such as `2Gi`, `500m` and `1e3`.
 
 const SUFFIXES: Readonly<Record<string, number>> = {
   n: 1e-9,
@@ -19,13 +19,13 @@ const SUFFIXES: Readonly<Record<string, number>> = {
   Ei: 2 ** 60,
 };
 
-/** Whether two texts mean the same, however they are written: `0.7` is `700m`. */
+/** Whether two quantities are equal in any notation: `0.7` equals `700m`. */
 export function isSameQuantity(a: string, b: string): boolean {
   const [x, y] = [quantityOf(a), quantityOf(b)];
   return Math.abs(x - y) <= Math.max(Math.abs(x), Math.abs(y)) * 1e-9;
 }
 
-/** NaN for what is no quantity: it compares as neither more nor less. */
+/** Returns NaN for an invalid quantity, so every comparison with it is false. */
 export function quantityOf(text: string): number {
   const match = /^([+-]?[0-9.]+(?:[eE][+-]?\d+)?)([A-Za-z]{0,2})$/.exec(text.trim());
   return Number(match?.[1] ?? Number.NaN) * (SUFFIXES[match?.[2] ?? ''] ?? Number.NaN);

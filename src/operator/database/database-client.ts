@@ -1,6 +1,6 @@
-// Asks the nodes of one cluster, over HTTP and at their pods' addresses: any node answers for all,
-// so the first one that does will do. A Service could not tell which one was asked, and its name
-// may not be known yet.
+// HTTP client for the nodes of one cluster. Any node can report on the entire cluster, so the first
+// response is enough. The client uses pod IPs, because a Service hides which node responded and its
+// DNS name may not resolve yet.
 
 import { isObject, type JsonObject, objectsIn } from '../../kernel/json-reader.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
@@ -13,7 +13,7 @@ import {
   type Safety,
 } from './database-view.ts';
 
-/** One HTTP request with a time limit of its own; `fetch` behind it, or a test's. */
+/** Sends one HTTP request with a timeout. Production uses `fetch`, and tests inject a fake. */
 export type Fetch = (
   url: string,
   request: { readonly method: string; readonly body?: string; readonly timeoutMs: number },
@@ -26,27 +26,27 @@ interface Call {
   readonly body?: JsonObject;
 }
 
-/** The id makes a repeated request harmless: it cannot affect a successor of the same name. */
+/** The ID makes a retry idempotent: it cannot affect a successor with the same name. */
 interface MemberKey {
   readonly name: string;
   readonly id: number;
 }
 
-/** Why nothing is known: no node answers, or those that do find no leader of Prophet. */
+/** Why there is no view: no node responds, or the nodes that respond find no Prophet leader. */
 export type Silence = 'unreachable' | 'leaderless';
 
-/** Longer than an election, shorter than the patience of whoever waits for a status. */
+/** Longer than an election, but short enough to keep the status current. */
 const TIMEOUT_MS = 3_000;
 
-/** Of many nodes so many are asked: with each that is silent a time limit passes. */
+/** Limits the nodes tried per view, because each unreachable node costs a timeout. */
 const ASKED_MAX = 4;
 
-/** A node answers, but cannot tell: it finds no leader of Prophet. */
+/** The node responded but cannot serve the request, because it finds no Prophet leader. */
 class NodeError extends Error {
   override readonly name = 'NodeError';
 }
 
-/** A node understood the order and refuses it; its own sentence says why. */
+/** The node rejected the request. The message is the node's own. */
 class RefusedError extends Error {
   override readonly name = 'RefusedError';
 }
@@ -72,7 +72,7 @@ export class DatabaseClient {
         const view = { ...readDatabase(cluster, stores), source: address };
         if (view.clusterId === clusterId) return view;
       } catch (error) {
-        // This node is starting, ending or cut off: the next one may know.
+        // This node is starting, stopping or partitioned, so try the next one.
         if (error instanceof NodeError) silence = 'leaderless';
       }
     }

@@ -1,5 +1,5 @@
-// What the nodes of a cluster say about it, in the operator's words. Fields that an older node does
-// not have are read as "nothing is known", which never allows a disruptive act.
+// The operator's view of a cluster, parsed from the responses of its nodes. A field that an older
+// node omits is treated as unknown, which never permits a disruptive action.
 
 import {
   isObject,
@@ -16,10 +16,10 @@ export interface StoreView {
   /** The pod's name. */
   readonly name: string;
   readonly state: StoreState;
-  /** Where other nodes reach it; empty for one that was replaced, or given up in a recovery. */
+  /** The peer address. Empty for a store that was replaced, or abandoned in a recovery. */
   readonly address: string;
   readonly leaders: number;
-  /** Why a drain makes no progress; empty otherwise. */
+  /** Why a drain is blocked, or '' if it is not. */
   readonly blockedBy: string;
   readonly damagedReplicas: number;
 }
@@ -29,7 +29,7 @@ export interface MemberView {
   readonly id: number;
   readonly name: string;
   readonly state: MemberState;
-  /** Undefined for a pending member, and when the node does not tell. */
+  /** Undefined for a pending member, or if the node does not report it. */
   readonly isUp: boolean | undefined;
   readonly isCaughtUp: boolean | undefined;
 }
@@ -41,20 +41,20 @@ export interface DatabaseView {
   readonly isBootstrapped: boolean;
   /** Undefined for a release that has no cluster versions. */
   readonly clusterVersion: number | undefined;
-  /** Name of the pod that leads Prophet; empty when none is known. */
+  /** The name of the pod that leads Prophet, or '' if no leader is known. */
   readonly leader: string;
   readonly members: readonly MemberView[];
   readonly stores: readonly StoreView[];
   readonly shards: number;
   readonly shardsUnderReplicated: number;
   readonly shardsWithoutLeader: number;
-  /** Prophet's leader is new, and does not know the leaders of all shards yet. */
+  /** Prophet's leader is new and does not know the leaders of all shards yet. */
   readonly isAwaitingReports: boolean;
 }
 
 /**
- * May the store of a pod be stopped, or its disk be destroyed: Prophet's word, not the operator's
- * guess.
+ * Prophet's verdict on whether a store may be restarted (`canRestart`) or its volume deleted
+ * (`canForget`).
  */
 export interface Safety {
   readonly canRestart: boolean;
@@ -123,7 +123,10 @@ export function readSafety(answer: JsonObject): Safety {
   };
 }
 
-/** A name may have had several disks: the newest one that is not removed, or else the newest. */
+/**
+ * A pod may have had several stores. Returns the newest one that is not removed, or else the newest
+ * one.
+ */
 export function storeOf(database: DatabaseView, pod: string): StoreView | undefined {
   const own = database.stores.filter(({ name }) => name === pod).sort((a, b) => b.id - a.id);
   return own.find(({ state }) => state !== 'Removed') ?? own[0];

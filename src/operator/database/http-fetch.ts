@@ -1,4 +1,4 @@
-// HTTP to the nodes of a cluster, with a time limit for the whole exchange.
+// Sends HTTP requests to the nodes of a cluster. The timeout includes reading the body.
 
 import type { Clock } from '../../kernel/clock.ts';
 import type { Fetch } from './database-client.ts';

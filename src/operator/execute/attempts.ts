@@ -1,6 +1,5 @@
-// What failed lately, and when it may be tried again: less and less often, each act for itself. So
-// a volume that cannot grow does not hold up a restart, and is not asked of the API server every
-// other second.
+// Tracks failed actions, with a separate exponential backoff for each. A volume that cannot be
+// resized therefore neither blocks a restart nor causes an API request every two seconds.
 
 import type { Clock } from '../../kernel/clock.ts';
 import type { Random } from '../../kernel/random.ts';
@@ -25,7 +24,7 @@ export class Attempts {
     this.#random = random;
   }
 
-  /** Why it failed, as long as it is too early for another try. */
+  /** Returns the last error while the action is in backoff, and otherwise undefined. */
   tooEarly(act: string): string | undefined {
     const failure = this.#failures.get(act);
     return failure !== undefined && this.#clock.now() < failure.againAt ? failure.text : undefined;
@@ -42,7 +41,7 @@ export class Attempts {
     this.#failures.delete(act);
   }
 
-  /** All that begins so: a cluster is gone. */
+  /** Drops all entries whose key has this prefix. Called when a cluster is deleted. */
   forget(prefix: string): void {
     for (const act of this.#failures.keys()) if (act.startsWith(prefix)) this.#failures.delete(act);
   }

@@ -1,4 +1,4 @@
-// Carries out the actions of `policies/retain-claims.ts` and `policies/annotate-claims.ts`.
+// Executes the actions of `policies/retain-claims.ts` and `policies/annotate-claims.ts`.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { MEMBERS_ANNOTATION } from '../cluster/names.ts';

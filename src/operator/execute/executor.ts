@@ -1,5 +1,5 @@
-// Does what a plan says, one thing after the other. What is refused or does not answer is told to
-// people and tried again later, less and less often, and holds up nothing else.
+// Executes a plan sequentially. A step that is rejected or times out is reported in the log and as
+// an event, and is retried with backoff. It does not block independent steps.
 
 import { AssertionError, unreachable } from '../../kernel/assert.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -18,7 +18,10 @@ import { changeRetention } from './claim-retention.ts';
 import type { ObjectWriter } from './object-writer.ts';
 import { carryOut, objectionTo } from './run-action.ts';
 
-/** What is not allowed now may be so in a moment: each try reads everything anew, though. */
+/**
+ * The maximum backoff of a blocked action. It is short because the blocker may clear soon, but each
+ * retry reads all objects from the API server.
+ */
 const OBJECTION_MS_MAX = 20_000;
 
 /** Pods refer to these by name, and would use a foreign object that has the name. */
@@ -32,7 +35,10 @@ export interface ExecutorOptions {
   readonly writer: ObjectWriter;
   readonly database: DatabaseClient;
   readonly events: Pick<EventRecorder, 'record'>;
-  /** The cluster as it is at this moment, past every cache. Undefined when it is being deleted. */
+  /**
+   * Reads the cluster's current state, bypassing the informer caches. Returns undefined if the
+   * cluster is being deleted.
+   */
   readonly lookLive: (cluster: MatrixKVCluster) => Promise<World | undefined>;
 }
 
@@ -45,7 +51,7 @@ export class Executor {
     this.#attempts = new Attempts(options);
   }
 
-  /** Answers what stands in the way, in sentences. */
+  /** Returns a message for each step that failed or is blocked. */
   async execute({ retention, apply, actions }: Plan, world: World): Promise<readonly string[]> {
     const { cluster } = world;
     const obstacles = [...(await this.retain(retention, cluster))];
@@ -89,9 +95,8 @@ export class Executor {
   }
 
   /**
-   * Before something is taken away that may be in use, the caches are left aside: everything is
-   * read anew, the plan made again, and Prophet asked. Answers why the act is not done after all;
-   * empty when it is.
+   * Before it removes anything that may be in use, the executor reads the live objects, plans again
+   * and checks with Prophet. Returns why the action was skipped, or '' if it ran.
    */
   async #act(action: Action, world: World): Promise<string> {
     const { kube, database, lookLive } = this.#options;
@@ -115,7 +120,7 @@ export class Executor {
     const message = describeAction(action);
     observer.metrics.count('matrixkv_operator_actions_total', 1, { action: action.type });
     observer.log.info({ cluster: formatKey(keyOf(cluster)), what: message }, 'Acted');
-    // It happens to every PVC with each change of members, which has its own event.
+    // A membership change annotates every PVC, and has an event of its own.
     if (action.type === 'annotate-claim') return;
     const reason = EVENT_REASONS[action.type];
     events.record({ about: cluster, type: 'Normal', reason, message, action: reason });
@@ -135,7 +140,7 @@ export class Executor {
       else this.#attempts.failed(id, objection, OBJECTION_MS_MAX);
       return objection;
     } catch (error) {
-      // A broken invariant is a mistake of the operator's own, and goes up.
+      // A failed assertion is a bug in the operator and must propagate.
       if (error instanceof AssertionError) throw error;
       const text = `Cannot ${what}: ${error instanceof Error ? error.message : String(error)}`;
       this.#attempts.failed(id, text);

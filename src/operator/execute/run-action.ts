@@ -1,4 +1,4 @@
-// Carries out one act, and asks Prophet before an act that takes something away.
+// Executes one action, and provides the safety check that precedes a disruptive one.
 
 import { unreachable } from '../../kernel/assert.ts';
 import { LABELS } from '../cluster/names.ts';
@@ -16,7 +16,7 @@ export interface Hands {
   readonly database: DatabaseClient;
 }
 
-/** Every act may be repeated: what is gone or done already is left as it is. */
+/** Every action is idempotent. */
 export async function carryOut(
   action: Action,
   world: World,
@@ -29,7 +29,8 @@ export async function carryOut(
       return;
     case 'replace-volume':
     case 'replace-member-volume':
-      // The claim waits for its pod. The other way round, a new pod could still get the old volume.
+      // Delete the PVC first; it stays Terminating until its pod is gone. In the opposite order, a
+      // new pod could still mount the old volume.
       await remove(kube, action.claim);
       await remove(kube, action.pod);
       return;
@@ -68,8 +69,8 @@ export async function carryOut(
 }
 
 /**
- * All that the operator ever says of a claim: a field that it left out the next time would be
- * dropped.
+ * All PVC fields that the operator applies. Each apply must include all of them, because
+ * server-side apply removes a field that its manager omits.
  */
 function claimAsWanted({
   claim: { apiVersion, kind, metadata },
@@ -92,7 +93,7 @@ async function remove(kube: KubeClient, object: KubeObject): Promise<void> {
   await kube.delete(kind, { namespace, name }, { uid });
 }
 
-/** Why Prophet does not allow this act now; empty when it does. */
+/** Returns why Prophet does not allow the action now, or '' if it does. */
 export async function objectionTo(
   action: Action,
   world: World,
@@ -116,7 +117,7 @@ async function objectionToStore(
   database: DatabaseClient,
 ): Promise<string> {
   const store = storeOn(world, pod.metadata.name);
-  // Nobody relies on what was removed, or never joined.
+  // No shard depends on a store that was removed or never joined.
   if (store === undefined || store.state === 'Removed') return '';
   const safety = await database.safety(sourceOf(world), store.id);
   return safety[may] ? '' : safety.blockers.join(', ') || `store ${store.id} is still needed`;

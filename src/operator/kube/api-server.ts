@@ -1,7 +1,6 @@
-// The real API server behind the port of `kube-client.ts`: raw JSON over kept connections. Each
-// call is over within one time limit, its repetitions included: when the server is busy (429, 503)
-// and says for how long, it is left alone for that long and asked again. Where that is past the
-// limit, the caller is told.
+// Implements `KubeClient` for a real API server, with raw JSON over keep-alive connections. One
+// timeout covers each call, including its retries. A 429 or 503 response with Retry-After is
+// retried after that delay, unless the delay would exceed the timeout; then the call fails.
 
 import type { IncomingMessage } from 'node:http';
 import { type Clock, sleep } from '../../kernel/clock.ts';
@@ -23,14 +22,14 @@ import { folderOf, kindOf, pathOf, queryOf } from './resource-paths.ts';
 import { parseAnswer, readObject, refusalInStream, refusalOf, silenceOf } from './responses.ts';
 
 export interface ApiServer extends KubeClient {
-  /** Fails with 409 when the object has changed since its `resourceVersion`. */
+  /** Fails with 409 if the object has changed since its `resourceVersion`. */
   replace(kind: Kind, object: KubeObject): Promise<KubeObject>;
 
   /**
-   * Resolves once the server has agreed to tell of every change after a version. The changes end
-   * when the server wants the watch renewed, and fail when they were cut, or with 410 when the
-   * version is too old. `signal` ends them as well. They never end by themselves when the server
-   * falls silent.
+   * Resolves when the server has accepted a watch from the given version. The stream ends when the
+   * server closes the watch. It fails if the connection breaks, or with 410 if the version is too
+   * old. `signal` also stops it. The stream has no idle timeout, so the caller must detect a
+   * stalled server.
    */
   watch(
     kind: Kind,
@@ -38,23 +37,23 @@ export interface ApiServer extends KubeClient {
     signal: AbortSignal,
   ): Promise<AsyncIterable<WatchEvent>>;
 
-  /** Cuts every call and watch. */
+  /** Aborts all calls and watches. */
   close(): void;
 }
 
 export type WatchEvent =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: KubeObject }
-  /** Everything up to this version has been told. */
+  /** All changes up to this version have been delivered. */
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string };
 
 export interface ApiServerOptions {
   readonly clock: Clock;
-  /** Of one call, from its start to the end of its answer. */
+  /** The timeout of one call, from its start to the end of the response. */
   readonly timeoutMs: number;
   readonly credentials: Credentials;
 }
 
-/** Who owns the fields that are applied. A new name would leave the old one's fields behind. */
+/** The field manager. Renaming it would orphan the fields that the old name owns. */
 const MANAGER = 'matrixkv-operator';
 const STRICT_WRITE = queryOf({ fieldManager: MANAGER, fieldValidation: 'Strict' });
 
@@ -99,8 +98,8 @@ class HttpApiServer implements ApiServer {
     try {
       return await this.#listPages(kind, options, PAGE_ITEMS);
     } catch (error) {
-      // The versions of the first page are gone before the last was read. One long page cannot fall
-      // behind.
+      // The continue token expired before the last page was read. An unpaginated list cannot
+      // expire.
       if (error instanceof KubeError && error.status === 410) {
         return this.#listPages(kind, options, 0);
       }
@@ -145,7 +144,7 @@ class HttpApiServer implements ApiServer {
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
       if (error.reason === 'NotFound') return false;
-      // A conflict is mostly about the uid, but others may refuse with it, too.
+      // A 409 usually means that the uid differs, but it can have other causes.
       if (error.status !== 409 || (await this.get(kind, key))?.metadata.uid === uid) throw error;
       return false;
     }
@@ -206,7 +205,7 @@ class HttpApiServer implements ApiServer {
     }
   }
 
-  /** Asks until there is an answer, a refusal that time does not heal, or no time left. */
+  /** Retries while the server is busy, until the call succeeds, fails permanently or times out. */
   async #call(exchange: Exchange): Promise<JsonObject> {
     const what = `${exchange.method} ${exchange.path.replace(/\?.*/, '')}`;
     const deadline = this.#clock.now() + this.#timeoutMs;

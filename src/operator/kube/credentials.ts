@@ -1,24 +1,22 @@
-// Where the API server is and how one proves who one is: from a kubeconfig file, or in a pod from
-// its service account. The only file that knows Kubernetes' client library. Its own way of making
-// requests is left alone: it opens a TLS connection for each, and drops fields that it does not
-// know.
+// Finds the API server's address and credentials, in a kubeconfig file or in the pod's service
+// account. This is the only file that imports the Kubernetes client library. The operator does not
+// send requests through that library, because it opens a TLS connection per request and drops
+// unknown fields.
 
 import type { RequestOptions } from 'node:https';
 import { KubeConfig } from '@kubernetes/client-node';
 
 export interface Credentials {
-  /** `https://10.96.0.1:443`, with no slash at the end. */
+  /** For example `https://10.96.0.1:443`, without a trailing slash. */
   readonly server: string;
-  /**
-   * Certificates and headers. Asked for before each request, as tokens are renewed while one runs.
-   */
+  /** Returns certificates and headers. Call it before each request, because tokens rotate. */
   forRequest(): Promise<RequestOptions>;
 }
 
-/** What the library answers when it has found neither of both. */
+/** The library's fallback when it finds neither a kubeconfig nor a service account. */
 const NOTHING_FOUND = 'http://localhost:8080';
 
-/** KUBECONFIG, `~/.kube/config` or the service account, in this order. */
+/** Tries KUBECONFIG, `~/.kube/config` and the service account, in this order. */
 export function findCredentials(): Credentials {
   const config = new KubeConfig();
   config.loadFromDefault();
@@ -31,7 +29,7 @@ export function findCredentials(): Credentials {
     forRequest: async () => {
       const options: RequestOptions = {};
       await config.applyToHTTPSOptions(options);
-      // The library's agent keeps no connection. It is needed where a proxy stands in between.
+      // The library's agent does not reuse connections, so it is kept only for a proxy.
       if (cluster.proxyUrl === undefined) delete options.agent;
       return options;
     },

@@ -1,5 +1,5 @@
-// One request to the API server and its answer, over connections that are kept. Whoever asks says
-// by a signal for how long the answer is wanted.
+// HTTP requests to the API server over keep-alive connections. The caller sets the timeout with an
+// abort signal.
 
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as HttpAgent, request as httpRequest } from 'node:http';
@@ -8,18 +8,18 @@ import type { Credentials } from './credentials.ts';
 
 export interface Exchange {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** With its query. */
+  /** Includes the query string. */
   readonly path: string;
   readonly contentType?: string;
   readonly body?: unknown;
 }
 
 const USER_AGENT = 'matrixkv-operator';
-/** The API server closes what is idle for 90 s, and a request must not meet that moment. */
+/** Well below the API server's idle timeout of 90 s, so that no request races with the close. */
 const IDLE_MS = 30_000;
-/** More than the longest page of a list. */
+/** Larger than any page of a list. */
 const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
-/** An object has at most some 3 MB in the API server's own store, and a line is one object. */
+/** A line holds one object, and the API server stores objects of at most about 3 MB. */
 const LINE_LENGTH_MAX = 32 * 1024 * 1024;
 
 export class Connections {
@@ -30,20 +30,21 @@ export class Connections {
   constructor(credentials: Credentials) {
     this.#credentials = credentials;
     const isSecure = credentials.server.startsWith('https:');
-    // No bound on connections: a watch keeps one for minutes, and nothing may queue behind it.
-    // Calls are few, as the work queue bounds them.
+    // Connections are not limited, because a watch occupies one for a long time and no call may
+    // queue behind it. The work queue already limits concurrent calls.
     const options = { keepAlive: true, timeout: IDLE_MS };
     this.#agent = isSecure ? new HttpsAgent(options) : new HttpAgent(options);
     this.#request = isSecure ? httpsRequest : httpRequest;
   }
 
-  /** Resolves with the head of the answer. The signal ends the answer's body, too. */
+  /** Resolves when the response headers arrive. The signal also aborts the response body. */
   async open(exchange: Exchange, signal: AbortSignal): Promise<IncomingMessage> {
     const { method, path, contentType = 'application/json' } = exchange;
     const access = await this.#credentials.forRequest();
     const body = exchange.body === undefined ? undefined : JSON.stringify(exchange.body);
     const headers = { ...access.headers, accept: 'application/json', 'user-agent': USER_AGENT };
-    // Node says the length by itself only where it expects a body, which it does not of a DELETE.
+    // Node.js frames a body automatically only for methods that usually have one, which excludes
+    // DELETE.
     const bodyHeaders =
       body === undefined
         ? {}
@@ -74,7 +75,7 @@ export class Connections {
     });
   }
 
-  /** Cuts every request that is still on its way. */
+  /** Aborts all requests in flight. */
   close(): void {
     this.#agent.destroy();
   }
@@ -90,7 +91,7 @@ export async function readText(answer: IncomingMessage): Promise<string> {
   return text;
 }
 
-/** The lines of a stream for as long as it lasts. Half a line at its end is left out. */
+/** Yields the lines of a stream. An incomplete last line is dropped. */
 export async function* readLines(answer: IncomingMessage): AsyncGenerator<string> {
   answer.setEncoding('utf8');
   let rest = '';

@@ -1,11 +1,11 @@
-// The API server as a port: the few calls that the operator makes of it. `api-server.ts` is the
-// real one. Whoever calls gets an answer or a KubeError within the time limit of one request, never
-// a call that hangs.
+// The interface to the Kubernetes API server, limited to the calls that the operator needs.
+// `api-server.ts` implements it. Every call returns a result or throws a KubeError within the
+// request timeout.
 
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import type { KubeObject } from './objects.ts';
 
-/** How a kind is found below the API server's address. */
+/** Identifies a resource type and its URL path. */
 export interface Kind {
   readonly apiVersion: string;
   readonly kind: string;
@@ -29,13 +29,13 @@ export const KINDS = {
 } as const satisfies Readonly<Record<string, Kind>>;
 
 export interface ObjectKey {
-  /** Undefined for what lies in no namespace. */
+  /** Undefined for a cluster-scoped object. */
   readonly namespace: string | undefined;
   readonly name: string;
 }
 
 export interface Where {
-  /** Undefined: all namespaces. */
+  /** Undefined selects all namespaces. */
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
 }
@@ -54,20 +54,19 @@ export interface ReadOptions {
 }
 
 export interface KubeClient {
-  /** As the API server has it now, past every cache. Undefined when it is not there. */
+  /** Reads the live object, bypassing the informer caches. Undefined if it does not exist. */
   get(kind: Kind, key: ObjectKey, options?: ReadOptions): Promise<KubeObject | undefined>;
 
-  /** Everything of a kind, in one namespace or, without one, in all. */
+  /** Lists the objects of a kind in one namespace, or in all namespaces if none is given. */
   list(
     kind: Kind,
     options: ListOptions,
   ): Promise<{ readonly items: readonly KubeObject[]; readonly resourceVersion: string }>;
 
   /**
-   * Server-side apply as the field manager `matrixkv-operator`, by force: the object is made, or
-   * its named fields are set, and fields that this manager named before and does not any more are
-   * dropped. An object that is already so is left untouched. An unknown field is an error, never
-   * dropped in silence.
+   * Forced server-side apply with the field manager `matrixkv-operator`. Creates the object or sets
+   * the given fields, and removes fields that this manager applied earlier and now omits. An object
+   * that already matches is not modified. An unknown field is an error.
    */
   apply(object: KubeObject, options?: { readonly subresource?: 'status' }): Promise<KubeObject>;
 
@@ -82,18 +81,18 @@ export interface KubeClient {
   patch(kind: Kind, key: ObjectKey, mergePatch: JsonObject): Promise<KubeObject>;
 
   /**
-   * Deletes the very object that was seen. False: it is gone already, or another one has its name.
-   * Whoever deletes without a uid could hit a successor.
+   * Deletes the object only if it has this uid, so that a successor with the same name is safe.
+   * Returns false if the object is already gone or was replaced.
    */
   delete(kind: Kind, key: ObjectKey, options: { readonly uid: string }): Promise<boolean>;
 }
 
-/** What the API server refused, or that it did not answer (`status` is 0). */
+/** An error response from the API server, or no valid response at all (`status` is 0). */
 export class KubeError extends Error {
   readonly status: number;
-  /** The API's own word, such as `Conflict`, `Expired`, `Forbidden`; empty when there is none. */
+  /** The API's reason, such as `Conflict`, `Expired` or `Forbidden`, or '' if there is none. */
   readonly reason: string;
-  /** How long the server asks to be left alone. */
+  /** The delay that the server requested with Retry-After. */
   readonly retryAfterMs: number | undefined;
 
   constructor(

@@ -1,13 +1,12 @@
-// What the API server holds of one kind, kept at hand: one list, then a watch of every change
-// since. A watch can fall silent, be cut, or fall too far behind, and each of these looks like a
-// quiet cluster from outside. So it is begun again whenever it ends or stays idle past the time at
-// which the server should have ended it: from the last version seen, or from a new list when that
-// version is too old. Every few minutes a new list is taken in any case, which repairs whatever a
-// watch has missed.
+// An informer cache for one kind: it lists the objects once and then watches for changes. A watch
+// can stall, disconnect or fall too far behind, and each of these failures looks like an idle
+// cluster. So the cache restarts the watch whenever it ends or stays idle beyond the server's own
+// timeout. It resumes from the last version seen, or relists if that version is too old. It also
+// relists periodically, which repairs anything that a watch missed.
 //
-// - An object is known by its latest version that arrived; who replaced one of the same name is
-//   told as gone first, then as set.
-// - Listeners are told after the cache has changed, and what they throw is logged and harms nobody.
+// - The cache holds the last version received of each object. An object that replaces another one
+//   with the same name is reported as `gone` followed by `set`.
+// - Listeners run after the cache was updated. An exception in a listener is logged and ignored.
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -35,10 +34,10 @@ export interface ObjectCacheOptions extends ListOptions {
 
 export type Listener<T> = (object: T, change: 'set' | 'gone') => void;
 
-/** A healthy server has ended the watch well before this. */
+/** A healthy server ends the watch well before this timeout. */
 export const SILENCE_MS_MAX = (WATCH_SECONDS + 30) * 1_000;
 export const RELIST_MS = 600_000;
-/** A watch that ends sooner has not helped, and the next one waits longer. */
+/** A watch that ends sooner counts as failed and increases the backoff. */
 const STEADY_MS = 10_000;
 const PAUSE_FIRST_MS = 500;
 const PAUSE_MS_MAX = 30_000;
@@ -52,7 +51,7 @@ export class ObjectCache<T extends KubeObject> {
   #running: Promise<void> | undefined;
   readonly #synced = Promise.withResolvers<void>();
   #heardAt: number;
-  /** Undefined before the first list, and when the last one is of no more use. */
+  /** Undefined before the first list, and when a relist is required. */
   #version: string | undefined;
   #listedAt: number | undefined;
   #isRefused = false;
@@ -63,7 +62,7 @@ export class ObjectCache<T extends KubeObject> {
     this.#heardAt = options.clock.now();
   }
 
-  /** Resolves when everything was listed once, or when the cache is closed before that. */
+  /** Resolves after the first list, or earlier if access is forbidden or the cache is closed. */
   start(): Promise<void> {
     this.#heardAt = this.#options.clock.now();
     this.#running ??= this.#run();
@@ -80,20 +79,20 @@ export class ObjectCache<T extends KubeObject> {
     return this.#options.kind;
   }
 
-  /** Everything was listed once. Before that, an object that is not here may well exist. */
+  /** The first list has completed. Until then, an object that is not cached may still exist. */
   get isSynced(): boolean {
     return this.#listedAt !== undefined && !this.#isRefused;
   }
 
   /**
-   * The server answers, and does not let this process see these objects: their namespace is gone,
-   * for example. Others may well be seen, so that this is no reason to start anew.
+   * The API server denies access to these objects (403), for example because their namespace was
+   * deleted. Other caches may still work, so this is no reason to restart the operator.
    */
   get isRefused(): boolean {
     return this.#isRefused;
   }
 
-  /** Monotonic milliseconds of the last list, event, bookmark or new watch. */
+  /** The monotonic time, in milliseconds, of the last list, event, bookmark or new watch. */
   get heardAt(): number {
     return this.#heardAt;
   }
@@ -108,7 +107,7 @@ export class ObjectCache<T extends KubeObject> {
     return all.filter(({ metadata }) => metadata.namespace === namespace);
   }
 
-  /** The listener should do no more than note that there is something to look at. */
+  /** The listener should only enqueue work. */
   onChange(listener: Listener<T>): void {
     this.#listeners.push(listener);
   }
@@ -134,7 +133,7 @@ export class ObjectCache<T extends KubeObject> {
     }
   }
 
-  /** Until the watch ends: as planned, or by the trouble that is returned. */
+  /** Runs until the watch ends. Returns the error that ended it, if any. */
   async #listAndWatch(): Promise<KubeError | undefined> {
     try {
       const version = this.#isListDue() ? await this.#listAll() : this.#version;
@@ -224,7 +223,7 @@ export class ObjectCache<T extends KubeObject> {
     const known = this.#objects.get(key);
     if (known !== undefined && known.metadata.uid !== object.metadata.uid) this.#remove(known);
     else if (known?.metadata.resourceVersion === object.metadata.resourceVersion && known) return;
-    // The type belongs to the kind that was asked for, and names only fields that may be absent.
+    // T matches the requested kind and adds only optional fields.
     const typed = object as T;
     this.#objects.set(key, typed);
     this.#tell(typed, 'set');

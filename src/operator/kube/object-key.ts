@@ -1,5 +1,4 @@
-// `namespace/name`, the form in which keys wait in queues and stand in logs. Neither part can hold
-// a slash.
+// Formats object keys as `namespace/name`, for queues and logs. Neither part can contain a slash.
 
 import type { ObjectKey } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';

@@ -1,4 +1,4 @@
-// Where things lie below the API server's address.
+// Builds the URL paths of the Kubernetes API.
 
 import { must } from '../../kernel/assert.ts';
 import { KINDS, type Kind, type ObjectKey } from './kube-client.ts';
@@ -14,7 +14,7 @@ export function folderOf(kind: Kind, namespace: string | undefined): string {
   return `${root}/${kind.apiVersion}${kind.isNamespaced ? inside : ''}/${kind.plural}`;
 }
 
-/** Parameters without a value are left out. */
+/** Omits parameters that have no value. */
 export function queryOf(parameters: Readonly<Record<string, string | undefined>>): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters)) {

@@ -1,15 +1,15 @@
-// What the API server sends, read at the gate: objects, and refusals in its own words.
+// Validates and parses the API server's responses: objects and errors.
 
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import { type Kind, KubeError, type ReadOptions } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
 
-/** Of a refusal that is not the API's own, such as a proxy's page. */
+/** How much to quote of an error body that is not a Status object, such as a proxy's error page. */
 const FOREIGN_TEXT_MAX = 200;
 
 /**
- * By default without `managedFields`, which are half of an object and rarely needed. The items of a
- * list do not state their kind, so the requested kind is filled in.
+ * Removes `managedFields` by default, because they make up half of an object and are rarely needed.
+ * List items do not state their kind, so the requested kind is filled in.
  */
 export function readObject(value: unknown, kind: Kind, options: ReadOptions = {}): KubeObject {
   const metadata = isObject(value) ? value['metadata'] : undefined;
@@ -22,7 +22,7 @@ export function readObject(value: unknown, kind: Kind, options: ReadOptions = {}
     ...value,
     apiVersion: kind.apiVersion,
     kind: kind.kind,
-    // The name has just been checked; the API server vouches for the rest of the metadata.
+    // The name was checked above, and the API server validates the rest of the metadata.
     metadata: kept as unknown as KubeObject['metadata'],
   };
 }
@@ -37,7 +37,7 @@ export function parseAnswer(text: string): JsonObject {
   throw new KubeError('The API server sent no JSON object', { status: 0 });
 }
 
-/** `what` was tried, such as `GET /api/v1/pods`, and this came back. */
+/** Converts an error response. `what` describes the request, such as `GET /api/v1/pods`. */
 export function refusalOf(
   what: string,
   answer: {
@@ -58,14 +58,14 @@ export function refusalOf(
   });
 }
 
-/** Whatever went wrong below HTTP. What is a KubeError already says more and stays. */
+/** Wraps a transport error. A KubeError is more specific and is returned unchanged. */
 export function silenceOf(what: string, error: unknown): KubeError {
   if (error instanceof KubeError) return error;
   const text = error instanceof Error ? error.message : String(error);
   return new KubeError(`${what} got no answer: ${text}`, { status: 0, cause: error });
 }
 
-/** A watch answers 200 and says later, in its stream, that it cannot go on. */
+/** A watch responds with 200 and reports later errors as a Status object in its stream. */
 export function refusalInStream(what: string, status: unknown): KubeError {
   const code = isObject(status) && typeof status['code'] === 'number' ? status['code'] : 0;
   return refusalOf(what, { status: code, text: JSON.stringify(status) ?? '' });
@@ -76,7 +76,7 @@ function statusObjectIn(text: string): JsonObject {
     const value: unknown = JSON.parse(text);
     return isObject(value) ? value : {};
   } catch {
-    // Not the API's own: its beginning is quoted instead.
+    // The body is not a Status object, so the caller quotes its beginning.
     return {};
   }
 }

@@ -1,16 +1,14 @@
-// What the operator does beside applying objects. An act names the very object that was seen, by
-// its uid, so that a late one can never hit a successor. `run-action.ts` carries it out.
+// The operator's actions, other than applying objects. An action identifies its target by uid, so a
+// delayed action cannot affect a successor. `run-action.ts` executes them.
 
 import type { OwnerReference, Pod, StatefulSet, VolumeClaim } from '../kube/objects.ts';
 
 export type Action =
-  /** Of a pod that serves nobody: its StatefulSet makes another one from the newest template. */
+  /** Deletes a pod that is not serving. Its StatefulSet recreates it from the newest template. */
   | { readonly type: 'remake-pod'; readonly pod: Pod; readonly reason: string }
-  /** Of a pod that serves. Allowed by Prophet at the last moment, or it does not happen. */
+  /** Deletes a pod that is serving. Requires Prophet's approval immediately before it runs. */
   | { readonly type: 'restart-pod'; readonly pod: Pod; readonly reason: string }
-  /**
-   * A store is given up, with its disk: an empty one takes its place. Allowed by Prophet likewise.
-   */
+  /** Replaces a store and its volume with empty ones. Also requires Prophet's approval. */
   | {
       readonly type: 'replace-volume';
       readonly pod: Pod;
@@ -24,7 +22,7 @@ export type Action =
       readonly size: string;
       readonly clusterId: string;
     }
-  /** Of a pod that was scaled in and is gone. */
+  /** Deletes the PVC of a pod that a scale-in removed. */
   | {
       readonly type: 'delete-claim';
       readonly claim: VolumeClaim;
@@ -40,7 +38,7 @@ export type Action =
       readonly memberId: number;
       readonly reason: string;
     }
-  /** Of a pending member, whose predecessor Prophet no longer lists. */
+  /** Replaces the volume of a pending member, whose predecessor Prophet no longer lists. */
   | {
       readonly type: 'replace-member-volume';
       readonly pod: Pod;
@@ -66,7 +64,7 @@ export function needsLiveCheck({ type }: Action): boolean {
   return type !== 'fit-claim' && type !== 'drain' && type !== 'cancel-drain';
 }
 
-/** Takes something away that may be in use: there is never more than one of these at a time. */
+/** Whether the action removes something that may be in use. A plan has at most one such action. */
 export function isDisruptive({ type }: Action): boolean {
   return type === 'restart-pod' || type === 'replace-volume' || type === 'replace-member-volume';
 }

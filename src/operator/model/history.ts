@@ -1,8 +1,8 @@
-// What the previous status says about the past of a cluster. The operator has no other memory.
+// Derives a cluster's history from its previous status, which survives operator restarts.
 
 import type { World } from './world.ts';
 
-/** Reasons of the Available condition that say nothing about the time before them. */
+/** Reasons of the Available condition that do not reveal whether the cluster has bootstrapped. */
 const UNINFORMATIVE: ReadonlySet<string> = new Set(['Suspended', 'InvalidSpec']);
 
 /** Whether the cluster has ever finished bootstrapping. */

@@ -1,5 +1,5 @@
-// Recognizes a member of Prophet that will not come back by itself. The status supplies the times,
-// because Prophet's own observations start over with each leader.
+// Detects a Prophet member that will not recover by itself. Timestamps come from the status,
+// because Prophet's own observations reset with each new leader.
 
 import { parseTime } from '../../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
@@ -27,7 +27,7 @@ export interface MemberLoss {
 /** A node that has run this long has had time to reach Prophet's leader. */
 const JOIN_MS = 60_000;
 
-/** What the pod shows, whichever member it runs. Undefined when its volume may well be fine. */
+/** The loss that the pod shows, whichever member it runs. Undefined if its volume may be intact. */
 export function lossOf(world: World, pod: Pod): MemberLoss | undefined {
   if (pod.metadata.deletionTimestamp !== undefined) return undefined;
   const failure = failureOf(world, pod);
@@ -62,7 +62,7 @@ export function isTransient(world: World, member: MemberView, { kind }: MemberLo
   return kind === 'NotVoting' && world.now - downSince(world, member) < JOIN_MS;
 }
 
-/** Since when the member has had its current state. */
+/** When the member entered its current state. */
 export function stateSince(world: World, member: MemberView): number {
   const line = lineOf(world, member);
   return (line?.state === member.state ? parseTime(line.since) : undefined) ?? world.now;

@@ -1,7 +1,7 @@
-// How many members Prophet has, and whether the cluster exists already. `spec.prophet.replicas` is
-// only the goal: pods and their configuration follow Prophet's member list. While Prophet does not
-// respond, the last known list is read back from the ConfigMap, or from the PVCs if only they are
-// left.
+// Determines how many members Prophet has, and whether the cluster has bootstrapped.
+// `spec.prophet.replicas` is only the desired count: pods and their configuration follow Prophet's
+// member list. While Prophet does not respond, the last known list is read from the ConfigMap, or
+// from the PVCs if nothing else is left.
 
 import { MEMBERSHIP_VERSION } from '../../kernel/cluster-version.ts';
 import { MEMBERS_MAX } from '../../kernel/membership.ts';
@@ -49,7 +49,7 @@ export function prophetReplicasNow(world: World): number {
   return Math.max(count, running === 0 && isFounded(world) ? claimSpanOf(world) : running);
 }
 
-/** The cluster has bootstrapped at some time, so no node may ever found it again. */
+/** The cluster has bootstrapped before, so no node may ever bootstrap it again. */
 export function isFounded(world: World): boolean {
   const { status } = world.cluster;
   return (
@@ -97,7 +97,7 @@ function countFromClaims(world: World): number | undefined {
   return count % 2 === 1 ? count : count + 1;
 }
 
-/** How many pods it takes to mount every PVC of Prophet. */
+/** The number of pods needed to mount every Prophet PVC. */
 function claimSpanOf(world: World): number {
   const ordinals = keptClaims(world).flatMap(({ metadata }) => {
     const slot = parseClaimName(world.cluster, metadata.name);

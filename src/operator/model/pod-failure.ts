@@ -1,5 +1,5 @@
-// Why a pod is not Ready: one of a few kinds, with Kubernetes' own message for the user. A failure
-// does not imply that the node is down, because it may be that of a sidecar.
+// Classifies why a pod is not Ready, and keeps Kubernetes' own message for the user. A failure does
+// not imply that the node is down, because the failing container may be a sidecar.
 
 import { parseTime } from '../../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
@@ -57,7 +57,7 @@ export function failureOf(world: World, pod: Pod): PodFailure | undefined {
   return startFailure(world, pod);
 }
 
-/** The last crash of a container that is in a crash loop and happens to run at the moment. */
+/** The last crash of a container that is in a crash loop but is currently running. */
 export function recentCrashOf({ now }: World, pod: Pod): PodFailure | undefined {
   for (const { name, restartCount, lastState } of containersOf(pod)) {
     const exit = lastState?.terminated;

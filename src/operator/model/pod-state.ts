@@ -1,5 +1,5 @@
 // The state of the node container in a pod, as the kubelet and Prophet report it. A pod's Ready
-// condition does not tell whether its node serves: sidecars and readiness gates affect it too, and
+// condition does not show whether its node serves: sidecars and readiness gates affect it too, and
 // Raft traffic reaches pods that are not Ready.
 
 import type { ContainerStatus, Pod } from '../kube/objects.ts';
@@ -48,7 +48,7 @@ export function isOverdue({ now }: World, pod: Pod): boolean {
 }
 
 /**
- * Whether Prophet receives heartbeats from the pod's node; undefined when it cannot tell. A
+ * Whether Prophet receives heartbeats from the pod's node, or undefined if that is unknown. A
  * draining store counts as up, because that state hides its liveness.
  */
 export function isUpForProphet(world: World, { metadata: { name } }: Pod): boolean | undefined {

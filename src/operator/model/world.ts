@@ -1,5 +1,5 @@
-// Everything that one decision about a cluster looks at, gathered before it is made. Immutable, and
-// the only input of `plan.ts`: so every decision can be written down as a table.
+// An immutable snapshot of everything that one reconcile knows about a cluster. It is the only
+// input of `plan.ts`, so every decision can be covered by a table-driven test.
 
 import { parseTime } from '../../kernel/clock.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
@@ -19,29 +19,29 @@ import type {
 export interface World {
   readonly cluster: MatrixKVCluster;
   readonly spec: ClusterSpec;
-  /** Objects that the operator made for this cluster. */
+  /** The objects that the operator created for this cluster. */
   readonly owned: readonly KubeObject[];
   readonly pods: readonly Pod[];
   readonly claims: readonly VolumeClaim[];
-  /** Undefined when the operator may not look at machines. */
+  /** Undefined if the operator is not permitted to read Nodes. */
   readonly nodes: ReadonlyMap<string, ClusterNode> | undefined;
   /**
    * PersistentVolumes by name, for the PVCs of unschedulable pods only. Undefined when the operator
    * cannot read them.
    */
   readonly volumes: ReadonlyMap<string, PersistentVolume> | undefined;
-  /** One sentence for each object that has a name this cluster needs and belongs to another. */
+  /** One message for each foreign object that has a name which this cluster needs. */
   readonly conflicts: readonly string[];
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
   readonly database: DatabaseView | Silence;
-  /** Of the operator's own image. */
+  /** The default for clusters that do not set `spec.image.repository`. */
   readonly imageRepository: string;
   /** Pod templates omit user and group IDs, as OpenShift requires. */
   readonly platformAssignsUserIds: boolean;
-  /** Why the last act failed, in words; empty when it did not. */
+  /** Why the previous reconcile failed or was blocked, or '' if it was not. */
   readonly obstacle: string;
-  /** Wall clock. */
+  /** Wall-clock time in milliseconds. */
   readonly now: number;
 }
 
@@ -74,7 +74,7 @@ export function setOf(
   );
 }
 
-/** Ascending by ordinal. */
+/** Sorted by ascending ordinal. */
 export function podsOf(world: World, component: Component): readonly Pod[] {
   return world.pods
     .filter((pod) => pod.metadata.labels?.[LABELS.component] === component)
@@ -101,7 +101,7 @@ export function trustedDatabaseOf(world: World): DatabaseView | undefined {
   return isTrusted ? database : undefined;
 }
 
-/** When the pod became unschedulable, which is at the earliest when its Node disappeared. */
+/** When the pod became unschedulable. This is never earlier than the loss of its Node. */
 export function unschedulableSince(pod: Pod): number {
   const condition = conditionOf(pod, 'PodScheduled');
   return (condition?.status === 'False' && parseTime(condition.lastTransitionTime ?? '')) || 0;
@@ -119,14 +119,14 @@ export function conditionOf(
   return status?.conditions?.find((condition) => condition.type === type);
 }
 
-/** Being deleted counts as not ready, whatever its probe says. */
+/** A terminating pod is not ready, regardless of its probes. */
 export function isReady(pod: Pod): boolean {
   return (
     pod.metadata.deletionTimestamp === undefined && conditionOf(pod, 'Ready')?.status === 'True'
   );
 }
 
-/** Since when a condition is as it is, as a span of time; 0 when it is not known. */
+/** The time since the condition's last transition, or 0 if it is unknown. */
 export function heldMs(condition: Condition | undefined, now: number): number {
   const since = parseTime(condition?.lastTransitionTime ?? '');
   return since === undefined ? 0 : Math.max(0, now - since);
@@ -137,8 +137,8 @@ function revisionOf(pod: Pod): string {
 }
 
 /**
- * Made from an older template. Unknown, and so false, until the StatefulSet has taken note of the
- * newest one.
+ * Whether the pod was created from an older template. False until the StatefulSet controller has
+ * observed the newest template.
  */
 export function isOutdated(pod: Pod, set: StatefulSet | undefined): boolean {
   const revision = newestRevision(set);
@@ -150,7 +150,7 @@ export function newestRevision(set: StatefulSet | undefined): string | undefined
   return isSeen ? set?.status?.updateRevision : undefined;
 }
 
-/** Silent, or gone although a pod still names it. False where machines may not be looked at. */
+/** Whether the Node is not Ready or was deleted. False if the operator cannot read Nodes. */
 export function isNodeLost({ nodes }: World, name: string): boolean {
   if (nodes === undefined) return false;
   const node = nodes.get(name);

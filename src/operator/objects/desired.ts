@@ -1,5 +1,5 @@
-// Every object that a cluster consists of, as it should be. Pure: the same resource gives the same
-// objects. `plan.ts` decides which of them are applied, and when.
+// Builds the desired state of all objects of a cluster. The functions are pure: the same input
+// yields the same objects. `plan.ts` decides which of them to apply, and when.
 
 import type { JsonObject } from '../../kernel/json-reader.ts';
 import { isObject } from '../../kernel/json-reader.ts';
@@ -31,9 +31,9 @@ export interface DesiredInput {
   readonly cluster: MatrixKVCluster;
   readonly spec: ClusterSpec;
   readonly clusterId: string;
-  /** Of clusters that name no repository. */
+  /** The default for clusters that do not set `spec.image.repository`. */
   readonly imageRepository: string;
-  /** How many pods there are to be now, on the way to what the resource says. */
+  /** The current target pod counts, which differ from the spec during scaling. */
   readonly replicas: Readonly<Record<Component, number>>;
   /** How many of Prophet's pods `--initial-prophet` lists. */
   readonly members: number;
@@ -42,14 +42,17 @@ export interface DesiredInput {
   /** The config hashes that are in use, the preferred one first. */
   readonly configHashes: Readonly<Record<Component, readonly string[]>>;
   readonly platformAssignsUserIds: boolean;
-  /** The claim templates of sets that exist: they cannot change, volumes grow one by one. */
+  /**
+   * The volumeClaimTemplates of existing StatefulSets. They are immutable, so the operator resizes
+   * each PVC directly.
+   */
   readonly claimTemplates: Readonly<Record<Component, readonly unknown[] | undefined>>;
 }
 
 export interface DesiredObjects {
-  /** Needed by all pods, and harmless to change at any time. */
+  /** Objects that all pods need and that are safe to change at any time. */
   readonly shared: readonly KubeObject[];
-  /** A set and its configuration, which belong together. */
+  /** A StatefulSet and its ConfigMap, which are applied together. */
   readonly prophet: readonly KubeObject[];
   readonly data: readonly KubeObject[];
 }
@@ -72,7 +75,7 @@ export function specHashOf(object: KubeObject | undefined): string | undefined {
   return object?.metadata.annotations?.[HASH_ANNOTATION];
 }
 
-/** In front of the name, with the kind: the same for every object of a cluster. */
+/** Adds the kind and the metadata that all objects of a cluster share. */
 function object(
   { cluster }: DesiredInput,
   head: { readonly apiVersion: string; readonly kind: string; readonly name: string },
@@ -80,14 +83,15 @@ function object(
 ): KubeObject {
   const { apiVersion, kind, name } = head;
   const { namespace = 'default' } = cluster.metadata;
-  // Read back from the API server, with its defaults: they would be a change each time.
+  // These templates are read back from the API server with defaults added, which would change the
+  // hash.
   const forHash = { ...body, spec: without(body['spec'], 'volumeClaimTemplates') };
   const metadata = {
     name,
     namespace,
     labels: instanceLabels(cluster),
-    // A field that is wanted no longer shows in nothing else: whatever more an object has may be a
-    // default.
+    // Only the hash reveals that a field was removed from the desired state, because any extra
+    // field of a live object could be a default.
     annotations: { [HASH_ANNOTATION]: hashOf(forHash) },
     ownerReferences: [{ ...referenceTo(cluster), controller: true, blockOwnerDeletion: true }],
   };
@@ -108,8 +112,8 @@ function serviceAccount(input: DesiredInput): KubeObject {
 }
 
 /**
- * Names for every pod from its first moment on: members have to find each other before they are
- * ready.
+ * Publishes a DNS name for each pod as soon as it exists, because members must reach each other
+ * before they can become ready.
  */
 function peerService(input: DesiredInput): KubeObject {
   const { cluster } = input;
@@ -127,7 +131,7 @@ function peerService(input: DesiredInput): KubeObject {
   );
 }
 
-/** The one address for users: data nodes, as these hold what is asked for. */
+/** The Service for clients. It selects only data nodes, because they store the keys. */
 function userService(input: DesiredInput): KubeObject {
   const { cluster } = input;
   return object(
@@ -149,8 +153,8 @@ function port(name: string, number: number): JsonObject {
 }
 
 /**
- * A whole number, not `maxUnavailable`, which is counted from the pods that are left. One pod alone
- * may always go, or its machine could never be emptied.
+ * Uses an integer `minAvailable`, because `maxUnavailable` is computed from the pods that remain. A
+ * component with a single pod allows its eviction, or its Node could never be drained.
  */
 function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   const { cluster } = input;
@@ -191,7 +195,7 @@ function configHashOf(input: DesiredInput, of: Component): string {
   return input.configHashes[of].find((hash) => fitting.includes(hash)) ?? hashWith(input.members);
 }
 
-/** What all nodes of a set have in common, as their environment. */
+/** The environment variables that all nodes of a StatefulSet share. */
 function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<string, string>> {
   const { cluster, spec, clusterId } = input;
   const members = Array.from({ length: input.members }, (_, ordinal) => {
@@ -206,7 +210,7 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
     MATRIXKV_STORE_DOWN_AFTER: `${spec.failover.downAfterMs}ms`,
     MATRIXKV_LISTEN: `[::]:${PEER_PORT}`,
     MATRIXKV_HTTP: `[::]:${USER_PORT}`,
-    // Not the volume itself: file systems bring a `lost+found`.
+    // A subdirectory, because the root of a volume may contain `lost+found`.
     MATRIXKV_DATA_DIR: '/data/matrixkv',
     MATRIXKV_LOG_FORMAT: 'json',
   };
@@ -260,8 +264,8 @@ function claimTemplate({ cluster, spec, clusterId }: DesiredInput, of: Component
 }
 
 /**
- * Of a set that exists, as it has to be sent again: unchanged, without what the API server noted in
- * it.
+ * The volumeClaimTemplates of an existing StatefulSet, for the next apply: unchanged, except that
+ * the status which the API server added is removed.
  */
 export function claimTemplatesOf(set: KubeObject | undefined): readonly unknown[] | undefined {
   const spec: unknown = set === undefined ? undefined : Reflect.get(set, 'spec');

@@ -1,4 +1,4 @@
-// A short name for a value: equal values have equal hashes, whatever the order of their fields.
+// A short hash of a JSON value that does not depend on the order of object keys.
 
 import { createHash } from 'node:crypto';
 import { isObject } from '../../kernel/json-reader.ts';

@@ -1,18 +1,18 @@
-// Whether an object is as it should be already. The API server adds defaults and notes of its own
-// to what it was given, so that every field that is wanted has to be there, and others may be.
+// Checks whether a live object matches the desired one. The API server adds defaults and metadata,
+// so the live object must contain every desired field and may contain others.
 
 import { isObject } from '../../kernel/json-reader.ts';
 import { isSameQuantity } from '../cluster/quantity.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
-/** False for another object. */
+/** Returns false if the kinds or names differ. */
 export function isCovered(wanted: KubeObject, live: KubeObject): boolean {
   const isSame = wanted.kind === live.kind && wanted.metadata.name === live.metadata.name;
   return isSame && covers(live, wanted);
 }
 
 function covers(live: unknown, wanted: unknown): boolean {
-  // The API server leaves out what says nothing.
+  // The API server omits empty values.
   if (live === undefined) return isEmpty(wanted);
   if (Array.isArray(wanted)) {
     return (

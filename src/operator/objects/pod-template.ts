@@ -1,10 +1,10 @@
-// The pods of a cluster: one container with the node program, set up by the environment, under the
-// restricted pod security standard. What a user lays over the template wins, container by
-// container.
+// Builds the pod template: one container that runs the node, is configured through the environment
+// and meets the restricted Pod Security Standard. The user's template takes precedence, and
+// containers are merged by name.
 //
-// A change of anything here restarts every pod of every cluster once the operator is upgraded. So
-// the template depends on the resource alone, and a golden test in pod-template.test.ts holds it
-// still.
+// Any change to the output restarts every pod of every cluster when the operator is upgraded. So
+// the template depends only on the resource and on two operator options, and a golden test in
+// pod-template.test.ts pins it.
 
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
@@ -21,16 +21,16 @@ import {
 
 export const CONTAINER = 'node';
 export const CONFIG_HASH_ANNOTATION = 'matrixkv.io/config-hash';
-/** As in the image. */
+/** Matches the user in the image. */
 const USER_ID = 10_001;
 const USER_IDS = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
-/** Users' connections go on until every load balancer knows that the pod leaves. */
+/** A terminating pod keeps serving this long, until load balancers have removed it. */
 const LEAVE_SECONDS = 5;
 const GRACE_SECONDS = 30;
 /**
- * A start reads through the files of the database before it answers, a second for each GiB. It does
- * not follow the size of the volume: the template would change with it, and every pod be restarted
- * for a larger disk.
+ * At startup a node reads its database files before it responds, which takes about one second per
+ * GiB. The limit is not derived from the volume size, because a resize would then change the
+ * template and restart every pod.
  */
 const START_SECONDS_MAX = 3_600;
 
@@ -86,7 +86,7 @@ function container({ cluster, spec, component, image }: TemplateInput): JsonObje
     name: CONTAINER,
     image,
     imagePullPolicy: spec.image.pullPolicy,
-    // As flags, so that the node refuses an option that it does not know.
+    // Passed as flags, so that the node rejects an unknown option.
     ...(options.length === 0 ? {} : { args: options.map(([name, value]) => `--${name}=${value}`) }),
     envFrom: [{ configMapRef: { name: setName(cluster, component) } }],
     env: [
@@ -106,9 +106,9 @@ function container({ cluster, spec, component, image }: TemplateInput): JsonObje
     livenessProbe: { ...get('/livez'), periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 },
     readinessProbe: { ...get('/readyz'), periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2 },
     lifecycle: { preStop: { sleep: { seconds: LEAVE_SECONDS } } },
-    // The last sentence of a node that ends says why: it is shown in the status of the cluster.
+    // A node's last log line gives the reason for its exit, which the cluster status then shows.
     terminationMessagePolicy: 'FallbackToLogsOnError',
-    // No limit of processor time: a node that is held back misses its heartbeats.
+    // No CPU limit, because a throttled node misses heartbeats.
     resources: resources ?? { requests: { cpu: '100m', memory: '256Mi' } },
     securityContext: {
       allowPrivilegeEscalation: false,
@@ -124,9 +124,9 @@ function fromField(name: string, fieldPath: string): JsonObject {
 }
 
 /**
- * Different machines first, and different zones: wished for, not demanded, as a pod that shares a
- * machine is better than none. The affinity repeats the wish, or the scheduler weighs other things
- * as high.
+ * Spreads pods across Nodes and zones. The rules are preferences, because a pod that shares a Node
+ * is better than a pending one. The anti-affinity repeats the Node rule so that it outweighs the
+ * scheduler's other scores.
  */
 function spread(cluster: MatrixKVCluster, component: Component): JsonObject {
   const labelSelector = { matchLabels: selectorOf(cluster, component) };
@@ -148,7 +148,10 @@ function spread(cluster: MatrixKVCluster, component: Component): JsonObject {
   };
 }
 
-/** Objects are joined, lists of named things are joined by name, everything else is replaced. */
+/**
+ * Merges objects recursively and lists of named items by name. `null` deletes a field, and any
+ * other value replaces it.
+ */
 export function overlay(base: JsonObject, over: JsonObject): JsonObject {
   const result: Record<string, unknown> = { ...base };
   for (const [name, value] of Object.entries(over)) {

@@ -1,9 +1,9 @@
-// Options of the node program that the operator sets itself: in `config` of a resource they would
-// part a node from its cluster.
+// Node options that the operator sets. Overriding one in `config` could disconnect a node from its
+// cluster.
 
 import type { ClusterSpec } from '../cluster/custom-resource.ts';
 
-/** Each with the field of the resource that stands for it, if there is one. */
+/** Maps each option to the spec field that replaces it, or to '' if there is none. */
 const RESERVED: Readonly<Record<string, string>> = {
   name: '',
   'data-dir': '',
@@ -21,7 +21,7 @@ const RESERVED: Readonly<Record<string, string>> = {
   'exit-with-parent': '',
 };
 
-/** A sentence for the user; empty when all is well. */
+/** Returns an error message for the user, or '' if the spec is valid. */
 export function objectionToSpec(spec: ClusterSpec): string {
   for (const component of ['prophet', 'data'] as const) {
     for (const name of Object.keys(spec[component].config)) {

@@ -1,5 +1,5 @@
-// Where the objects of a cluster are read from: the caches for every look, the API server itself
-// for the second look before something is taken away. Both answer the same questions.
+// Reads the objects of a cluster. Each reconcile reads from the informer caches, and the check
+// before a destructive action reads from the API server. Both sources implement `ObjectSource`.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { LABELS, selectorOf } from '../cluster/names.ts';
@@ -16,13 +16,13 @@ export interface ClusterObjects {
   readonly nodes: ReadonlyMap<string, ClusterNode> | undefined;
 }
 
-/** Lists a kind: all of a namespace, or everything where the kind has none. */
+/** `list` returns the objects of one namespace, or all objects of a cluster-scoped kind. */
 export interface ObjectSource {
   get(kind: Kind, key: ObjectKey): Promise<KubeObject | undefined>;
   list(kind: Kind, namespace: string | undefined): Promise<readonly KubeObject[]>;
 }
 
-/** Kinds that the operator makes. */
+/** The kinds that the operator creates. */
 export const OWNED_KINDS: readonly Kind[] = [
   KINDS.serviceAccount,
   KINDS.service,
@@ -31,7 +31,7 @@ export const OWNED_KINDS: readonly Kind[] = [
   KINDS.statefulSet,
 ];
 
-/** On everything that belongs to any cluster. */
+/** The label selector that matches the objects of all clusters. */
 export const ALL_CLUSTERS = `${LABELS.name}=matrixkv`;
 
 export function liveSource(kube: KubeClient): ObjectSource {
@@ -57,7 +57,10 @@ export function pruneNode({ apiVersion, kind, metadata, status }: ClusterNode): 
   };
 }
 
-/** Undefined when there is no such cluster, or when it is being deleted: its objects go with it. */
+/**
+ * Returns undefined if the cluster does not exist or is being deleted. Garbage collection then
+ * removes its objects.
+ */
 export async function readObjects(
   source: ObjectSource,
   key: ObjectKey,
@@ -68,7 +71,7 @@ export async function readObjects(
   const { namespace } = key;
   const list = async <T extends KubeObject>(kind: Kind): Promise<readonly T[]> => {
     const objects = await source.list(kind, namespace);
-    // The kind decides the type, of which every field that may be missing is marked so.
+    // The kind determines T, which adds only optional fields.
     return objects.filter((object): object is T => hasLabels(object, selectorOf(cluster)));
   };
   const [pods, claims, nodes, ...owned] = await Promise.all([

@@ -15,7 +15,7 @@ import { setOf, type World } from '../model/world.ts';
 import { desiredOf, liveOf } from '../plan/object-changes.ts';
 import { dataReplicasNow } from '../policies/scale-in.ts';
 
-/** Returns the world with its conflicts, and with those own objects that the caches missed. */
+/** Returns the world with its conflicts, and with any owned objects that the caches missed. */
 export async function withConflicts(world: World, kube: KubeClient): Promise<World> {
   const { cluster } = world;
   const { namespace } = cluster.metadata;
@@ -64,7 +64,7 @@ function upcomingClaims(world: World): readonly string[] {
   ).filter((name) => !claims.some(({ metadata }) => metadata.name === name));
 }
 
-/** A PVC that the cluster has used stays its own during a suspension, also without the labels. */
+/** A PVC that the cluster has used still belongs to it while suspended, even without the labels. */
 function usedClaimCount(world: World, component: Component): number {
   const running = setOf(world, component)?.spec?.replicas ?? 0;
   if (running > 0 || !hasServed(world)) return running;

@@ -1,5 +1,5 @@
-// Everything that the operator watches: each kind, in all namespaces or in each of those it is to
-// look at. A change of any object names the cluster that it belongs to, and that is all it says.
+// The operator's informer caches: one per kind, either cluster-wide or for each watched namespace.
+// A change to an object is reported only as the key of the cluster that it belongs to.
 
 import type { Clock } from '../../kernel/clock.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -17,10 +17,10 @@ export interface WatchesOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
-  /** Empty for all. */
+  /** Empty for all namespaces. */
   readonly namespaces: readonly string[];
   readonly mayReadNodes: boolean;
-  /** Something about this cluster has changed. */
+  /** Called when an object of this cluster changes. */
   readonly onChange: (key: ObjectKey) => void;
 }
 
@@ -47,15 +47,15 @@ export class Watches implements ObjectSource {
         this.#keep(cache, namespace);
       }
     }
-    // Machines change all the time, with every sign of life: clusters are looked at again soon
-    // enough.
+    // Node changes trigger no reconcile, because every Node status update is one. The periodic
+    // reconcile picks them up soon enough.
     if (mayReadNodes) {
       this.#keep(new ObjectCache({ ...base, kind: KINDS.node, prune: pruneNode }), undefined);
     }
     this.caches = [...this.#byPlace.values()];
   }
 
-  /** Resolves when everything was listed once. */
+  /** Resolves when every cache has completed its first list. */
   async start(): Promise<void> {
     await Promise.all(this.caches.map((cache) => cache.start()));
   }
@@ -64,7 +64,7 @@ export class Watches implements ObjectSource {
     await Promise.all(this.caches.map((cache) => cache.close()));
   }
 
-  /** All that there are now. */
+  /** The keys of all cached clusters. */
   clusters(): readonly ObjectKey[] {
     const ofClusters = this.caches.filter(({ kind }) => kind === KINDS.cluster);
     return ofClusters.flatMap((cache) => cache.list().map(keyOf));
@@ -82,7 +82,10 @@ export class Watches implements ObjectSource {
     this.#byPlace.set(`${cache.kind.plural}/${namespace ?? ''}`, cache);
   }
 
-  /** What was never listed is not empty: whoever took it for that would make everything anew. */
+  /**
+   * Throws if the cache has not synced. Treating it as empty would make the operator recreate every
+   * object.
+   */
   #cacheOf(kind: Kind, namespace: string | undefined): ObjectCache<KubeObject> {
     const place = kind.isNamespaced && this.#hasNamespaces ? (namespace ?? '') : '';
     const cache = this.#byPlace.get(`${kind.plural}/${place}`);

@@ -21,7 +21,7 @@ import { isProphetRolledOut } from '../policies/rollout.ts';
 import { dataReplicasNow } from '../policies/scale-in.ts';
 
 export interface ObjectChanges {
-  /** What can be written now, in this order. */
+  /** The objects to write now, in order. */
   readonly apply: readonly KubeObject[];
   /** Every object was written for the current spec. */
   readonly isApplied: boolean;
@@ -79,7 +79,7 @@ export function liveOf({ owned }: World, desired: KubeObject): KubeObject | unde
   );
 }
 
-/** Identifies the fact that applying `desired` results in `live`, whatever the status of `live`. */
+/** A hash that records that applying `desired` yields `live`. It ignores the status of `live`. */
 export function admissionOf(objects: {
   readonly desired: KubeObject;
   readonly live: KubeObject & Pick<StatefulSet, 'status'>;

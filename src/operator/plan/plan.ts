@@ -1,8 +1,8 @@
-// What is to be done about a cluster, given everything that is known of it. Pure: no time, no
-// chance, no waiting.
+// Computes the plan for a cluster from a `World`. The function is pure: it uses no clock,
+// randomness or I/O.
 //
-// Invariants, which plan.test.ts checks with drawn worlds: at most one disruptive act in a plan; no
-// volume is given up while its store is up; a cluster that is as it should be gets an empty plan.
+// plan.test.ts checks these invariants on random worlds: a plan has at most one disruptive action;
+// no volume is deleted while its store is up; a cluster in its desired state gets an empty plan.
 
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -24,7 +24,7 @@ import { objectChanges } from './object-changes.ts';
 
 export interface Plan {
   readonly retention: readonly RetentionAction[];
-  /** What is missing or not as it should be, in this order. */
+  /** The objects that are missing or outdated, in the order to apply them. */
   readonly apply: readonly KubeObject[];
   readonly actions: readonly Action[];
   readonly status: ClusterStatus;
@@ -32,8 +32,8 @@ export interface Plan {
 }
 
 /**
- * Repair before scaling before upgrades: each relies on what the one before it has put right.
- * Prophet is first, as data pods get no new template before it has its own.
+ * In priority order: repair, then scaling, then upgrades, because each relies on the one before.
+ * Prophet comes first, because data pods get a new template only after Prophet's pods.
  */
 const POLICIES: readonly Policy[] = [
   replaceMembers,
@@ -44,7 +44,7 @@ const POLICIES: readonly Policy[] = [
   rollOutData,
 ];
 
-/** Prophet cannot be watched, so it is asked: often while something is going on. */
+/** Prophet has no watch API, so the operator polls it, more often while the cluster is changing. */
 const LOOK_AGAIN_BUSY_MS = 2_000;
 const LOOK_AGAIN_CALM_MS = 15_000;
 
@@ -81,7 +81,7 @@ function firstMove(world: World): Move | undefined {
   const isNew = databaseOf(world)?.isBootstrapped === false;
   const policies = isNew ? [rollOutProphet, rollOutData] : POLICIES;
   const moves = policies.map((policy) => policy(world)).filter((move) => move !== undefined);
-  // One that only waits, perhaps for a person, holds up no other.
+  // A policy that only waits, possibly for an administrator, does not block the others.
   return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
 }
 

@@ -1,6 +1,6 @@
 // Records Prophet's member count on every PVC of a bootstrapped cluster. PVCs may outlive all other
-// objects, and a resource that is recreated over them must neither found a second cluster nor start
-// with the wrong members.
+// objects, and a resource that is recreated over them must neither bootstrap a second cluster nor
+// start with the wrong members.
 
 import type { RetentionAction } from '../model/actions.ts';
 import { memberCountOf, membersOf, recordedCountOf } from '../model/membership.ts';

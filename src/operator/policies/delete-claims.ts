@@ -1,6 +1,6 @@
 // Implements `whenScaled: Delete`: deletes the PVC of a pod that was scaled in, once Prophet
 // confirms that the volume holds nothing that the cluster needs. The decision uses only the current
-// state, so it survives an operator restart. In any doubt the PVC stays.
+// state, so it survives an operator restart. If in doubt, the operator keeps the PVC.
 
 import { parseTime } from '../../kernel/clock.ts';
 import type { Component } from '../cluster/custom-resource.ts';
@@ -11,7 +11,7 @@ import type { Action } from '../model/actions.ts';
 import { membersOf } from '../model/membership.ts';
 import { setOf, storeOn, trustedDatabaseOf, type World } from '../model/world.ts';
 
-/** Says why Prophet no longer needs the volume of a pod. Undefined keeps the volume. */
+/** Returns why Prophet no longer needs the volume of a pod, or undefined to keep the volume. */
 type Consent = (world: World, pod: string, claim: VolumeClaim) => string | undefined;
 
 const CONSENTS: Readonly<Record<Component, Consent>> = {
@@ -47,7 +47,8 @@ function describeRemovedMember(world: World, pod: string): string | undefined {
 
 function describeDrainedStore(world: World, pod: string, claim: VolumeClaim): string | undefined {
   const store = storeOn(world, pod);
-  // A store that a recovery gave up has no address. It may hold the last copy of some data.
+  // A store that was abandoned in a recovery has no address. It may hold the last copy of some
+  // data.
   if (store?.state !== 'Removed' || store.address === '') return undefined;
   const line = world.cluster.status?.stores?.find(({ id }) => id === String(store.id));
   const removedAt = line?.state === 'Removed' ? parseTime(line.since) : undefined;

@@ -1,5 +1,5 @@
-// Keeps the size and the cluster ID label of each PVC in line with the resource, and reports how
-// resizing goes. This runs in every state of the cluster, because a full disk may be what broke it.
+// Keeps the size and the cluster ID label of each PVC in line with the resource, and reports resize
+// progress. This also runs while the cluster is unhealthy, because a full disk may be the cause.
 
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, LABELS } from '../cluster/names.ts';
@@ -34,7 +34,7 @@ export function fitClaims(world: World, clusterId: string): readonly Action[] {
   );
 }
 
-/** Undefined when every volume has the size that the resource asks for. */
+/** Returns undefined if every volume has the requested size. */
 export function resizeOf(world: World): Resize | undefined {
   const resizes = COMPONENTS.flatMap((component) => {
     const { size } = world.spec[component].storage;
@@ -72,7 +72,7 @@ function describeGrowth(claim: VolumeClaim, wanted: string): Resize {
   const state = claim.status?.allocatedResourceStatuses?.storage ?? '';
   const holds = (type: string): boolean => conditionOf(claim, type)?.status === 'True';
   const error = ['ControllerResizeError', 'NodeResizeError'].find(holds);
-  // Kubernetes 1.30 says Failed where later versions say Infeasible.
+  // Kubernetes 1.30 reports Failed where later versions report Infeasible.
   if (error !== undefined || /(?:Infeasible|Failed)$/.test(state)) {
     const cause = conditionOf(claim, error ?? '')?.message ?? error ?? state;
     return { reason: 'VolumeResizeFailed', message: `${subject} failed: ${cause}` };

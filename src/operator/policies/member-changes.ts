@@ -6,7 +6,9 @@ import type { MemberView } from '../database/database-view.ts';
 import { canChangeMembers } from '../model/membership.ts';
 import { databaseOf, isOutdated, podsOf, setOf, type World } from '../model/world.ts';
 
-/** Prophet raises the cluster version with the first change, without asking the named member. */
+/**
+ * Prophet raises the cluster version with the first change, and ignores the named member for that.
+ */
 export function describeVersionBlocker(world: World, name: string): string {
   const database = databaseOf(world);
   if (database?.clusterVersion === undefined) {

@@ -1,5 +1,5 @@
-// A policy looks at the world and says what is to be done next, if anything. The first one that has
-// something to say wins: one operation at a time.
+// A policy inspects the world and returns the next step of its operation, if there is one. The
+// planner picks one policy per reconcile, so only one operation runs at a time.
 
 import type { Operation } from '../cluster/custom-resource.ts';
 import type { Action } from '../model/actions.ts';
@@ -7,7 +7,7 @@ import type { World } from '../model/world.ts';
 
 export interface Move {
   readonly operation: Omit<Operation, 'startedAt'>;
-  /** What keeps it from going on, for people; empty when nothing does. */
+  /** A message that explains what blocks the operation, or '' if nothing does. */
   readonly waitsFor: string;
   readonly actions: readonly Action[];
 }

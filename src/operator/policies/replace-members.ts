@@ -1,6 +1,6 @@
-// Replaces a member of Prophet that will not come back, under the same failover rules as a store.
-// Prophet first replaces the member with a pending one of the same name. Only when the old member
-// is no longer listed does the pod get what it needs to join: a restart, or a new volume.
+// Replaces a Prophet member that will not recover, under the same failover rules as a store.
+// Prophet first replaces the member with a pending one of the same name. Once the old member is no
+// longer listed, the operator restarts the pod or gives it a new volume, so that it can join.
 
 import { formatTime, parseTime } from '../../kernel/clock.ts';
 import { ordinalOf } from '../cluster/names.ts';

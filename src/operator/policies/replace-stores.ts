@@ -1,10 +1,10 @@
-// A store that will not come back by itself is given up: its pod and its volume go, and a new store
-// takes their place. Prophet has made up its replicas by then, if a spare store was there; if not,
-// they are made up now.
+// Replaces a store that will not recover by itself: the operator deletes its PVC and pod, and a new
+// store takes their place. If the cluster had a spare store, Prophet has already re-replicated the
+// shards. Otherwise it re-replicates them to the new store.
 //
-// Nothing here is urgent, and a volume cannot be had back. So a store has to be down for
-// `replaceAfter`, unless its data are provably gone or moved, and `run-action.ts` asks Prophet once
-// more at the last moment.
+// A replacement is never urgent, and deleting a volume is irreversible. So the store must be down
+// for `replaceAfter`, unless its data is provably lost or moved, and `run-action.ts` checks with
+// Prophet again immediately before the deletion.
 
 import { formatTime, parseTime } from '../../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
@@ -20,7 +20,7 @@ export function replaceStores(world: World): Move | undefined {
   const moves = podsOf(world, 'data').flatMap((pod) => {
     const { name, deletionTimestamp } = pod.metadata;
     const store = storeOn(world, name);
-    // What is to go anyway needs no new volume.
+    // A pod that is being scaled in needs no new volume.
     const isLeaving = ordinalOf(name) >= world.spec.data.replicas;
     if (store === undefined || deletionTimestamp !== undefined || isLeaving) return [];
     const move = isNodeReady(world, pod)
@@ -31,21 +31,23 @@ export function replaceStores(world: World): Move | undefined {
   return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
 }
 
-/** Kubernetes finds it well, and Prophet has not heard of it for long: it hangs, or is cut off. */
+/**
+ * The pod is ready, but Prophet has long received no heartbeat: the node hangs or is partitioned.
+ */
 function restartHung(world: World, pod: Pod, store: StoreView): Move | undefined {
   const since = downSince(world, store);
   const createdAt = parseTime(pod.metadata.creationTimestamp ?? '') ?? world.now;
-  // One restart for each time that it went down: a second one would not help either.
+  // Restart only once per outage, because a second restart would not help.
   if (since === undefined || createdAt > since) return undefined;
   if (world.now - since < world.spec.failover.replaceAfterMs) return undefined;
-  // With its pod the volume would go, too.
+  // The PVC is terminating, so deleting the pod would delete the volume too.
   if (claimOf(world, pod)?.metadata.deletionTimestamp !== undefined) return undefined;
   const reason = `store ${store.id} is down although its pod is ready`;
   return moveOf(pod, 'Restarting', [{ type: 'restart-pod', pod, reason }]);
 }
 
 function replaceVolume(world: World, pod: Pod, store: StoreView): Move | undefined {
-  // Whatever Kubernetes says: a store that Prophet hears has its disk.
+  // A store that still sends heartbeats has its disk, whatever Kubernetes reports.
   if (store.state !== 'Down' && store.state !== 'Removed') return undefined;
   const claim = claimOf(world, pod);
   const loss = claim && describeLoss(claim, failureOf(world, pod), store);
@@ -72,11 +74,11 @@ function replaceVolume(world: World, pod: Pod, store: StoreView): Move | undefin
 
 interface Loss {
   readonly text: string;
-  /** Waiting would bring nothing back. */
+  /** Waiting cannot bring the data back. */
   readonly isFinal: boolean;
 }
 
-/** Undefined for a pod whose volume may well be fine. */
+/** Returns undefined if the pod's volume may be intact. */
 function describeLoss(
   claim: VolumeClaim,
   failure: PodFailure | undefined,
@@ -95,7 +97,7 @@ function describeLoss(
   }
 }
 
-/** As the status has noted it: Prophet's own count begins anew with each of its leaders. */
+/** Read from the status, because Prophet's own timer resets with each new leader. */
 function downSince({ cluster }: World, { id, state }: StoreView): number | undefined {
   const noted = cluster.status?.stores?.find((line) => line.id === String(id));
   return state === 'Down' && noted?.state === 'Down' ? parseTime(noted.since) : undefined;

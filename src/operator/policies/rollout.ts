@@ -1,14 +1,17 @@
-// Restarts pods whose template is outdated, one at a time and with Prophet's consent: Prophet's
-// pods first and its leader last, then data pods, those with the fewest leaders first.
+// Restarts pods whose template is outdated, one at a time and with Prophet's approval. Prophet's
+// pods restart first, with its leader last. Data pods follow, starting with the one that has the
+// fewest leaders.
 //
 // A Ready pod is restarted only while all pods of its component are Ready, so a bad template stops
-// at the first pod. A pod that is not Ready is in no Service, so it needs only the other nodes to
-// serve: a broken sidecar can be fixed even when it affects every pod.
+// at the first pod. A pod that is not Ready receives no client traffic, so its restart requires
+// only that the other nodes serve. A broken sidecar can therefore be fixed even if it affects every
+// pod.
 //
 // Prophet's pods do not wait for data pods, which get a corrected template only after them.
 //
-// A lost member can be replaced only from cluster version 2 on. The upgrade to it therefore goes on
-// without that member, although each restart may then cost Prophet its majority for a moment.
+// A lost member can be replaced only at cluster version 2 or later. The upgrade to that version
+// therefore proceeds without the member, although Prophet may then briefly lose its quorum at each
+// restart.
 
 import { parseTime } from '../../kernel/clock.ts';
 import { counted } from '../../kernel/quantity.ts';
@@ -48,8 +51,8 @@ export function rollOutData(world: World): Move | undefined {
 }
 
 /**
- * Data pods keep their old template until then: one that is evicted meanwhile must not be newer
- * than Prophet.
+ * Data pods keep their old template until this is true, because a data pod that is evicted in the
+ * meantime must not run a newer version than Prophet.
  */
 export function isProphetRolledOut(world: World): boolean {
   const set = setOf(world, 'prophet');
@@ -87,7 +90,7 @@ function rollOut(world: World, component: Component): Move | undefined {
   };
 }
 
-/** Why this pod may not be restarted now; empty when it may. */
+/** Returns why this pod may not be restarted now, or '' if it may. */
 function describeBlocker(world: World, component: Component, next: Pod): string {
   const database = databaseOf(world);
   if (database === undefined) return 'Prophet does not respond';
@@ -152,7 +155,7 @@ function isNodeSettled(world: World, pod: Pod): boolean {
   return isNodeReady(world, pod) && world.now - startedAt >= SETTLED_MS;
 }
 
-/** The node is past opening its store and still not ready: the template may have a wrong probe. */
+/** The node has opened its store but is still not ready, so the template may have a wrong probe. */
 function isStuck(world: World, pod: Pod): boolean {
   const node = nodeContainerOf(pod);
   const hasStarted = node?.started === true || isUpForProphet(world, pod) === true;

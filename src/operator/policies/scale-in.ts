@@ -1,11 +1,12 @@
-// Fewer data pods: the one with the highest number is emptied by Prophet first, and goes when its
-// store is removed. Whoever raises the number again before that gets the store back.
+// Scales in the data pods. Prophet first drains the store of the pod with the highest ordinal, and
+// the pod is deleted once that store is removed. Raising the replica count before then cancels the
+// drain.
 
 import { LABELS, ordinalOf, podName, setName } from '../cluster/names.ts';
 import { databaseOf, isReady, setOf, storeOn, type World } from '../model/world.ts';
 import type { Move } from './policy.ts';
 
-/** How many data pods there are to be now, on the way to what the resource says. */
+/** The current target number of data pods, which lags behind the spec during a scale-in. */
 export function dataReplicasNow(world: World): number {
   const { replicas: wanted } = world.spec.data;
   const current = currentReplicas(world);
@@ -28,8 +29,8 @@ export function scaleIn(world: World): Move | undefined {
 }
 
 /**
- * The pod that is being emptied for the sake of this. People drain stores, too, and these are left
- * alone.
+ * The pod that the operator is draining for a scale-in. It is recorded so that the operator never
+ * cancels a drain that an administrator started.
  */
 export function leavingPod(world: World): string | undefined {
   const current = currentReplicas(world);
@@ -52,8 +53,8 @@ function takeBack(world: World): Move | undefined {
 }
 
 /**
- * A pod was taken back while it was joining: its store is down for ever, and would hold up every
- * upgrade.
+ * Drains the store of a pod that was scaled in while it was joining. That store would stay down
+ * permanently and block every upgrade.
  */
 function forgetOrphan(world: World, current: number): Move | undefined {
   const prefix = `${setName(world.cluster, 'data')}-`;
@@ -74,8 +75,8 @@ function forgetOrphan(world: World, current: number): Move | undefined {
 }
 
 /**
- * A cluster that sleeps, or is made anew from volumes that were kept, has as many stores as
- * volumes: whoever asks for fewer pods meanwhile still has to wait until the others are emptied.
+ * A cluster that is suspended, or recreated over retained PVCs, has one store per PVC. If the
+ * replica count was lowered in the meantime, the surplus stores must still be drained.
  */
 function currentReplicas(world: World): number {
   const replicas = setOf(world, 'data')?.spec?.replicas ?? 0;
@@ -86,9 +87,12 @@ function currentReplicas(world: World): number {
   return Math.max(-1, ...ordinals) + 1;
 }
 
-/** Prophet has removed the store, or never knew one: a pod that could not start may go at once. */
+/**
+ * Whether Prophet has removed the store or never knew one. A pod that never started can be deleted
+ * immediately.
+ */
 function isVacated(world: World, name: string): boolean {
-  // A Prophet that has lost its memory knows no store either.
+  // A Prophet that has lost its state also lists no stores.
   if (databaseOf(world)?.isBootstrapped !== true) return false;
   const store = storeOn(world, name);
   if (store !== undefined) return store.state === 'Removed';

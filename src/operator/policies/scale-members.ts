@@ -76,7 +76,7 @@ function describeUnsteady(world: World, members: readonly MemberView[]): string 
   return '';
 }
 
-/** A pod that is about to stop would claim the new member, and take its vote along. */
+/** A pod that is about to stop would claim the new member, whose vote would be lost with it. */
 function describeLeftover(world: World, name: string): string {
   if (isClaimTerminating(world, name)) return 'its previous PVC is still being deleted';
   const pod = podNamed(world, name);

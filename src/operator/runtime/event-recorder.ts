@@ -1,9 +1,9 @@
-// Events that people see under `kubectl describe`. Recording one never fails and never waits:
-// events are for information, and whoever records one has something better to do.
+// Records the Kubernetes events that `kubectl describe` shows. Events are informational, so
+// recording one never fails or blocks the caller.
 //
-// - What happens again is the same event with a higher count, written at most once a minute.
-// - An object has a bounded number of different events for each reason. A message with a number in
-//   it could otherwise fill the API server's store, or crowd out the other reasons.
+// - A repeated event increments the count of its series, which is written at most once a minute.
+// - The number of distinct events per object and reason is limited. A message that contains a
+//   changing number could otherwise fill etcd or crowd out other reasons.
 
 import type { Clock, Timer } from '../../kernel/clock.ts';
 import { formatTime } from '../../kernel/clock.ts';
@@ -16,11 +16,11 @@ import type { KubeObject } from '../kube/objects.ts';
 export interface Happening {
   readonly about: KubeObject;
   readonly type: 'Normal' | 'Warning';
-  /** One word, as `VolumeReplaced`. */
+  /** One CamelCase word, such as `VolumeReplaced`. */
   readonly reason: string;
-  /** A sentence for people. */
+  /** A human-readable message. */
   readonly message: string;
-  /** What the operator did or tried, in one word; without it, the reason. */
+  /** What the operator did or attempted, in one word. Defaults to the reason. */
   readonly action?: string;
 }
 
@@ -29,7 +29,7 @@ export interface EventRecorderOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
-  /** Which of the operators says it. */
+  /** The operator replica that reports the events. */
   readonly identity: string;
 }
 
@@ -45,12 +45,12 @@ interface Series {
 }
 
 const CONTROLLER = 'matrixkv.io/operator';
-/** What did not happen for so long is told as something new. */
+/** An event that recurs after this long starts a new series. */
 const SERIES_MS = 600_000;
 const WRITE_AGAIN_MS = 60_000;
 const EVENTS_PER_REASON_MAX = 25;
 const EVENTS_MAX = 1_000;
-/** The API takes no longer ones. */
+/** Length limits of the Events API. */
 const NOTE_LENGTH_MAX = 1_000;
 const WORD_LENGTH_MAX = 128;
 const NAME_LENGTH_MAX = 240;
@@ -86,7 +86,9 @@ export class EventRecorder {
     } else this.#options.observer.log.debug({ object, reason }, 'An event was left out');
   }
 
-  /** Nothing new is taken. What waits is written, unless the API server refuses or is silent. */
+  /**
+   * Stops accepting events and writes the pending ones. Drops them after the first failed write.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { timer } of this.#series.values()) timer?.cancel();
@@ -124,7 +126,7 @@ export class EventRecorder {
     });
   }
 
-  /** One after the other: a storm of events must not become one of requests. */
+  /** Writes sequentially, so that a burst of events does not cause a burst of requests. */
   async #writeAll(): Promise<void> {
     const { api, clock, observer } = this.#options;
     for (const series of this.#unwritten) {
@@ -176,7 +178,7 @@ export class EventRecorder {
     return event;
   }
 
-  /** As a MicroTime, of which the API takes no fewer than six digits. */
+  /** Formats a MicroTime, which requires six fractional digits. */
   #time(): string {
     return formatTime(this.#options.clock.wallNow()).replace('Z', '000Z');
   }

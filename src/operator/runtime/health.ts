@@ -1,6 +1,6 @@
-// Whether this operator should go on living, and whether it may be counted on. An operator whose
-// watches have died looks healthy and does nothing, so what it hears is what is judged. The server
-// that tells it to the kubelet serves the metrics as well.
+// The operator's liveness and readiness checks, and the HTTP server for probes and metrics. An
+// operator whose watches have died looks healthy but does nothing, so liveness depends on recent
+// activity in each informer cache.
 
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -28,7 +28,7 @@ export class Health {
   readonly #options: HealthOptions;
   readonly #ticks: Timer;
   #tickedAt: number;
-  /** How late the event loop came to its last tick. */
+  /** The event loop delay at the last tick. */
   #lateMs = 0;
 
   constructor(options: HealthOptions) {
@@ -41,18 +41,18 @@ export class Health {
     });
   }
 
-  /** False: a new process would do better. */
+  /** Returns false if the process should be restarted. */
   isLive(): boolean {
     const { caches, clock, lease } = this.#options;
     const deaf = caches.filter(({ heardAt }) => clock.now() - heardAt >= DEAF_MS);
     const troubles = deaf.map(({ kind }) => `nothing was heard of ${kind.plural}`);
     if (this.#lateMs > LATE_MS_MAX) troubles.push(`the event loop is ${this.#lateMs} ms late`);
-    // Its process was to end at once. This is for the case that it hangs.
+    // Losing the Lease exits the process. This check covers an exit that hangs.
     if (lease.isLost) troubles.push('the lease is lost');
     return this.#judge('live', troubles);
   }
 
-  /** The one that stands by is ready as well, once it has seen everything. */
+  /** Ready once the informer caches have synced. This includes the standby. */
   isReady(): boolean {
     const unseen = this.#options.caches.filter(
       ({ isSynced, isRefused }) => !isSynced && !isRefused,
@@ -76,7 +76,7 @@ export class Health {
 
 export interface HealthServerOptions {
   readonly host: string;
-  /** 0 takes any free port. */
+  /** 0 selects a free port. */
   readonly port: number;
   readonly isLive: () => boolean;
   readonly isReady: () => boolean;
@@ -102,11 +102,11 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
   server.maxConnections = CONNECTIONS_MAX;
   await new Promise<void>((resolve, reject) => {
     server.on('error', reject);
-    // Without a host, Node listens on `::`, or on `0.0.0.0` where the kernel has no IPv6.
+    // Without a host, Node.js listens on `::`, or on `0.0.0.0` if the kernel has no IPv6.
     server.listen(options.port, options.host === '::' ? undefined : options.host, resolve);
   });
   return {
-    // A server that listens on a port has an address of this form.
+    // A TCP server's address is always an AddressInfo.
     port: (server.address() as AddressInfo).port,
     close: () =>
       new Promise((resolve) => {

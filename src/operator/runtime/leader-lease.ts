@@ -1,16 +1,15 @@
-// Which of several operators acts: the one that holds the lease. It writes to it every few seconds,
-// and the others watch that record change. When it has stood still for as long as it says itself,
-// it is free.
+// Leader election among operator replicas, with a Lease. The leader renews the Lease every few
+// seconds, and the other replicas poll it. The Lease expires when it has not changed for
+// `leaseDurationSeconds`.
 //
-// - No two clocks are compared. The others count from when they saw the last change, which is later
-//   than when its holder began to write it, and the holder gives up sooner after that beginning
-//   than they take over.
-// - A write goes through only on the version that was read, so of two who take a free lease one
-//   succeeds.
-// - Each process has a name of its own, drawn by chance. One that was started again under the same
-//   identity waits like everybody else, as nothing proves that its predecessor is gone.
-// - The lease is lost once. Whoever held it must end its process: work that was begun may still be
-//   going on.
+// - Clocks of different hosts are never compared. A standby measures from when it saw the last
+//   change, which is after the leader started that write. The leader measures from the start of the
+//   write and uses a shorter timeout, so it steps down before a standby takes over.
+// - Each write is conditional on the version that was read, so only one replica can acquire a free
+//   Lease.
+// - Each process adds a random suffix to its identity. A restarted process waits like any other,
+//   because nothing proves that its predecessor has exited.
+// - Losing the Lease is final. The process must exit, because work may still be in flight.
 
 import { type Clock, formatTime, sleep, type Timer } from '../../kernel/clock.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -26,9 +25,9 @@ export interface LeaderLeaseOptions {
   readonly random: Random;
   readonly observer: Observer;
   readonly lease: ObjectKey;
-  /** Says to people who leads. */
+  /** The human-readable part of the holder identity. */
   readonly identity: string;
-  /** Called once, and never after `close()`. */
+  /** Called at most once, and never after `close()`. */
   readonly onLost: (why: string) => void;
 }
 
@@ -46,16 +45,16 @@ const LEASE_SECONDS = 15;
 const GIVE_UP_MS = 10_000;
 const RENEW_MS = 5_000;
 const RETRY_MS = 1_000;
-/** Of one call, so that a lost packet leaves time for others. */
+/** The timeout of one call. It is short, so that a lost packet leaves time for a retry. */
 const CALL_MS = 3_000;
 
 export class LeaderLease {
   readonly #options: LeaderLeaseOptions;
   readonly #name: string;
   readonly #closing = new AbortController();
-  /** The record as it was last seen to change, and when. */
+  /** The last observed content of the Lease, and when it was first seen. */
   #seen: { readonly text: string; readonly at: number } | undefined;
-  /** As this process wrote it last; undefined while another one leads. */
+  /** The Lease as this process last wrote it. Undefined while this process is not the leader. */
   #held: Lease | undefined;
   #leadsUntil = 0;
   #isLost = false;
@@ -71,17 +70,21 @@ export class LeaderLease {
     this.#name = `${options.identity}_${chance}`;
   }
 
-  /** By the time as well: a process that stood still must not act before it has noticed. */
+  /**
+   * Also checks the clock, because a process that was paused must not act before its timer fires.
+   */
   get isLeader(): boolean {
     return this.#held !== undefined && this.#options.clock.now() < this.#leadsUntil;
   }
 
-  /** It was held once and is not any more: this process should have ended. */
+  /** This process held the Lease and lost it, so it should have exited. */
   get isLost(): boolean {
     return this.#isLost;
   }
 
-  /** Resolves with true when this process leads, or with false when it was closed before. */
+  /**
+   * Resolves with true when this process becomes the leader, or with false if it is closed first.
+   */
   async acquire(): Promise<boolean> {
     const { clock, random, observer } = this.#options;
     const { signal } = this.#closing;
@@ -98,7 +101,7 @@ export class LeaderLease {
     return false;
   }
 
-  /** Gives the lease back, so that another one need not wait. All work must have ended before. */
+  /** Releases the Lease, so that a standby need not wait. All work must have stopped before. */
   async close(): Promise<void> {
     this.#closing.abort();
     this.#expiry?.cancel();
@@ -135,7 +138,10 @@ export class LeaderLease {
     return this.#write(taken, found === undefined ? 'create' : 'replace');
   }
 
-  /** The time counts from here: the others may see the record before its answer has arrived. */
+  /**
+   * Leadership is timed from the start of the write, because other replicas may see the Lease
+   * before the response arrives.
+   */
   async #write(lease: Lease, how: 'create' | 'replace'): Promise<boolean> {
     const { api, clock } = this.#options;
     const beganAt = clock.now();
@@ -160,14 +166,14 @@ export class LeaderLease {
     }
   }
 
-  /** After a failed renewal: it may have gone through, or another one has the lease. */
+  /** After a failed renewal, checks whether this process still holds the Lease. */
   async #check(): Promise<boolean> {
     const { api, lease } = this.#options;
     const found: Lease | undefined = await this.#inTime(api.get(KINDS.lease, lease));
     if (this.#held === undefined) return false;
     const holder = found?.spec?.holderIdentity;
-    // The version is needed for the next renewal. The time counts only from a write that was
-    // answered.
+    // The next renewal needs the current version. Only an acknowledged write extends the
+    // leadership.
     if (holder === this.#name) this.#held = found;
     else this.#lose(found === undefined ? 'it was deleted' : `${holder ?? 'nobody'} has it now`);
     return true;
@@ -178,7 +184,7 @@ export class LeaderLease {
     const text = JSON.stringify(spec);
     if (this.#seen?.text !== text) this.#seen = { text, at: clock.now() };
     const lastsMs = (spec.leaseDurationSeconds ?? LEASE_SECONDS) * 1_000;
-    // One's own name: a write went through whose answer was lost.
+    // The Lease has our own name if a write succeeded but its response was lost.
     const isUnheld = !spec.holderIdentity || spec.holderIdentity === this.#name;
     return isUnheld || clock.now() - this.#seen.at > lastsMs;
   }
@@ -204,7 +210,7 @@ export class LeaderLease {
     this.#options.onLost(why);
   }
 
-  /** As a MicroTime, of which the API takes no fewer than six digits. */
+  /** Formats a MicroTime, which requires six fractional digits. */
   #writeTime(): string {
     return formatTime(this.#options.clock.wallNow()).replace('Z', '000Z');
   }
@@ -221,7 +227,8 @@ export class LeaderLease {
   }
 
   /**
-   * False: there was no answer, or a refusal. A conflict only means that another one was quicker.
+   * Returns false after a timeout or an error response. A conflict is not logged, because it only
+   * means that another replica was faster.
    */
   async #succeeds(attempt: () => Promise<boolean>): Promise<boolean> {
     try {

@@ -1,13 +1,13 @@
-// Keys that wait to be worked on, of the form `namespace/name`. An event only puts a key in; what
-// is to be done is found out by looking at the world when its turn comes.
+// A work queue of `namespace/name` keys. A watch event only enqueues a key, and the reconcile
+// determines what to do from the current state.
 //
-// - A key is worked on by one run at a time, and other keys run beside it up to a limit.
-// - A key that waits is not added twice. One that is added while it runs has a run of its own
-//   afterwards, as the present one may have looked already.
-// - A run that failed is repeated by itself, more and more seldom. Whoever adds the key sooner gets
-//   a run sooner: a corrected specification must not wait for minutes.
+// - At most one run processes a key at a time. Different keys run concurrently, up to a limit.
+// - Waiting keys are deduplicated. A key that is added while it runs gets another run afterwards,
+//   because the current run may have read its state already.
+// - A failed run is retried with exponential backoff. Adding the key bypasses the backoff, so that
+//   a corrected spec does not wait for minutes.
 //
-// There are never more keys than objects, so the queue has no bound of its own.
+// The queue needs no size limit, because there are never more keys than objects.
 
 import { AssertionError } from '../../kernel/assert.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
@@ -34,7 +34,7 @@ export class WorkQueue {
   readonly #waiting = new Set<string>();
   readonly #running = new Map<string, Promise<void>>();
   readonly #later = new Map<string, { readonly at: number; readonly timer: Timer }>();
-  /** How often in a row the runs of a key failed. */
+  /** The number of consecutive failures per key. */
   readonly #failures = new Map<string, number>();
   #willBegin = false;
   #isClosed = false;
@@ -47,8 +47,7 @@ export class WorkQueue {
     if (this.#isClosed) return;
     this.#waiting.add(key);
     if (this.#willBegin) return;
-    // Not within the event that told of the change: the others that came with it are to be seen as
-    // well.
+    // Defer the run, so that it sees the other changes that arrived with this one.
     this.#willBegin = true;
     this.#options.clock.soon(() => {
       this.#willBegin = false;
@@ -57,8 +56,8 @@ export class WorkQueue {
   }
 
   /**
-   * Of several such wishes for one key the earliest counts, and is fulfilled whatever happens
-   * before it.
+   * Adds the key after a delay. If several delays are pending for a key, the earliest applies. Runs
+   * in the meantime do not cancel it.
    */
   addAfter(key: string, delayMs: number): void {
     if (this.#isClosed) return;
@@ -74,7 +73,7 @@ export class WorkQueue {
     this.#later.set(key, { at, timer });
   }
 
-  /** Nothing begins any more. Resolves when what was running has ended. */
+  /** Starts no more runs, and resolves when the current ones have finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { timer } of this.#later.values()) timer.cancel();
@@ -102,7 +101,7 @@ export class WorkQueue {
       await work(key);
       this.#failures.delete(key);
     } catch (error) {
-      // A broken invariant ends the process, here as everywhere.
+      // A failed assertion must crash the process.
       if (error instanceof AssertionError) throw error;
       result = 'failed';
       this.#repeatLater(key, error);
@@ -121,7 +120,7 @@ export class WorkQueue {
     const wantedMs = error instanceof KubeError ? (error.retryAfterMs ?? 0) : 0;
     const pauseMs = Math.max(nextBackoffMs(random, backoff), wantedMs);
     const text = error instanceof Error ? error.message : String(error);
-    // What the API server refuses is daily business.
+    // API server errors are routine, so they are only warnings.
     if (error instanceof KubeError) observer.log.warn({ key, pauseMs, error: text }, FAILED);
     else observer.log.error({ key, pauseMs, err: error }, FAILED);
     this.addAfter(key, pauseMs);

@@ -1,5 +1,5 @@
-// The conditions of all clusters as metrics, for alerts; those of a cluster that is gone go with
-// it.
+// Exports the conditions of all clusters as gauges for alerting, and removes the gauges of deleted
+// clusters.
 
 import type { ProgramObserver } from '../../telemetry/program-observer.ts';
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
@@ -17,7 +17,7 @@ export class ConditionGauges {
     this.#program = program;
   }
 
-  /** Undefined: the cluster is gone. */
+  /** An undefined status means that the cluster was deleted. */
   tell(key: ObjectKey, status: ClusterStatus | undefined): void {
     const { observer, forgetGauge } = this.#program;
     const { namespace = '', name } = key;

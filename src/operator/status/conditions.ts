@@ -1,5 +1,5 @@
-// The four conditions of a cluster, each with a stable reason. `Ready` sums up the other three.
-// A condition claims only what this reconcile observed, and is Unknown otherwise.
+// The four conditions of a cluster, each with a stable reason. `Ready` summarizes the other three.
+// A condition reports only what this reconcile observed, and is Unknown otherwise.
 // conditions.test.ts lists the rules that hold between them.
 
 import { formatTime } from '../../kernel/clock.ts';
@@ -139,7 +139,7 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
   return yes(reason, 'every shard has a leader');
 }
 
-/** What a new cluster waits for; empty once it serves. */
+/** What a new cluster is waiting for, or '' once it serves. */
 function describeBootstrap(world: World): string {
   const { database, spec } = world;
   if (database === 'unreachable') return 'no node responds yet';
@@ -194,7 +194,7 @@ function describeIdle(world: World): Finding {
 function describeDegraded(problems: readonly Problem[], available: Finding): Finding {
   const [first] = problems;
   if (first === undefined) {
-    // Without Prophet's view, ready pods say nothing about replicas.
+    // Without Prophet's view, ready pods do not prove that shards are fully replicated.
     if (available.status !== 'True') return unknown(available);
     return no('AllHealthy', 'every pod is ready, and every shard has all its replicas');
   }

@@ -1,5 +1,5 @@
-// What is wrong with a cluster, causes before their effects. Each problem has a stable reason that
-// scripts and alerts may rely on.
+// Lists the problems of a cluster, causes before their effects. Each problem has a stable reason
+// that scripts and alerts may rely on.
 
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import { counted } from '../../kernel/quantity.ts';
@@ -120,7 +120,7 @@ function isMajorityLost(world: World): boolean {
 }
 
 /**
- * The StatefulSet may be missing or scaled down by hand, so the wanted count applies too. A
+ * The StatefulSet may be missing or scaled down manually, so the desired count applies too. A
  * StatefulSet reports a pod that quota or admission rejects only as an event.
  */
 function missingPods(world: World, component: Component): readonly Problem[] {

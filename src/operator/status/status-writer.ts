@@ -1,4 +1,5 @@
-// Writes the status of a cluster, and records an event when its condition Ready changes.
+// Writes the status of a cluster, and records an event when the reason of its Ready condition
+// changes.
 
 import type {
   ClusterCondition,
@@ -14,7 +15,7 @@ interface Ports {
   readonly events: Pick<EventRecorder, 'record'>;
 }
 
-/** Reasons for not being ready that somebody has asked for. */
+/** Reasons for not being ready that belong to normal operation. Their events are not warnings. */
 const EXPECTED: ReadonlySet<string> = new Set([
   'AddingMember',
   'Applying',

@@ -1,5 +1,6 @@
-// The status of a cluster: computed from what is seen, never remembered, except since when things
-// are as they are. Nothing in it changes by the second, so that a calm cluster is not written to.
+// Computes the status of a cluster from the observed state. Timestamps, and values that cannot be
+// observed at the moment, carry over from the previous status. No field changes with time alone, so
+// a stable cluster causes no writes.
 
 import { formatTime } from '../../kernel/clock.ts';
 import { FIRST_CLUSTER_VERSION } from '../../kernel/cluster-version.ts';
@@ -28,13 +29,13 @@ import type { Move } from '../policies/policy.ts';
 import { leavingPod } from '../policies/scale-in.ts';
 import { conditionsOf } from './conditions.ts';
 
-/** Of stores that are gone so many are still told. */
+/** The number of removed stores that the status still lists. */
 const REMOVED_TOLD_MAX = 10;
 
 export interface Planned {
   readonly clusterId: string;
   readonly move: Move | undefined;
-  /** Every object is as it should be. */
+  /** All objects match the desired state. */
   readonly isApplied: boolean;
 }
 
@@ -71,7 +72,8 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
 }
 
 /**
- * What every pod runs, not what was asked for: the old version until the last one has the new one.
+ * The version that all pods run. During an upgrade this is the old version, until the last pod runs
+ * the new one.
  */
 function runningVersion(world: World): string | undefined {
   const { cluster, pods } = world;
@@ -116,7 +118,10 @@ function componentStatus(world: World, component: Component): ComponentStatus {
   };
 }
 
-/** Without a bootstrapped Prophet the previous lines stay, and with them each store's downtime. */
+/**
+ * Without a bootstrapped Prophet the previous entries are kept, which preserves each store's
+ * downtime.
+ */
 function storeLines(world: World): readonly StoreLine[] {
   const before = world.cluster.status?.stores ?? [];
   const database = databaseOf(world);

@@ -1,5 +1,5 @@
-// A small model of Prophet, its StatefulSet and the kubelets, which carries out the operator's
-// plans. It asserts the rules that the real parts rely on, and those that no plan may break.
+// A small model of Prophet, its StatefulSet and the kubelets, which executes the operator's plans.
+// It asserts the rules that the real components rely on, and those that no plan may break.
 
 import assert from 'node:assert/strict';
 import { must } from '../../kernel/assert.ts';
@@ -54,7 +54,7 @@ export class MembershipModel {
   );
   claims: readonly VolumeClaim[] = BASE.claims;
   status: ClusterStatus = {};
-  /** The types of the actions that were carried out. */
+  /** The types of the actions that were executed. */
   readonly done: string[] = [];
   #owned: readonly KubeObject[] = BASE.owned;
   #now = NOW;

@@ -1,5 +1,6 @@
-// A cluster in Kubernetes as plain data, for tables: healthy unless told otherwise. Applied objects
-// come back as the API server would hold them, so that a test can plan, carry out, and plan again.
+// Fixtures for table-driven tests: a cluster in Kubernetes as data, healthy by default. Applied
+// objects are returned as the API server would store them, so that a test can plan, apply and plan
+// again.
 
 import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
@@ -56,13 +57,13 @@ export function clusterOf(
 }
 
 export interface PodFacts {
-  /** Of the node container. */
+  /** The readiness of the node container. */
   readonly isReady?: boolean;
   readonly revision?: string;
   readonly createdAt?: string;
   readonly deletedAt?: string;
   readonly node?: string;
-  /** Of the condition PodScheduled, when no machine takes it. */
+  /** Makes the pod unschedulable, with this message in its PodScheduled condition. */
   readonly unscheduled?: string;
   readonly waiting?: { readonly reason: string; readonly message?: string };
   readonly exitCode?: number;
@@ -205,8 +206,8 @@ export interface WorldFacts {
 }
 
 /**
- * All objects applied, all pods there: three of Prophet and four of data, and what the facts say
- * otherwise.
+ * A cluster with all objects applied, three Prophet pods and four data pods. `facts` overrides the
+ * defaults.
  */
 export function worldOf(facts: WorldFacts = {}): World {
   const cluster = clusterOf(facts.spec, facts.status);
@@ -234,13 +235,13 @@ export function worldOf(facts: WorldFacts = {}): World {
   return settle(world, clusterOf());
 }
 
-/** The objects that were made for an earlier state of the resource. */
+/** Adds the objects that were created for an earlier state of the resource. */
 function settle(world: World, applied: MatrixKVCluster): World {
   const empty = { ...world, cluster: applied, spec: readSpec(applied), owned: [] };
   return { ...world, owned: asHeld(plan(empty).apply) };
 }
 
-/** As the API server has them: with a revision, which is the newest one. */
+/** Returns the objects as the API server stores them. StatefulSets get the newest revision. */
 export function asHeld(objects: readonly KubeObject[]): readonly KubeObject[] {
   return objects.map((object) => {
     if (object.kind !== 'StatefulSet') return object;
@@ -253,7 +254,7 @@ export function asHeld(objects: readonly KubeObject[]): readonly KubeObject[] {
   });
 }
 
-/** The world after a plan was carried out as far as objects go. */
+/** The world after the plan's objects and status were written. Actions are not executed. */
 export function applied(world: World): World {
   const { apply, status } = plan(world);
   const kept = world.owned.filter(
