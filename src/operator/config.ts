@@ -86,12 +86,11 @@ export function parseOperatorConfig(
     return String(value ?? '').trim();
   };
   const required = (name: OptionName, fallback: string | undefined): string =>
-    read(name, fallback) || refuse(`--${name} is missing: ${OPTIONS[name].help}`);
+    read(name, fallback) || fail(`--${name} is missing: ${OPTIONS[name].help}`);
   const logLevel = LEVELS.find((level) => level === read('log-level').toLowerCase());
   const flag = (name: OptionName): boolean => {
     const value = read(name).toLowerCase();
-    if (value !== 'true' && value !== 'false')
-      refuse(`--${name} ${value} is neither true nor false`);
+    if (value !== 'true' && value !== 'false') fail(`--${name} ${value} is neither true nor false`);
     return value === 'true';
   };
   return {
@@ -101,7 +100,7 @@ export function parseOperatorConfig(
     imageRepository: required('image-repository', undefined),
     http:
       parseHostPort(read('http')) ??
-      refuse(`--http ${read('http')} is no address: use HOST:PORT, such as 0.0.0.0:8080`),
+      fail(`--http ${read('http')} is no address: use HOST:PORT, such as 0.0.0.0:8080`),
     lease: {
       name: required('lease-name', undefined),
       namespace: required('lease-namespace', environment['POD_NAMESPACE']),
@@ -109,10 +108,10 @@ export function parseOperatorConfig(
     },
     mayReadNodes: flag('watch-nodes'),
     platformAssignsUserIds: flag('platform-assigns-user-ids'),
-    logLevel: logLevel ?? refuse(`--log-level ${read('log-level')}: use ${LEVELS.join(', ')}`),
+    logLevel: logLevel ?? fail(`--log-level ${read('log-level')}: use ${LEVELS.join(', ')}`),
   };
 }
 
-function refuse(text: string): never {
+function fail(text: string): never {
   throw new Error(text);
 }

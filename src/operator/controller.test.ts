@@ -11,8 +11,8 @@ import { type ApiServer, connectApiServer } from './kube/api-server.ts';
 import { KINDS, type Kind } from './kube/kube-client.ts';
 import type { KubeObject, Pod } from './kube/objects.ts';
 import { liveSource, type ObjectSource } from './observe/cluster-objects.ts';
-import type { Happening } from './runtime/event-recorder.ts';
-import { asHeld, claimFor, clusterOf, podOf } from './testing/test-world.ts';
+import type { EventInput } from './runtime/event-recorder.ts';
+import { asStored, claimFor, clusterOf, podOf } from './testing/test-world.ts';
 
 const KEY = { namespace: 'kv', name: 'demo' };
 const PODS = [
@@ -46,7 +46,7 @@ const HEALTHY: Answers = {
 interface Stage {
   readonly fake: FakeApiServer;
   readonly api: ApiServer;
-  readonly events: Happening[];
+  readonly events: EventInput[];
   readonly controllerWith: (answers: Answers, caches?: ObjectSource) => Controller;
 }
 
@@ -63,7 +63,7 @@ async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Pr
     spec: { ...cluster.spec, clusterID: 'demo-0a1b2c3d' },
   };
   place(fake, named);
-  const events: Happening[] = [];
+  const events: EventInput[] = [];
   const controllerWith: Stage['controllerWith'] = (answers, caches = liveSource(api)) =>
     new Controller({
       ...{ clock, random: new SeededRandom(1), observer: NOOP_OBSERVER, kube: api, caches },
@@ -94,7 +94,7 @@ function place(fake: FakeApiServer, { metadata, ...object }: KubeObject): void {
  */
 function runPods({ fake }: Stage, outdated: readonly string[] = []): void {
   const cluster = clusterOf();
-  for (const set of asHeld(fake.objects.list(KINDS.statefulSet))) place(fake, set);
+  for (const set of asStored(fake.objects.list(KINDS.statefulSet))) place(fake, set);
   for (const name of PODS) {
     place(fake, claimFor(cluster, name));
     place(fake, podOf(cluster, name, outdated.includes(name) ? { revision: 'old' } : {}));
@@ -206,9 +206,9 @@ test('a volume goes before its pod, each by its own uid', async (t) => {
 
 test('one object that is refused holds up no other, and is told in the status', async (t) => {
   const stage = await setUp(t);
-  stage.fake.trouble({
+  stage.fake.fault({
     on: /POST .*services\?/,
-    answer: { status: 403, reason: 'Forbidden' },
+    outcome: { status: 403, reason: 'Forbidden' },
   });
   const controller = stage.controllerWith({});
   await controller.reconcile(KEY);
@@ -231,7 +231,7 @@ test('an option that the operator sets itself is refused in words, and nothing i
 test('a cluster that is gone or being deleted is left alone', async (t) => {
   const stage = await setUp(t);
   const outcome = await stage.controllerWith({}).reconcile({ namespace: 'kv', name: 'other' });
-  assert.deepEqual(outcome, { status: undefined, lookAgainMs: undefined });
+  assert.deepEqual(outcome, { status: undefined, requeueAfterMs: undefined });
   assert.deepEqual(writesIn(stage), []);
 });
 
@@ -239,7 +239,7 @@ test('a ConfigMap that appears after the conflict check is neither overwritten n
   const stage = await setUp(t);
   const key = { namespace: 'kv', name: 'demo-prophet' };
   const foreign = { apiVersion: 'v1', kind: 'ConfigMap', metadata: key };
-  stage.fake.trouble({ on: /POST .*configmaps/, before: () => place(stage.fake, foreign) });
+  stage.fake.fault({ on: /POST .*configmaps/, before: () => place(stage.fake, foreign) });
   await stage.controllerWith({}).reconcile(KEY);
   assert.equal(stage.fake.objects.get(KINDS.configMap, key)?.metadata.labels, undefined);
   assert.deepEqual(stage.fake.objects.list(KINDS.statefulSet), []);
@@ -284,7 +284,7 @@ test('stale PVCs in the cache do not clear volumesDeletedWithCluster', async (t)
   runPods(stage);
   const controller = stage.controllerWith(HEALTHY, await frozenCache(stage, KINDS.volumeClaim));
   await controller.reconcile(KEY);
-  for (const set of asHeld(stage.fake.objects.list(KINDS.statefulSet))) place(stage.fake, set);
+  for (const set of asStored(stage.fake.objects.list(KINDS.statefulSet))) place(stage.fake, set);
   await changeSpec(stage, RETAIN);
   assert.equal(ownedClaimsIn(stage), 7);
   assert.equal((await controller.reconcile(KEY)).status?.volumesDeletedWithCluster, true);

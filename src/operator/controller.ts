@@ -9,7 +9,7 @@ import { ObjectWriter } from './execute/object-writer.ts';
 import type { ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { clusterIdOf, type World } from './model/world.ts';
-import { objectionToSpec } from './objects/reserved-options.ts';
+import { checkReservedOptions } from './objects/reserved-options.ts';
 import {
   type ClusterObjects,
   liveSource,
@@ -24,7 +24,7 @@ import { retainClaims } from './policies/retain-claims.ts';
 import { invalidSpecStatus } from './status/conditions.ts';
 import { writeStatus } from './status/status-writer.ts';
 
-export interface ControllerOptions extends Omit<ExecutorOptions, 'lookLive' | 'writer'> {
+export interface ControllerOptions extends Omit<ExecutorOptions, 'readLive' | 'writer'> {
   readonly clock: Clock;
   readonly caches: ObjectSource;
   readonly imageRepository: string;
@@ -33,11 +33,11 @@ export interface ControllerOptions extends Omit<ExecutorOptions, 'lookLive' | 'w
 }
 
 /** The result of a reconcile. */
-export interface Outcome {
+export interface ReconcileResult {
   /** Undefined if the cluster was deleted. */
   readonly status: ClusterStatus | undefined;
   /** Undefined if the cluster needs no reconcile until its resource changes. */
-  readonly lookAgainMs: number | undefined;
+  readonly requeueAfterMs: number | undefined;
 }
 
 const RETRY_MS = 2_000;
@@ -58,14 +58,14 @@ export class Controller {
     this.#executor = new Executor({
       ...options,
       writer: this.#writer,
-      lookLive: async (cluster) => {
+      readLive: async (cluster) => {
         const objects = await this.#read(liveSource(options.kube), keyOf(cluster));
-        return objects && this.#ask(objects);
+        return objects && this.#observe(objects);
       },
     });
   }
 
-  async reconcile(key: ObjectKey): Promise<Outcome> {
+  async reconcile(key: ObjectKey): Promise<ReconcileResult> {
     const id = formatKey(key);
     const cached = await this.#read(this.#options.caches, key);
     const objects =
@@ -76,29 +76,29 @@ export class Controller {
       this.#obstacles.delete(id);
       this.#executor.forget(id);
       this.#writer.forget(id);
-      return { status: undefined, lookAgainMs: undefined };
+      return { status: undefined, requeueAfterMs: undefined };
     }
     const { cluster } = objects;
-    const objection = describeInvalid(cluster);
-    if (objection !== '') return this.#reconcileInvalid(objects, objection);
-    const world = await this.#ask(objects);
+    const specError = describeInvalid(cluster);
+    if (specError !== '') return this.#reconcileInvalid(objects, specError);
+    const world = await this.#observe(objects);
     const planned = plan(world);
     // The status comes first: it must record the cluster id before a pod uses it, and
     // `volumesDeletedWithCluster` before a PVC gets an owner.
     await writeStatus(cluster, planned.status, this.#options);
     const obstacles = await this.#executor.execute(planned, world);
-    this.#obstacles.set(id, describeFew(obstacles));
-    return { status: planned.status, lookAgainMs: planned.lookAgainMs };
+    this.#obstacles.set(id, summarize(obstacles));
+    return { status: planned.status, requeueAfterMs: planned.requeueAfterMs };
   }
 
-  async #reconcileInvalid(objects: ClusterObjects, objection: string): Promise<Outcome> {
+  async #reconcileInvalid(objects: ClusterObjects, specError: string): Promise<ReconcileResult> {
     const { cluster } = objects;
     const { actions, volumesDeletedWithCluster } = retainClaims(objects, { isFrozen: true });
-    const invalid = invalidSpecStatus(cluster, objection, this.#options.clock.wallNow());
+    const invalid = invalidSpecStatus(cluster, specError, this.#options.clock.wallNow());
     const status = { ...invalid, volumesDeletedWithCluster };
     await writeStatus(cluster, status, this.#options);
     await this.#executor.retain(actions, cluster);
-    return { status, lookAgainMs: actions.length > 0 ? RETRY_MS : undefined };
+    return { status, requeueAfterMs: actions.length > 0 ? RETRY_MS : undefined };
   }
 
   #read(source: ObjectSource, key: ObjectKey): Promise<ClusterObjects | undefined> {
@@ -106,7 +106,7 @@ export class Controller {
     return readObjects(source, key, { mayReadNodes });
   }
 
-  async #ask(objects: ClusterObjects): Promise<World> {
+  async #observe(objects: ClusterObjects): Promise<World> {
     const { database, imageRepository, clock, kube, mayReadNodes } = this.#options;
     const id = formatKey(keyOf(objects.cluster));
     const spec = readSpec(objects.cluster);
@@ -140,14 +140,14 @@ function mayClearDeletionFlag(objects: ClusterObjects): boolean {
 /** Returns why a spec that passed schema validation is invalid, or '' if it is valid. */
 function describeInvalid(cluster: MatrixKVCluster): string {
   try {
-    return objectionToSpec(readSpec(cluster));
+    return checkReservedOptions(readSpec(cluster));
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
 }
 
 /** Shows only the first error, because the PVCs of a StatefulSet usually all fail the same way. */
-function describeFew([first, ...others]: readonly string[]): string {
+function summarize([first, ...others]: readonly string[]): string {
   if (first === undefined) return '';
   return others.length === 0 ? first : `${first} (and ${others.length} more like this)`;
 }

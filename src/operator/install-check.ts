@@ -5,10 +5,10 @@ import { parseArgs } from 'node:util';
 import { SystemClock } from '../kernel/clock.ts';
 import { isObject, type JsonObject } from '../kernel/json-reader.ts';
 import { parseDuration } from '../kernel/quantity.ts';
-import { USER_PORT } from './cluster/names.ts';
+import { CLIENT_PORT } from './cluster/names.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
-import { tryCluster } from './smoke-test.ts';
+import { runSmokeTest } from './smoke-test.ts';
 
 const USAGE = `Usage: node operator/install-check.js --namespace NAMESPACE --cluster NAME [--make SPEC] [--timeout 4m]
 --make SPEC makes the cluster from this spec, as JSON, and deletes it afterwards with its volumes.`;
@@ -32,10 +32,10 @@ async function main(signal: AbortSignal): Promise<void> {
   const clock = new SystemClock();
   const credentials = findCredentials();
   const kube = connectApiServer({ clock, credentials, timeoutMs: CALL_MS });
-  const url = `http://${name}.${namespace}.svc:${USER_PORT}`;
-  const say = console.log;
+  const url = `http://${name}.${namespace}.svc:${CLIENT_PORT}`;
+  const log = console.log;
   try {
-    await tryCluster({ kube, clock, namespace, name, spec, url, fetch, timeoutMs, signal, say });
+    await runSmokeTest({ kube, clock, namespace, name, spec, url, fetch, timeoutMs, signal, log });
   } finally {
     kube.close();
   }

@@ -28,7 +28,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   const clock = new SystemClock();
   const random = new SystemRandom();
   const { observer } = program;
-  const stopped = stopWanted();
+  const stopped = stopRequested();
   const api = connectApiServer({ clock, timeoutMs: CALL_MS, credentials: findCredentials() });
   const common = { clock, random, observer };
   const { mayReadNodes, imageRepository, watchNamespaces: namespaces } = config;
@@ -45,9 +45,9 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     ...common,
     work: async (text) => {
       const key = parseKey(text);
-      const { status, lookAgainMs } = await controller.reconcile(key);
-      gauges.tell(key, status);
-      if (lookAgainMs !== undefined) queue.addAfter(text, lookAgainMs);
+      const { status, requeueAfterMs } = await controller.reconcile(key);
+      gauges.update(key, status);
+      if (requeueAfterMs !== undefined) queue.addAfter(text, requeueAfterMs);
     },
   });
   const watches = new Watches({
@@ -88,7 +88,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
 }
 
 /** Resolves on SIGTERM or SIGINT. Without a handler, PID 1 would ignore these signals. */
-function stopWanted(): Promise<void> {
+function stopRequested(): Promise<void> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => resolve());
   });

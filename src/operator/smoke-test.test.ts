@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Clock } from '../kernel/clock.ts';
 import { KubeError } from './kube/kube-client.ts';
 import type { KubeObject } from './kube/objects.ts';
-import { type Trial, tryCluster } from './smoke-test.ts';
+import { runSmokeTest, type SmokeTest } from './smoke-test.ts';
 
 const META = { namespace: 'kv', name: 'trial', uid: 'u1', generation: 1 };
 const CLAIM = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data-0' } };
@@ -42,7 +42,7 @@ class World {
     this.#looksUntilReady = looksUntilReady;
   }
 
-  trial(more: Partial<Trial> = {}): Trial {
+  options(more: Partial<SmokeTest> = {}): SmokeTest {
     return {
       ...{ namespace: 'kv', name: 'trial', url: 'http://trial.kv.svc:8080', timeoutMs: 60_000 },
       ...{ clock: new LeapClock(), signal: new AbortController().signal, spec: { version: '1' } },
@@ -61,7 +61,7 @@ class World {
         },
       },
       fetch: async (url, request) => this.#answer(new URL(String(url)).pathname, request),
-      say: (text) => this.log.push(text),
+      log: (text) => this.log.push(text),
       ...more,
     };
   }
@@ -83,9 +83,9 @@ class World {
   }
 }
 
-test('tryCluster() makes a cluster, uses it and removes it with its volumes', async () => {
+test('runSmokeTest() makes a cluster, uses it and removes it with its volumes', async () => {
   const world = new World(3);
-  await tryCluster(world.trial());
+  await runSmokeTest(world.options());
   assert.deepEqual(
     world.log.filter((line) => line.startsWith('ok')),
     [
@@ -100,34 +100,40 @@ test('tryCluster() makes a cluster, uses it and removes it with its volumes', as
   assert.deepEqual([world.cluster, world.claims, world.keys.size], [undefined, [], 0]);
 });
 
-test('tryCluster() leaves a cluster that was there as it is', async () => {
+test('runSmokeTest() leaves a cluster that was there as it is', async () => {
   const world = new World(0);
   world.cluster = { apiVersion: '', kind: '', metadata: META };
-  await tryCluster(world.trial({ spec: undefined }));
+  await runSmokeTest(world.options({ spec: undefined }));
   assert.notEqual(world.cluster, undefined);
 });
 
-test('tryCluster() says why a cluster is not ready in time, and removes it', async () => {
+test('runSmokeTest() says why a cluster is not ready in time, and removes it', async () => {
   const world = new World(Number.POSITIVE_INFINITY);
-  await assert.rejects(tryCluster(world.trial()), /the cluster is ready\. Why: so/);
+  await assert.rejects(runSmokeTest(world.options()), /the cluster is ready\. Why: so/);
   assert.deepEqual([world.cluster, world.claims], [undefined, []]);
 });
 
-test('tryCluster() removes its cluster when it is stopped', async () => {
+test('runSmokeTest() removes its cluster when it is stopped', async () => {
   const world = new World(Number.POSITIVE_INFINITY);
   const stop = new AbortController();
   const say = (text: string) => (text.includes('Why') ? stop.abort() : undefined);
-  await assert.rejects(tryCluster(world.trial({ signal: stop.signal, say })), /Stopped before/);
+  await assert.rejects(
+    runSmokeTest(world.options({ signal: stop.signal, log: say })),
+    /Stopped before/,
+  );
   assert.deepEqual([world.cluster, world.claims], [undefined, []]);
 });
 
-test('tryCluster() does not repeat what the API server finds invalid', async () => {
-  const trial = new World(0).trial();
+test('runSmokeTest() does not repeat what the API server finds invalid', async () => {
+  const options = new World(0).options();
   let calls = 0;
   const apply = async () => {
     calls += 1;
     throw new KubeError('spec.version is wrong', { status: 422, reason: 'Invalid' });
   };
-  await assert.rejects(tryCluster({ ...trial, kube: { ...trial.kube, apply } }), /spec.version/);
+  await assert.rejects(
+    runSmokeTest({ ...options, kube: { ...options.kube, apply } }),
+    /spec.version/,
+  );
   assert.equal(calls, 1);
 });

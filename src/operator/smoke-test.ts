@@ -9,7 +9,7 @@ import { LABELS } from './cluster/names.ts';
 import { KINDS, type KubeClient, KubeError } from './kube/kube-client.ts';
 import type { KubeObject } from './kube/objects.ts';
 
-export interface Trial {
+export interface SmokeTest {
   readonly kube: Pick<KubeClient, 'get' | 'list' | 'apply' | 'delete'>;
   readonly clock: Clock;
   readonly namespace: string;
@@ -25,28 +25,28 @@ export interface Trial {
   readonly timeoutMs: number;
   /** Aborts the test. The cleanup still runs. */
   readonly signal: AbortSignal;
-  readonly say: (text: string) => void;
+  readonly log: (text: string) => void;
 }
 
 const POLL_MS = 1_000;
 /** The timeout of one request, which may reach a node that has just stopped. */
-const ANSWER_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 /** The cleanup timeout. PVCs are deleted only after their pods have terminated. */
 const REMOVAL_MS = 50_000;
 const KEY = '/v1/kv/matrixkv-install-check';
 
 /** Throws an Error that names the step that failed. */
-export async function tryCluster(trial: Trial): Promise<void> {
-  if (trial.spec === undefined) return await useCluster(trial);
+export async function runSmokeTest(test: SmokeTest): Promise<void> {
+  if (test.spec === undefined) return await useCluster(test);
   try {
-    await useCluster(trial);
+    await useCluster(test);
   } finally {
-    await removeCluster(trial);
+    await removeCluster(test);
   }
 }
 
-async function useCluster(trial: Trial): Promise<void> {
-  const { namespace, name, spec, clock, timeoutMs, signal } = trial;
+async function useCluster(test: SmokeTest): Promise<void> {
+  const { namespace, name, spec, clock, timeoutMs, signal } = test;
   const { apiVersion, kind } = KINDS.cluster;
   const wait = { until: clock.now() + timeoutMs, signal };
   if (spec !== undefined) {
@@ -54,30 +54,30 @@ async function useCluster(trial: Trial): Promise<void> {
       ...{ apiVersion, kind, metadata: { namespace, name } },
       spec,
     };
-    await reach(trial, { ...wait, what: `made the cluster ${namespace}/${name}` }, async () => {
-      await trial.kube.apply(object);
+    await retryStep(test, { ...wait, what: `made the cluster ${namespace}/${name}` }, async () => {
+      await test.kube.apply(object);
       return '';
     });
   }
-  await reach(trial, { ...wait, what: 'the cluster is ready' }, () => whatIsNotReady(trial));
+  await retryStep(test, { ...wait, what: 'the cluster is ready' }, () => describeNotReady(test));
   const value = `written at ${clock.wallNow()}`;
-  await reach(trial, { ...wait, what: 'wrote and read a key' }, async () => {
-    await ask(trial, KEY, { method: 'PUT', body: value });
-    const read = await ask(trial, KEY);
+  await retryStep(test, { ...wait, what: 'wrote and read a key' }, async () => {
+    await fetchText(test, KEY, { method: 'PUT', body: value });
+    const read = await fetchText(test, KEY);
     return read === value ? '' : `it reads ${read} where ${value} was written`;
   });
-  await reach(trial, { ...wait, what: 'deleted the key' }, async () => {
-    await ask(trial, KEY, { method: 'DELETE' });
+  await retryStep(test, { ...wait, what: 'deleted the key' }, async () => {
+    await fetchText(test, KEY, { method: 'DELETE' });
     return '';
   });
-  await reach(trial, { ...wait, what: 'read the metrics' }, async () =>
-    /^matrixkv_store_leaders /m.test(await ask(trial, '/metrics'))
+  await retryStep(test, { ...wait, what: 'read the metrics' }, async () =>
+    /^matrixkv_store_leaders /m.test(await fetchText(test, '/metrics'))
       ? ''
       : 'there are none of stores',
   );
 }
 
-async function whatIsNotReady({ kube, namespace, name }: Trial): Promise<string> {
+async function describeNotReady({ kube, namespace, name }: SmokeTest): Promise<string> {
   const cluster: MatrixKVCluster | undefined = await kube.get(KINDS.cluster, { namespace, name });
   if (cluster === undefined) return `there is no MatrixKVCluster ${namespace}/${name}`;
   const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
@@ -86,12 +86,12 @@ async function whatIsNotReady({ kube, namespace, name }: Trial): Promise<string>
   return ready.status === 'True' && isCurrent ? '' : `${ready.reason}: ${ready.message}`;
 }
 
-async function removeCluster(trial: Trial): Promise<void> {
-  const { kube, clock, namespace, name } = trial;
+async function removeCluster(test: SmokeTest): Promise<void> {
+  const { kube, clock, namespace, name } = test;
   const labelSelector = `${LABELS.instance}=${name}`;
   // Uses a new signal, because the cleanup must also run after an abort.
   const wait = { until: clock.now() + REMOVAL_MS, signal: new AbortController().signal };
-  await reach(trial, { ...wait, what: 'deleted the cluster and its volumes' }, async () => {
+  await retryStep(test, { ...wait, what: 'deleted the cluster and its volumes' }, async () => {
     const cluster = await kube.get(KINDS.cluster, { namespace, name });
     const uid = cluster?.metadata.uid;
     if (uid !== undefined) await kube.delete(KINDS.cluster, { namespace, name }, { uid });
@@ -112,13 +112,17 @@ interface Wait {
  * Retries until `attempt` returns ''. Errors are retried too, because DNS, routes and leaders take
  * time to become available.
  */
-async function reach({ clock, say }: Trial, wait: Wait, attempt: () => Promise<string>) {
-  let said = '';
+async function retryStep(
+  { clock, log: say }: SmokeTest,
+  wait: Wait,
+  attempt: () => Promise<string>,
+) {
+  let logged = '';
   for (;;) {
-    const missing = await attempt().catch(whatMayPass);
+    const missing = await attempt().catch(describeRetryable);
     if (missing === '') return say(`ok: ${wait.what}`);
-    if (missing !== said) say(`...   ${missing}`);
-    said = missing;
+    if (missing !== logged) say(`...   ${missing}`);
+    logged = missing;
     if (wait.signal.aborted) throw new Error(`Stopped before this: ${wait.what}`);
     if (clock.now() > wait.until) throw new Error(`Too late for this: ${wait.what}. ${missing}`);
     await sleep(clock, POLL_MS, wait.signal);
@@ -126,18 +130,24 @@ async function reach({ clock, say }: Trial, wait: Wait, attempt: () => Promise<s
 }
 
 /** Returns the message of a retryable error. Rethrows a validation error, which is permanent. */
-function whatMayPass(error: unknown): string {
+function describeRetryable(error: unknown): string {
   if (error instanceof KubeError && error.reason === 'Invalid') throw error;
   return error instanceof Error ? error.message : String(error);
 }
 
-async function ask(trial: Trial, path: string, request: RequestInit = {}): Promise<string> {
+async function fetchText(
+  test: SmokeTest,
+  path: string,
+  request: RequestInit = {},
+): Promise<string> {
   const limit = new AbortController();
-  const timer = trial.clock.after(ANSWER_MS, () => limit.abort(new Error('No answer in time')));
+  const timer = test.clock.after(REQUEST_TIMEOUT_MS, () =>
+    limit.abort(new Error('No answer in time')),
+  );
   try {
-    const answer = await trial.fetch(`${trial.url}${path}`, { ...request, signal: limit.signal });
-    const text = await answer.text();
-    if (!answer.ok) throw new Error(`${path} answers ${answer.status}: ${text.trim()}`);
+    const response = await test.fetch(`${test.url}${path}`, { ...request, signal: limit.signal });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${path} answers ${response.status}: ${text.trim()}`);
     return text;
   } finally {
     timer.cancel();

@@ -6,7 +6,7 @@ import { after, before, suite, test } from 'node:test';
 import { must } from '../../src/kernel/assert.ts';
 import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
 import { until } from '../process/until.ts';
-import { type Answer, ApiServer } from './api-server.ts';
+import { type ApiResponse, ApiServer } from './api-server.ts';
 import { findProgram, runProgram } from './programs.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../deploy');
@@ -173,7 +173,7 @@ suite('Deletion protection', { skip }, () => {
 
   test('a cluster that should retain its PVCs cannot be deleted while it owns them', async () => {
     const path = `${clusters('kv')}/scratch`;
-    const setOwned = (volumesDeletedWithCluster: boolean): Promise<Answer> =>
+    const setOwned = (volumesDeletedWithCluster: boolean): Promise<ApiResponse> =>
       patch(`${path}/status`, { status: { volumesDeletedWithCluster } });
     const tryRemove = async (query = ''): Promise<string> =>
       messageOf(await remove(`${path}?dryRun=All${query}`));
@@ -254,7 +254,7 @@ function createCluster(
   name: string,
   spec: JsonObject,
   query = '',
-): Promise<Answer> {
+): Promise<ApiResponse> {
   const head = { apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVCluster' };
   const body = { ...head, metadata: { name }, spec: { ...SPEC, ...spec } };
   return server().call({ method: 'POST', path: clusters(namespace) + query, body });
@@ -277,12 +277,12 @@ async function metadataOf(path: string): Promise<JsonObject> {
   return isObject(body) && isObject(body['metadata']) ? body['metadata'] : {};
 }
 
-function patch(path: string, body: JsonObject): Promise<Answer> {
+function patch(path: string, body: JsonObject): Promise<ApiResponse> {
   return server().call({ method: 'PATCH', path, body, contentType: MERGE });
 }
 
 /** As the administrator, or as the service account `NAMESPACE:NAME`. */
-function remove(path: string, account?: string): Promise<Answer> {
+function remove(path: string, account?: string): Promise<ApiResponse> {
   const headers = account ? { 'impersonate-user': `system:serviceaccount:${account}` } : {};
   return server().call({ method: 'DELETE', path, headers });
 }
@@ -301,7 +301,7 @@ async function untilAllowed(path: string, account?: string): Promise<void> {
 }
 
 /** Empty on success. */
-function messageOf({ status, body }: Answer): string {
+function messageOf({ status, body }: ApiResponse): string {
   if (status < 300) return '';
   return String(isObject(body) ? body['message'] : body);
 }

@@ -35,7 +35,7 @@ export interface Call {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface Answer {
+export interface ApiResponse {
   readonly status: number;
   readonly warnings: string;
   readonly body: unknown;
@@ -178,7 +178,13 @@ export class ApiServer {
     return process;
   }
 
-  call({ method, path, body, contentType = 'application/json', headers }: Call): Promise<Answer> {
+  call({
+    method,
+    path,
+    body,
+    contentType = 'application/json',
+    headers,
+  }: Call): Promise<ApiResponse> {
     return new Promise((resolve, reject) => {
       const options = {
         method,

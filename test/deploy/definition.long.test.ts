@@ -10,7 +10,7 @@ import { parse } from 'yaml';
 import { must } from '../../src/kernel/assert.ts';
 import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
 import { until } from '../process/until.ts';
-import { type Answer, ApiServer } from './api-server.ts';
+import { type ApiResponse, ApiServer } from './api-server.ts';
 import { findProgram } from './programs.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../deploy');
@@ -96,7 +96,7 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     await started?.close();
   });
 
-  function make(name: string, spec: unknown, query = ''): Promise<Answer> {
+  function make(name: string, spec: unknown, query = ''): Promise<ApiResponse> {
     const head = { apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVCluster' };
     const body = { ...head, metadata: { name }, spec };
     return server().call({ method: 'POST', path: `${CLUSTERS}${query}`, body });

@@ -9,7 +9,7 @@ import { after, before, suite, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../src/kernel/assert.ts';
 import { until } from '../process/until.ts';
-import { type Answer, ApiServer, type Call } from './api-server.ts';
+import { type ApiResponse, ApiServer, type Call } from './api-server.ts';
 import { findProgram, runProgram } from './programs.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../deploy');
@@ -25,7 +25,7 @@ const helmProgram = findProgram('helm');
 suite('The chart on an API server', { skip: kube.skip || helmProgram.skip }, () => {
   let started: ApiServer | undefined;
   const server = (): ApiServer => must(started, 'It was started');
-  const call = (request: Call): Promise<Answer> => server().call(request);
+  const call = (request: Call): Promise<ApiResponse> => server().call(request);
 
   before(async () => {
     started = await ApiServer.start(kube);

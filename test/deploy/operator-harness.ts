@@ -112,9 +112,9 @@ export class Scenario {
     const queue = new WorkQueue({
       ...common,
       work: async (key) => {
-        const { lookAgainMs } = await controller.reconcile(parseKey(key));
+        const { requeueAfterMs } = await controller.reconcile(parseKey(key));
         this.#reconciles += 1;
-        if (lookAgainMs !== undefined) queue.addAfter(key, lookAgainMs);
+        if (requeueAfterMs !== undefined) queue.addAfter(key, requeueAfterMs);
       },
     });
     let isListed = false;

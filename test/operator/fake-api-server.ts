@@ -18,13 +18,13 @@ import { FakeWatches, statusOf } from './fake-watches.ts';
 import { selects } from './label-selector.ts';
 import { ObjectStore, Refusal } from './object-store.ts';
 
-export interface Trouble {
+export interface Fault {
   /** Matches the requests that the fault affects, such as `GET /api/v1/pods?watch=true`. */
   readonly on: RegExp;
   /** The number of requests to affect. Defaults to one. */
   readonly times?: number;
   /** `silence` accepts the request and never responds. `cut` closes the connection. */
-  readonly answer?:
+  readonly outcome?:
     | 'silence'
     | 'cut'
     | { readonly status: number; readonly reason?: string; readonly retryAfterSeconds?: number };
@@ -47,7 +47,7 @@ export class FakeApiServer {
   /** The total number of connections opened. */
   connections = 0;
   readonly #server: Server;
-  readonly #troubles: (Trouble & { times: number })[] = [];
+  readonly #faults: (Fault & { times: number })[] = [];
   /** The remaining items of each list, by continue token. */
   readonly #pages = new Map<
     string,
@@ -81,8 +81,8 @@ export class FakeApiServer {
     };
   }
 
-  trouble(trouble: Trouble): void {
-    this.#troubles.push({ times: 1, ...trouble });
+  fault(fault: Fault): void {
+    this.#faults.push({ times: 1, ...fault });
   }
 
   /** Expires all continue tokens and all old versions for watches. */
@@ -100,7 +100,7 @@ export class FakeApiServer {
     const line = `${request.method} ${request.url}`;
     this.requests.push(line);
     const body = await readAll(request);
-    if (this.#befall(line, response)) return;
+    if (this.#injectFault(line, response)) return;
     if (request.headers.authorization !== 'Bearer sesame') {
       throw new Refusal(401, 'Unauthorized', 'Unauthorized');
     }
@@ -110,18 +110,18 @@ export class FakeApiServer {
       this.watches.open({ ...target, query: url.searchParams }, response);
       return;
     }
-    const answer = this.#answer(request, { target, query: url.searchParams, body });
+    const outcome = this.#answer(request, { target, query: url.searchParams, body });
     response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify(answer));
+    response.end(JSON.stringify(outcome));
   }
 
   /** Returns true if the fault replaced the response. */
-  #befall(line: string, response: ServerResponse): boolean {
-    const trouble = this.#troubles.find(({ on, times }) => times > 0 && on.test(line));
-    if (trouble === undefined) return false;
-    trouble.times -= 1;
-    trouble.before?.();
-    const { answer } = trouble;
+  #injectFault(line: string, response: ServerResponse): boolean {
+    const fault = this.#faults.find(({ on, times }) => times > 0 && on.test(line));
+    if (fault === undefined) return false;
+    fault.times -= 1;
+    fault.before?.();
+    const { outcome: answer } = fault;
     if (answer === undefined) return false;
     if (answer === 'cut') response.destroy();
     if (typeof answer === 'string') return true;

@@ -47,7 +47,7 @@ export interface ClusterSpec {
 
 export type StoreState = 'Up' | 'Disconnected' | 'Down' | 'Draining' | 'Removed';
 
-export interface StoreLine {
+export interface StoreStatus {
   readonly id: string;
   readonly pod: string;
   readonly state: StoreState;
@@ -56,7 +56,7 @@ export interface StoreLine {
 
 export type MemberState = 'Voter' | 'Learner' | 'Pending' | 'Leaving';
 
-export interface MemberLine {
+export interface MemberStatus {
   readonly id: string;
   readonly pod: string;
   readonly state: MemberState;
@@ -101,10 +101,10 @@ export interface ClusterStatus {
   readonly endpoints?: { readonly client: string; readonly prophet: string };
   readonly prophet?: ComponentStatus & {
     readonly leader: string;
-    readonly members?: readonly MemberLine[];
+    readonly members?: readonly MemberStatus[];
   };
   readonly data?: ComponentStatus;
-  readonly stores?: readonly StoreLine[];
+  readonly stores?: readonly StoreStatus[];
   readonly operation?: Operation;
   /** The data pod that the operator is draining for a scale-in. */
   readonly leavingPod?: string;
@@ -128,7 +128,7 @@ export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
   const retention = part(spec, 'persistentVolumeClaimRetentionPolicy');
   const pullSecrets = image['pullSecrets'];
   return {
-    version: text(spec, 'version') ?? refuse('spec.version is missing'),
+    version: text(spec, 'version') ?? fail('spec.version is missing'),
     clusterId: text(spec, 'clusterID'),
     image: {
       repository: text(image, 'repository'),
@@ -158,7 +158,7 @@ function readComponent(component: JsonObject, defaultSize: string | undefined): 
   return {
     replicas: count(component, 'replicas') ?? 3,
     storage: {
-      size: quantity(storage, 'size') ?? defaultSize ?? refuse('spec.data.storage.size is missing'),
+      size: quantity(storage, 'size') ?? defaultSize ?? fail('spec.data.storage.size is missing'),
       storageClassName: text(storage, 'storageClassName'),
     },
     resources: isObject(resources) ? resources : undefined,
@@ -194,12 +194,12 @@ function duration(object: JsonObject, name: string): number | undefined {
   const value = text(object, name);
   if (value === undefined) return undefined;
   const parts = [...value.matchAll(/(\d+)([smh])/g)];
-  if (parts.map(([whole]) => whole).join('') !== value) {
-    return refuse(`spec.failover.${name} is ${value}: write it like 90s, 5m or 1h30m`);
+  if (parts.map(([match]) => match).join('') !== value) {
+    return fail(`spec.failover.${name} is ${value}: write it like 90s, 5m or 1h30m`);
   }
   return parts.reduce((sum, [, n, unit]) => sum + Number(n) * (DURATION_UNITS[unit ?? ''] ?? 0), 0);
 }
 
-function refuse(why: string): never {
-  throw new Error(why);
+function fail(message: string): never {
+  throw new Error(message);
 }

@@ -4,7 +4,7 @@
 import type { Component, MatrixKVCluster } from './custom-resource.ts';
 
 export const PEER_PORT = 9080;
-export const USER_PORT = 8080;
+export const CLIENT_PORT = 8080;
 
 export const COMPONENTS: readonly Component[] = ['prophet', 'data'];
 

@@ -4,7 +4,7 @@
 
 import { isObject, type JsonObject, objectsIn } from '../../kernel/json-reader.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
-import { USER_PORT } from '../cluster/names.ts';
+import { CLIENT_PORT } from '../cluster/names.ts';
 import {
   type DatabaseView,
   errorTextIn,
@@ -33,13 +33,13 @@ interface MemberKey {
 }
 
 /** Why there is no view: no node responds, or the nodes that respond find no Prophet leader. */
-export type Silence = 'unreachable' | 'leaderless';
+export type NoView = 'unreachable' | 'leaderless';
 
 /** Longer than an election, but short enough to keep the status current. */
 const TIMEOUT_MS = 3_000;
 
 /** Limits the nodes tried per view, because each unreachable node costs a timeout. */
-const ASKED_MAX = 4;
+const NODES_TRIED_MAX = 4;
 
 /** The node responded but cannot serve the request, because it finds no Prophet leader. */
 class NodeError extends Error {
@@ -47,8 +47,8 @@ class NodeError extends Error {
 }
 
 /** The node rejected the request. The message is the node's own. */
-class RefusedError extends Error {
-  override readonly name = 'RefusedError';
+class RejectedError extends Error {
+  override readonly name = 'RejectedError';
 }
 
 export class DatabaseClient {
@@ -59,37 +59,37 @@ export class DatabaseClient {
   }
 
   /** Another cluster may respond at a pod IP that was reused, so the cluster id must match. */
-  async view(addresses: readonly string[], clusterId: string): Promise<DatabaseView | Silence> {
-    let silence: Silence = 'unreachable';
-    for (const address of addresses.slice(0, ASKED_MAX)) {
+  async view(addresses: readonly string[], clusterId: string): Promise<DatabaseView | NoView> {
+    let cause: NoView = 'unreachable';
+    for (const address of addresses.slice(0, NODES_TRIED_MAX)) {
       try {
         const [cluster, { stores }] = await Promise.all([
-          this.#ask(address, { method: 'GET', path: '/v1/cluster' }),
-          this.#ask(address, { method: 'GET', path: '/v1/stores' }).then((answer) => ({
-            stores: objectsIn(answer, 'stores'),
+          this.#request(address, { method: 'GET', path: '/v1/cluster' }),
+          this.#request(address, { method: 'GET', path: '/v1/stores' }).then((response) => ({
+            stores: objectsIn(response, 'stores'),
           })),
         ]);
         const view = { ...readDatabase(cluster, stores), source: address };
         if (view.clusterId === clusterId) return view;
       } catch (error) {
         // This node is starting, stopping or partitioned, so try the next one.
-        if (error instanceof NodeError) silence = 'leaderless';
+        if (error instanceof NodeError) cause = 'leaderless';
       }
     }
-    return silence;
+    return cause;
   }
 
   async safety(address: string, storeId: number): Promise<Safety> {
     const path = `/v1/stores/${storeId}/safety`;
-    return readSafety(await this.#ask(address, { method: 'GET', path }));
+    return readSafety(await this.#request(address, { method: 'GET', path }));
   }
 
   async drain(address: string, storeId: number): Promise<void> {
-    await this.#ask(address, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
+    await this.#request(address, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
   }
 
   async cancelDrain(address: string, storeId: number): Promise<void> {
-    await this.#ask(address, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
+    await this.#request(address, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
   }
 
   /** `force` asserts that the members' configuration has `--join`. */
@@ -97,7 +97,7 @@ export class DatabaseClient {
     address: string,
     body: { readonly name: string; readonly address: string; readonly force: boolean },
   ): Promise<void> {
-    await this.#ask(address, { method: 'POST', path: '/v1/prophet/members', body });
+    await this.#request(address, { method: 'POST', path: '/v1/prophet/members', body });
   }
 
   async removeMember(
@@ -105,7 +105,7 @@ export class DatabaseClient {
     { name, id, force }: MemberKey & { readonly force: boolean },
   ): Promise<void> {
     const path = `/v1/prophet/members/${name}`;
-    await this.#ask(address, {
+    await this.#request(address, {
       method: 'DELETE',
       path,
       query: { id: String(id), force: String(force) },
@@ -114,18 +114,18 @@ export class DatabaseClient {
 
   async replaceMember(address: string, { name, id }: MemberKey): Promise<void> {
     const path = `/v1/prophet/members/${name}/replace`;
-    await this.#ask(address, { method: 'POST', path, query: { id: String(id) } });
+    await this.#request(address, { method: 'POST', path, query: { id: String(id) } });
   }
 
-  async #ask(address: string, call: Call): Promise<JsonObject> {
+  async #request(address: string, call: Call): Promise<JsonObject> {
     const { method, path } = call;
     const query = new URLSearchParams({ ...call.query, timeout: String(TIMEOUT_MS) });
-    const url = `http://${formatHostPort({ host: address, port: USER_PORT })}${path}?${query}`;
+    const url = `http://${formatHostPort({ host: address, port: CLIENT_PORT })}${path}?${query}`;
     const content = call.body === undefined ? {} : { body: JSON.stringify(call.body) };
     const { status, text } = await this.#fetch(url, { method, ...content, timeoutMs: TIMEOUT_MS });
     const body: unknown = text === '' ? {} : JSON.parse(text);
     if (status >= 400 && status < 500 && status !== 408 && status !== 429) {
-      throw new RefusedError(errorTextIn(body) || `The node answers ${status}`);
+      throw new RejectedError(errorTextIn(body) || `The node answers ${status}`);
     }
     if (status >= 300 || !isObject(body))
       throw new NodeError(errorTextIn(body) || `${address} answers ${status}`);

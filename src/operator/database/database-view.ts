@@ -21,7 +21,7 @@ export interface StoreView {
   readonly leaders: number;
   /** Why a drain is blocked, or '' if it is not. */
   readonly blockedBy: string;
-  readonly damagedReplicas: number;
+  readonly corruptReplicas: number;
 }
 
 export interface MemberView {
@@ -102,7 +102,7 @@ export function readDatabase(
       address: stringIn(store, 'address'),
       leaders: numberIn(store, 'leaders'),
       blockedBy: stringIn(store, 'blockedBy'),
-      damagedReplicas: numberIn(store, 'damagedReplicas'),
+      corruptReplicas: numberIn(store, 'damagedReplicas'),
     })),
     shards: numberIn(cluster, 'shards'),
     shardsUnderReplicated: numberIn(cluster, 'shardsUnderReplicated'),
@@ -114,11 +114,11 @@ export function readDatabase(
   };
 }
 
-export function readSafety(answer: JsonObject): Safety {
-  const blockers: unknown = answer['blockers'];
+export function readSafety(response: JsonObject): Safety {
+  const blockers: unknown = response['blockers'];
   return {
-    canRestart: answer['canRestart'] === true,
-    canForget: answer['canForget'] === true,
+    canRestart: response['canRestart'] === true,
+    canForget: response['canForget'] === true,
     blockers: Array.isArray(blockers) ? blockers.map(String) : [],
   };
 }

@@ -12,8 +12,8 @@ export function httpFetch(clock: Clock): Fetch {
     try {
       const content =
         body === undefined ? {} : { body, headers: { 'content-type': 'application/json' } };
-      const answer = await fetch(url, { method, ...content, signal: abort.signal });
-      return { status: answer.status, text: await answer.text() };
+      const response = await fetch(url, { method, ...content, signal: abort.signal });
+      return { status: response.status, text: await response.text() };
     } finally {
       timer.cancel();
     }

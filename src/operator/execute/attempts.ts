@@ -5,13 +5,13 @@ import type { Clock } from '../../kernel/clock.ts';
 import type { Random } from '../../kernel/random.ts';
 import { nextBackoffMs } from '../../retry/backoff.ts';
 
-const PAUSE_FIRST_MS = 2_000;
-const PAUSE_MS_MAX = 300_000;
+const BACKOFF_FIRST_MS = 2_000;
+const BACKOFF_MS_MAX = 300_000;
 
 interface Failure {
   readonly text: string;
   readonly round: number;
-  readonly againAt: number;
+  readonly retryAt: number;
 }
 
 export class Attempts {
@@ -25,24 +25,24 @@ export class Attempts {
   }
 
   /** Returns the last error while the action is in backoff, and otherwise undefined. */
-  tooEarly(act: string): string | undefined {
-    const failure = this.#failures.get(act);
-    return failure !== undefined && this.#clock.now() < failure.againAt ? failure.text : undefined;
+  errorInBackoff(key: string): string | undefined {
+    const failure = this.#failures.get(key);
+    return failure !== undefined && this.#clock.now() < failure.retryAt ? failure.text : undefined;
   }
 
-  failed(act: string, text: string, maxMs = PAUSE_MS_MAX): void {
-    const round = (this.#failures.get(act)?.round ?? -1) + 1;
-    const backoff = { firstMs: PAUSE_FIRST_MS, maxMs, round };
-    const againAt = this.#clock.now() + nextBackoffMs(this.#random, backoff);
-    this.#failures.set(act, { text, round, againAt });
+  failed(key: string, text: string, maxMs = BACKOFF_MS_MAX): void {
+    const round = (this.#failures.get(key)?.round ?? -1) + 1;
+    const backoff = { firstMs: BACKOFF_FIRST_MS, maxMs, round };
+    const retryAt = this.#clock.now() + nextBackoffMs(this.#random, backoff);
+    this.#failures.set(key, { text, round, retryAt });
   }
 
-  succeeded(act: string): void {
-    this.#failures.delete(act);
+  succeeded(key: string): void {
+    this.#failures.delete(key);
   }
 
   /** Drops all entries whose key has this prefix. Called when a cluster is deleted. */
   forget(prefix: string): void {
-    for (const act of this.#failures.keys()) if (act.startsWith(prefix)) this.#failures.delete(act);
+    for (const key of this.#failures.keys()) if (key.startsWith(prefix)) this.#failures.delete(key);
   }
 }

@@ -16,13 +16,13 @@ import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { Attempts } from './attempts.ts';
 import { changeRetention } from './claim-retention.ts';
 import type { ObjectWriter } from './object-writer.ts';
-import { carryOut, objectionTo } from './run-action.ts';
+import { checkSafety, runAction } from './run-action.ts';
 
 /**
  * The maximum backoff of a blocked action. It is short because the blocker may clear soon, but each
  * retry reads all objects from the API server.
  */
-const OBJECTION_MS_MAX = 20_000;
+const BLOCKED_BACKOFF_MS_MAX = 20_000;
 
 /** Pods refer to these by name, and would use a foreign object that has the name. */
 const POD_DEPENDENCIES: ReadonlySet<string> = new Set(['ConfigMap', 'ServiceAccount']);
@@ -39,7 +39,7 @@ export interface ExecutorOptions {
    * Reads the cluster's current state, bypassing the informer caches. Returns undefined if the
    * cluster is being deleted.
    */
-  readonly lookLive: (cluster: MatrixKVCluster) => Promise<World | undefined>;
+  readonly readLive: (cluster: MatrixKVCluster) => Promise<World | undefined>;
 }
 
 export class Executor {
@@ -68,7 +68,7 @@ export class Executor {
     }
     for (const action of actions) {
       const what = describeAction(action);
-      obstacles.push(await this.#attempt(cluster, what, () => this.#act(action, world)));
+      obstacles.push(await this.#attempt(cluster, what, () => this.#checkAndRun(action, world)));
     }
     return obstacles.filter((text) => text !== '');
   }
@@ -98,19 +98,19 @@ export class Executor {
    * Before it removes anything that may be in use, the executor reads the live objects, plans again
    * and checks with Prophet. Returns why the action was skipped, or '' if it ran.
    */
-  async #act(action: Action, world: World): Promise<string> {
-    const { kube, database, lookLive } = this.#options;
+  async #checkAndRun(action: Action, world: World): Promise<string> {
+    const { kube, database, readLive } = this.#options;
     let now = world;
     if (needsLiveCheck(action)) {
-      const live = await lookLive(world.cluster);
+      const live = await readLive(world.cluster);
       if (live === undefined) return 'the cluster is being deleted';
-      const isWanted = plan(live).actions.some((wanted) => isSameAct(wanted, action));
+      const isWanted = plan(live).actions.some((wanted) => isSameAction(wanted, action));
       if (!isWanted) return 'the cluster has changed since it was looked at';
-      const objection = await objectionTo(action, live, database);
-      if (objection !== '') return objection;
+      const blocker = await checkSafety(action, live, database);
+      if (blocker !== '') return blocker;
       now = live;
     }
-    await carryOut(action, now, { kube, database });
+    await runAction(action, now, { kube, database });
     this.#report(action, world.cluster);
     return '';
   }
@@ -129,16 +129,16 @@ export class Executor {
   async #attempt(
     cluster: MatrixKVCluster,
     what: string,
-    act: () => Promise<string>,
+    run: () => Promise<string>,
   ): Promise<string> {
     const id = `${formatKey(keyOf(cluster))}: ${what}`;
-    const before = this.#attempts.tooEarly(id);
+    const before = this.#attempts.errorInBackoff(id);
     if (before !== undefined) return before;
     try {
-      const objection = await act();
-      if (objection === '') this.#attempts.succeeded(id);
-      else this.#attempts.failed(id, objection, OBJECTION_MS_MAX);
-      return objection;
+      const blocker = await run();
+      if (blocker === '') this.#attempts.succeeded(id);
+      else this.#attempts.failed(id, blocker, BLOCKED_BACKOFF_MS_MAX);
+      return blocker;
     } catch (error) {
       // A failed assertion is a bug in the operator and must propagate.
       if (error instanceof AssertionError) throw error;
@@ -211,7 +211,7 @@ function describeAction(action: Action | RetentionAction): string {
   }
 }
 
-function isSameAct(a: Action, b: Action): boolean {
+function isSameAction(a: Action, b: Action): boolean {
   return a.type === b.type && targetsOf(a) === targetsOf(b);
 }
 

@@ -11,16 +11,16 @@ import { isJoinConfigured } from '../model/membership.ts';
 import { databaseOf, podNamed, storeOn, type World } from '../model/world.ts';
 import { votersOf } from '../policies/member-changes.ts';
 
-export interface Hands {
+export interface Clients {
   readonly kube: KubeClient;
   readonly database: DatabaseClient;
 }
 
 /** Every action is idempotent. */
-export async function carryOut(
+export async function runAction(
   action: Action,
   world: World,
-  { kube, database }: Hands,
+  { kube, database }: Clients,
 ): Promise<void> {
   switch (action.type) {
     case 'remake-pod':
@@ -38,7 +38,7 @@ export async function carryOut(
       await remove(kube, action.claim);
       return;
     case 'fit-claim':
-      await kube.apply(claimAsWanted(action));
+      await kube.apply(desiredClaim(action));
       return;
     case 'add-member':
       await database.addMember(sourceOf(world), {
@@ -72,7 +72,7 @@ export async function carryOut(
  * All PVC fields that the operator applies. Each apply must include all of them, because
  * server-side apply removes a field that its manager omits.
  */
-function claimAsWanted({
+function desiredClaim({
   claim: { apiVersion, kind, metadata },
   size,
   clusterId,
@@ -94,24 +94,24 @@ async function remove(kube: KubeClient, object: KubeObject): Promise<void> {
 }
 
 /** Returns why Prophet does not allow the action now, or '' if it does. */
-export async function objectionTo(
+export async function checkSafety(
   action: Action,
   world: World,
   database: DatabaseClient,
 ): Promise<string> {
   switch (action.type) {
     case 'restart-pod':
-      return isOfProphet(action.pod)
-        ? objectionToMember(world, action.pod)
-        : objectionToStore(world, { pod: action.pod, may: 'canRestart' }, database);
+      return isProphetPod(action.pod)
+        ? checkMember(world, action.pod)
+        : checkStore(world, { pod: action.pod, may: 'canRestart' }, database);
     case 'replace-volume':
-      return objectionToStore(world, { pod: action.pod, may: 'canForget' }, database);
+      return checkStore(world, { pod: action.pod, may: 'canForget' }, database);
     default:
       return '';
   }
 }
 
-async function objectionToStore(
+async function checkStore(
   world: World,
   { pod, may }: { readonly pod: Pod; readonly may: 'canRestart' | 'canForget' },
   database: DatabaseClient,
@@ -124,7 +124,7 @@ async function objectionToStore(
 }
 
 /** The other voters must be up and caught up, except one that only an upgrade can bring back. */
-function objectionToMember(world: World, pod: Pod): string {
+function checkMember(world: World, pod: Pod): string {
   if (databaseOf(world) === undefined) return 'Prophet does not answer';
   const others = votersOf(world).filter(({ name }) => {
     const other = podNamed(world, name);
@@ -141,6 +141,6 @@ function sourceOf(world: World): string {
   return source;
 }
 
-function isOfProphet({ metadata }: Pod): boolean {
+function isProphetPod({ metadata }: Pod): boolean {
   return metadata.labels?.[LABELS.component] === 'prophet';
 }

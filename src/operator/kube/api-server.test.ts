@@ -53,7 +53,7 @@ test('list() reads all pages, with the kind on each object', async (t) => {
 test('list() takes one long page when the pages have grown too old', async (t) => {
   const { fake, api } = await connect(t);
   for (let number = 0; number < 300; number += 1) fake.objects.put(configMap(`map-${number}`, {}));
-  fake.trouble({ on: /continue=/, before: () => fake.forgetChanges() });
+  fake.fault({ on: /continue=/, before: () => fake.forgetChanges() });
   assert.equal((await api.list(MAP, {})).items.length, 300);
 });
 
@@ -135,13 +135,13 @@ test('delete() hits the object that was seen, and no successor of its name', asy
 test('delete() says when somebody else refuses it', async (t) => {
   const { fake, api } = await connect(t);
   const uid = fake.objects.put(configMap('second', {})).metadata.uid ?? '';
-  fake.trouble({ on: /^DELETE/, answer: { status: 409, reason: 'Conflict' } });
+  fake.fault({ on: /^DELETE/, outcome: { status: 409, reason: 'Conflict' } });
   await assert.rejects(api.delete(MAP, SECOND, { uid }), hasStatus(409, 'Conflict'));
 });
 
 test('a refusal carries the words of the API', async (t) => {
   const { fake, api } = await connect(t);
-  fake.trouble({ on: /^GET/, answer: { status: 403, reason: 'Forbidden' } });
+  fake.fault({ on: /^GET/, outcome: { status: 403, reason: 'Forbidden' } });
   const error = await api.get(MAP, SECOND).catch((reason: unknown) => reason);
   assert.ok(hasStatus(403, 'Forbidden')(error));
   assert.equal(
@@ -152,7 +152,7 @@ test('a refusal carries the words of the API', async (t) => {
 
 test('a busy server is asked again after the time that it names', async (t) => {
   const { fake, api, clock } = await connect(t);
-  fake.trouble({ on: /^GET/, times: 1, answer: { status: 429, retryAfterSeconds: 1 } });
+  fake.fault({ on: /^GET/, times: 1, outcome: { status: 429, retryAfterSeconds: 1 } });
   const result = api.get(MAP, SECOND);
   await untilTrue('the retry is scheduled', () => clock.nextAlarmMs === 1_000);
   assert.equal(fake.requests.length, 1);
@@ -163,7 +163,7 @@ test('a busy server is asked again after the time that it names', async (t) => {
 
 test('a server that is busy for longer than the limit is left to the caller', async (t) => {
   const { fake, api } = await connect(t);
-  fake.trouble({ on: /^GET/, answer: { status: 503, retryAfterSeconds: 60 } });
+  fake.fault({ on: /^GET/, outcome: { status: 503, retryAfterSeconds: 60 } });
   const error = await api.get(MAP, SECOND).catch((reason: unknown) => reason);
   assert.equal(error instanceof KubeError && error.retryAfterMs, 60_000);
   assert.equal(fake.requests.length, 1);
@@ -171,12 +171,12 @@ test('a server that is busy for longer than the limit is left to the caller', as
 
 test('a call fails when the server is silent, hangs up or is not there', async (t) => {
   const { fake, api, clock } = await connect(t);
-  fake.trouble({ on: /^GET/, answer: 'silence' });
+  fake.fault({ on: /^GET/, outcome: 'silence' });
   const unanswered = api.get(MAP, SECOND);
   await untilTrue('the request arrives', () => fake.requests.length === 1);
   clock.advance(TIMEOUT_MS);
   await assert.rejects(unanswered, hasStatus(0, ''));
-  fake.trouble({ on: /^GET/, answer: 'cut' });
+  fake.fault({ on: /^GET/, outcome: 'cut' });
   await assert.rejects(api.get(MAP, SECOND), hasStatus(0, ''));
   assert.equal(await api.get(MAP, SECOND), undefined);
   await fake.close();
@@ -206,7 +206,7 @@ test('watch() fails with 410 when its version is too old, at once or later', asy
   fake.forgetChanges();
   const old = await api.watch(MAP, { resourceVersion }, signal);
   await assert.rejects(typesOf(old), hasStatus(410, 'Expired'));
-  fake.trouble({ on: /watch=true/, answer: { status: 410, reason: 'Gone' } });
+  fake.fault({ on: /watch=true/, outcome: { status: 410, reason: 'Gone' } });
   await assert.rejects(api.watch(MAP, { resourceVersion }, signal), hasStatus(410, 'Gone'));
 });
 

@@ -18,8 +18,14 @@ import {
 } from './kube-client.ts';
 import { keyOf } from './object-key.ts';
 import type { KubeObject } from './objects.ts';
-import { folderOf, kindOf, pathOf, queryOf } from './resource-paths.ts';
-import { parseAnswer, readObject, refusalInStream, refusalOf, silenceOf } from './responses.ts';
+import { collectionPathOf, kindOf, pathOf, queryOf } from './resource-paths.ts';
+import {
+  parseResponse,
+  readObject,
+  responseError,
+  transportError,
+  watchError,
+} from './responses.ts';
 
 export interface ApiServer extends KubeClient {
   /** Fails with 409 if the object has changed since its `resourceVersion`. */
@@ -115,20 +121,20 @@ class HttpApiServer implements ApiServer {
     const below = subresource === undefined ? '' : `/${subresource}`;
     const query = queryOf({ fieldManager: MANAGER, force: 'true', fieldValidation: 'Strict' });
     const path = `${pathOf(kind, keyOf(object))}${below}${query}`;
-    const answer = await this.#call({ method: 'PATCH', path, contentType: APPLY, body: object });
-    return readObject(answer, kind);
+    const response = await this.#call({ method: 'PATCH', path, contentType: APPLY, body: object });
+    return readObject(response, kind);
   }
 
   async create(object: KubeObject): Promise<KubeObject> {
     const kind = kindOf(object);
-    const path = folderOf(kind, object.metadata.namespace) + STRICT_WRITE;
+    const path = collectionPathOf(kind, object.metadata.namespace) + STRICT_WRITE;
     return readObject(await this.#call({ method: 'POST', path, body: object }), kind);
   }
 
   async patch(kind: Kind, key: ObjectKey, body: JsonObject): Promise<KubeObject> {
     const path = pathOf(kind, key) + STRICT_WRITE;
-    const answer = await this.#call({ method: 'PATCH', path, contentType: MERGE_PATCH, body });
-    return readObject(answer, kind);
+    const response = await this.#call({ method: 'PATCH', path, contentType: MERGE_PATCH, body });
+    return readObject(response, kind);
   }
 
   async replace(kind: Kind, object: KubeObject): Promise<KubeObject> {
@@ -162,16 +168,16 @@ class HttpApiServer implements ApiServer {
       timeoutSeconds: `${WATCH_SECONDS}`,
       resourceVersion,
     });
-    const path = folderOf(kind, where.namespace) + query;
+    const path = collectionPathOf(kind, where.namespace) + query;
     const what = `Watching ${kind.plural}`;
-    const limit = this.#limit();
+    const limit = this.#startTimeout();
     try {
       const either = AbortSignal.any([signal, limit.signal]);
-      const answer = await this.#connections.open({ method: 'GET', path }, either);
-      if (answer.statusCode === 200) return eventsIn(readLines(answer), { kind, what });
-      throw refusalOf(what, { ...headOf(answer), text: await readText(answer) });
+      const response = await this.#connections.open({ method: 'GET', path }, either);
+      if (response.statusCode === 200) return eventsIn(readLines(response), { kind, what });
+      throw responseError(what, { ...headOf(response), text: await readText(response) });
     } catch (error) {
-      throw silenceOf(what, error);
+      throw transportError(what, error);
     } finally {
       limit.cancel();
     }
@@ -195,7 +201,7 @@ class HttpApiServer implements ApiServer {
     let next = '';
     for (;;) {
       const query = queryOf({ labelSelector, limit: `${limit}`, continue: next });
-      const path = folderOf(kind, namespace) + query;
+      const path = collectionPathOf(kind, namespace) + query;
       const page = await this.#call({ method: 'GET', path });
       const found = Array.isArray(page['items']) ? page['items'] : [];
       for (const item of found) items.push(prune(readObject(item, kind)));
@@ -209,26 +215,26 @@ class HttpApiServer implements ApiServer {
   async #call(exchange: Exchange): Promise<JsonObject> {
     const what = `${exchange.method} ${exchange.path.replace(/\?.*/, '')}`;
     const deadline = this.#clock.now() + this.#timeoutMs;
-    const limit = this.#limit();
+    const limit = this.#startTimeout();
     try {
       for (;;) {
-        const answer = await this.#connections.open(exchange, limit.signal);
-        const text = await readText(answer);
-        const head = headOf(answer);
-        if (head.status < 300) return parseAnswer(text);
-        const refusal = refusalOf(what, { ...head, text });
-        const pauseMs = isBusy(refusal) ? refusal.retryAfterMs : undefined;
-        if (pauseMs === undefined || this.#clock.now() + pauseMs >= deadline) throw refusal;
+        const response = await this.#connections.open(exchange, limit.signal);
+        const text = await readText(response);
+        const head = headOf(response);
+        if (head.status < 300) return parseResponse(text);
+        const rejection = responseError(what, { ...head, text });
+        const pauseMs = isBusy(rejection) ? rejection.retryAfterMs : undefined;
+        if (pauseMs === undefined || this.#clock.now() + pauseMs >= deadline) throw rejection;
         await sleep(this.#clock, pauseMs);
       }
     } catch (error) {
-      throw silenceOf(what, error);
+      throw transportError(what, error);
     } finally {
       limit.cancel();
     }
   }
 
-  #limit(): { readonly signal: AbortSignal; cancel(): void } {
+  #startTimeout(): { readonly signal: AbortSignal; cancel(): void } {
     const controller = new AbortController();
     const timer = this.#clock.after(this.#timeoutMs, () => {
       controller.abort(new Error(`nothing came within ${this.#timeoutMs} ms`));
@@ -242,9 +248,9 @@ async function* eventsIn(
   { kind, what }: { readonly kind: Kind; readonly what: string },
 ): AsyncGenerator<WatchEvent> {
   try {
-    for await (const line of lines) yield eventOf(parseAnswer(line), { kind, what });
+    for await (const line of lines) yield eventOf(parseResponse(line), { kind, what });
   } catch (error) {
-    throw silenceOf(what, error);
+    throw transportError(what, error);
   }
 }
 
@@ -260,7 +266,7 @@ function eventOf(
     case 'BOOKMARK':
       return { type, resourceVersion: versionOf(object) };
     default:
-      throw refusalInStream(what, object);
+      throw watchError(what, object);
   }
 }
 

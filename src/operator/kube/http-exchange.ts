@@ -18,7 +18,7 @@ const USER_AGENT = 'matrixkv-operator';
 /** Well below the API server's idle timeout of 90 s, so that no request races with the close. */
 const IDLE_MS = 30_000;
 /** Larger than any page of a list. */
-const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 /** A line holds one object, and the API server stores objects of at most about 3 MB. */
 const LINE_LENGTH_MAX = 32 * 1024 * 1024;
 
@@ -63,11 +63,11 @@ export class Connections {
       };
       const onAbort = (): void => abort();
       signal.addEventListener('abort', onAbort);
-      request.on('response', (answer) => {
+      request.on('response', (response) => {
         abort = () => {
-          answer.destroy(signal.reason);
+          response.destroy(signal.reason);
         };
-        resolve(answer);
+        resolve(response);
       });
       request.on('error', reject);
       request.on('close', () => signal.removeEventListener('abort', onAbort));
@@ -81,21 +81,21 @@ export class Connections {
   }
 }
 
-export async function readText(answer: IncomingMessage): Promise<string> {
-  answer.setEncoding('utf8');
+export async function readText(response: IncomingMessage): Promise<string> {
+  response.setEncoding('utf8');
   let text = '';
-  for await (const part of answer as AsyncIterable<string>) {
+  for await (const part of response as AsyncIterable<string>) {
     text += part;
-    if (text.length > ANSWER_BYTES_MAX) throw new Error('the answer is too long');
+    if (text.length > RESPONSE_BYTES_MAX) throw new Error('the answer is too long');
   }
   return text;
 }
 
 /** Yields the lines of a stream. An incomplete last line is dropped. */
-export async function* readLines(answer: IncomingMessage): AsyncGenerator<string> {
-  answer.setEncoding('utf8');
+export async function* readLines(response: IncomingMessage): AsyncGenerator<string> {
+  response.setEncoding('utf8');
   let rest = '';
-  for await (const part of answer as AsyncIterable<string>) {
+  for await (const part of response as AsyncIterable<string>) {
     const lines = (rest + part).split('\n');
     rest = lines.pop() ?? '';
     if (rest.length > LINE_LENGTH_MAX) throw new Error('a line does not end');

@@ -7,7 +7,7 @@ import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { connectApiServer } from './api-server.ts';
 import { KINDS, type Prune } from './kube-client.ts';
-import { ObjectCache, RELIST_MS, SILENCE_MS_MAX } from './object-cache.ts';
+import { IDLE_TIMEOUT_MS, ObjectCache, RELIST_MS } from './object-cache.ts';
 import type { Pod } from './objects.ts';
 
 const MINUTE_MS = 60_000;
@@ -32,7 +32,7 @@ test('a watch that the server ends goes on where it was, at once and without a l
   await world.start();
   world.clock.advance(MINUTE_MS);
   world.fake.watches.sendBookmarks();
-  await world.until('bookmark', () => world.cache.heardAt === world.clock.now());
+  await world.until('bookmark', () => world.cache.lastActivityAt === world.clock.now());
   world.fake.watches.end();
   world.put('a');
   await world.hears(['set a']);
@@ -80,11 +80,11 @@ test('a watch that falls silent is begun again', async (t) => {
   await world.start();
   world.fake.watches.silence();
   world.put('a');
-  world.clock.advance(SILENCE_MS_MAX - 1);
+  world.clock.advance(IDLE_TIMEOUT_MS - 1);
   assert.equal(world.fake.watches.count(), 1);
-  assert.equal(world.cache.heardAt, 0);
+  assert.equal(world.cache.lastActivityAt, 0);
   await world.passUntilHeard(['set a']);
-  assert.ok(world.cache.heardAt >= SILENCE_MS_MAX);
+  assert.ok(world.cache.lastActivityAt >= IDLE_TIMEOUT_MS);
   assert.equal(world.lists(), 1);
 });
 
@@ -99,7 +99,7 @@ test('a quiet watch without bookmarks is renewed, and counts as no failure', asy
     world.fake.watches.end();
     await world.until(
       'renewal',
-      () => world.restarts > 0 || world.cache.heardAt === world.clock.now(),
+      () => world.restarts > 0 || world.cache.lastActivityAt === world.clock.now(),
     );
     assert.deepEqual([world.restarts, watches().length], [0, round + 1]);
   }
@@ -134,7 +134,7 @@ test('a new list is taken every ten minutes, and mends what a watch has missed',
     assert.deepEqual(world.heard, ['set a']);
     world.clock.advance(MINUTE_MS);
     world.fake.watches.sendBookmarks();
-    await world.until('bookmark', () => world.cache.heardAt === world.clock.now());
+    await world.until('bookmark', () => world.cache.lastActivityAt === world.clock.now());
   }
   await world.hears(['set a', 'set b', 'gone a']);
   assert.equal(world.lists(), 2);
@@ -173,8 +173,8 @@ test('a cache goes on trying, as seldom as a busy server wants', async (t) => {
   const world = await World.open(t);
   world.put('a');
   const busy = { status: 429, retryAfterSeconds: 120 };
-  world.fake.trouble({ on: /^GET/, answer: { status: 500 } });
-  world.fake.trouble({ on: /^GET/, answer: busy });
+  world.fake.fault({ on: /^GET/, outcome: { status: 500 } });
+  world.fake.fault({ on: /^GET/, outcome: busy });
   const synced = world.cache.start();
   await world.until('first refusal', () => world.clock.alarms === 1);
   world.clock.advance(2_000);
@@ -189,7 +189,7 @@ test('a cache goes on trying, as seldom as a busy server wants', async (t) => {
 
 test('watches that end at once are begun again more and more seldom', async (t) => {
   const world = await World.open(t);
-  world.fake.trouble({ on: /watch=true/, times: 1000, answer: 'cut' });
+  world.fake.fault({ on: /watch=true/, times: 1000, outcome: 'cut' });
   await world.start();
   for (let second = 0; second < 120; second += 1) {
     await world.until('pause', () => world.clock.alarms === 1);
@@ -203,11 +203,11 @@ test('a cache that may see nothing says so, and does not take that for an empty 
   const world = await World.open(t);
   world.put('a');
   const answer = { status: 403, reason: 'Forbidden' };
-  world.fake.trouble({ on: /GET .*pods/, answer });
+  world.fake.fault({ on: /GET .*pods/, outcome: answer });
   await world.cache.start();
-  assert.deepEqual([world.cache.isRefused, world.cache.isSynced], [true, false]);
+  assert.deepEqual([world.cache.isForbidden, world.cache.isSynced], [true, false]);
   await world.passUntilHeard(['set a']);
-  assert.deepEqual([world.cache.isRefused, world.cache.isSynced], [false, true]);
+  assert.deepEqual([world.cache.isForbidden, world.cache.isSynced], [false, true]);
 });
 
 test('close() ends the watch and leaves no timer', async (t) => {
@@ -221,7 +221,7 @@ test('close() ends the watch and leaves no timer', async (t) => {
 
 test('close() waits for no answer, and whoever waits for the first list is let go', async (t) => {
   const world = await World.open(t);
-  world.fake.trouble({ on: /^GET/, answer: 'silence' });
+  world.fake.fault({ on: /^GET/, outcome: 'silence' });
   const synced = world.cache.start();
   await world.until('list', () => world.lists() === 1);
   // The request never times out, so close() returns only if it does not wait for the response.

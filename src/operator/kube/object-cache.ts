@@ -35,12 +35,12 @@ export interface ObjectCacheOptions extends ListOptions {
 export type Listener<T> = (object: T, change: 'set' | 'gone') => void;
 
 /** A healthy server ends the watch well before this timeout. */
-export const SILENCE_MS_MAX = (WATCH_SECONDS + 30) * 1_000;
+export const IDLE_TIMEOUT_MS = (WATCH_SECONDS + 30) * 1_000;
 export const RELIST_MS = 600_000;
 /** A watch that ends sooner counts as failed and increases the backoff. */
 const STEADY_MS = 10_000;
-const PAUSE_FIRST_MS = 500;
-const PAUSE_MS_MAX = 30_000;
+const BACKOFF_FIRST_MS = 500;
+const BACKOFF_MS_MAX = 30_000;
 
 export class ObjectCache<T extends KubeObject> {
   readonly #options: ObjectCacheOptions;
@@ -50,21 +50,21 @@ export class ObjectCache<T extends KubeObject> {
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
   readonly #synced = Promise.withResolvers<void>();
-  #heardAt: number;
+  #lastActivityAt: number;
   /** Undefined before the first list, and when a relist is required. */
   #version: string | undefined;
   #listedAt: number | undefined;
-  #isRefused = false;
+  #isForbidden = false;
 
   constructor(options: ObjectCacheOptions) {
     this.#options = options;
     this.#where = { namespace: options.namespace, labelSelector: options.labelSelector };
-    this.#heardAt = options.clock.now();
+    this.#lastActivityAt = options.clock.now();
   }
 
   /** Resolves after the first list, or earlier if access is forbidden or the cache is closed. */
   start(): Promise<void> {
-    this.#heardAt = this.#options.clock.now();
+    this.#lastActivityAt = this.#options.clock.now();
     this.#running ??= this.#run();
     return this.#synced.promise;
   }
@@ -81,20 +81,20 @@ export class ObjectCache<T extends KubeObject> {
 
   /** The first list has completed. Until then, an object that is not cached may still exist. */
   get isSynced(): boolean {
-    return this.#listedAt !== undefined && !this.#isRefused;
+    return this.#listedAt !== undefined && !this.#isForbidden;
   }
 
   /**
    * The API server denies access to these objects (403), for example because their namespace was
    * deleted. Other caches may still work, so this is no reason to restart the operator.
    */
-  get isRefused(): boolean {
-    return this.#isRefused;
+  get isForbidden(): boolean {
+    return this.#isForbidden;
   }
 
   /** The monotonic time, in milliseconds, of the last list, event, bookmark or new watch. */
-  get heardAt(): number {
-    return this.#heardAt;
+  get lastActivityAt(): number {
+    return this.#lastActivityAt;
   }
 
   get(key: ObjectKey): T | undefined {
@@ -118,15 +118,15 @@ export class ObjectCache<T extends KubeObject> {
     let round = 0;
     while (!signal.aborted) {
       const beganAt = clock.now();
-      const trouble = await this.#listAndWatch();
+      const failure = await this.#listAndWatch();
       const wasSteady = clock.now() - beganAt >= STEADY_MS;
       round = wasSteady ? 0 : round + 1;
-      if (signal.aborted || (wasSteady && trouble === undefined)) continue;
+      if (signal.aborted || (wasSteady && failure === undefined)) continue;
       observer.metrics.count('matrixkv_operator_watch_restarts_total', 1, { kind: kind.kind });
-      const backoff = { firstMs: PAUSE_FIRST_MS, maxMs: PAUSE_MS_MAX, round };
-      const pauseMs = Math.max(nextBackoffMs(random, backoff), trouble?.retryAfterMs ?? 0);
+      const backoff = { firstMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_MS_MAX, round };
+      const pauseMs = Math.max(nextBackoffMs(random, backoff), failure?.retryAfterMs ?? 0);
       observer.log.warn(
-        { kind: kind.kind, pauseMs, error: trouble?.message },
+        { kind: kind.kind, pauseMs, error: failure?.message },
         'A watch ended early and is begun again',
       );
       await sleep(clock, pauseMs, signal);
@@ -142,15 +142,15 @@ export class ObjectCache<T extends KubeObject> {
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
       if (error.status === 410) this.#version = undefined;
-      if (error.status === 403) this.#refuse();
+      if (error.status === 403) this.#markForbidden();
       return error;
     }
   }
 
-  #refuse(): void {
-    this.#isRefused = true;
+  #markForbidden(): void {
+    this.#isForbidden = true;
     this.#version = undefined;
-    this.#hear();
+    this.#recordActivity();
     this.#synced.resolve();
   }
 
@@ -163,9 +163,9 @@ export class ObjectCache<T extends KubeObject> {
   async #listAll(): Promise<string> {
     const { api, kind, clock, prune } = this.#options;
     const closed = (): Error => new KubeError('The cache is closed', { status: 0 });
-    const answer = api.list(kind, { ...this.#where, prune });
-    const { items, resourceVersion } = await unlessAborted(answer, this.#closing.signal, closed);
-    this.#hear();
+    const response = api.list(kind, { ...this.#where, prune });
+    const { items, resourceVersion } = await unlessAborted(response, this.#closing.signal, closed);
+    this.#recordActivity();
     const gone = new Map(this.#objects);
     for (const item of items) {
       gone.delete(formatKey(keyOf(item)));
@@ -174,41 +174,41 @@ export class ObjectCache<T extends KubeObject> {
     for (const object of gone.values()) this.#remove(object);
     this.#version = resourceVersion;
     this.#listedAt = clock.now();
-    this.#isRefused = false;
+    this.#isForbidden = false;
     this.#synced.resolve();
     return resourceVersion;
   }
 
   async #watchFrom(resourceVersion: string): Promise<void> {
     const { api, kind } = this.#options;
-    const silence = new AbortController();
-    const either = AbortSignal.any([this.#closing.signal, silence.signal]);
+    const idle = new AbortController();
+    const either = AbortSignal.any([this.#closing.signal, idle.signal]);
     const events = await api.watch(kind, { ...this.#where, resourceVersion }, either);
-    this.#hear();
-    const endListening = this.#listenForSilence(silence);
+    this.#recordActivity();
+    const stopIdleTimer = this.#startIdleTimer(idle);
     try {
       for await (const event of events) {
-        this.#hear();
-        this.#take(event);
+        this.#recordActivity();
+        this.#handleEvent(event);
         if (this.#isListDue()) return;
       }
     } finally {
-      endListening();
+      stopIdleTimer();
     }
   }
 
-  #listenForSilence(silence: AbortController): () => void {
+  #startIdleTimer(idle: AbortController): () => void {
     const { clock } = this.#options;
     const check = (): void => {
-      const leftMs = this.#heardAt + SILENCE_MS_MAX - clock.now();
+      const leftMs = this.#lastActivityAt + IDLE_TIMEOUT_MS - clock.now();
       if (leftMs > 0) timer = clock.after(leftMs, check);
-      else silence.abort(new Error(`nothing was heard for ${SILENCE_MS_MAX} ms`));
+      else idle.abort(new Error(`nothing was heard for ${IDLE_TIMEOUT_MS} ms`));
     };
-    let timer = clock.after(SILENCE_MS_MAX, check);
+    let timer = clock.after(IDLE_TIMEOUT_MS, check);
     return () => timer.cancel();
   }
 
-  #take(event: WatchEvent): void {
+  #handleEvent(event: WatchEvent): void {
     if (event.type === 'BOOKMARK') {
       this.#version = event.resourceVersion;
       return;
@@ -226,17 +226,17 @@ export class ObjectCache<T extends KubeObject> {
     // T matches the requested kind and adds only optional fields.
     const typed = object as T;
     this.#objects.set(key, typed);
-    this.#tell(typed, 'set');
+    this.#notify(typed, 'set');
   }
 
   #remove(object: KubeObject): void {
     const known = this.#objects.get(formatKey(keyOf(object)));
     if (known === undefined) return;
     this.#objects.delete(formatKey(keyOf(object)));
-    this.#tell(known, 'gone');
+    this.#notify(known, 'gone');
   }
 
-  #tell(object: T, change: 'set' | 'gone'): void {
+  #notify(object: T, change: 'set' | 'gone'): void {
     for (const listener of this.#listeners) {
       try {
         listener(object, change);
@@ -246,7 +246,7 @@ export class ObjectCache<T extends KubeObject> {
     }
   }
 
-  #hear(): void {
-    this.#heardAt = this.#options.clock.now();
+  #recordActivity(): void {
+    this.#lastActivityAt = this.#options.clock.now();
   }
 }

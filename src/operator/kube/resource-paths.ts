@@ -5,10 +5,10 @@ import { KINDS, type Kind, type ObjectKey } from './kube-client.ts';
 import type { KubeObject } from './objects.ts';
 
 export function pathOf(kind: Kind, { namespace, name }: ObjectKey): string {
-  return `${folderOf(kind, namespace)}/${encodeURIComponent(name)}`;
+  return `${collectionPathOf(kind, namespace)}/${encodeURIComponent(name)}`;
 }
 
-export function folderOf(kind: Kind, namespace: string | undefined): string {
+export function collectionPathOf(kind: Kind, namespace: string | undefined): string {
   const root = kind.apiVersion.includes('/') ? '/apis' : '/api';
   const inside = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   return `${root}/${kind.apiVersion}${kind.isNamespaced ? inside : ''}/${kind.plural}`;

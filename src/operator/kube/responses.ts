@@ -27,7 +27,7 @@ export function readObject(value: unknown, kind: Kind, options: ReadOptions = {}
   };
 }
 
-export function parseAnswer(text: string): JsonObject {
+export function parseResponse(text: string): JsonObject {
   try {
     const value: unknown = JSON.parse(text);
     if (isObject(value)) return value;
@@ -38,37 +38,37 @@ export function parseAnswer(text: string): JsonObject {
 }
 
 /** Converts an error response. `what` describes the request, such as `GET /api/v1/pods`. */
-export function refusalOf(
+export function responseError(
   what: string,
-  answer: {
+  response: {
     readonly status: number;
     readonly text: string;
     readonly retryAfter?: string | undefined;
   },
 ): KubeError {
-  const said = statusObjectIn(answer.text);
-  const message = typeof said['message'] === 'string' ? said['message'] : undefined;
-  const details = isObject(said['details']) ? said['details'] : {};
-  const retryAfterSeconds = Number(answer.retryAfter ?? details['retryAfterSeconds']);
-  const words = message ?? answer.text.trim().slice(0, FOREIGN_TEXT_MAX);
-  return new KubeError(`${what} was refused with ${answer.status}: ${words}`, {
-    status: answer.status,
-    reason: typeof said['reason'] === 'string' ? said['reason'] : '',
+  const body = statusObjectIn(response.text);
+  const message = typeof body['message'] === 'string' ? body['message'] : undefined;
+  const details = isObject(body['details']) ? body['details'] : {};
+  const retryAfterSeconds = Number(response.retryAfter ?? details['retryAfterSeconds']);
+  const cause = message ?? response.text.trim().slice(0, FOREIGN_TEXT_MAX);
+  return new KubeError(`${what} was refused with ${response.status}: ${cause}`, {
+    status: response.status,
+    reason: typeof body['reason'] === 'string' ? body['reason'] : '',
     retryAfterMs: retryAfterSeconds > 0 ? retryAfterSeconds * 1000 : undefined,
   });
 }
 
 /** Wraps a transport error. A KubeError is more specific and is returned unchanged. */
-export function silenceOf(what: string, error: unknown): KubeError {
+export function transportError(what: string, error: unknown): KubeError {
   if (error instanceof KubeError) return error;
   const text = error instanceof Error ? error.message : String(error);
   return new KubeError(`${what} got no answer: ${text}`, { status: 0, cause: error });
 }
 
 /** A watch responds with 200 and reports later errors as a Status object in its stream. */
-export function refusalInStream(what: string, status: unknown): KubeError {
+export function watchError(what: string, status: unknown): KubeError {
   const code = isObject(status) && typeof status['code'] === 'number' ? status['code'] : 0;
-  return refusalOf(what, { status: code, text: JSON.stringify(status) ?? '' });
+  return responseError(what, { status: code, text: JSON.stringify(status) ?? '' });
 }
 
 function statusObjectIn(text: string): JsonObject {

@@ -3,7 +3,7 @@
 
 import { parseTime } from '../../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
-import type { MemberLine } from '../cluster/custom-resource.ts';
+import type { MemberStatus } from '../cluster/custom-resource.ts';
 import type { MemberView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
 import { canChangeMembers, membersOf } from './membership.ts';
@@ -64,11 +64,14 @@ export function isTransient(world: World, member: MemberView, { kind }: MemberLo
 
 /** When the member entered its current state. */
 export function stateSince(world: World, member: MemberView): number {
-  const line = lineOf(world, member);
+  const line = memberStatusOf(world, member);
   return (line?.state === member.state ? parseTime(line.since) : undefined) ?? world.now;
 }
 
-export function lineOf({ cluster }: World, { id, name }: MemberView): MemberLine | undefined {
+export function memberStatusOf(
+  { cluster }: World,
+  { id, name }: MemberView,
+): MemberStatus | undefined {
   const lines = cluster.status?.prophet?.members ?? [];
   return lines.find((line) => line.id === String(id) && line.pod === name);
 }
@@ -91,5 +94,5 @@ export function isLostUntilUpgrade(world: World, pod: Pod): boolean {
 }
 
 function downSince(world: World, member: MemberView): number {
-  return parseTime(lineOf(world, member)?.downSince ?? '') ?? world.now;
+  return parseTime(memberStatusOf(world, member)?.downSince ?? '') ?? world.now;
 }

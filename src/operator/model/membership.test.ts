@@ -6,7 +6,7 @@ import { type ClusterStatus, readSpec } from '../cluster/custom-resource.ts';
 import { MEMBERS_ANNOTATION } from '../cluster/names.ts';
 import { DatabaseClient } from '../database/database-client.ts';
 import type { DatabaseView, MemberView } from '../database/database-view.ts';
-import { objectionTo } from '../execute/run-action.ts';
+import { checkSafety } from '../execute/run-action.ts';
 import type { ConfigMap, VolumeClaim } from '../kube/objects.ts';
 import { plan } from '../plan/plan.ts';
 import {
@@ -23,7 +23,7 @@ import {
   podOf,
   setIn,
   type WorldFacts,
-  withMachines,
+  withNodes,
   worldOf,
 } from '../testing/test-world.ts';
 import type { World } from './world.ts';
@@ -374,7 +374,7 @@ function ailing(
   const world = worldOf({ database, status, ...facts, pods: { ...facts.pods, [name]: pod } });
   return pod.unscheduled === undefined
     ? world
-    : withMachines(world, ['worker-0', 'worker-1', 'worker-3']);
+    : withNodes(world, ['worker-0', 'worker-1', 'worker-3']);
 }
 
 describe('a lost member', () => {
@@ -469,7 +469,7 @@ describe('a lost member', () => {
         }
         const world = upgrading(pod, 'demo-prophet-0');
         for (const action of plan(world).actions)
-          assert.equal(await objectionTo(action, world, client), '');
+          assert.equal(await checkSafety(action, world, client), '');
       }
     });
 
@@ -507,8 +507,8 @@ describe('a lost member', () => {
       pod: podOf(clusterOf(), 'demo-prophet-0'),
       reason: '',
     } as const;
-    assert.match(await objectionTo(restart, ailing(EMPTY, DOWN), client), /demo-prophet-2/);
+    assert.match(await checkSafety(restart, ailing(EMPTY, DOWN), client), /demo-prophet-2/);
     const database = prophetOf({}, {}, {}, { ...DOWN, state: 'Learner' });
-    assert.equal(await objectionTo(restart, worldOf({ database }), client), '');
+    assert.equal(await checkSafety(restart, worldOf({ database }), client), '');
   });
 });

@@ -4,7 +4,7 @@
 import { parseTime } from '../../kernel/clock.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { claimName, LABELS, ordinalOf, setName } from '../cluster/names.ts';
-import type { Silence } from '../database/database-client.ts';
+import type { NoView } from '../database/database-client.ts';
 import { type DatabaseView, type StoreView, storeOf } from '../database/database-view.ts';
 import type {
   ClusterNode,
@@ -34,7 +34,7 @@ export interface World {
   readonly conflicts: readonly string[];
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
-  readonly database: DatabaseView | Silence;
+  readonly database: DatabaseView | NoView;
   /** The default for clusters that do not set `spec.image.repository`. */
   readonly imageRepository: string;
   /** Pod templates omit user and group IDs, as OpenShift requires. */

@@ -7,6 +7,7 @@ import { MEMBERS_MAX } from '../../kernel/membership.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
   CLAIM_TEMPLATE,
+  CLIENT_PORT,
   instanceLabels,
   LABELS,
   PEER_PORT,
@@ -15,7 +16,6 @@ import {
   podName,
   selectorOf,
   setName,
-  USER_PORT,
 } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -62,7 +62,7 @@ export function desiredObjects(input: DesiredInput): DesiredObjects {
     shared: [
       serviceAccount(input),
       peerService(input),
-      userService(input),
+      clientService(input),
       disruptionBudget(input, 'prophet'),
       disruptionBudget(input, 'data'),
     ],
@@ -125,14 +125,14 @@ function peerService(input: DesiredInput): KubeObject {
         clusterIP: 'None',
         publishNotReadyAddresses: true,
         selector: selectorOf(cluster),
-        ports: [port('http', USER_PORT), port('peer', PEER_PORT)],
+        ports: [port('http', CLIENT_PORT), port('peer', PEER_PORT)],
       },
     },
   );
 }
 
 /** The Service for clients. It selects only data nodes, because they store the keys. */
-function userService(input: DesiredInput): KubeObject {
+function clientService(input: DesiredInput): KubeObject {
   const { cluster } = input;
   return object(
     input,
@@ -141,7 +141,7 @@ function userService(input: DesiredInput): KubeObject {
       spec: {
         type: 'ClusterIP',
         selector: selectorOf(cluster, 'data'),
-        ports: [port('http', USER_PORT)],
+        ports: [port('http', CLIENT_PORT)],
       },
     },
   );
@@ -209,7 +209,7 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
     MATRIXKV_MAX_REPLICAS: String(spec.replication),
     MATRIXKV_STORE_DOWN_AFTER: `${spec.failover.downAfterMs}ms`,
     MATRIXKV_LISTEN: `[::]:${PEER_PORT}`,
-    MATRIXKV_HTTP: `[::]:${USER_PORT}`,
+    MATRIXKV_HTTP: `[::]:${CLIENT_PORT}`,
     // A subdirectory, because the root of a volume may contain `lost+found`.
     MATRIXKV_DATA_DIR: '/data/matrixkv',
     MATRIXKV_LOG_FORMAT: 'json',

@@ -10,13 +10,13 @@ import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
   CLAIM_TEMPLATE,
+  CLIENT_PORT,
   instanceLabels,
   LABELS,
   PEER_PORT,
   podHost,
   selectorOf,
   setName,
-  USER_PORT,
 } from '../cluster/names.ts';
 
 export const CONTAINER = 'node';
@@ -25,7 +25,7 @@ export const CONFIG_HASH_ANNOTATION = 'matrixkv.io/config-hash';
 const USER_ID = 10_001;
 const USER_IDS = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
 /** A terminating pod keeps serving this long, until load balancers have removed it. */
-const LEAVE_SECONDS = 5;
+const PRE_STOP_SECONDS = 5;
 const GRACE_SECONDS = 30;
 /**
  * At startup a node reads its database files before it responds, which takes about one second per
@@ -53,7 +53,7 @@ export function podTemplate(input: TemplateInput): JsonObject {
       annotations: {
         [CONFIG_HASH_ANNOTATION]: configHash,
         'prometheus.io/scrape': 'true',
-        'prometheus.io/port': String(USER_PORT),
+        'prometheus.io/port': String(CLIENT_PORT),
         'prometheus.io/path': '/metrics',
       },
     },
@@ -61,7 +61,7 @@ export function podTemplate(input: TemplateInput): JsonObject {
       serviceAccountName: cluster.metadata.name,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
-      terminationGracePeriodSeconds: LEAVE_SECONDS + GRACE_SECONDS,
+      terminationGracePeriodSeconds: PRE_STOP_SECONDS + GRACE_SECONDS,
       securityContext: {
         runAsNonRoot: true,
         ...(input.platformAssignsUserIds ? {} : USER_IDS),
@@ -95,17 +95,17 @@ function container({ cluster, spec, component, image }: TemplateInput): JsonObje
       fromField('ZONE', "metadata.labels['topology.kubernetes.io/zone']"),
       { name: 'MATRIXKV_NAME', value: '$(POD_NAME)' },
       { name: 'MATRIXKV_ADVERTISE', value: `${host}:${PEER_PORT}` },
-      { name: 'MATRIXKV_HTTP_ADVERTISE', value: `${host}:${USER_PORT}` },
+      { name: 'MATRIXKV_HTTP_ADVERTISE', value: `${host}:${CLIENT_PORT}` },
       { name: 'MATRIXKV_LABELS', value: 'zone=$(ZONE),host=$(NODE_NAME)' },
     ],
     ports: [
-      { name: 'http', containerPort: USER_PORT, protocol: 'TCP' },
+      { name: 'http', containerPort: CLIENT_PORT, protocol: 'TCP' },
       { name: 'peer', containerPort: PEER_PORT, protocol: 'TCP' },
     ],
     startupProbe: { ...get('/livez'), periodSeconds: 1, failureThreshold: START_SECONDS_MAX },
     livenessProbe: { ...get('/livez'), periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 },
     readinessProbe: { ...get('/readyz'), periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2 },
-    lifecycle: { preStop: { sleep: { seconds: LEAVE_SECONDS } } },
+    lifecycle: { preStop: { sleep: { seconds: PRE_STOP_SECONDS } } },
     // A node's last log line gives the reason for its exit, which the cluster status then shows.
     terminationMessagePolicy: 'FallbackToLogsOnError',
     // No CPU limit, because a throttled node misses heartbeats.

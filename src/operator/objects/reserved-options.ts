@@ -22,7 +22,7 @@ const RESERVED: Readonly<Record<string, string>> = {
 };
 
 /** Returns an error message for the user, or '' if the spec is valid. */
-export function objectionToSpec(spec: ClusterSpec): string {
+export function checkReservedOptions(spec: ClusterSpec): string {
   for (const component of ['prophet', 'data'] as const) {
     for (const name of Object.keys(spec[component].config)) {
       const field = RESERVED[name];

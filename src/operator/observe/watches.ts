@@ -26,33 +26,33 @@ export interface WatchesOptions {
 
 export class Watches implements ObjectSource {
   readonly caches: readonly ObjectCache<KubeObject>[];
-  readonly #byPlace = new Map<string, ObjectCache<KubeObject>>();
+  readonly #byScope = new Map<string, ObjectCache<KubeObject>>();
   readonly #hasNamespaces: boolean;
 
   constructor(options: WatchesOptions) {
     const { api, clock, random, observer, namespaces, mayReadNodes, onChange } = options;
     this.#hasNamespaces = namespaces.length > 0;
     const base = { api, clock, random, observer };
-    const places = this.#hasNamespaces ? namespaces : [undefined];
-    for (const namespace of places) {
+    const scopes = this.#hasNamespaces ? namespaces : [undefined];
+    for (const namespace of scopes) {
       const clusters = new ObjectCache({ ...base, kind: KINDS.cluster, namespace });
       clusters.onChange((cluster) => onChange(keyOf(cluster)));
-      this.#keep(clusters, namespace);
+      this.#register(clusters, namespace);
       for (const kind of [KINDS.pod, KINDS.volumeClaim, ...OWNED_KINDS]) {
         const cache = new ObjectCache({ ...base, kind, namespace, labelSelector: ALL_CLUSTERS });
         cache.onChange(({ metadata }) => {
           const name = metadata.labels?.[LABELS.instance];
           if (name !== undefined) onChange({ namespace: metadata.namespace, name });
         });
-        this.#keep(cache, namespace);
+        this.#register(cache, namespace);
       }
     }
     // Node changes trigger no reconcile, because every Node status update is one. The periodic
     // reconcile picks them up soon enough.
     if (mayReadNodes) {
-      this.#keep(new ObjectCache({ ...base, kind: KINDS.node, prune: pruneNode }), undefined);
+      this.#register(new ObjectCache({ ...base, kind: KINDS.node, prune: pruneNode }), undefined);
     }
-    this.caches = [...this.#byPlace.values()];
+    this.caches = [...this.#byScope.values()];
   }
 
   /** Resolves when every cache has completed its first list. */
@@ -78,8 +78,8 @@ export class Watches implements ObjectSource {
     return this.#cacheOf(kind, namespace).list(namespace);
   }
 
-  #keep(cache: ObjectCache<KubeObject>, namespace: string | undefined): void {
-    this.#byPlace.set(`${cache.kind.plural}/${namespace ?? ''}`, cache);
+  #register(cache: ObjectCache<KubeObject>, namespace: string | undefined): void {
+    this.#byScope.set(`${cache.kind.plural}/${namespace ?? ''}`, cache);
   }
 
   /**
@@ -87,10 +87,10 @@ export class Watches implements ObjectSource {
    * object.
    */
   #cacheOf(kind: Kind, namespace: string | undefined): ObjectCache<KubeObject> {
-    const place = kind.isNamespaced && this.#hasNamespaces ? (namespace ?? '') : '';
-    const cache = this.#byPlace.get(`${kind.plural}/${place}`);
+    const scope = kind.isNamespaced && this.#hasNamespaces ? (namespace ?? '') : '';
+    const cache = this.#byScope.get(`${kind.plural}/${scope}`);
     if (cache?.isSynced === true) return cache;
-    const where = place === '' ? '' : ` in namespace ${place}`;
+    const where = scope === '' ? '' : ` in namespace ${scope}`;
     throw new KubeError(`The ${kind.plural}${where} were not listed yet`, { status: 0 });
   }
 }

@@ -36,7 +36,7 @@ function disturb(model: MembershipModel, random: SeededRandom): void {
       change({ suspend: pick(true, false, false) });
       return;
     case 5:
-      model.isSilent = pick(true, false, false);
+      model.isUnresponsive = pick(true, false, false);
       return;
     case 6:
       model.scaleSet(random.below(7));
@@ -53,13 +53,13 @@ function disturb(model: MembershipModel, random: SeededRandom): void {
 
 function converge(model: MembershipModel): void {
   model.spec = { ...model.spec, suspend: false };
-  model.isSilent = false;
+  model.isUnresponsive = false;
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
     model.stepSet();
     model.stepProphet();
     model.reconcile();
     const isReady = model.status.conditions?.[0]?.status === 'True';
-    if (isReady && plan(model.world).lookAgainMs > 2_000) return;
+    if (isReady && plan(model.world).requeueAfterMs > 2_000) return;
   }
   assert.fail(`No convergence: ${JSON.stringify([model.members, model.status.conditions])}`);
 }

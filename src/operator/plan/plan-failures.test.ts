@@ -9,7 +9,7 @@ import type { StoreView } from '../database/database-view.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';
 import {
-  ALL_MACHINES,
+  ALL_NODES,
   actionsIn,
   applied,
   claimFor,
@@ -18,7 +18,7 @@ import {
   NOW,
   podOf,
   storeFacts,
-  withMachines,
+  withNodes,
   worldOf,
 } from '../testing/test-world.ts';
 import { plan } from './plan.ts';
@@ -90,8 +90,8 @@ describe('no volume is given away that is needed', () => {
       database: databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) }),
       status: downFor(11 * MINUTE),
     });
-    assert.deepEqual(actionsIn(withMachines(world, ALL_MACHINES)), []);
-    const gone = withMachines(world, ALL_MACHINES.slice(0, 3));
+    assert.deepEqual(actionsIn(withNodes(world, ALL_NODES)), []);
+    const gone = withNodes(world, ALL_NODES.slice(0, 3));
     assert.deepEqual(actionsIn(gone), ['replace-volume demo-data-3']);
   });
 
@@ -162,7 +162,7 @@ describe('a cluster does not stand still for ever', () => {
       database: databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) }),
       status: downFor(11 * MINUTE),
     });
-    assert.deepEqual(actionsIn(withMachines(world, ALL_MACHINES.slice(0, 3))), [
+    assert.deepEqual(actionsIn(withNodes(world, ALL_NODES.slice(0, 3))), [
       'restart-pod demo-prophet-0',
     ]);
   });
@@ -207,7 +207,7 @@ test('the status stands still while a replacement is waited for, and names its t
       database: databaseWith({ stores: storesWith({ 3: { state: 'Down' } }) }),
       status: downFor(9.5 * MINUTE),
     });
-    return withMachines(world, ALL_MACHINES.slice(0, 3));
+    return withNodes(world, ALL_NODES.slice(0, 3));
   };
   const { message = '' } = progressIn(worldAt(NOW));
   assert.match(message, /replaced from 2026-12-20T12:00:30\.000Z on/);

@@ -6,7 +6,7 @@ import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 import type { StoreState } from '../cluster/custom-resource.ts';
 import { isDisruptive } from '../model/actions.ts';
 import {
-  ALL_MACHINES,
+  ALL_NODES,
   applied,
   databaseWith,
   MINUTE,
@@ -14,7 +14,7 @@ import {
   type PodFacts,
   setIn,
   storeFacts,
-  withMachines,
+  withNodes,
   worldOf,
 } from '../testing/test-world.ts';
 import { plan } from './plan.ts';
@@ -139,7 +139,7 @@ test('a volume on a machine that is gone is given up after replaceAfter, not bef
       database: databaseWith({ stores }),
       status: { stores: [{ id: '4', pod: 'demo-data-3', state: 'Down', since: ago(downMs) }] },
     });
-    return withMachines(world, ALL_MACHINES.slice(0, 3));
+    return withNodes(world, ALL_NODES.slice(0, 3));
   };
   assert.deepEqual(describeActions(worldAfter(9 * MINUTE)), []);
   assert.deepEqual(describeActions(worldAfter(11 * MINUTE)), ['replace-volume demo-data-3']);
@@ -258,7 +258,7 @@ test('lesson 13: whatever the world is like, at most one act disrupts, and no vo
           })),
         },
       });
-      const { actions } = plan(withMachines(world, ['worker-1', 'worker-2']));
+      const { actions } = plan(withNodes(world, ['worker-1', 'worker-2']));
       assert.ok(actions.filter(isDisruptive).length <= 1);
       for (const action of actions) {
         if (action.type !== 'replace-volume') continue;

@@ -28,7 +28,7 @@ export interface Plan {
   readonly apply: readonly KubeObject[];
   readonly actions: readonly Action[];
   readonly status: ClusterStatus;
-  readonly lookAgainMs: number;
+  readonly requeueAfterMs: number;
 }
 
 /**
@@ -45,8 +45,8 @@ const POLICIES: readonly Policy[] = [
 ];
 
 /** Prophet has no watch API, so the operator polls it, more often while the cluster is changing. */
-const LOOK_AGAIN_BUSY_MS = 2_000;
-const LOOK_AGAIN_CALM_MS = 15_000;
+const REQUEUE_BUSY_MS = 2_000;
+const REQUEUE_IDLE_MS = 15_000;
 
 export function plan(world: World): Plan {
   const { isPaused, isSuspended } = world.spec;
@@ -63,7 +63,7 @@ export function plan(world: World): Plan {
     ...(move?.actions ?? []),
   ];
   const status = { ...statusOf(world, { clusterId, move, isApplied }), volumesDeletedWithCluster };
-  const isCalm = retention.length + apply.length + actions.length === 0 && isAllWell(status);
+  const isIdle = retention.length + apply.length + actions.length === 0 && isClusterReady(status);
   return {
     retention,
     apply,
@@ -72,7 +72,7 @@ export function plan(world: World): Plan {
       ...actions.filter(isDisruptive).slice(0, 1),
     ],
     status,
-    lookAgainMs: isCalm ? LOOK_AGAIN_CALM_MS : LOOK_AGAIN_BUSY_MS,
+    requeueAfterMs: isIdle ? REQUEUE_IDLE_MS : REQUEUE_BUSY_MS,
   };
 }
 
@@ -85,6 +85,6 @@ function firstMove(world: World): Move | undefined {
   return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
 }
 
-function isAllWell({ conditions = [] }: ClusterStatus): boolean {
+function isClusterReady({ conditions = [] }: ClusterStatus): boolean {
   return conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
 }

@@ -17,7 +17,7 @@ import {
   type PodFacts,
   storeFacts,
   volumeOf,
-  withMachines,
+  withNodes,
   worldOf,
 } from '../testing/test-world.ts';
 
@@ -39,7 +39,7 @@ function downWith(facts: PodFacts): World {
 
 function worldWith(terms: readonly NodeSelectorTerm[] | undefined, selectedNode?: string): World {
   const down = downWith({ unscheduled: '0/3 nodes are available: 3 Insufficient memory.' });
-  const world = withMachines(down, ['worker-0', 'worker-1', 'worker-2']);
+  const world = withNodes(down, ['worker-0', 'worker-1', 'worker-2']);
   const annotations = selectedNode ? { 'volume.kubernetes.io/selected-node': selectedNode } : {};
   const claims = world.claims.map((pvc) => ({
     ...pvc,
@@ -118,7 +118,7 @@ test('a crashing sidecar hides neither a corrupt database nor a hung node', () =
 
 test('the wait starts again when the Node disappears, because it may be registering again', () => {
   const since = formatTime(NOW - MINUTE);
-  const world = withMachines(downWith({ unscheduled: 'no Node fits', since }), ['worker-0']);
+  const world = withNodes(downWith({ unscheduled: 'no Node fits', since }), ['worker-0']);
   assert.deepEqual(actionsIn(world), []);
   assert.deepEqual(actionsIn({ ...world, now: NOW + 10 * MINUTE }), REPLACED);
 });

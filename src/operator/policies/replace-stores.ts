@@ -53,9 +53,9 @@ function replaceVolume(world: World, pod: Pod, store: StoreView): Move | undefin
   const loss = claim && describeLoss(claim, failureOf(world, pod), store);
   if (claim === undefined || loss === undefined) return undefined;
   const { isAutomatic, replaceAfterMs } = world.spec.failover;
-  const isGivenUp = store.state === 'Removed' && store.address === '';
-  if (!isAutomatic || isGivenUp) {
-    const why = isGivenUp
+  const isAbandoned = store.state === 'Removed' && store.address === '';
+  if (!isAutomatic || isAbandoned) {
+    const why = isAbandoned
       ? 'a recovery went on without it, so that it may hold the last copy of something'
       : 'failover.mode is Manual';
     const remedy = `delete claim ${claim.metadata.name} and pod ${pod.metadata.name} to get a new store`;

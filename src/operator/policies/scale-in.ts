@@ -11,19 +11,19 @@ export function dataReplicasNow(world: World): number {
   const { replicas: wanted } = world.spec.data;
   const current = currentReplicas(world);
   if (current <= wanted) return wanted;
-  return isVacated(world, podNamed(world, current - 1)) ? current - 1 : current;
+  return isDrained(world, podNamed(world, current - 1)) ? current - 1 : current;
 }
 
 export function scaleIn(world: World): Move | undefined {
   const { replicas: wanted } = world.spec.data;
   const current = currentReplicas(world);
-  if (current <= wanted) return takeBack(world) ?? forgetOrphan(world, current);
+  if (current <= wanted) return cancelDrain(world) ?? drainOrphan(world, current);
   const pod = podNamed(world, current - 1);
   const store = storeOn(world, pod);
   const operation = { type: 'ScaleIn', pod, step: 'Draining' } as const;
   const move = { operation, actions: [], waitsFor: '' };
   if (databaseOf(world) === undefined) return { ...move, waitsFor: 'Prophet does not answer' };
-  if (store === undefined || isVacated(world, pod)) return move;
+  if (store === undefined || isDrained(world, pod)) return move;
   if (store.state === 'Draining') return { ...move, waitsFor: store.blockedBy };
   return { ...move, actions: [{ type: 'drain', storeId: store.id, pod }] };
 }
@@ -40,7 +40,7 @@ export function leavingPod(world: World): string | undefined {
   return isStill || databaseOf(world) === undefined ? before : undefined;
 }
 
-function takeBack(world: World): Move | undefined {
+function cancelDrain(world: World): Move | undefined {
   const pod = world.cluster.status?.leavingPod;
   const store = pod === undefined ? undefined : storeOn(world, pod);
   if (pod === undefined || store?.state !== 'Draining') return undefined;
@@ -56,7 +56,7 @@ function takeBack(world: World): Move | undefined {
  * Drains the store of a pod that was scaled in while it was joining. That store would stay down
  * permanently and block every upgrade.
  */
-function forgetOrphan(world: World, current: number): Move | undefined {
+function drainOrphan(world: World, current: number): Move | undefined {
   const prefix = `${setName(world.cluster, 'data')}-`;
   const orphan = databaseOf(world)?.stores.find(
     ({ name, state }) =>
@@ -91,7 +91,7 @@ function currentReplicas(world: World): number {
  * Whether Prophet has removed the store or never knew one. A pod that never started can be deleted
  * immediately.
  */
-function isVacated(world: World, name: string): boolean {
+function isDrained(world: World, name: string): boolean {
   // A Prophet that has lost its state also lists no stores.
   if (databaseOf(world)?.isBootstrapped !== true) return false;
   const store = storeOn(world, name);

@@ -9,7 +9,7 @@ import { SeededRandom } from '../../kernel/random.ts';
 import { connectApiServer } from '../kube/api-server.ts';
 import { KINDS } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
-import { EventRecorder, type Happening } from './event-recorder.ts';
+import { type EventInput, EventRecorder } from './event-recorder.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -64,7 +64,7 @@ test('events are bounded for each object and reason, and crowd out no others', a
 
 test('a failure disturbs neither the caller nor later events', async (t) => {
   const world = await World.open(t);
-  world.fake.trouble({ on: /events/, answer: { status: 500 } });
+  world.fake.fault({ on: /events/, outcome: { status: 500 } });
   world.record({ message: 'First' });
   world.record({ message: 'Second' });
   await world.until(1, ({ note }) => note === 'Second');
@@ -80,7 +80,7 @@ test('close() writes what waits, and gives up when the API server is away', asyn
   assert.equal(world.events().length, 10);
 
   const other = await World.open(t);
-  other.fake.trouble({ on: /events/, times: 10, answer: 'cut' });
+  other.fake.fault({ on: /events/, times: 10, outcome: 'cut' });
   for (let number = 0; number < 10; number += 1) other.record({ message: `Attempt ${number}` });
   await other.recorder.close();
   assert.equal(other.fake.requests.length, 1);
@@ -117,7 +117,7 @@ class World {
     return world;
   }
 
-  record(happening: Partial<Happening>): void {
+  record(happening: Partial<EventInput>): void {
     const common = {
       about: cluster('demo'),
       type: 'Normal',

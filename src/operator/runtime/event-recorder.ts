@@ -13,7 +13,7 @@ import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
-export interface Happening {
+export interface EventInput {
   readonly about: KubeObject;
   readonly type: 'Normal' | 'Warning';
   /** One CamelCase word, such as `VolumeReplaced`. */
@@ -66,9 +66,9 @@ export class EventRecorder {
     this.#options = options;
   }
 
-  record(happening: Happening): void {
+  record(input: EventInput): void {
     if (this.#isClosed) return;
-    const { about, type, reason, message, action } = happening;
+    const { about, type, reason, message, action } = input;
     const now = this.#options.clock.now();
     this.#forgetOld(now);
     const object = `${about.kind} ${formatKey(keyOf(about))} ${about.metadata.uid} ${reason}`;
@@ -76,9 +76,9 @@ export class EventRecorder {
     const known = this.#series.get(id);
     if (known !== undefined) {
       this.#repeat(known, now);
-    } else if (this.#hasRoom(object)) {
+    } else if (this.#hasCapacity(object)) {
       const lastTime = this.#time();
-      const event = this.#eventOf(happening, lastTime);
+      const event = this.#eventOf(input, lastTime);
       const times = { beganAt: now, lastAt: now, lastTime, writtenAt: now };
       const series = { about: object, event, count: 1, timer: undefined, ...times };
       this.#series.set(id, series);
@@ -114,7 +114,7 @@ export class EventRecorder {
     }
   }
 
-  #hasRoom(object: string): boolean {
+  #hasCapacity(object: string): boolean {
     const ofObject = [...this.#series.values()].filter(({ about }) => about === object);
     return ofObject.length < EVENTS_PER_REASON_MAX && this.#series.size < EVENTS_MAX;
   }
@@ -144,11 +144,11 @@ export class EventRecorder {
     }
   }
 
-  #eventOf({ about, type, reason, message, action }: Happening, eventTime: string): KubeObject {
+  #eventOf({ about, type, reason, message, action }: EventInput, eventTime: string): KubeObject {
     const { random, identity } = this.#options;
     const { kind, apiVersion } = KINDS.event;
     const { name, namespace, uid, resourceVersion } = about.metadata;
-    const chance = random
+    const suffix = random
       .below(2 ** 32)
       .toString(16)
       .padStart(8, '0');
@@ -157,7 +157,7 @@ export class EventRecorder {
       kind,
       metadata: {
         namespace: namespace ?? 'default',
-        name: `${name.slice(0, NAME_LENGTH_MAX)}.${chance}`,
+        name: `${name.slice(0, NAME_LENGTH_MAX)}.${suffix}`,
       },
       eventTime,
       type,

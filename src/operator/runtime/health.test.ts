@@ -19,10 +19,10 @@ test('an operator that is deaf for two minutes is not live', () => {
   const { health, caches, clock } = make();
   clock.advance(119_999);
   assert.equal(health.isLive(), true);
-  caches.pods.heardAt = clock.now();
+  caches.pods.lastActivityAt = clock.now();
   clock.advance(1);
   assert.equal(health.isLive(), false);
-  caches.clusters.heardAt = clock.now();
+  caches.clusters.lastActivityAt = clock.now();
   assert.equal(health.isLive(), true);
   health.close();
 });
@@ -69,8 +69,8 @@ test('the health server answers probes and scrapes', async () => {
 function make() {
   const clock = new HandClock();
   const caches = {
-    pods: { kind: KINDS.pod, isSynced: false, isRefused: false, heardAt: 0 },
-    clusters: { kind: KINDS.cluster, isSynced: false, isRefused: false, heardAt: 0 },
+    pods: { kind: KINDS.pod, isSynced: false, isForbidden: false, lastActivityAt: 0 },
+    clusters: { kind: KINDS.cluster, isSynced: false, isForbidden: false, lastActivityAt: 0 },
   };
   const lease = { isLost: false };
   const health = new Health({

@@ -14,29 +14,29 @@ export interface HealthOptions {
   readonly caches: readonly {
     readonly kind: Kind;
     readonly isSynced: boolean;
-    readonly isRefused: boolean;
-    readonly heardAt: number;
+    readonly isForbidden: boolean;
+    readonly lastActivityAt: number;
   }[];
   readonly lease: { readonly isLost: boolean };
 }
 
-const DEAF_MS = 120_000;
+const STALE_MS = 120_000;
 const TICK_MS = 1_000;
-const LATE_MS_MAX = 5_000;
+const DELAY_MS_MAX = 5_000;
 
 export class Health {
   readonly #options: HealthOptions;
   readonly #ticks: Timer;
   #tickedAt: number;
   /** The event loop delay at the last tick. */
-  #lateMs = 0;
+  #delayMs = 0;
 
   constructor(options: HealthOptions) {
     const { clock } = options;
     this.#options = options;
     this.#tickedAt = clock.now();
     this.#ticks = every(clock, TICK_MS, () => {
-      this.#lateMs = clock.now() - this.#tickedAt - TICK_MS;
+      this.#delayMs = clock.now() - this.#tickedAt - TICK_MS;
       this.#tickedAt = clock.now();
     });
   }
@@ -44,20 +44,20 @@ export class Health {
   /** Returns false if the process should be restarted. */
   isLive(): boolean {
     const { caches, clock, lease } = this.#options;
-    const deaf = caches.filter(({ heardAt }) => clock.now() - heardAt >= DEAF_MS);
-    const troubles = deaf.map(({ kind }) => `nothing was heard of ${kind.plural}`);
-    if (this.#lateMs > LATE_MS_MAX) troubles.push(`the event loop is ${this.#lateMs} ms late`);
+    const stale = caches.filter(({ lastActivityAt }) => clock.now() - lastActivityAt >= STALE_MS);
+    const failures = stale.map(({ kind }) => `nothing was heard of ${kind.plural}`);
+    if (this.#delayMs > DELAY_MS_MAX) failures.push(`the event loop is ${this.#delayMs} ms late`);
     // Losing the Lease exits the process. This check covers an exit that hangs.
-    if (lease.isLost) troubles.push('the lease is lost');
-    return this.#judge('live', troubles);
+    if (lease.isLost) failures.push('the lease is lost');
+    return this.#check('live', failures);
   }
 
   /** Ready once the informer caches have synced. This includes the standby. */
   isReady(): boolean {
     const unseen = this.#options.caches.filter(
-      ({ isSynced, isRefused }) => !isSynced && !isRefused,
+      ({ isSynced, isForbidden }) => !isSynced && !isForbidden,
     );
-    return this.#judge(
+    return this.#check(
       'ready',
       unseen.map(({ kind }) => `${kind.plural} were not listed yet`),
     );
@@ -67,9 +67,9 @@ export class Health {
     this.#ticks.cancel();
   }
 
-  #judge(what: string, troubles: readonly string[]): boolean {
-    if (troubles.length === 0) return true;
-    this.#options.observer.log.warn({ troubles }, `This operator is not ${what}`);
+  #check(what: string, failures: readonly string[]): boolean {
+    if (failures.length === 0) return true;
+    this.#options.observer.log.warn({ troubles: failures }, `This operator is not ${what}`);
     return false;
   }
 }
@@ -95,7 +95,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
   const server = createServer(
     { requestTimeout: REQUEST_TIMEOUT_MS },
     ({ method, url }, response) => {
-      if (method === 'GET') answer(url ?? '', { response, options });
+      if (method === 'GET') route(url ?? '', { response, options });
       else send(response, 405, 'Only GET is served');
     },
   );
@@ -116,7 +116,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
   };
 }
 
-function answer(
+function route(
   url: string,
   {
     response,
@@ -141,8 +141,8 @@ function answer(
   }
 }
 
-function sendVerdict(response: ServerResponse, isSo: boolean): void {
-  send(response, isSo ? 200 : 503, isSo ? 'ok' : 'The log says why not');
+function sendVerdict(response: ServerResponse, isOk: boolean): void {
+  send(response, isOk ? 200 : 503, isOk ? 'ok' : 'The log says why not');
 }
 
 function send(response: ServerResponse, status: number, text: string): void {

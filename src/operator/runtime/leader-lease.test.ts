@@ -96,7 +96,7 @@ test('a lease that was taken without an answer is not waited for', async (t) => 
   const goDeaf = (): void => {
     first.isDeaf = true;
   };
-  world.fake.trouble({ on: /^POST/, before: goDeaf });
+  world.fake.fault({ on: /^POST/, before: goDeaf });
   await world.pass(500);
   first.isDeaf = false;
   assert.deepEqual(world.leaders(), []);

@@ -42,7 +42,7 @@ interface Lease extends KubeObject {
 }
 
 const LEASE_SECONDS = 15;
-const GIVE_UP_MS = 10_000;
+const RENEW_DEADLINE_MS = 10_000;
 const RENEW_MS = 5_000;
 const RETRY_MS = 1_000;
 /** The timeout of one call. It is short, so that a lost packet leaves time for a retry. */
@@ -59,15 +59,15 @@ export class LeaderLease {
   #leadsUntil = 0;
   #isLost = false;
   #expiry: Timer | undefined;
-  #keeping: Promise<void> | undefined;
+  #renewing: Promise<void> | undefined;
 
   constructor(options: LeaderLeaseOptions) {
     this.#options = options;
-    const chance = options.random
+    const suffix = options.random
       .below(2 ** 32)
       .toString(16)
       .padStart(8, '0');
-    this.#name = `${options.identity}_${chance}`;
+    this.#name = `${options.identity}_${suffix}`;
   }
 
   /**
@@ -90,10 +90,10 @@ export class LeaderLease {
     const { signal } = this.#closing;
     observer.metrics.gauge('matrixkv_operator_leads', 0);
     while (!signal.aborted) {
-      if (await this.#succeeds(() => this.#take())) {
+      if (await this.#succeeds(() => this.#tryAcquire())) {
         observer.metrics.gauge('matrixkv_operator_leads', 1);
         observer.log.info({ name: this.#name }, 'This operator leads');
-        this.#keeping = this.#keep();
+        this.#renewing = this.#renewLoop();
         return true;
       }
       await sleep(clock, between(random, RETRY_MS, 2 * RETRY_MS), signal);
@@ -105,20 +105,20 @@ export class LeaderLease {
   async close(): Promise<void> {
     this.#closing.abort();
     this.#expiry?.cancel();
-    await this.#keeping;
+    await this.#renewing;
     const held = this.#held;
     this.#held = undefined;
     if (held === undefined) return;
     const { holderIdentity: _, ...spec } = held.spec ?? {};
     await this.#succeeds(async () => {
-      await this.#inTime(this.#options.api.replace(KINDS.lease, { ...held, spec } as Lease));
+      await this.#withTimeout(this.#options.api.replace(KINDS.lease, { ...held, spec } as Lease));
       return true;
     });
   }
 
-  async #take(): Promise<boolean> {
+  async #tryAcquire(): Promise<boolean> {
     const { api, lease } = this.#options;
-    const found: Lease | undefined = await this.#inTime(api.get(KINDS.lease, lease));
+    const found: Lease | undefined = await this.#withTimeout(api.get(KINDS.lease, lease));
     if (found !== undefined && !this.#isFree(found)) return false;
     const { kind, apiVersion } = KINDS.lease;
     const { namespace, name } = lease;
@@ -145,12 +145,12 @@ export class LeaderLease {
   async #write(lease: Lease, how: 'create' | 'replace'): Promise<boolean> {
     const { api, clock } = this.#options;
     const beganAt = clock.now();
-    const answer = how === 'create' ? api.create(lease) : api.replace(KINDS.lease, lease);
-    this.#hold(await this.#inTime(answer), beganAt);
+    const response = how === 'create' ? api.create(lease) : api.replace(KINDS.lease, lease);
+    this.#hold(await this.#withTimeout(response), beganAt);
     return true;
   }
 
-  async #keep(): Promise<void> {
+  async #renewLoop(): Promise<void> {
     const { clock } = this.#options;
     const { signal } = this.#closing;
     let pauseMs = RENEW_MS;
@@ -169,7 +169,7 @@ export class LeaderLease {
   /** After a failed renewal, checks whether this process still holds the Lease. */
   async #check(): Promise<boolean> {
     const { api, lease } = this.#options;
-    const found: Lease | undefined = await this.#inTime(api.get(KINDS.lease, lease));
+    const found: Lease | undefined = await this.#withTimeout(api.get(KINDS.lease, lease));
     if (this.#held === undefined) return false;
     const holder = found?.spec?.holderIdentity;
     // The next renewal needs the current version. Only an acknowledged write extends the
@@ -192,11 +192,11 @@ export class LeaderLease {
   #hold(lease: Lease, beganAt: number): void {
     const { clock } = this.#options;
     this.#held = lease;
-    this.#leadsUntil = beganAt + GIVE_UP_MS;
+    this.#leadsUntil = beganAt + RENEW_DEADLINE_MS;
     this.#expiry?.cancel();
     if (this.#closing.signal.aborted) return;
     this.#expiry = clock.after(Math.max(0, this.#leadsUntil - clock.now()), () => {
-      this.#lose(`it could not be renewed for ${GIVE_UP_MS} ms`);
+      this.#lose(`it could not be renewed for ${RENEW_DEADLINE_MS} ms`);
     });
   }
 
@@ -215,12 +215,12 @@ export class LeaderLease {
     return formatTime(this.#options.clock.wallNow()).replace('Z', '000Z');
   }
 
-  async #inTime<Answer>(answer: Promise<Answer>): Promise<Answer> {
+  async #withTimeout<T>(response: Promise<T>): Promise<T> {
     const limit = new AbortController();
     const timer = this.#options.clock.after(CALL_MS, () => limit.abort());
     const late = (): Error => new KubeError(`There was no answer in ${CALL_MS} ms`, { status: 0 });
     try {
-      return await unlessAborted(answer, limit.signal, late);
+      return await unlessAborted(response, limit.signal, late);
     } finally {
       timer.cancel();
     }

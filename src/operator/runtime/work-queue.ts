@@ -26,8 +26,8 @@ export interface WorkQueueOptions {
 
 const FAILED = 'A look at a cluster failed, and is repeated';
 const PARALLEL_MAX = 4;
-const PAUSE_FIRST_MS = 1_000;
-const PAUSE_MS_MAX = 300_000;
+const BACKOFF_FIRST_MS = 1_000;
+const BACKOFF_MS_MAX = 300_000;
 
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
@@ -104,7 +104,7 @@ export class WorkQueue {
       // A failed assertion must crash the process.
       if (error instanceof AssertionError) throw error;
       result = 'failed';
-      this.#repeatLater(key, error);
+      this.#retryLater(key, error);
     }
     observer.metrics.count('matrixkv_operator_reconciles_total', 1, { result });
     observer.metrics.observe('matrixkv_operator_reconcile_seconds', (clock.now() - beganAt) / 1000);
@@ -112,11 +112,11 @@ export class WorkQueue {
     this.#beginRuns();
   }
 
-  #repeatLater(key: string, error: unknown): void {
+  #retryLater(key: string, error: unknown): void {
     const { random, observer } = this.#options;
     const round = this.#failures.get(key) ?? 0;
     this.#failures.set(key, round + 1);
-    const backoff = { firstMs: PAUSE_FIRST_MS, maxMs: PAUSE_MS_MAX, round };
+    const backoff = { firstMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_MS_MAX, round };
     const wantedMs = error instanceof KubeError ? (error.retryAfterMs ?? 0) : 0;
     const pauseMs = Math.max(nextBackoffMs(random, backoff), wantedMs);
     const text = error instanceof Error ? error.message : String(error);

@@ -11,14 +11,14 @@ const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
 
 export class ConditionGauges {
   readonly #program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>;
-  readonly #told = new Map<string, readonly string[]>();
+  readonly #exported = new Map<string, readonly string[]>();
 
   constructor(program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>) {
     this.#program = program;
   }
 
   /** An undefined status means that the cluster was deleted. */
-  tell(key: ObjectKey, status: ClusterStatus | undefined): void {
+  update(key: ObjectKey, status: ClusterStatus | undefined): void {
     const { observer, forgetGauge } = this.#program;
     const { namespace = '', name } = key;
     const id = formatKey(key);
@@ -28,12 +28,12 @@ export class ConditionGauges {
       observer.metrics.gauge(CLUSTER_CONDITION, VALUES[condition.status], labels);
     }
     if (status === undefined) {
-      for (const type of this.#told.get(id) ?? []) {
+      for (const type of this.#exported.get(id) ?? []) {
         forgetGauge(CLUSTER_CONDITION, { namespace, name, type });
       }
-      this.#told.delete(id);
+      this.#exported.delete(id);
     } else
-      this.#told.set(
+      this.#exported.set(
         id,
         conditions.map(({ type }) => type),
       );

@@ -67,10 +67,10 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
 /** The pods keep running, but are not observed until the resource is corrected. */
 export function invalidSpecStatus(
   cluster: MatrixKVCluster,
-  objection: string,
+  specError: string,
   now: number,
 ): ClusterStatus {
-  const invalid = no('InvalidSpec', objection);
+  const invalid = no('InvalidSpec', specError);
   const findings = {
     Ready: invalid,
     Available: unknown(invalid),

@@ -148,14 +148,14 @@ function databaseProblems(world: World, database: DatabaseView): readonly Proble
     const text = `${down.length} of ${stores.length} stores are down: re-replication is paused`;
     problems.push({ reason: 'MajorityLost', text });
   }
-  for (const { id, name, state, damagedReplicas } of stores) {
+  for (const { id, name, state, corruptReplicas } of stores) {
     const store = `store ${id} (${name})`;
     if (state === 'Down') problems.push({ reason: 'StoreDown', text: `${store} is down` });
     if (state === 'Disconnected') {
       problems.push({ reason: 'StoreDisconnected', text: `${store} is unreachable` });
     }
-    if (damagedReplicas > 0) {
-      const text = `${store} has ${counted(damagedReplicas, 'corrupt replica')}`;
+    if (corruptReplicas > 0) {
+      const text = `${store} has ${counted(corruptReplicas, 'corrupt replica')}`;
       problems.push({ reason: 'ReplicaDamaged', text });
     }
   }

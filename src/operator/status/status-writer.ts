@@ -10,7 +10,7 @@ import { type KubeClient, KubeError } from '../kube/kube-client.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 
-interface Ports {
+interface Dependencies {
   readonly kube: KubeClient;
   readonly events: Pick<EventRecorder, 'record'>;
 }
@@ -36,7 +36,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
 export async function writeStatus(
   cluster: MatrixKVCluster,
   status: ClusterStatus,
-  { kube, events }: Ports,
+  { kube, events }: Dependencies,
 ): Promise<void> {
   if (hashOf(status) === hashOf(cluster.status)) return;
   const { apiVersion, kind, metadata } = cluster;

@@ -8,12 +8,12 @@ import type {
   ClusterStatus,
   Component,
   ComponentStatus,
-  MemberLine,
+  MemberStatus,
   Operation,
-  StoreLine,
+  StoreStatus,
 } from '../cluster/custom-resource.ts';
-import { PEER_PORT, peerServiceName, selectorOf, USER_PORT } from '../cluster/names.ts';
-import { lineOf } from '../model/member-loss.ts';
+import { CLIENT_PORT, PEER_PORT, peerServiceName, selectorOf } from '../cluster/names.ts';
+import { memberStatusOf } from '../model/member-loss.ts';
 import {
   databaseOf,
   isOutdated,
@@ -30,7 +30,7 @@ import { leavingPod } from '../policies/scale-in.ts';
 import { conditionsOf } from './conditions.ts';
 
 /** The number of removed stores that the status still lists. */
-const REMOVED_TOLD_MAX = 10;
+const REMOVED_LISTED_MAX = 10;
 
 export interface Planned {
   readonly clusterId: string;
@@ -54,16 +54,16 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
     ...(clusterVersion === undefined ? {} : { clusterVersion }),
     selector: selector.join(','),
     endpoints: {
-      client: `${name}.${namespace}.svc:${USER_PORT}`,
+      client: `${name}.${namespace}.svc:${CLIENT_PORT}`,
       prophet: `${peerServiceName(cluster)}.${namespace}.svc:${PEER_PORT}`,
     },
     prophet: {
       ...componentStatus(world, 'prophet'),
       leader: databaseOf(world)?.leader ?? cluster.status?.prophet?.leader ?? '',
-      members: memberLines(world),
+      members: memberStatuses(world),
     },
     data: componentStatus(world, 'data'),
-    stores: storeLines(world),
+    stores: storeStatuses(world),
     ...(operation === undefined ? {} : { operation }),
     ...(leaving === undefined ? {} : { leavingPod: leaving }),
     conditions: conditionsOf(world, planned),
@@ -94,13 +94,13 @@ function clusterVersionOf(world: World): number | undefined {
   return database.clusterVersion ?? FIRST_CLUSTER_VERSION;
 }
 
-function memberLines(world: World): readonly MemberLine[] {
+function memberStatuses(world: World): readonly MemberStatus[] {
   const database = trustedDatabaseOf(world);
   if (database === undefined) return world.cluster.status?.prophet?.members ?? [];
   const now = formatTime(world.now);
   return database.members.map((member) => {
     const { id, name: pod, state, isUp } = member;
-    const known = lineOf(world, member);
+    const known = memberStatusOf(world, member);
     const since = known?.state === state ? known.since : now;
     const down = isUp === false ? { downSince: known?.downSince ?? now } : {};
     return { id: String(id), pod, state, since, ...down };
@@ -122,13 +122,13 @@ function componentStatus(world: World, component: Component): ComponentStatus {
  * Without a bootstrapped Prophet the previous entries are kept, which preserves each store's
  * downtime.
  */
-function storeLines(world: World): readonly StoreLine[] {
+function storeStatuses(world: World): readonly StoreStatus[] {
   const before = world.cluster.status?.stores ?? [];
   const database = databaseOf(world);
   if (database?.isBootstrapped !== true) return before;
   const present = database.stores.filter(({ state }) => state !== 'Removed');
   const removed = database.stores.filter(({ state }) => state === 'Removed');
-  return [...present, ...removed.slice(-REMOVED_TOLD_MAX)]
+  return [...present, ...removed.slice(-REMOVED_LISTED_MAX)]
     .sort((a, b) => a.id - b.id)
     .map(({ id, name: pod, state }) => {
       const known = before.find((line) => line.id === String(id));

@@ -12,7 +12,7 @@ import type { Action } from '../model/actions.ts';
 import { podsOf, type World } from '../model/world.ts';
 import { plan } from '../plan/plan.ts';
 import {
-  asHeld,
+  asStored,
   claimFor,
   clusterOf,
   databaseWith,
@@ -41,7 +41,7 @@ const BASE = worldOf();
 
 export class MembershipModel {
   spec: Record<string, unknown> = {};
-  isSilent = false;
+  isUnresponsive = false;
   members: Member[] = [0, 1, 2].map((n) => ({
     ...{ id: n + 1, name: `demo-prophet-${n}`, state: 'Voter' },
     disk: `uid-of-claim-demo-prophet-${n}`,
@@ -70,7 +70,8 @@ export class MembershipModel {
     return {
       ...{ ...BASE, cluster, spec: readSpec(cluster), now: this.#now },
       ...{ owned: this.#owned, claims: this.claims, pods: [...pods, ...podsOf(BASE, 'data')] },
-      database: this.isSilent || !this.hasMajority() ? 'leaderless' : databaseWith({ members }),
+      database:
+        this.isUnresponsive || !this.hasMajority() ? 'leaderless' : databaseWith({ members }),
     };
   }
 
@@ -89,9 +90,9 @@ export class MembershipModel {
       const annotations = { [MEMBERS_ANNOTATION]: String(action.members) };
       this.#changeClaim(action.claim, { annotations });
     }
-    for (const object of asHeld(apply)) this.#put(object);
+    for (const object of asStored(apply)) this.#put(object);
     if (isInterrupted) return;
-    for (const action of actions) this.#carryOut(action);
+    for (const action of actions) this.#runAction(action);
   }
 
   scaleSet(replicas: number): void {
@@ -158,7 +159,7 @@ export class MembershipModel {
     this.pods.set(name, { createdAt: this.#now, exitedAt: undefined, isTerminating: false });
   }
 
-  #carryOut(action: Action): void {
+  #runAction(action: Action): void {
     this.done.push(action.type);
     switch (action.type) {
       case 'add-member':

@@ -171,7 +171,7 @@ export function claimFor(cluster: MatrixKVCluster, pod: string, phase = 'Bound')
 
 export function storeFacts(id: number, name: string, more: Partial<StoreView> = {}): StoreView {
   const address = `${name}.demo-peers.kv.svc:9080`;
-  return { id, name, address, state: 'Up', leaders: 1, blockedBy: '', damagedReplicas: 0, ...more };
+  return { id, name, address, state: 'Up', leaders: 1, blockedBy: '', corruptReplicas: 0, ...more };
 }
 
 export function memberFacts(ordinal: number, more: Partial<MemberView> = {}): MemberView {
@@ -238,11 +238,11 @@ export function worldOf(facts: WorldFacts = {}): World {
 /** Adds the objects that were created for an earlier state of the resource. */
 function settle(world: World, applied: MatrixKVCluster): World {
   const empty = { ...world, cluster: applied, spec: readSpec(applied), owned: [] };
-  return { ...world, owned: asHeld(plan(empty).apply) };
+  return { ...world, owned: asStored(plan(empty).apply) };
 }
 
 /** Returns the objects as the API server stores them. StatefulSets get the newest revision. */
-export function asHeld(objects: readonly KubeObject[]): readonly KubeObject[] {
+export function asStored(objects: readonly KubeObject[]): readonly KubeObject[] {
   return objects.map((object) => {
     if (object.kind !== 'StatefulSet') return object;
     const held: StatefulSet = {
@@ -260,7 +260,7 @@ export function applied(world: World): World {
   const kept = world.owned.filter(
     (live) => !apply.some((o) => o.kind === live.kind && o.metadata.name === live.metadata.name),
   );
-  return { ...world, owned: [...kept, ...asHeld(apply)], cluster: { ...world.cluster, status } };
+  return { ...world, owned: [...kept, ...asStored(apply)], cluster: { ...world.cluster, status } };
 }
 
 export function setIn(world: World, component: Component): StatefulSet | undefined {
@@ -271,7 +271,7 @@ export function setIn(world: World, component: Component): StatefulSet | undefin
 }
 
 /** Only these Nodes exist, and each PVC is bound to a local volume on the Node of its pod. */
-export function withMachines(world: World, names: readonly string[]): World {
+export function withNodes(world: World, names: readonly string[]): World {
   const status = { conditions: [conditionWith('Ready', true)] };
   const nodes = names.map((name): [string, ClusterNode] => {
     const metadata = { name, labels: { [HOSTNAME]: name } };
@@ -307,4 +307,4 @@ export function conditionIn(world: World, type: string): ClusterCondition {
   return must(condition, `The status has the condition ${type}`);
 }
 
-export const ALL_MACHINES = ['worker-0', 'worker-1', 'worker-2', 'worker-3'];
+export const ALL_NODES = ['worker-0', 'worker-1', 'worker-2', 'worker-3'];

@@ -25,7 +25,7 @@ import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
 import { KubeError } from '../../../src/operator/kube/kube-client.ts';
 import { formatKey, parseKey } from '../../../src/operator/kube/object-key.ts';
-import { parseAnswer } from '../../../src/operator/kube/responses.ts';
+import { parseResponse } from '../../../src/operator/kube/responses.ts';
 import { clusterOf } from '../../../src/operator/testing/test-world.ts';
 import { HistoryReader, headerLine, operationLine } from '../../../src/verify/history-file.ts';
 import { refusesWith, textDecoder } from '../decoder.ts';
@@ -82,7 +82,7 @@ export const TEXTS: readonly Target[] = [
   }),
   textDecoder('kubernetes-answer', {
     samples: ['{"kind":"Pod","metadata":{"name":"demo-data-0"}}'],
-    decode: parseAnswer,
+    decode: parseResponse,
     isRejection: (error) => error instanceof KubeError,
   }),
   textDecoder('kubernetes-key', {
