@@ -23,22 +23,22 @@ interface Option {
 const OPTIONS = {
   'watch-namespaces': {
     default: '',
-    help: 'A,B: look after clusters there only; default: everywhere',
+    help: 'comma-separated namespaces to watch (default: all namespaces)',
   },
   'image-repository': {
     default: 'matrixkv/matrixkv',
-    help: 'REPOSITORY of the image of clusters that name none',
+    help: 'image repository for clusters that do not set spec.image.repository',
   },
   http: { default: '[::]:8080', help: 'HOST:PORT for /livez, /readyz and /metrics' },
   'lease-name': {
     default: 'matrixkv-operator',
-    help: 'NAME of the lease that the working operator holds',
+    help: 'name of the Lease for leader election',
   },
-  'lease-namespace': { help: 'NAMESPACE of the lease; default: POD_NAMESPACE' },
-  identity: { help: 'NAME of this process in the lease; default: POD_NAME' },
+  'lease-namespace': { help: 'namespace of the Lease (default: $POD_NAMESPACE)' },
+  identity: { help: 'identity of this replica in the Lease (default: $POD_NAME)' },
   'watch-nodes': {
     default: 'true',
-    help: 'true or false: whether it may read Nodes, to tell lost machines',
+    help: 'true or false: read Nodes and PersistentVolumes to detect lost Nodes',
   },
   'platform-assigns-user-ids': {
     default: 'false',
@@ -54,16 +54,16 @@ const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 export function operatorHelp(): string {
   const lines = Object.entries<Option>(OPTIONS).map(
     ([name, { default: fallback, help }]) =>
-      `  --${name.padEnd(25)} ${help}${fallback ? ` (default ${fallback})` : ''}`,
+      `  --${name.padEnd(25)} ${help}${fallback ? ` (default: ${fallback})` : ''}`,
   );
   return [
-    'Turns MatrixKVCluster resources into running clusters, and looks after them.',
+    'Creates and manages MatrixKV clusters from MatrixKVCluster resources.',
     '',
     'Usage: node operator/main.js [options]',
     '',
     ...lines,
     '',
-    'Each can be set by the environment: --lease-name as MATRIXKV_OPERATOR_LEASE_NAME.',
+    'Each option has an environment variable, such as MATRIXKV_OPERATOR_LEASE_NAME for --lease-name.',
     '',
   ].join('\n');
 }
@@ -86,11 +86,12 @@ export function parseOperatorConfig(
     return String(value ?? '').trim();
   };
   const required = (name: OptionName, fallback: string | undefined): string =>
-    read(name, fallback) || fail(`--${name} is missing: ${OPTIONS[name].help}`);
+    read(name, fallback) || fail(`Missing --${name}: ${OPTIONS[name].help}`);
   const logLevel = LEVELS.find((level) => level === read('log-level').toLowerCase());
   const flag = (name: OptionName): boolean => {
     const value = read(name).toLowerCase();
-    if (value !== 'true' && value !== 'false') fail(`--${name} ${value} is neither true nor false`);
+    if (value !== 'true' && value !== 'false')
+      fail(`Invalid --${name} ${value}: use true or false`);
     return value === 'true';
   };
   return {
@@ -100,7 +101,7 @@ export function parseOperatorConfig(
     imageRepository: required('image-repository', undefined),
     http:
       parseHostPort(read('http')) ??
-      fail(`--http ${read('http')} is no address: use HOST:PORT, such as 0.0.0.0:8080`),
+      fail(`Invalid --http ${read('http')}: use HOST:PORT, such as 0.0.0.0:8080`),
     lease: {
       name: required('lease-name', undefined),
       namespace: required('lease-namespace', environment['POD_NAMESPACE']),
@@ -108,7 +109,8 @@ export function parseOperatorConfig(
     },
     mayReadNodes: flag('watch-nodes'),
     platformAssignsUserIds: flag('platform-assigns-user-ids'),
-    logLevel: logLevel ?? fail(`--log-level ${read('log-level')}: use ${LEVELS.join(', ')}`),
+    logLevel:
+      logLevel ?? fail(`Invalid --log-level ${read('log-level')}: use ${LEVELS.join(', ')}`),
   };
 }
 

@@ -149,5 +149,5 @@ function describeInvalid(cluster: MatrixKVCluster): string {
 /** Shows only the first error, because the PVCs of a StatefulSet usually all fail the same way. */
 function summarize([first, ...others]: readonly string[]): string {
   if (first === undefined) return '';
-  return others.length === 0 ? first : `${first} (and ${others.length} more like this)`;
+  return others.length === 0 ? first : `${first} (and ${others.length} more)`;
 }

@@ -11,12 +11,13 @@ import { findCredentials } from './kube/credentials.ts';
 import { runSmokeTest } from './smoke-test.ts';
 
 const USAGE = `Usage: node operator/install-check.js --namespace NAMESPACE --cluster NAME [--make SPEC] [--timeout 4m]
---make SPEC makes the cluster from this spec, as JSON, and deletes it afterwards with its volumes.`;
+--make SPEC creates the cluster from this JSON spec, and deletes it and its volumes afterwards.`;
 const CALL_MS = 10_000;
 
 function readSpec(text: string | undefined): JsonObject | undefined {
   const spec: unknown = text === undefined ? undefined : JSON.parse(text);
-  if (spec !== undefined && !isObject(spec)) throw new Error(`--make is no JSON object. ${USAGE}`);
+  if (spec !== undefined && !isObject(spec))
+    throw new Error(`--make must be a JSON object. ${USAGE}`);
   return spec;
 }
 

@@ -38,7 +38,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     api,
     lease: config.lease,
     identity: config.lease.identity,
-    onLost: (why) => die(`The lease is lost: ${why}`),
+    onLost: (why) => die(`Lost the leader Lease: ${why}`),
   });
   const gauges = new ConditionGauges(program);
   const queue = new WorkQueue({
@@ -72,12 +72,12 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   });
 
   const working = watches.start().then(async () => {
-    observer.log.info({ namespaces }, 'Everything is listed, waiting for the lease');
+    observer.log.info({ namespaces }, 'Informer caches are synced; waiting for the leader Lease');
     if (!(await lease.acquire())) return;
     for (const key of watches.clusters()) queue.add(formatKey(key));
   });
   await Promise.race([stopped, working.then(() => stopped)]);
-  observer.log.info({}, 'The operator is stopping');
+  observer.log.info({}, 'Shutting down');
   // Release the Lease only after the queue has stopped, so that no two replicas act at once.
   await queue.close();
   await lease.close();

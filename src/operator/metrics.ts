@@ -12,25 +12,25 @@ export const CLUSTER_CONDITION = 'matrixkv_operator_cluster_condition';
 export const OPERATOR_METRICS: MetricTable = {
   matrixkv_operator_leads: {
     type: 'gauge',
-    help: 'Whether this operator is the one that works: 1, or 0 for the one that stands by.',
+    help: 'Whether this operator replica is the leader (1) or a standby (0).',
   },
   matrixkv_operator_reconciles_total: {
     type: 'counter',
-    help: 'How often a cluster was looked at, by how that ended.',
+    help: 'Reconciles, by result.',
     labels: ['result'],
   },
   matrixkv_operator_reconcile_seconds: {
     type: 'histogram',
-    help: 'How long one look at a cluster took, with all that was done.',
+    help: 'Duration of a reconcile, including its actions.',
     buckets: SECONDS,
   },
   matrixkv_operator_queue_depth: {
     type: 'gauge',
-    help: 'Clusters that wait to be looked at.',
+    help: 'Clusters waiting in the work queue.',
   },
   matrixkv_operator_watch_restarts_total: {
     type: 'counter',
-    help: 'How often a watch ended early and was begun again, by kind of object.',
+    help: 'Watches restarted after they ended early, by object kind.',
     labels: ['kind'],
   },
   matrixkv_operator_actions_total: {
@@ -49,7 +49,7 @@ export const OPERATOR_METRICS: MetricTable = {
   },
   [LOOP_DELAY]: {
     type: 'gauge',
-    help: 'How late the event loop was since the last scrape.',
+    help: 'Event loop delay since the last scrape.',
     labels: ['quantile'],
   },
 };

@@ -89,12 +89,12 @@ test('runSmokeTest() makes a cluster, uses it and removes it with its volumes', 
   assert.deepEqual(
     world.log.filter((line) => line.startsWith('ok')),
     [
-      'ok: made the cluster kv/trial',
-      'ok: the cluster is ready',
-      'ok: wrote and read a key',
-      'ok: deleted the key',
+      'ok: create the cluster kv/trial',
+      'ok: wait for the cluster to become ready',
+      'ok: write and read a key',
+      'ok: delete the key',
       'ok: read the metrics',
-      'ok: deleted the cluster and its volumes',
+      'ok: delete the cluster and its volumes',
     ],
   );
   assert.deepEqual([world.cluster, world.claims, world.keys.size], [undefined, [], 0]);
@@ -109,7 +109,7 @@ test('runSmokeTest() leaves a cluster that was there as it is', async () => {
 
 test('runSmokeTest() says why a cluster is not ready in time, and removes it', async () => {
   const world = new World(Number.POSITIVE_INFINITY);
-  await assert.rejects(runSmokeTest(world.options()), /the cluster is ready\. Why: so/);
+  await assert.rejects(runSmokeTest(world.options()), /the cluster to become ready: Why: so/);
   assert.deepEqual([world.cluster, world.claims], [undefined, []]);
 });
 
@@ -119,7 +119,7 @@ test('runSmokeTest() removes its cluster when it is stopped', async () => {
   const say = (text: string) => (text.includes('Why') ? stop.abort() : undefined);
   await assert.rejects(
     runSmokeTest(world.options({ signal: stop.signal, log: say })),
-    /Stopped before/,
+    /Aborted while/,
   );
   assert.deepEqual([world.cluster, world.claims], [undefined, []]);
 });

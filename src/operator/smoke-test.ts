@@ -54,34 +54,40 @@ async function useCluster(test: SmokeTest): Promise<void> {
       ...{ apiVersion, kind, metadata: { namespace, name } },
       spec,
     };
-    await retryStep(test, { ...wait, what: `made the cluster ${namespace}/${name}` }, async () => {
-      await test.kube.apply(object);
-      return '';
-    });
+    await retryStep(
+      test,
+      { ...wait, what: `create the cluster ${namespace}/${name}` },
+      async () => {
+        await test.kube.apply(object);
+        return '';
+      },
+    );
   }
-  await retryStep(test, { ...wait, what: 'the cluster is ready' }, () => describeNotReady(test));
+  await retryStep(test, { ...wait, what: 'wait for the cluster to become ready' }, () =>
+    describeNotReady(test),
+  );
   const value = `written at ${clock.wallNow()}`;
-  await retryStep(test, { ...wait, what: 'wrote and read a key' }, async () => {
+  await retryStep(test, { ...wait, what: 'write and read a key' }, async () => {
     await fetchText(test, KEY, { method: 'PUT', body: value });
     const read = await fetchText(test, KEY);
-    return read === value ? '' : `it reads ${read} where ${value} was written`;
+    return read === value ? '' : `read "${read}", expected "${value}"`;
   });
-  await retryStep(test, { ...wait, what: 'deleted the key' }, async () => {
+  await retryStep(test, { ...wait, what: 'delete the key' }, async () => {
     await fetchText(test, KEY, { method: 'DELETE' });
     return '';
   });
   await retryStep(test, { ...wait, what: 'read the metrics' }, async () =>
     /^matrixkv_store_leaders /m.test(await fetchText(test, '/metrics'))
       ? ''
-      : 'there are none of stores',
+      : 'the store metrics are missing',
   );
 }
 
 async function describeNotReady({ kube, namespace, name }: SmokeTest): Promise<string> {
   const cluster: MatrixKVCluster | undefined = await kube.get(KINDS.cluster, { namespace, name });
-  if (cluster === undefined) return `there is no MatrixKVCluster ${namespace}/${name}`;
+  if (cluster === undefined) return `MatrixKVCluster ${namespace}/${name} does not exist`;
   const ready = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
-  if (ready === undefined) return 'no operator has looked at it yet';
+  if (ready === undefined) return 'no operator has reconciled the cluster yet';
   const isCurrent = ready.observedGeneration === cluster.metadata.generation;
   return ready.status === 'True' && isCurrent ? '' : `${ready.reason}: ${ready.message}`;
 }
@@ -91,13 +97,13 @@ async function removeCluster(test: SmokeTest): Promise<void> {
   const labelSelector = `${LABELS.instance}=${name}`;
   // Uses a new signal, because the cleanup must also run after an abort.
   const wait = { until: clock.now() + REMOVAL_MS, signal: new AbortController().signal };
-  await retryStep(test, { ...wait, what: 'deleted the cluster and its volumes' }, async () => {
+  await retryStep(test, { ...wait, what: 'delete the cluster and its volumes' }, async () => {
     const cluster = await kube.get(KINDS.cluster, { namespace, name });
     const uid = cluster?.metadata.uid;
     if (uid !== undefined) await kube.delete(KINDS.cluster, { namespace, name }, { uid });
     const { items } = await kube.list(KINDS.volumeClaim, { namespace, labelSelector });
-    if (items.length > 0) return `there is still ${items.map((item) => item.metadata.name)}`;
-    return cluster === undefined ? '' : 'it is still there';
+    if (items.length > 0) return `PVCs still exist: ${items.map((item) => item.metadata.name)}`;
+    return cluster === undefined ? '' : 'the cluster still exists';
   });
 }
 
@@ -123,8 +129,8 @@ async function retryStep(
     if (missing === '') return say(`ok: ${wait.what}`);
     if (missing !== logged) say(`...   ${missing}`);
     logged = missing;
-    if (wait.signal.aborted) throw new Error(`Stopped before this: ${wait.what}`);
-    if (clock.now() > wait.until) throw new Error(`Too late for this: ${wait.what}. ${missing}`);
+    if (wait.signal.aborted) throw new Error(`Aborted while trying to ${wait.what}`);
+    if (clock.now() > wait.until) throw new Error(`Timed out trying to ${wait.what}: ${missing}`);
     await sleep(clock, POLL_MS, wait.signal);
   }
 }
@@ -142,12 +148,13 @@ async function fetchText(
 ): Promise<string> {
   const limit = new AbortController();
   const timer = test.clock.after(REQUEST_TIMEOUT_MS, () =>
-    limit.abort(new Error('No answer in time')),
+    limit.abort(new Error('Request timed out')),
   );
   try {
     const response = await test.fetch(`${test.url}${path}`, { ...request, signal: limit.signal });
     const text = await response.text();
-    if (!response.ok) throw new Error(`${path} answers ${response.status}: ${text.trim()}`);
+    if (!response.ok)
+      throw new Error(`${path} responded with HTTP ${response.status}: ${text.trim()}`);
     return text;
   } finally {
     timer.cancel();

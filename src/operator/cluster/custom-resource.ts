@@ -195,7 +195,7 @@ function duration(object: JsonObject, name: string): number | undefined {
   if (value === undefined) return undefined;
   const parts = [...value.matchAll(/(\d+)([smh])/g)];
   if (parts.map(([match]) => match).join('') !== value) {
-    return fail(`spec.failover.${name} is ${value}: write it like 90s, 5m or 1h30m`);
+    return fail(`spec.failover.${name} is ${value}: use a duration such as 90s, 5m or 1h30m`);
   }
   return parts.reduce((sum, [, n, unit]) => sum + Number(n) * (DURATION_UNITS[unit ?? ''] ?? 0), 0);
 }

@@ -125,10 +125,10 @@ export class DatabaseClient {
     const { status, text } = await this.#fetch(url, { method, ...content, timeoutMs: TIMEOUT_MS });
     const body: unknown = text === '' ? {} : JSON.parse(text);
     if (status >= 400 && status < 500 && status !== 408 && status !== 429) {
-      throw new RejectedError(errorTextIn(body) || `The node answers ${status}`);
+      throw new RejectedError(errorTextIn(body) || `The node responded with HTTP ${status}`);
     }
     if (status >= 300 || !isObject(body))
-      throw new NodeError(errorTextIn(body) || `${address} answers ${status}`);
+      throw new NodeError(errorTextIn(body) || `${address} responded with HTTP ${status}`);
     return body;
   }
 }

@@ -7,7 +7,7 @@ export function httpFetch(clock: Clock): Fetch {
   return async (url, { method, body, timeoutMs }) => {
     const abort = new AbortController();
     const timer = clock.after(timeoutMs, () =>
-      abort.abort(new Error(`No answer in ${timeoutMs} ms`)),
+      abort.abort(new Error(`Request timed out after ${timeoutMs} ms`)),
     );
     try {
       const content =

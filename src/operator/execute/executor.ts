@@ -105,7 +105,7 @@ export class Executor {
       const live = await readLive(world.cluster);
       if (live === undefined) return 'the cluster is being deleted';
       const isWanted = plan(live).actions.some((wanted) => isSameAction(wanted, action));
-      if (!isWanted) return 'the cluster has changed since it was looked at';
+      if (!isWanted) return 'the cluster changed after the action was planned';
       const blocker = await checkSafety(action, live, database);
       if (blocker !== '') return blocker;
       now = live;
@@ -119,7 +119,7 @@ export class Executor {
     const { observer, events } = this.#options;
     const message = describeAction(action);
     observer.metrics.count('matrixkv_operator_actions_total', 1, { action: action.type });
-    observer.log.info({ cluster: formatKey(keyOf(cluster)), what: message }, 'Acted');
+    observer.log.info({ cluster: formatKey(keyOf(cluster)), what: message }, 'Executed an action');
     // A membership change annotates every PVC, and has an event of its own.
     if (action.type === 'annotate-claim') return;
     const reason = EVENT_REASONS[action.type];
@@ -178,14 +178,14 @@ const EVENT_REASONS: Readonly<
 function describeAction(action: Action | RetentionAction): string {
   switch (action.type) {
     case 'remake-pod':
-      return `remake pod ${action.pod.metadata.name}: ${action.reason}`;
+      return `recreate pod ${action.pod.metadata.name}: ${action.reason}`;
     case 'restart-pod':
       return `restart pod ${action.pod.metadata.name}: ${action.reason}`;
     case 'replace-volume':
     case 'replace-member-volume':
-      return `replace volume and pod ${action.pod.metadata.name}: ${action.reason}`;
+      return `replace the volume of pod ${action.pod.metadata.name}: ${action.reason}`;
     case 'fit-claim':
-      return `set claim ${action.claim.metadata.name} to ${action.size} of ${action.clusterId}`;
+      return `set PVC ${action.claim.metadata.name} to size ${action.size} and cluster ID ${action.clusterId}`;
     case 'delete-claim':
       return `delete PVC ${action.claim.metadata.name}: ${action.reason}`;
     case 'retain-claims':
@@ -203,9 +203,9 @@ function describeAction(action: Action | RetentionAction): string {
     case 'replace-member':
       return `replace Prophet member ${action.memberId} (${action.pod}): ${action.reason}`;
     case 'drain':
-      return `empty store ${action.storeId} (${action.pod})`;
+      return `drain store ${action.storeId} (${action.pod})`;
     case 'cancel-drain':
-      return `take store ${action.storeId} (${action.pod}) back`;
+      return `cancel the drain of store ${action.storeId} (${action.pod})`;
     default:
       return unreachable(action);
   }

@@ -125,13 +125,13 @@ async function checkStore(
 
 /** The other voters must be up and caught up, except one that only an upgrade can bring back. */
 function checkMember(world: World, pod: Pod): string {
-  if (databaseOf(world) === undefined) return 'Prophet does not answer';
+  if (databaseOf(world) === undefined) return 'Prophet does not respond';
   const others = votersOf(world).filter(({ name }) => {
     const other = podNamed(world, name);
     return name !== pod.metadata.name && !(other && isLostUntilUpgrade(world, other));
   });
   const behind = others.find(({ isUp, isCaughtUp }) => isUp === false || isCaughtUp === false);
-  return behind === undefined ? '' : `member ${behind.name} of Prophet is behind`;
+  return behind === undefined ? '' : `Prophet member ${behind.name} is down or lagging`;
 }
 
 /** Only the node that supplied the view is known to belong to this cluster. */

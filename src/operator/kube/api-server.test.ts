@@ -146,7 +146,7 @@ test('a refusal carries the words of the API', async (t) => {
   assert.ok(hasStatus(403, 'Forbidden')(error));
   assert.equal(
     error instanceof Error && error.message,
-    'GET /api/v1/namespaces/kv/configmaps/second was refused with 403: as the test wants it',
+    'GET /api/v1/namespaces/kv/configmaps/second was rejected with status 403: as the test wants it',
   );
 });
 

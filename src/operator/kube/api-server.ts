@@ -237,7 +237,7 @@ class HttpApiServer implements ApiServer {
   #startTimeout(): { readonly signal: AbortSignal; cancel(): void } {
     const controller = new AbortController();
     const timer = this.#clock.after(this.#timeoutMs, () => {
-      controller.abort(new Error(`nothing came within ${this.#timeoutMs} ms`));
+      controller.abort(new Error(`timed out after ${this.#timeoutMs} ms`));
     });
     return { signal: controller.signal, cancel: () => timer.cancel() };
   }

@@ -27,7 +27,7 @@ test('the token of a kubeconfig goes with every request, over one connection', a
 
 test('an address that only the library made up is refused', async () => {
   await useKubeconfig('http://localhost:8080');
-  assert.throws(findCredentials, /there is no kubeconfig and no service account/);
+  assert.throws(findCredentials, /no kubeconfig or service account was found/);
 });
 
 async function useKubeconfig(server: string): Promise<void> {

@@ -22,7 +22,7 @@ export function findCredentials(): Credentials {
   config.loadFromDefault();
   const cluster = config.getCurrentCluster();
   if (cluster === null || cluster.server === NOTHING_FOUND) {
-    throw new Error('Cannot find the API server: there is no kubeconfig and no service account');
+    throw new Error('Cannot find the API server: no kubeconfig or service account was found');
   }
   return {
     server: cluster.server.replace(/\/+$/, ''),

@@ -86,7 +86,7 @@ export async function readText(response: IncomingMessage): Promise<string> {
   let text = '';
   for await (const part of response as AsyncIterable<string>) {
     text += part;
-    if (text.length > RESPONSE_BYTES_MAX) throw new Error('the answer is too long');
+    if (text.length > RESPONSE_BYTES_MAX) throw new Error('the response is too large');
   }
   return text;
 }
@@ -98,7 +98,7 @@ export async function* readLines(response: IncomingMessage): AsyncGenerator<stri
   for await (const part of response as AsyncIterable<string>) {
     const lines = (rest + part).split('\n');
     rest = lines.pop() ?? '';
-    if (rest.length > LINE_LENGTH_MAX) throw new Error('a line does not end');
+    if (rest.length > LINE_LENGTH_MAX) throw new Error('a watch event is too large');
     yield* lines.filter((line) => line !== '');
   }
 }

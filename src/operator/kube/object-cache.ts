@@ -127,7 +127,7 @@ export class ObjectCache<T extends KubeObject> {
       const pauseMs = Math.max(nextBackoffMs(random, backoff), failure?.retryAfterMs ?? 0);
       observer.log.warn(
         { kind: kind.kind, pauseMs, error: failure?.message },
-        'A watch ended early and is begun again',
+        'Restarting a watch that ended early',
       );
       await sleep(clock, pauseMs, signal);
     }
@@ -202,7 +202,7 @@ export class ObjectCache<T extends KubeObject> {
     const check = (): void => {
       const leftMs = this.#lastActivityAt + IDLE_TIMEOUT_MS - clock.now();
       if (leftMs > 0) timer = clock.after(leftMs, check);
-      else idle.abort(new Error(`nothing was heard for ${IDLE_TIMEOUT_MS} ms`));
+      else idle.abort(new Error(`the watch was idle for ${IDLE_TIMEOUT_MS} ms`));
     };
     let timer = clock.after(IDLE_TIMEOUT_MS, check);
     return () => timer.cancel();
@@ -241,7 +241,10 @@ export class ObjectCache<T extends KubeObject> {
       try {
         listener(object, change);
       } catch (error) {
-        this.#options.observer.log.error({ err: error, change }, 'A listener of a cache failed');
+        this.#options.observer.log.error(
+          { err: error, change },
+          'An informer cache listener failed',
+        );
       }
     }
   }

@@ -27,5 +27,5 @@ export function kindOf({ apiVersion, kind }: KubeObject): Kind {
   const found = Object.values(KINDS).find(
     (known) => known.kind === kind && known.apiVersion === apiVersion,
   );
-  return must(found, `${apiVersion} ${kind} is no kind that the operator knows`);
+  return must(found, `Unknown kind ${apiVersion} ${kind}`);
 }

@@ -14,7 +14,7 @@ const FOREIGN_TEXT_MAX = 200;
 export function readObject(value: unknown, kind: Kind, options: ReadOptions = {}): KubeObject {
   const metadata = isObject(value) ? value['metadata'] : undefined;
   if (!isObject(value) || !isObject(metadata) || typeof metadata['name'] !== 'string') {
-    throw new KubeError(`The API server sent no ${kind.kind}`, { status: 0 });
+    throw new KubeError(`The API server's response is not a ${kind.kind}`, { status: 0 });
   }
   const { managedFields: _, ...stripped } = metadata;
   const kept = options.withManagedFields === true ? metadata : stripped;
@@ -32,9 +32,9 @@ export function parseResponse(text: string): JsonObject {
     const value: unknown = JSON.parse(text);
     if (isObject(value)) return value;
   } catch (error) {
-    throw new KubeError('The API server sent no JSON', { status: 0, cause: error });
+    throw new KubeError("The API server's response is not valid JSON", { status: 0, cause: error });
   }
-  throw new KubeError('The API server sent no JSON object', { status: 0 });
+  throw new KubeError("The API server's response is not a JSON object", { status: 0 });
 }
 
 /** Converts an error response. `what` describes the request, such as `GET /api/v1/pods`. */
@@ -51,7 +51,7 @@ export function responseError(
   const details = isObject(body['details']) ? body['details'] : {};
   const retryAfterSeconds = Number(response.retryAfter ?? details['retryAfterSeconds']);
   const cause = message ?? response.text.trim().slice(0, FOREIGN_TEXT_MAX);
-  return new KubeError(`${what} was refused with ${response.status}: ${cause}`, {
+  return new KubeError(`${what} was rejected with status ${response.status}: ${cause}`, {
     status: response.status,
     reason: typeof body['reason'] === 'string' ? body['reason'] : '',
     retryAfterMs: retryAfterSeconds > 0 ? retryAfterSeconds * 1000 : undefined,
@@ -62,7 +62,7 @@ export function responseError(
 export function transportError(what: string, error: unknown): KubeError {
   if (error instanceof KubeError) return error;
   const text = error instanceof Error ? error.message : String(error);
-  return new KubeError(`${what} got no answer: ${text}`, { status: 0, cause: error });
+  return new KubeError(`${what} failed: ${text}`, { status: 0, cause: error });
 }
 
 /** A watch responds with 200 and reports later errors as a Status object in its stream. */

@@ -46,7 +46,10 @@ export function lossOf(world: World, pod: Pod): MemberLoss | undefined {
   const node = nodeContainerOf(pod);
   const startedAt = parseTime(node?.state?.running?.startedAt ?? '') ?? world.now;
   if (node?.started !== true || world.now - startedAt < JOIN_MS) return undefined;
-  return { kind: 'NotVoting', text: 'its node runs without a responding replica' };
+  return {
+    kind: 'NotVoting',
+    text: 'its node is running, but its Prophet replica does not respond',
+  };
 }
 
 /** When the member may be replaced. Waiting is pointless if its data is provably gone. */

@@ -201,7 +201,7 @@ describe('spec.prophet.replicas', () => {
       databaseWith({ clusterVersion: undefined }),
       [],
       3,
-      /raise spec.version/,
+      /upgrade spec.version/,
     ],
     [
       'an older release loses no pod',
@@ -209,7 +209,7 @@ describe('spec.prophet.replicas', () => {
       databaseWith({ clusterVersion: undefined }),
       [],
       3,
-      /raise spec.version/,
+      /upgrade spec.version/,
     ],
     [
       'another cluster at the same IP is ignored',
@@ -458,7 +458,7 @@ describe('a lost member', () => {
     test('asks for an upgrade', () => {
       const world = ailing(EMPTY, DOWN, { database });
       assert.deepEqual(actionsIn(world), []);
-      assert.match(progressOf(world), /raise spec.version/);
+      assert.match(progressOf(world), /upgrade spec.version/);
       assert.equal(plan(world).status.clusterVersion, 1);
     });
 

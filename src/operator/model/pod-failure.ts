@@ -105,8 +105,8 @@ function startFailure(world: World, pod: Pod): PodFailure | undefined {
   const init = pod.status?.initContainerStatuses?.findLast(({ state }) => state?.running);
   const text =
     init === undefined || init.ready
-      ? `${pod.status?.message ?? 'it waits for a volume, Secret, ConfigMap, image or network'}: see kubectl describe pod ${target}`
-      : `it waits for init container ${init.name}: see kubectl logs ${target} -c ${init.name}`;
+      ? `${pod.status?.message ?? 'waiting for a volume, Secret, ConfigMap, image or network'}: see kubectl describe pod ${target}`
+      : `waiting for init container ${init.name}: see kubectl logs ${target} -c ${init.name}`;
   return { kind: 'PodNotStarted', text };
 }
 

@@ -91,6 +91,8 @@ export class Watches implements ObjectSource {
     const cache = this.#byScope.get(`${kind.plural}/${scope}`);
     if (cache?.isSynced === true) return cache;
     const where = scope === '' ? '' : ` in namespace ${scope}`;
-    throw new KubeError(`The ${kind.plural}${where} were not listed yet`, { status: 0 });
+    throw new KubeError(`The informer cache for ${kind.plural}${where} has not synced`, {
+      status: 0,
+    });
   }
 }

@@ -210,14 +210,17 @@ test('the status stands still while a replacement is waited for, and names its t
     return withNodes(world, ALL_NODES.slice(0, 3));
   };
   const { message = '' } = progressIn(worldAt(NOW));
-  assert.match(message, /replaced from 2026-12-20T12:00:30\.000Z on/);
+  assert.match(message, /will be replaced at 2026-12-20T12:00:30\.000Z/);
   assert.equal(progressIn(worldAt(NOW + 150)).message, message);
 });
 
 test('a size below what volumes were given is told, and changes nothing', () => {
   const world = applied(worldOf({ spec: { data: { replicas: 4, storage: { size: '512Mi' } } } }));
   assert.deepEqual(actionsIn(world), []);
-  assert.equal(progressIn(world).message, 'data volumes have 1Gi and cannot shrink to 512Mi');
+  assert.equal(
+    progressIn(world).message,
+    'data volumes have a capacity of 1Gi and cannot shrink to 512Mi',
+  );
 });
 
 test('claims learn the new name of a cluster that was recovered', () => {

@@ -42,7 +42,7 @@ export function resizeOf(world: World): Resize | undefined {
       const capacity = quantityOf(capacityOf(claim));
       if (quantityOf(sizeFor(claim, size)) > capacity) return [describeGrowth(claim, size)];
       const isLarger = Math.min(capacity, quantityOf(requestOf(claim))) > quantityOf(above(size));
-      const message = `${component} volumes have ${capacityOf(claim)} and cannot shrink to ${size}`;
+      const message = `${component} volumes have a capacity of ${capacityOf(claim)} and cannot shrink to ${size}`;
       return isLarger ? [{ reason: 'VolumesCannotShrink', message }] : [];
     });
   });
@@ -82,8 +82,8 @@ function describeGrowth(claim: VolumeClaim, wanted: string): Resize {
     return { reason: 'ResizingVolumes', message: subject };
   }
   const cause = isWaitingForNode
-    ? 'waits for the kubelet to grow the file system; some drivers need a restart of the pod'
-    : `waits for the storage driver: see kubectl describe pvc -n ${namespace} ${name}`;
+    ? 'is waiting for the kubelet to grow the file system; some drivers need a pod restart'
+    : `is waiting for the storage driver: see kubectl describe pvc -n ${namespace} ${name}`;
   return { reason: 'VolumeResizePending', message: `${subject} ${cause}` };
 }
 

@@ -12,7 +12,7 @@ import { databaseOf, isOutdated, podsOf, setOf, type World } from '../model/worl
 export function describeVersionBlocker(world: World, name: string): string {
   const database = databaseOf(world);
   if (database?.clusterVersion === undefined) {
-    return "the nodes run a release that cannot change Prophet's members: raise spec.version";
+    return "the nodes run a release that cannot change Prophet's members: upgrade spec.version";
   }
   if (canChangeMembers(database)) return '';
   // Only a pod that runs can be upgraded, and Prophet ignores stores that are down.

@@ -56,15 +56,15 @@ function replaceVolume(world: World, pod: Pod, store: StoreView): Move | undefin
   const isAbandoned = store.state === 'Removed' && store.address === '';
   if (!isAutomatic || isAbandoned) {
     const why = isAbandoned
-      ? 'a recovery went on without it, so that it may hold the last copy of something'
+      ? 'a recovery excluded it, so it may hold the last copy of some data'
       : 'failover.mode is Manual';
-    const remedy = `delete claim ${claim.metadata.name} and pod ${pod.metadata.name} to get a new store`;
+    const remedy = `delete PVC ${claim.metadata.name} and pod ${pod.metadata.name} to get a new store`;
     return moveOf(pod, 'WaitingForHuman', [], `${loss.text}; ${why}: ${remedy}`);
   }
   const dueAt =
     Math.max(downSince(world, store) ?? world.now, unschedulableSince(pod)) + replaceAfterMs;
   if (!loss.isFinal && world.now < dueAt) {
-    return moveOf(pod, 'Waiting', [], `${loss.text}; replaced from ${formatTime(dueAt)} on`);
+    return moveOf(pod, 'Waiting', [], `${loss.text}; it will be replaced at ${formatTime(dueAt)}`);
   }
   const { id: storeId } = store;
   return moveOf(pod, 'ReplacingVolume', [
@@ -91,7 +91,7 @@ function describeLoss(
     case NODE_EXIT_CODES.storeRemoved:
       return { text: 'its store was removed from the cluster', isFinal: isRemoved };
     case NODE_EXIT_CODES.damaged:
-      return { text: 'its database is damaged', isFinal: isRemoved };
+      return { text: 'its database is corrupt', isFinal: isRemoved };
     default:
       return undefined;
   }

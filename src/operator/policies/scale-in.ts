@@ -22,7 +22,7 @@ export function scaleIn(world: World): Move | undefined {
   const store = storeOn(world, pod);
   const operation = { type: 'ScaleIn', pod, step: 'Draining' } as const;
   const move = { operation, actions: [], waitsFor: '' };
-  if (databaseOf(world) === undefined) return { ...move, waitsFor: 'Prophet does not answer' };
+  if (databaseOf(world) === undefined) return { ...move, waitsFor: 'Prophet does not respond' };
   if (store === undefined || isDrained(world, pod)) return move;
   if (store.state === 'Draining') return { ...move, waitsFor: store.blockedBy };
   return { ...move, actions: [{ type: 'drain', storeId: store.id, pod }] };

@@ -66,7 +66,7 @@ function remove(world: World, { name: pod, id }: MemberView, blocker: string): M
 function describeUnsteady(world: World, members: readonly MemberView[]): string {
   for (const { name, isUp, isCaughtUp } of members) {
     if (isUp !== true) return `member ${name} is down`;
-    if (isCaughtUp !== true) return `member ${name} is behind`;
+    if (isCaughtUp !== true) return `member ${name} is lagging`;
     const pod = podNamed(world, name);
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) {
       return `pod ${name} is restarting`;

@@ -83,7 +83,11 @@ export class EventRecorder {
       const series = { about: object, event, count: 1, timer: undefined, ...times };
       this.#series.set(id, series);
       this.#write(series);
-    } else this.#options.observer.log.debug({ object, reason }, 'An event was left out');
+    } else
+      this.#options.observer.log.debug(
+        { object, reason },
+        'Dropped an event: too many distinct events',
+      );
   }
 
   /**
@@ -138,7 +142,7 @@ export class EventRecorder {
         await api.apply({ ...event, ...repeated });
       } catch (error) {
         const text = error instanceof Error ? error.message : String(error);
-        observer.log.warn({ event: event.metadata.name, error: text }, 'An event was not written');
+        observer.log.warn({ event: event.metadata.name, error: text }, 'Cannot write an event');
         if (this.#isClosed) this.#unwritten.clear();
       }
     }

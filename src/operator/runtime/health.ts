@@ -45,10 +45,10 @@ export class Health {
   isLive(): boolean {
     const { caches, clock, lease } = this.#options;
     const stale = caches.filter(({ lastActivityAt }) => clock.now() - lastActivityAt >= STALE_MS);
-    const failures = stale.map(({ kind }) => `nothing was heard of ${kind.plural}`);
-    if (this.#delayMs > DELAY_MS_MAX) failures.push(`the event loop is ${this.#delayMs} ms late`);
+    const failures = stale.map(({ kind }) => `the informer cache for ${kind.plural} is stale`);
+    if (this.#delayMs > DELAY_MS_MAX) failures.push(`the event loop delay is ${this.#delayMs} ms`);
     // Losing the Lease exits the process. This check covers an exit that hangs.
-    if (lease.isLost) failures.push('the lease is lost');
+    if (lease.isLost) failures.push('the leader Lease was lost');
     return this.#check('live', failures);
   }
 
@@ -59,7 +59,7 @@ export class Health {
     );
     return this.#check(
       'ready',
-      unseen.map(({ kind }) => `${kind.plural} were not listed yet`),
+      unseen.map(({ kind }) => `the informer cache for ${kind.plural} has not synced`),
     );
   }
 
@@ -69,7 +69,7 @@ export class Health {
 
   #check(what: string, failures: readonly string[]): boolean {
     if (failures.length === 0) return true;
-    this.#options.observer.log.warn({ troubles: failures }, `This operator is not ${what}`);
+    this.#options.observer.log.warn({ troubles: failures }, `The operator is not ${what}`);
     return false;
   }
 }
@@ -96,7 +96,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<H
     { requestTimeout: REQUEST_TIMEOUT_MS },
     ({ method, url }, response) => {
       if (method === 'GET') route(url ?? '', { response, options });
-      else send(response, 405, 'Only GET is served');
+      else send(response, 405, 'Method not allowed: use GET');
     },
   );
   server.maxConnections = CONNECTIONS_MAX;
@@ -133,16 +133,16 @@ function route(
     case '/metrics':
       options.metricsText().then(
         (text) => send(response, 200, text),
-        () => send(response, 500, 'The metrics could not be read'),
+        () => send(response, 500, 'Cannot collect the metrics'),
       );
       break;
     default:
-      send(response, 404, 'There are /livez, /readyz and /metrics');
+      send(response, 404, 'Not found: use /livez, /readyz or /metrics');
   }
 }
 
 function sendVerdict(response: ServerResponse, isOk: boolean): void {
-  send(response, isOk ? 200 : 503, isOk ? 'ok' : 'The log says why not');
+  send(response, isOk ? 200 : 503, isOk ? 'ok' : 'Check failed: see the operator log');
 }
 
 function send(response: ServerResponse, status: number, text: string): void {

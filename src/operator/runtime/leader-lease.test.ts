@@ -75,7 +75,7 @@ test('a stolen lease is lost at the next renewal', async (t) => {
     spec: { ...world.record(), holderIdentity: 'thief' },
   }));
   await world.pass(5_000);
-  assert.deepEqual(first.losses, ['thief has it now']);
+  assert.deepEqual(first.losses, ['its holder is now thief']);
 });
 
 test('a renewal that went through without an answer is no loss', async (t) => {

@@ -92,7 +92,7 @@ export class LeaderLease {
     while (!signal.aborted) {
       if (await this.#succeeds(() => this.#tryAcquire())) {
         observer.metrics.gauge('matrixkv_operator_leads', 1);
-        observer.log.info({ name: this.#name }, 'This operator leads');
+        observer.log.info({ name: this.#name }, 'Acquired the leader Lease');
         this.#renewing = this.#renewLoop();
         return true;
       }
@@ -175,7 +175,8 @@ export class LeaderLease {
     // The next renewal needs the current version. Only an acknowledged write extends the
     // leadership.
     if (holder === this.#name) this.#held = found;
-    else this.#lose(found === undefined ? 'it was deleted' : `${holder ?? 'nobody'} has it now`);
+    else
+      this.#lose(found === undefined ? 'it was deleted' : `its holder is now ${holder ?? 'unset'}`);
     return true;
   }
 
@@ -218,7 +219,7 @@ export class LeaderLease {
   async #withTimeout<T>(response: Promise<T>): Promise<T> {
     const limit = new AbortController();
     const timer = this.#options.clock.after(CALL_MS, () => limit.abort());
-    const late = (): Error => new KubeError(`There was no answer in ${CALL_MS} ms`, { status: 0 });
+    const late = (): Error => new KubeError(`Request timed out after ${CALL_MS} ms`, { status: 0 });
     try {
       return await unlessAborted(response, limit.signal, late);
     } finally {
@@ -236,7 +237,10 @@ export class LeaderLease {
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
       if (error.status !== 409) {
-        this.#options.observer.log.warn({ error: error.message }, 'The lease could not be kept');
+        this.#options.observer.log.warn(
+          { error: error.message },
+          'A request for the leader Lease failed',
+        );
       }
       return false;
     }

@@ -24,7 +24,7 @@ export interface WorkQueueOptions {
   readonly parallelMax?: number;
 }
 
-const FAILED = 'A look at a cluster failed, and is repeated';
+const FAILED = 'Reconcile failed; retrying with backoff';
 const PARALLEL_MAX = 4;
 const BACKOFF_FIRST_MS = 1_000;
 const BACKOFF_MS_MAX = 300_000;

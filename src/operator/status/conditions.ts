@@ -53,7 +53,7 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
   const conflict = world.conflicts.join('; ');
   const blocked = conflict === '' ? undefined : no('NameConflict', conflict);
   const paused = world.spec.isPaused
-    ? no('Paused', 'spec.paused is true: the operator changes nothing')
+    ? no('Paused', 'spec.paused is true: reconciliation is paused')
     : undefined;
   const findings = {
     Ready: blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded }),
@@ -104,7 +104,8 @@ function isSuspended({ spec, pods }: World): boolean {
 
 function observeSuspended(world: World, { isApplied }: Planned): Findings {
   const { length } = world.pods;
-  const pods = length === 0 ? 'no pod runs' : `${counted(length, 'pod')} still to stop`;
+  const pods =
+    length === 0 ? 'all pods are stopped' : `${counted(length, 'pod')} still terminating`;
   const suspended = no('Suspended', `spec.suspend is true: ${pods}`);
   const progressing =
     isApplied && length === 0 ? describeIdle(world) : withObstacle(APPLYING, world);
@@ -132,7 +133,7 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
     return unknown({ reason: 'ProphetUnreachable', message: 'no node responds to the operator' });
   }
   if ((databaseOf(world)?.shardsWithoutLeader ?? 0) > 0) {
-    const message = "Prophet's new leader has not heard from all stores yet";
+    const message = "Prophet's new leader has not received heartbeats from all stores yet";
     return unknown({ reason: 'AwaitingReports', message });
   }
   const reason = problems.length === 0 ? 'QuorumHealthy' : 'QuorumAvailable';
@@ -142,7 +143,7 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
 /** What a new cluster is waiting for, or '' once it serves. */
 function describeBootstrap(world: World): string {
   const { database, spec } = world;
-  if (database === 'unreachable') return 'no node responds yet';
+  if (database === 'unreachable') return 'no node has responded yet';
   if (database === 'leaderless') {
     return isFounded(world)
       ? 'Prophet has no leader yet: if most of its volumes are lost, see docs/operate/recovery.md'

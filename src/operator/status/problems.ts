@@ -76,7 +76,7 @@ export function outagesOf(world: World): readonly Problem[] {
   }
   if (!database.isBootstrapped) {
     const text =
-      'Prophet knows no shards although the cluster has served: see docs/operate/recovery.md';
+      'Prophet has no shards although the cluster was bootstrapped: see docs/operate/recovery.md';
     return [{ reason: 'ProphetStateLost', text }];
   }
   const { shards, shardsWithoutLeader: leaderless } = database;
@@ -90,7 +90,7 @@ function podProblems(world: World, pod: Pod, component: Component): readonly Pro
   const { name } = pod.metadata;
   const problems = isReady(pod) ? [] : [describeUnready(world, pod, component)];
   if (claimOf(world, pod)?.metadata.deletionTimestamp === undefined) return problems;
-  const text = `the PVC of pod ${name} is being deleted: its volume is lost when the pod stops`;
+  const text = `the PVC of pod ${name} is being deleted: its volume will be lost when the pod stops`;
   return [...problems, { reason: 'VolumeTerminating', text }];
 }
 
@@ -105,7 +105,7 @@ function describeUnready(world: World, pod: Pod, component: Component): Problem 
   if (component === 'prophet' && failure.exitCode === NODE_EXIT_CODES.forgottenMember) {
     const remedy = isMajorityLost(world)
       ? 'Prophet has lost its majority, so run deploy/recover.sh'
-      : 'it must be replaced as a member of Prophet';
+      : 'it must be replaced as a Prophet member';
     return { reason: 'ProphetMemberLost', text: `pod ${name} lost its volume: ${remedy}` };
   }
   return { reason: failure.kind, text: `pod ${name}: ${failure.text}` };
@@ -136,7 +136,7 @@ function missingPods(world: World, component: Component): readonly Problem[] {
   if (missing.length === 0) return [];
   const names = missing.slice(0, NAMED_PODS_MAX).join(', ');
   const command = `kubectl describe statefulset -n ${world.cluster.metadata.namespace ?? 'default'} ${set}`;
-  const text = `${counted(missing.length, 'pod')} missing (${names}): if this lasts, see ${command}`;
+  const text = `${counted(missing.length, 'pod')} missing (${names}): if this persists, see ${command}`;
   return [{ reason: 'PodNotCreated', text }];
 }
 
