@@ -106,7 +106,8 @@ function claimSpanOf(world: World): number {
   return Math.max(-1, ...ordinals) + 1;
 }
 
-function keptClaims({ claims }: World): readonly VolumeClaim[] {
+/** The PVCs that are not being deleted. */
+export function keptClaims({ claims }: World): readonly VolumeClaim[] {
   return claims.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 }
 

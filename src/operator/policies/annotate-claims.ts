@@ -3,14 +3,13 @@
 // start with the wrong members.
 
 import type { RetentionAction } from '../model/actions.ts';
-import { memberCountOf, membersOf, recordedCountOf } from '../model/membership.ts';
+import { keptClaims, memberCountOf, membersOf, recordedCountOf } from '../model/membership.ts';
 import type { World } from '../model/world.ts';
 
 export function annotateClaims(world: World): readonly RetentionAction[] {
   if (membersOf(world) === undefined) return [];
   const members = memberCountOf(world);
-  return world.claims
-    .filter((claim) => claim.metadata.deletionTimestamp === undefined)
+  return keptClaims(world)
     .filter((claim) => recordedCountOf(claim) !== members)
     .map((claim) => ({ type: 'annotate-claim', claim, members }));
 }
