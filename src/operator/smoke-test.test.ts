@@ -116,11 +116,8 @@ test('runSmokeTest() says why a cluster is not ready in time, and removes it', a
 test('runSmokeTest() removes its cluster when it is stopped', async () => {
   const world = new World(Number.POSITIVE_INFINITY);
   const stop = new AbortController();
-  const say = (text: string) => (text.includes('Why') ? stop.abort() : undefined);
-  await assert.rejects(
-    runSmokeTest(world.options({ signal: stop.signal, log: say })),
-    /Aborted while/,
-  );
+  const log = (text: string) => (text.includes('Why') ? stop.abort() : undefined);
+  await assert.rejects(runSmokeTest(world.options({ signal: stop.signal, log })), /Aborted while/);
   assert.deepEqual([world.cluster, world.claims], [undefined, []]);
 });
 

@@ -118,16 +118,12 @@ interface Wait {
  * Retries until `attempt` returns ''. Errors are retried too, because DNS, routes and leaders take
  * time to become available.
  */
-async function retryStep(
-  { clock, log: say }: SmokeTest,
-  wait: Wait,
-  attempt: () => Promise<string>,
-) {
+async function retryStep({ clock, log }: SmokeTest, wait: Wait, attempt: () => Promise<string>) {
   let logged = '';
   for (;;) {
     const missing = await attempt().catch(describeRetryable);
-    if (missing === '') return say(`ok: ${wait.what}`);
-    if (missing !== logged) say(`...   ${missing}`);
+    if (missing === '') return log(`ok: ${wait.what}`);
+    if (missing !== logged) log(`...   ${missing}`);
     logged = missing;
     if (wait.signal.aborted) throw new Error(`Aborted while trying to ${wait.what}`);
     if (clock.now() > wait.until) throw new Error(`Timed out trying to ${wait.what}: ${missing}`);

@@ -110,7 +110,7 @@ export class FakeApiServer {
       this.watches.open({ ...target, query: url.searchParams }, response);
       return;
     }
-    const outcome = this.#answer(request, { target, query: url.searchParams, body });
+    const outcome = this.#outcome(request, { target, query: url.searchParams, body });
     response.setHeader('content-type', 'application/json');
     response.end(JSON.stringify(outcome));
   }
@@ -121,18 +121,18 @@ export class FakeApiServer {
     if (fault === undefined) return false;
     fault.times -= 1;
     fault.before?.();
-    const { outcome: answer } = fault;
-    if (answer === undefined) return false;
-    if (answer === 'cut') response.destroy();
-    if (typeof answer === 'string') return true;
-    if (answer.retryAfterSeconds !== undefined) {
-      response.setHeader('retry-after', answer.retryAfterSeconds);
+    const { outcome } = fault;
+    if (outcome === undefined) return false;
+    if (outcome === 'cut') response.destroy();
+    if (typeof outcome === 'string') return true;
+    if (outcome.retryAfterSeconds !== undefined) {
+      response.setHeader('retry-after', outcome.retryAfterSeconds);
     }
-    refuse(response, new Refusal(answer.status, answer.reason ?? '', 'as the test wants it'));
+    refuse(response, new Refusal(outcome.status, outcome.reason ?? '', 'as the test wants it'));
     return true;
   }
 
-  #answer(
+  #outcome(
     request: IncomingMessage,
     call: { readonly target: Target; readonly query: URLSearchParams; readonly body: string },
   ): unknown {
