@@ -106,14 +106,21 @@ describe('spec.prophet.replicas', () => {
       3,
       /^AddingMember/,
     ],
-    ['a pending member gets its pod', 5, prophetOf({}, {}, {}, PENDING), [], 4, /WaitingForPod/],
+    [
+      'a pending member gets its pod',
+      5,
+      prophetOf({}, {}, {}, PENDING),
+      [],
+      4,
+      /waiting for the pod of the new member/,
+    ],
     [
       'a learner must vote first',
       5,
       prophetOf({}, {}, {}, { state: 'Learner' }),
       [],
       4,
-      /CatchingUp/,
+      /is catching up/,
     ],
     [
       'a member that is down delays an addition',
@@ -137,7 +144,7 @@ describe('spec.prophet.replicas', () => {
       prophetOf({}, {}, { state: 'Leaving' }),
       [],
       3,
-      /Leaving/,
+      /is leaving/,
     ],
     [
       'a removed member loses its pod',
@@ -177,7 +184,7 @@ describe('spec.prophet.replicas', () => {
       prophetOf({}, {}, { state: 'Leaving' }),
       [],
       3,
-      /Leaving/,
+      /is leaving/,
     ],
     [
       'a reversed removal waits for the old pod to stop',

@@ -5,8 +5,27 @@ import type { Operation } from '../cluster/custom-resource.ts';
 import type { Action } from '../model/actions.ts';
 import type { World } from '../model/world.ts';
 
+/** The values of `status.operation.step`. */
+export type Step =
+  | 'Adding'
+  | 'CatchingUp'
+  | 'Draining'
+  | 'Leaving'
+  | 'RecreatingPod'
+  | 'Removing'
+  | 'ReplacingMember'
+  | 'ReplacingVolume'
+  | 'Restarting'
+  | 'StoppingPod'
+  | 'TakingBack'
+  | 'Waiting'
+  | 'WaitingForHuman'
+  | 'WaitingForPod'
+  | 'WaitingForPods'
+  | 'WaitingForUpgrade';
+
 export interface Move {
-  readonly operation: Omit<Operation, 'startedAt'>;
+  readonly operation: Pick<Operation, 'type' | 'pod'> & { readonly step: Step };
   /** A message that explains what blocks the operation, or '' if nothing does. */
   readonly waitsFor: string;
   readonly actions: readonly Action[];

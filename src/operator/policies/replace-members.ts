@@ -17,7 +17,7 @@ import { membersOf } from '../model/membership.ts';
 import { nodeContainerOf } from '../model/pod-state.ts';
 import { claimOf, podsOf, type World } from '../model/world.ts';
 import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
-import type { Move } from './policy.ts';
+import type { Move, Step } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';
 
 interface Casualty {
@@ -96,6 +96,6 @@ function preparePod(world: World, { pod, member, loss }: Casualty): Move | undef
   ]);
 }
 
-function moveOf(pod: Pod, step: string, actions: Move['actions'], waitsFor = ''): Move {
+function moveOf(pod: Pod, step: Step, actions: Move['actions'], waitsFor = ''): Move {
   return { operation: { type: 'ReplaceMember', pod: pod.metadata.name, step }, actions, waitsFor };
 }

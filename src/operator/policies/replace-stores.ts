@@ -14,7 +14,7 @@ import type { Pod, VolumeClaim } from '../kube/objects.ts';
 import { failureOf, type PodFailure } from '../model/pod-failure.ts';
 import { isNodeReady } from '../model/pod-state.ts';
 import { claimOf, podsOf, storeOn, unschedulableSince, type World } from '../model/world.ts';
-import type { Move } from './policy.ts';
+import type { Move, Step } from './policy.ts';
 
 export function replaceStores(world: World): Move | undefined {
   const moves = podsOf(world, 'data').flatMap((pod) => {
@@ -103,6 +103,6 @@ function downSince({ cluster }: World, { id, state }: StoreView): number | undef
   return state === 'Down' && noted?.state === 'Down' ? parseTime(noted.since) : undefined;
 }
 
-function moveOf(pod: Pod, step: string, actions: Move['actions'], waitsFor = ''): Move {
+function moveOf(pod: Pod, step: Step, actions: Move['actions'], waitsFor = ''): Move {
   return { operation: { type: 'Replace', pod: pod.metadata.name, step }, actions, waitsFor };
 }

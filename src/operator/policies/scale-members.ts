@@ -16,7 +16,7 @@ import {
 } from '../model/membership.ts';
 import { podNamed, podsOf, type World } from '../model/world.ts';
 import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
-import type { Move } from './policy.ts';
+import type { Move, Step } from './policy.ts';
 
 export function scaleMembers(world: World): Move | undefined {
   const members = membersOf(world);
@@ -121,7 +121,7 @@ function waitForProphet(world: World): Move | undefined {
 
 function waiting(
   type: OperationType,
-  at: { readonly pod: string; readonly step: string; readonly waitsFor?: string },
+  at: { readonly pod: string; readonly step: Step; readonly waitsFor?: string },
 ): Move {
   const { pod, step, waitsFor = '' } = at;
   return { operation: { type, pod, step }, waitsFor, actions: [] };

@@ -15,6 +15,7 @@ import { isFounded } from '../model/membership.ts';
 import { databaseOf, isReady, newestRevision, podsOf, setOf, type World } from '../model/world.ts';
 import { resizeOf } from '../policies/fit-claims.ts';
 import type { Move } from '../policies/policy.ts';
+import { describeMove } from './describe-move.ts';
 import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
 
 interface Finding {
@@ -166,9 +167,9 @@ function describeWork(
 ): Finding | undefined {
   const { move, isApplied, available, problems } = found;
   if (move !== undefined) {
-    const { type, pod, step } = move.operation;
+    const { type, step } = move.operation;
     const reason = step === 'WaitingForHuman' ? 'WaitingForHuman' : PROGRESS_REASONS[type];
-    return yes(reason, `${pod}: ${move.waitsFor === '' ? step : `next, but ${move.waitsFor}`}`);
+    return yes(reason, describeMove(move));
   }
   if (available.reason === 'Bootstrapping') return yes('Bootstrapping', available.message);
   const database = databaseOf(world);
