@@ -1,22 +1,22 @@
-# A cluster for production, with every field that is commonly set. What is left out has a default;
-# `kubectl explain mkv.spec --recursive` lists all fields.
+# A production cluster with all commonly used fields. Omitted fields have defaults;
+# `kubectl explain mkv.spec --recursive` and docs/reference/crd.md list all fields.
 apiVersion: matrixkv.io/v1alpha1
 kind: MatrixKVCluster
 metadata:
   name: orders
   namespace: orders
 spec:
-  # The tag of the image. Write a newer one to upgrade: node by node, and only while all data is safe.
+  # The image tag. Set a newer one to start a rolling upgrade.
   version: 0.1.0
 
   # image:
   #   repository: registry.example.com/matrixkv
   #   pullSecrets: [{name: registry}]
 
-  # Replicas of each shard, fixed for good. 3 outlive the loss of one node or zone, 5 that of two.
+  # Replicas per shard; immutable. 3 tolerates the loss of one node or zone, and 5 the loss of two.
   replication: 3
 
-  # Prophet places the shards. Its nodes hold no keys and need little.
+  # Prophet places the shards. Its nodes store no user data and need few resources.
   prophet:
     replicas: 3
     storage: {size: 4Gi, storageClassName: fast-ssd}
@@ -25,7 +25,7 @@ spec:
       limits: {memory: 512Mi}
     template:
       spec:
-        # One Prophet node a zone: a pod rather waits than doubles up.
+        # Spread strictly across zones: a pod stays Pending rather than share a zone.
         topologySpreadConstraints:
           - maxSkew: 1
             topologyKey: topology.kubernetes.io/zone
@@ -34,16 +34,16 @@ spec:
               matchLabels: {app.kubernetes.io/instance: orders, app.kubernetes.io/component: prophet}
 
   data:
-    # Two a zone. With one node lost, the others have room for its replicas. To change it later:
-    # `kubectl scale mkv orders --replicas=9`. A node that goes hands its data over first.
+    # Two per zone, so a lost node's shards can be re-replicated in the same zone. To scale later, run
+    # `kubectl scale mkv orders --replicas=9`. A node is drained before it is removed.
     replicas: 6
-    # Write a larger size to grow the volumes, if their class allows it. The class is fixed for good.
+    # Increase the size to expand the volumes, if the StorageClass allows it. The class is immutable.
     storage: {size: 200Gi, storageClassName: fast-ssd}
     resources:
       requests: {cpu: "2", memory: 8Gi}
-      # No CPU limit: throttling makes heartbeats late, and shards change their leaders for nothing.
+      # No CPU limit: throttling delays heartbeats, which causes needless leader elections.
       limits: {memory: 8Gi}
-    # Options of the node program, without the dashes in front.
+    # Node options, without the leading dashes.
     config:
       copy-rate: 256MiB
     template:
@@ -58,18 +58,18 @@ spec:
             labelSelector:
               matchLabels: {app.kubernetes.io/instance: orders, app.kubernetes.io/component: data}
 
-  # A data node that stays away. Keep downAfter above the time that a restart of a machine takes, or each
-  # one copies its data twice.
+  # How to handle a node that stays down. Keep downAfter longer than a Node reboot takes, or every reboot
+  # causes re-replication followed by a rebalance.
   failover:
-    # Manual: the operator never deletes a volume and waits for a person.
+    # With Manual, the operator replaces no volume or Prophet member and waits for an administrator.
     mode: Automatic
-    # Now the other nodes make its replicas anew.
+    # After this time, Prophet re-replicates the node's shards to other nodes.
     downAfter: 5m
-    # Now it gets a new, empty volume, if nothing depends on the old one.
+    # After this further time, the operator replaces an unusable volume if no data depends on it.
     replaceAfter: 15m
 
-  # Volumes outlive the cluster, but not a node that was scaled away after it had handed over its data.
+  # Keep the PVCs when the cluster is deleted. Delete a PVC after a scale-in has drained its store.
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Delete}
 
-  # `kubectl delete` is refused until this is false again.
+  # The API server rejects `kubectl delete` until this is set to false.
   deletionProtection: true

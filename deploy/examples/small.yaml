@@ -1,10 +1,10 @@
-# A cluster to try things out, small enough for Kubernetes on a laptop:
+# A cluster for evaluation, small enough for Kubernetes on a laptop:
 #
 #   kubectl apply -f small.yaml
 #   kubectl wait mkv/demo --for=condition=Ready --timeout=5m
 #
-# Three Prophet nodes (the default) place the shards. Four data nodes hold three replicas of each, so one
-# of them can be lost for good: the other three make its replicas anew.
+# Three Prophet nodes (the default) place the shards. Four data nodes store three replicas of each shard,
+# so if one is lost permanently, its shards are re-replicated to the other three.
 apiVersion: matrixkv.io/v1alpha1
 kind: MatrixKVCluster
 metadata:
@@ -15,8 +15,8 @@ spec:
     storage: {size: 256Mi}
     resources:
       requests: {cpu: 50m, memory: 160Mi}
-    # All volumes of kind and minikube lie on the one disk of the machine, and that may well be rather
-    # full: refuse late, and keep no space back.
+    # In kind and minikube all volumes share the host's disk, which may be nearly full. These settings raise
+    # the disk thresholds and reserve no ballast.
     config: {disk-crowded-percent: 97, disk-full-percent: 98, disk-exhausted-percent: 99, ballast: 0}
   data:
     replicas: 4

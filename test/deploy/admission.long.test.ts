@@ -33,11 +33,11 @@ const REJECTED_RESOURCES: readonly (readonly [spec: JsonObject, message: RegExp]
   ],
   [
     sidecar('containers', { limits: { memory: '200MB' } }),
-    /spec.data.template.spec.containers\[extra\].resources.limits.memory is 200MB: write/,
+    /spec.data.template.spec.containers\[extra\].resources.limits.memory is 200MB: use a non-negative quantity/,
   ],
   [
     sidecar('initContainers', { requests: { cpu: -1 } }),
-    /initContainers\[extra\].resources.requests.cpu is -1: write/,
+    /initContainers\[extra\].resources.requests.cpu is -1: use a non-negative quantity/,
   ],
 ];
 

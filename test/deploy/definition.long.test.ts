@@ -23,26 +23,26 @@ const SMALLEST = { version: '0.1.0', data: { replicas: 4, storage: { size: '1Gi'
 
 /** What is laid over the smallest spec, and the complaint about it. */
 const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
-  [{ version: 'v0.1.0' }, /spec.version.*write a whole version such as 0.1.0, without v/],
+  [{ version: 'v0.1.0' }, /spec.version.*a full version such as 0.1.0, without a leading v/],
   [{ version: 0.1 }, /spec.version.*a version with three parts, such as 0.1.0/],
   [{ version: 1 }, /spec.version.*a version with three parts, such as 0.1.0/],
   [{ clusterID: 'demo 1' }, /spec.clusterID.*copy it from `mkv recover`/],
   [{ replication: 2 }, /spec.replication.*supported values: "?1"?, "?3"?, "?5"?/i],
-  [{ replication: 5 }, /spec.data.replicas.*write at least spec.replication/],
-  [{ data: { replicas: 2 } }, /spec.data.replicas.*write at least spec.replication/],
-  [{ data: { storage: { size: '20Gb' } } }, /spec.data.storage.size.*write one such as 20Gi/],
-  [{ data: { storage: { size: '0' } } }, /spec.data.storage.size.*write one such as 20Gi/],
-  [{ data: { storage: { size: 20 } } }, /spec.data.storage.size.*write one such as 20Gi/],
-  [{ prophet: { storage: { size: '-1Gi' } } }, /spec.prophet.storage.size.*write one such as 20Gi/],
+  [{ replication: 5 }, /spec.data.replicas.*must be at least spec.replication/],
+  [{ data: { replicas: 2 } }, /spec.data.replicas.*must be at least spec.replication/],
+  [{ data: { storage: { size: '20Gb' } } }, /spec.data.storage.size.*at least 64Mi, such as 20Gi/],
+  [{ data: { storage: { size: '0' } } }, /spec.data.storage.size.*at least 64Mi, such as 20Gi/],
+  [{ data: { storage: { size: 20 } } }, /spec.data.storage.size.*at least 64Mi, such as 20Gi/],
+  [{ prophet: { storage: { size: '-1Gi' } } }, /spec.prophet.storage.size.*at least 64Mi, such as 20Gi/],
   [{ data: { storage: { storageClassName: 'Fast SSD' } } }, /spec.data.storage.storageClassName/],
   [{ data: { template: { metadata: { labels: { team: 'a b' } } } } }, /metadata.labels.team/],
-  [{ data: { config: { '--ballast': 0 } } }, /spec.data.config.*write it without dashes/],
-  [{ data: { config: { 'cluster-id': 'a' } } }, /spec.data.config.*remove that/],
-  [{ prophet: { config: { 'max-replicas': 5 } } }, /spec.prophet.config.*write spec.replication/],
-  [{ failover: { downAfter: '5s' } }, /spec.failover.downAfter.*write one such as 90s/],
-  [{ failover: { downAfter: '5 minutes' } }, /spec.failover.downAfter.*write one such as 90s/],
+  [{ data: { config: { '--ballast': 0 } } }, /spec.data.config.*without the leading dashes/],
+  [{ data: { config: { 'cluster-id': 'a' } } }, /spec.data.config.*options that the operator sets/],
+  [{ prophet: { config: { 'max-replicas': 5 } } }, /spec.prophet.config.*use spec.replication/],
+  [{ failover: { downAfter: '5s' } }, /spec.failover.downAfter.*must be a duration .*such as 90s/],
+  [{ failover: { downAfter: '5 minutes' } }, /spec.failover.downAfter.*must be a duration .*such as 90s/],
   [{ failover: { downAfter: '1h' } }, /spec.failover.replaceAfter.*shorter than downAfter/],
-  [{ failover: { replaceAfter: 'never' } }, /spec.failover.replaceAfter.*write one such as 90s/],
+  [{ failover: { replaceAfter: 'never' } }, /spec.failover.replaceAfter.*must be a duration .*such as 90s/],
   [{ deletionProtection: 'yes' }, /spec.deletionProtection.*boolean/],
 ];
 
@@ -69,8 +69,8 @@ const QUANTITIES: readonly unknown[] = [
 
 /** Of a cluster that exists. */
 const FIXED: readonly (readonly [change: JsonObject, complaint: RegExp])[] = [
-  [{ replication: 1 }, /spec.replication.*write it as it was, or make/],
-  [{ data: { storage: { storageClassName: 'slow' } } }, /spec.data.storage.*write it as it was/],
+  [{ replication: 1 }, /spec.replication.*restore the previous value, or create/],
+  [{ data: { storage: { storageClassName: 'slow' } } }, /spec.data.storage.*restore the previous value/],
 ];
 
 const kube = findProgram('kube');
@@ -184,7 +184,7 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     const scale = (replicas: number) =>
       server().call({ method: 'PATCH', path, body: { spec: { replicas } }, contentType: MERGE });
     assert.equal((await scale(6)).status, 200);
-    assert.match(complaintIn((await scale(2)).body), /write at least spec.replication/);
+    assert.match(complaintIn((await scale(2)).body), /must be at least spec.replication/);
   });
 
   test('a misspelt field is named in a warning', async () => {

@@ -1,30 +1,30 @@
-# Values of the MatrixKV operator. Each works as it is: `helm install matrixkv-operator <this chart>`.
-# A misspelt name or a wrong type is refused (values.schema.json).
+# Values of the MatrixKV operator chart. All are optional: `helm install matrixkv-operator <this chart>`.
+# values.schema.json rejects unknown names and wrong types.
 
 image:
-  # Also the default for clusters that name no image of their own; their tag is their spec.version.
+  # Also the default for clusters without spec.image.repository. Their tag is their spec.version.
   repository: matrixkv/matrixkv
-  # Empty: the version of the chart.
+  # Defaults to the chart's appVersion.
   tag: ""
   pullPolicy: IfNotPresent
-  # Of the operator alone, as [{name: my-registry}]. Clusters have spec.image.pullSecrets.
+  # For the operator only, such as [{name: my-registry}]. Clusters use spec.image.pullSecrets.
   pullSecrets: []
 
-# Namespaces whose clusters are looked after; they must exist. Empty: all. The operator gets rights in
-# these namespaces only.
+# The namespaces to watch, which must exist. The operator gets permissions in these namespaces only.
+# If empty, it watches all namespaces.
 watchNamespaces: []
 
 crds:
-  # Installs and upgrades the definition of MatrixKVCluster. Uninstalling never removes it. Set to false
-  # if somebody else installs it, such as another release of this chart. Where kubectl has installed it
-  # before, Helm takes it over once with --take-ownership --force-conflicts.
+  # Installs and upgrades the MatrixKVCluster CRD. Uninstalling the chart never removes it. Set to false if
+  # the CRD is managed elsewhere, such as by another release of this chart. To adopt a CRD that kubectl
+  # installed, pass --take-ownership --force-conflicts to Helm once.
   install: true
 
 rbac:
-  # The operator may read Nodes, to learn zones and why a pod is stuck. They belong to no namespace, so
-  # this takes a ClusterRole even with watchNamespaces.
+  # Lets the operator read Nodes and PersistentVolumes, to detect lost Nodes and the volumes pinned to
+  # them. Both kinds are cluster-scoped, so this creates a ClusterRole even with watchNamespaces.
   readNodes: true
-  # Whoever may view, edit or administer a namespace may do so with its MatrixKVClusters.
+  # Adds permissions for MatrixKVClusters to the built-in roles view, edit and admin.
   extendUserRoles: true
 
 deletionProtection:
@@ -32,11 +32,12 @@ deletionProtection:
   # namespace and its PVCs, and of the CRD.
   install: true
 
-# Omits runAsUser, runAsGroup and fsGroup from the pods of the operator and of all clusters. Auto: on
-# OpenShift, unless this release already has fixed IDs; Always; Never. A change restarts all clusters.
+# Whether to omit runAsUser, runAsGroup and fsGroup from the pods of the operator and of all clusters:
+# Auto, Always or Never. Auto omits them on OpenShift, unless this release already has fixed IDs.
+# A change restarts all clusters.
 platformAssignsUserIds: Auto
 
-# One works, the others wait to take over.
+# Operator replicas. One is the leader, and the others are standbys.
 replicas: 2
 
 # debug, info, warn or error
@@ -48,11 +49,11 @@ resources:
 
 serviceAccount:
   create: true
-  # Empty: the name of the release.
+  # Defaults to the name of the operator's Deployment, or to "default" if create is false.
   name: ""
   annotations: {}
 
-# Laid onto the operator's pods.
+# Settings for the operator's pods.
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
@@ -61,27 +62,27 @@ affinity: {}
 priorityClassName: ""
 
 networkPolicy:
-  # Lets others reach nothing but the metrics and health of the operator. Databases are not affected.
+  # Allows ingress to the operator only on its metrics and health port. Clusters are not affected.
   install: false
-  # Who may read them, as `from` of a NetworkPolicy. Empty: everybody.
+  # The allowed sources, in the format of a NetworkPolicy's `from`. If empty, all sources are allowed.
   metricsFrom: []
 
 monitoring:
-  # PodMonitors for the operator and all its clusters. Auto: if the Prometheus operator is there; Always;
-  # Never. Pods carry prometheus.io annotations for a Prometheus without that operator.
+  # Whether to create PodMonitors for the operator and its clusters: Auto, Always or Never. Auto creates
+  # them if the Prometheus Operator is installed. Otherwise, scrape by the pods' prometheus.io annotations.
   podMonitors: Auto
-  # Labels that your Prometheus selects PodMonitors by, such as {release: kube-prometheus-stack}.
+  # The labels by which your Prometheus selects PodMonitors, such as {release: kube-prometheus-stack}.
   podMonitorLabels: {}
   interval: 30s
-  # A ConfigMap that Grafana's sidecar finds by its label grafana_dashboard.
+  # Creates a dashboard ConfigMap with the label grafana_dashboard, which Grafana's sidecar loads.
   dashboard: true
 
 # `helm test` writes and reads a key.
 test:
-  # A MatrixKVCluster to use, in the first of watchNamespaces or else in the release's namespace. Empty:
-  # the test makes a small one and deletes it with its volumes.
+  # An existing MatrixKVCluster to test, in the first of watchNamespaces or else in the release namespace.
+  # If empty, the test creates a small cluster and then deletes it with its volumes.
   cluster: ""
-  # How long the test waits for its cluster. Helm itself gives up after 5m, or its --timeout.
+  # How long the test waits for the cluster. Helm has its own --timeout, which defaults to 5m.
   timeout: 4m
 
 nameOverride: ""

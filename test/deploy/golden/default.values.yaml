@@ -1,3 +1,3 @@
-# Nothing but defaults. The two long ones have tests of their own.
+# The defaults, except for the CRD and the dashboard, which are long and have their own tests.
 crds: {install: false}
 monitoring: {dashboard: false}

@@ -1,4 +1,4 @@
-# Whatever the other two leave at its default.
+# Sets the values that the other two files leave at their defaults.
 image:
   repository: registry.example.com/matrixkv
   tag: 0.1.0-rc.1

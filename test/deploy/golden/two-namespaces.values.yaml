@@ -1,4 +1,4 @@
-# For a user who may install in these namespaces only, with the Prometheus operator at work.
+# For a user with permissions in these namespaces only, with the Prometheus Operator installed.
 watchNamespaces: [orders, carts]
 crds: {install: false}
 rbac: {readNodes: false, extendUserRoles: false}

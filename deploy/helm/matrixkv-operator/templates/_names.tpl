@@ -2,7 +2,7 @@
 {{- .Values.nameOverride | default .Chart.Name | trunc 40 | trimSuffix "-" -}}
 {{- end }}
 
-{{/* The release's name, unless that would not tell what it is. */}}
+{{/* The release name, with the chart name appended unless the release name already contains it. */}}
 {{- define "operator.fullname" -}}
 {{- $name := include "operator.name" . -}}
 {{- if .Values.fullnameOverride -}}
@@ -14,7 +14,7 @@
 {{- end -}}
 {{- end }}
 
-{{/* For what lies in no namespace: releases in two namespaces must not share it. */}}
+{{/* For cluster-scoped objects, whose names must differ between releases in different namespaces. */}}
 {{- define "operator.globalName" -}}
 {{- printf "%s.%s" (include "operator.fullname" .) .Release.Namespace -}}
 {{- end }}
@@ -44,10 +44,10 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
-{{/* Non-empty when PodMonitors are to be made. */}}
+{{/* Non-empty if the chart should create PodMonitors. */}}
 {{- define "operator.podMonitors" -}}
-{{- $wish := .Values.monitoring.podMonitors -}}
-{{- if or (eq $wish "Always") (and (eq $wish "Auto") (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1")) -}}
+{{- $mode := .Values.monitoring.podMonitors -}}
+{{- if or (eq $mode "Always") (and (eq $mode "Auto") (.Capabilities.APIVersions.Has "monitoring.coreos.com/v1")) -}}
 yes
 {{- end -}}
 {{- end }}

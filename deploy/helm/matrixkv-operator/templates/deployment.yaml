@@ -79,7 +79,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-      # The one that waits helps only if it stands elsewhere.
+      # A standby is useful only on a different Node.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -111,7 +111,7 @@ metadata:
     {{- include "operator.labels" . | nindent 4 }}
 spec:
   minAvailable: 1
-  # One that cannot start must not keep its machine from being drained.
+  # A pod that cannot start must not block a Node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -14,7 +14,7 @@ spec:
     matchLabels:
       {{- include "operator.selector" . | nindent 6 }}
   podMetricsEndpoints:
-    # The operator tells about clusters in other namespaces: its own word on the namespace counts.
+    # honorLabels keeps the namespace label of the operator's metrics, which is that of each cluster.
     - {port: http, interval: {{ .Values.monitoring.interval }}, honorLabels: true}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -39,7 +39,7 @@ spec:
     {{- else }}
     any: true
     {{- end }}
-  # The dashboard chooses a cluster by its instance.
+  # The dashboard selects a cluster by the instance label.
   podTargetLabels: [app.kubernetes.io/instance, app.kubernetes.io/component]
   podMetricsEndpoints:
     - {port: http, interval: {{ .Values.monitoring.interval }}}

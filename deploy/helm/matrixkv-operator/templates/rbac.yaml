@@ -1,4 +1,4 @@
-{{- /* What the operator does in each namespace that it watches. */ -}}
+{{- /* The operator's permissions in each watched namespace. */ -}}
 {{- define "operator.rules" -}}
 - apiGroups: [matrixkv.io]
   resources: [matrixkvclusters]
@@ -6,7 +6,7 @@
 - apiGroups: [matrixkv.io]
   resources: [matrixkvclusters/status]
   verbs: [get, patch]
-# OpenShift asks for this of whoever makes objects that block the deletion of their owner.
+# OpenShift requires this permission to create objects with blockOwnerDeletion.
 - apiGroups: [matrixkv.io]
   resources: [matrixkvclusters/finalizers]
   verbs: [update]
@@ -93,7 +93,7 @@ subjects:
   {{- include "operator.subjects" . | nindent 2 }}
 ---
 {{- end }}
-# The lease that says which of the operator's replicas works.
+# The Lease for leader election among the operator's replicas.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,6 +1,6 @@
 {{- /*
-The rules of a container's resources that the CRD cannot express: its own rules cannot read a field that
-takes both 0.5 and 500m, nor anything inside a pod template.
+Validates container resources where the CRD cannot: its CEL rules can read neither a field that accepts
+both 0.5 and 500m, nor anything inside a pod template.
 */ -}}
 {{- if .Values.crds.install }}
 {{- range $component := list "prophet" "data" }}
@@ -12,7 +12,7 @@ metadata:
   labels:
     {{- include "operator.labels" $ | nindent 4 }}
 spec:
-  # What these rules cannot evaluate is still checked when the operator writes the StatefulSet.
+  # If a rule cannot be evaluated, the API server still validates the StatefulSet that the operator writes.
   failurePolicy: Ignore
   matchConstraints:
     resourceRules:
@@ -64,11 +64,11 @@ spec:
     - expression: size(variables.malformed) == 0
       messageExpression: >-
         variables.malformed[0][0].path + ' is ' + variables.malformed[0][0].value
-        + ': write a quantity that is not negative, such as 0.5, 500m or 200Mi'
+        + ': use a non-negative quantity, such as 0.5, 500m or 200Mi'
     - expression: size(variables.unknown) == 0
       messageExpression: >-
         variables.unknown[0][0].path
-        + ' is not a container resource: write cpu, memory, ephemeral-storage, hugepages-SIZE or DOMAIN/NAME'
+        + ' is not a container resource: use cpu, memory, ephemeral-storage, hugepages-SIZE or DOMAIN/NAME'
     - expression: size(variables.aboveLimit) == 0
       messageExpression: >-
         variables.aboveLimit[0][0].path + ' is ' + variables.aboveLimit[0][0].value + ', above its limit of '

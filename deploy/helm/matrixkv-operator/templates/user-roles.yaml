@@ -1,5 +1,5 @@
 {{- if .Values.rbac.extendUserRoles }}
-# Kubernetes adds these rules to its own roles view, edit and admin.
+# Kubernetes aggregates these rules into the built-in roles view, edit and admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -7,7 +7,7 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- .Values.test.cluster | default (printf "test-%s" (include "operator.fullname" .) | trunc 40 | trimSuffix "-") -}}
 {{- end }}
 
-{{/* As small as a cluster can be. It is gone with its volumes after the test. */}}
+{{/* The smallest possible cluster. The test deletes it and its volumes afterwards. */}}
 {{- define "operator.testSpec" -}}
 version: {{ .Values.image.tag | default .Chart.AppVersion | quote }}
 image:
@@ -18,7 +18,7 @@ prophet: &node
   replicas: 1
   storage: {size: 256Mi}
   resources: {requests: {cpu: 50m, memory: 160Mi}}
-  # It holds one key, however full the machine's disk may be.
+  # The test stores one key, which must succeed even if the Node's disk is nearly full.
   config: {disk-crowded-percent: 97, disk-full-percent: 98, disk-exhausted-percent: 99, ballast: 0}
 data: *node
 persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
@@ -82,13 +82,13 @@ metadata:
     app.kubernetes.io/instance: {{ .Release.Name }}
   annotations:
     helm.sh/hook: test
-    # A pod that Helm waits for no longer is stopped at once: soon it will have no right to delete its cluster.
+    # Stop the pod as soon as Helm times out, while it still has permission to delete its cluster.
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   serviceAccountName: {{ $name }}
   restartPolicy: Never
-  # When it is stopped it still deletes its cluster.
+  # Leaves time to delete the cluster after SIGTERM.
   terminationGracePeriodSeconds: 60
   {{- with .Values.image.pullSecrets }}
   imagePullSecrets:
