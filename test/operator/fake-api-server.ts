@@ -16,7 +16,7 @@ import { KINDS, type Kind, type ObjectKey } from '../../src/operator/kube/kube-c
 import type { KubeObject } from '../../src/operator/kube/objects.ts';
 import { FakeWatches, statusOf } from './fake-watches.ts';
 import { selects } from './label-selector.ts';
-import { ObjectStore, Refusal } from './object-store.ts';
+import { ApiError, ObjectStore } from './object-store.ts';
 
 export interface Fault {
   /** Matches the requests that the fault affects, such as `GET /api/v1/pods?watch=true`. */
@@ -57,7 +57,7 @@ export class FakeApiServer {
   private constructor() {
     this.watches = new FakeWatches(this.objects);
     this.#server = createServer((request, response) => {
-      this.#handle(request, response).catch((error: unknown) => refuse(response, error));
+      this.#handle(request, response).catch((error: unknown) => sendError(response, error));
     });
     this.#server.on('connection', () => {
       this.connections += 1;
@@ -102,7 +102,7 @@ export class FakeApiServer {
     const body = await readAll(request);
     if (this.#injectFault(line, response)) return;
     if (request.headers.authorization !== 'Bearer sesame') {
-      throw new Refusal(401, 'Unauthorized', 'Unauthorized');
+      throw new ApiError(401, 'Unauthorized', 'Unauthorized');
     }
     const url = new URL(request.url ?? '', this.url);
     const target = targetOf(url.pathname);
@@ -110,9 +110,9 @@ export class FakeApiServer {
       this.watches.open({ ...target, query: url.searchParams }, response);
       return;
     }
-    const outcome = this.#outcome(request, { target, query: url.searchParams, body });
+    const result = this.#respond(request, { target, query: url.searchParams, body });
     response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify(outcome));
+    response.end(JSON.stringify(result));
   }
 
   /** Returns true if the fault replaced the response. */
@@ -128,11 +128,11 @@ export class FakeApiServer {
     if (outcome.retryAfterSeconds !== undefined) {
       response.setHeader('retry-after', outcome.retryAfterSeconds);
     }
-    refuse(response, new Refusal(outcome.status, outcome.reason ?? '', 'as the test wants it'));
+    sendError(response, new ApiError(outcome.status, outcome.reason ?? '', 'as the test wants it'));
     return true;
   }
 
-  #outcome(
+  #respond(
     request: IncomingMessage,
     call: { readonly target: Target; readonly query: URLSearchParams; readonly body: string },
   ): unknown {
@@ -153,14 +153,14 @@ export class FakeApiServer {
       case 'DELETE':
         return this.objects.askToDelete(kind, key, JSON.parse(body || '{}').preconditions?.uid);
       default:
-        throw new Refusal(405, 'MethodNotAllowed', `${request.method} is not supported`);
+        throw new ApiError(405, 'MethodNotAllowed', `${request.method} is not supported`);
     }
   }
 
   #get(kind: Kind, key: ObjectKey): KubeObject {
     const object = this.objects.get(kind, key);
     if (object !== undefined) return object;
-    throw new Refusal(404, 'NotFound', `${kind.plural} "${key.name}" not found`);
+    throw new ApiError(404, 'NotFound', `${kind.plural} "${key.name}" not found`);
   }
 
   #apply(
@@ -170,7 +170,7 @@ export class FakeApiServer {
     const { target, query, body } = call;
     const manager = query.get('fieldManager');
     if (headers['content-type'] !== 'application/apply-patch+yaml' || manager === null) {
-      throw new Refusal(
+      throw new ApiError(
         415,
         'UnsupportedMediaType',
         'this server takes only applied objects and merge patches',
@@ -184,7 +184,7 @@ export class FakeApiServer {
     const token = query.get('continue');
     const page = token === null ? undefined : this.#pages.get(token);
     if (token !== null && page === undefined) {
-      throw new Refusal(410, 'Expired', 'The provided continue parameter is too old');
+      throw new ApiError(410, 'Expired', 'The provided continue parameter is too old');
     }
     const selector = query.get('labelSelector') ?? '';
     const { rest, version } = page ?? {
@@ -202,9 +202,9 @@ export class FakeApiServer {
   }
 }
 
-function refuse(response: ServerResponse, error: unknown): void {
+function sendError(response: ServerResponse, error: unknown): void {
   const refusal =
-    error instanceof Refusal ? error : new Refusal(500, 'InternalError', String(error));
+    error instanceof ApiError ? error : new ApiError(500, 'InternalError', String(error));
   response.writeHead(refusal.status, { 'content-type': 'application/json' });
   response.end(JSON.stringify(statusOf(refusal)));
 }
@@ -219,5 +219,5 @@ function targetOf(path: string): Target {
     (known) => known.apiVersion === apiVersion && known.plural === plural,
   );
   if (kind !== undefined) return { kind, namespace, name, subresource };
-  throw new Refusal(404, 'NotFound', 'the server could not find the requested resource');
+  throw new ApiError(404, 'NotFound', 'the server could not find the requested resource');
 }

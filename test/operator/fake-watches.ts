@@ -3,7 +3,7 @@
 import type { ServerResponse } from 'node:http';
 import type { Kind } from '../../src/operator/kube/kube-client.ts';
 import { selects } from './label-selector.ts';
-import { type ObjectStore, Refusal, type StoredChange } from './object-store.ts';
+import { ApiError, type ObjectStore, type StoredChange } from './object-store.ts';
 
 interface Watched {
   readonly kind: Kind;
@@ -57,7 +57,7 @@ export class FakeWatches {
   /** Fails the watches because their version is too old. */
   expire(kind?: Kind): void {
     for (const watch of this.#of(kind)) {
-      send(watch, 'ERROR', statusOf(new Refusal(410, 'Expired', 'too old resource version')));
+      send(watch, 'ERROR', statusOf(new ApiError(410, 'Expired', 'too old resource version')));
       finish(watch);
     }
   }
@@ -86,7 +86,7 @@ export class FakeWatches {
       const version = Number(watched.query.get('resourceVersion'));
       unwatch = this.#objects.watch(version, (change) => tell(watch, change));
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
+      if (!(error instanceof ApiError)) throw error;
       send(watch, 'ERROR', statusOf(error));
       finish(watch);
     }
@@ -116,6 +116,6 @@ function send(watch: Watch, type: string, object: unknown): void {
   if (!watch.isSilent) watch.response.write(`${JSON.stringify({ type, object })}\n`);
 }
 
-export function statusOf({ status, reason, message }: Refusal): unknown {
+export function statusOf({ status, reason, message }: ApiError): unknown {
   return { kind: 'Status', apiVersion: 'v1', status: 'Failure', message, reason, code: status };
 }

@@ -27,7 +27,7 @@ export interface StoredChange {
   readonly isGone: boolean;
 }
 
-export class Refusal extends Error {
+export class ApiError extends Error {
   readonly status: number;
   readonly reason: string;
 
@@ -96,7 +96,7 @@ export class ObjectStore {
 
   create(kind: Kind, object: KubeObject): KubeObject {
     if (this.get(kind, keyOf(object)) !== undefined) {
-      throw new Refusal(409, 'AlreadyExists', `${describe(kind, keyOf(object))} already exists`);
+      throw new ApiError(409, 'AlreadyExists', `${describe(kind, keyOf(object))} already exists`);
     }
     return this.#write(kind, { object });
   }
@@ -112,7 +112,7 @@ export class ObjectStore {
     const object = merged(live, mergePatch) as KubeObject;
     const isCurrent = object.metadata.resourceVersion === live.metadata.resourceVersion;
     if (isCurrent && object.metadata.uid !== live.metadata.uid) {
-      throw new Refusal(422, 'Invalid', 'metadata.uid: Invalid value: field is immutable');
+      throw new ApiError(422, 'Invalid', 'metadata.uid: Invalid value: field is immutable');
     }
     return this.#write(kind, { object });
   }
@@ -126,7 +126,7 @@ export class ObjectStore {
     const live = isStatus ? this.#mustGet(kind, keyOf(object)) : this.#objects.get(place);
     const { resourceVersion, ...metadata } = object.metadata;
     if (live !== undefined && ![undefined, live.metadata.uid].includes(metadata.uid)) {
-      throw new Refusal(422, 'Invalid', 'metadata.uid: Invalid value: field is immutable');
+      throw new ApiError(422, 'Invalid', 'metadata.uid: Invalid value: field is immutable');
     }
     checkVersion(kind, { live, object });
     const applied = isStatus
@@ -182,7 +182,7 @@ export class ObjectStore {
   watch(version: number, watcher: (change: StoredChange) => void): () => void {
     if (version < this.#forgottenVersion) {
       const text = `too old resource version: ${version} (${this.#forgottenVersion})`;
-      throw new Refusal(410, 'Expired', text);
+      throw new ApiError(410, 'Expired', text);
     }
     for (const change of this.#changes.filter((each) => each.version > version)) watcher(change);
     this.#watchers.add(watcher);
@@ -204,7 +204,7 @@ export class ObjectStore {
   #mustGet(kind: Kind, key: ObjectKey): KubeObject {
     const object = this.get(kind, key);
     if (object !== undefined) return object;
-    throw new Refusal(404, 'NotFound', `${describe(kind, key)} not found`);
+    throw new ApiError(404, 'NotFound', `${describe(kind, key)} not found`);
   }
 
   #write(
@@ -249,7 +249,7 @@ export function kindOf(object: KubeObject): Kind {
     (known) => known.kind === object.kind && known.apiVersion === object.apiVersion,
   );
   if (kind !== undefined) return kind;
-  throw new Refusal(404, 'NotFound', 'the server could not find the requested resource');
+  throw new ApiError(404, 'NotFound', 'the server could not find the requested resource');
 }
 
 /** JSON merge patch, RFC 7386. */
@@ -273,7 +273,7 @@ function checkVersion(
   const isOther = uid !== undefined && uid !== live?.metadata.uid;
   if (!isStale && !isOther) return;
   const text = 'the object has been modified; please apply your changes to the latest version';
-  throw new Refusal(
+  throw new ApiError(
     409,
     'Conflict',
     `Operation cannot be fulfilled on ${describe(kind, keyOf(object))}: ${text}`,
@@ -283,7 +283,7 @@ function checkVersion(
 function checkUid({ metadata }: KubeObject, uid: string | undefined): void {
   if (uid === undefined || uid === metadata.uid) return;
   const text = `the UID in the precondition (${uid}) does not match the UID in record`;
-  throw new Refusal(409, 'Conflict', `${text} (${metadata.uid})`);
+  throw new ApiError(409, 'Conflict', `${text} (${metadata.uid})`);
 }
 
 function checkFields(
@@ -294,7 +294,7 @@ function checkFields(
   for (const [name, time] of times) {
     const isTime = ['acquireTime', 'renewTime', 'eventTime'].includes(name) && time !== undefined;
     if (!isTime || /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/.test(String(time))) continue;
-    throw new Refusal(400, 'BadRequest', `parsing time "${time}": cannot parse as a MicroTime`);
+    throw new ApiError(400, 'BadRequest', `parsing time "${time}": cannot parse as a MicroTime`);
   }
   if (kind.kind !== 'StatefulSet' || before === undefined) return;
   const names = new Set([...Object.keys(specOf(before)), ...Object.keys(specOf(next))]);
@@ -302,7 +302,7 @@ function checkFields(
     if (STATEFUL_SET_MAY_CHANGE.includes(name)) continue;
     if (isDeepStrictEqual(specOf(before)[name], specOf(next)[name])) continue;
     const text = `spec: Forbidden: updates to statefulset spec for fields other than`;
-    throw new Refusal(
+    throw new ApiError(
       422,
       'Invalid',
       `${text} ${STATEFUL_SET_MAY_CHANGE.join(', ')} are forbidden`,
