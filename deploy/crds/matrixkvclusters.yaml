@@ -6,8 +6,10 @@
 #
 # No schema type accepts both 0.5 and 500m, so resource quantities have no type. Their `not` holds a schema
 # that no string and no number satisfies, which leaves exactly those two types. CEL rules cannot read such
-# fields, and do not run after a type error. In those cases an `enum` under `anyOf` adds a hint to the error
-# message, and other constraints keep the hint from being a valid value.
+# fields, so the hint for the error message is a group in the pattern that is repeated zero times.
+#
+# CEL rules do not run after a type error either. For `version`, an `enum` under `anyOf` adds the hint, and
+# the CEL rule keeps the hint from being a valid value.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -169,10 +171,8 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                         limits:
                           type: object
                           description: Resource limits by name. Each value is a quantity such as 0.5, 500m or 200Mi.
@@ -181,10 +181,8 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                     config:
                       type: object
                       maxProperties: 64
@@ -277,10 +275,8 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                         limits:
                           type: object
                           description: Resource limits by name. Each value is a quantity such as 0.5, 500m or 200Mi.
@@ -289,10 +285,8 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                     config:
                       type: object
                       maxProperties: 64

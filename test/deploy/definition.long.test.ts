@@ -33,16 +33,25 @@ const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
   [{ data: { storage: { size: '20Gb' } } }, /spec.data.storage.size.*at least 64Mi, such as 20Gi/],
   [{ data: { storage: { size: '0' } } }, /spec.data.storage.size.*at least 64Mi, such as 20Gi/],
   [{ data: { storage: { size: 20 } } }, /spec.data.storage.size.*at least 64Mi, such as 20Gi/],
-  [{ prophet: { storage: { size: '-1Gi' } } }, /spec.prophet.storage.size.*at least 64Mi, such as 20Gi/],
+  [
+    { prophet: { storage: { size: '-1Gi' } } },
+    /spec.prophet.storage.size.*at least 64Mi, such as 20Gi/,
+  ],
   [{ data: { storage: { storageClassName: 'Fast SSD' } } }, /spec.data.storage.storageClassName/],
   [{ data: { template: { metadata: { labels: { team: 'a b' } } } } }, /metadata.labels.team/],
   [{ data: { config: { '--ballast': 0 } } }, /spec.data.config.*without the leading dashes/],
   [{ data: { config: { 'cluster-id': 'a' } } }, /spec.data.config.*options that the operator sets/],
   [{ prophet: { config: { 'max-replicas': 5 } } }, /spec.prophet.config.*use spec.replication/],
   [{ failover: { downAfter: '5s' } }, /spec.failover.downAfter.*must be a duration .*such as 90s/],
-  [{ failover: { downAfter: '5 minutes' } }, /spec.failover.downAfter.*must be a duration .*such as 90s/],
+  [
+    { failover: { downAfter: '5 minutes' } },
+    /spec.failover.downAfter.*must be a duration .*such as 90s/,
+  ],
   [{ failover: { downAfter: '1h' } }, /spec.failover.replaceAfter.*shorter than downAfter/],
-  [{ failover: { replaceAfter: 'never' } }, /spec.failover.replaceAfter.*must be a duration .*such as 90s/],
+  [
+    { failover: { replaceAfter: 'never' } },
+    /spec.failover.replaceAfter.*must be a duration .*such as 90s/,
+  ],
   [{ deletionProtection: 'yes' }, /spec.deletionProtection.*boolean/],
 ];
 
@@ -70,7 +79,10 @@ const QUANTITIES: readonly unknown[] = [
 /** Of a cluster that exists. */
 const FIXED: readonly (readonly [change: JsonObject, complaint: RegExp])[] = [
   [{ replication: 1 }, /spec.replication.*restore the previous value, or create/],
-  [{ data: { storage: { storageClassName: 'slow' } } }, /spec.data.storage.*restore the previous value/],
+  [
+    { data: { storage: { storageClassName: 'slow' } } },
+    /spec.data.storage.*restore the previous value/,
+  ],
 ];
 
 const kube = findProgram('kube');
@@ -148,6 +160,7 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
       if (status === 201) continue;
       assert.ok(complaintIn(body).includes(`spec.${component}.resources.${list}.memory`), what);
       if (typeof memory === 'string') assert.match(what, /such as 0.5, 500m or 200Mi/);
+      if (['string', 'number'].includes(typeof memory)) assert.doesNotMatch(what, /<nil>/);
     }
   });
 

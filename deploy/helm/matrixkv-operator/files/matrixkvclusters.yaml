@@ -1,19 +1,21 @@
-# What a MatrixKVCluster may say. `kubectl explain mkv.spec --recursive` shows it in a cluster.
+# The MatrixKVCluster CRD. docs/reference/crd.md is generated from this file by `npm run gen`.
 #
-# The API server checks everything itself, so there is no webhook that could be down. Texts and lists have
-# lengths because it refuses rules whose cost it cannot bound. Defaults of whole objects are written out in
-# full: a rule sees them before the defaults of their fields are filled in.
+# The API server does all validation, so there is no webhook that could be unavailable. Strings and lists have
+# maximum lengths because the API server rejects CEL rules whose cost it cannot bound. Object defaults are
+# written out in full, because a rule sees them before the defaults of their fields are applied.
 #
-# No schema type takes both 0.5 and 500m, so quantities of resources have none. Their `not` holds a schema
-# that no string and no number satisfies, which leaves exactly those two types. Rules cannot read such
-# fields, and do not run after a type error. There, an `enum` under `anyOf` puts advice into the error
-# message; other constraints keep its text from being a valid value.
+# No schema type accepts both 0.5 and 500m, so resource quantities have no type. Their `not` holds a schema
+# that no string and no number satisfies, which leaves exactly those two types. CEL rules cannot read such
+# fields, so the hint for the error message is a group in the pattern that is repeated zero times.
+#
+# CEL rules do not run after a type error either. For `version`, an `enum` under `anyOf` adds the hint, and
+# the CEL rule keeps the hint from being a valid value.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: matrixkvclusters.matrixkv.io
   annotations:
-    # Without it, uninstalling the chart would delete the clusters of everybody.
+    # Without this, uninstalling the chart would delete the CRD and with it every cluster.
     helm.sh/resource-policy: keep
 spec:
   group: matrixkv.io
@@ -50,163 +52,181 @@ spec:
           description: A MatrixKV cluster, a strongly consistent key-value store.
           required: [spec]
           x-kubernetes-validations:
-            # Services are named after it, and pods and their labels add up to 23 characters.
+            # Services are named after the cluster, and pod names and labels append up to 23 characters.
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 40
-              message: 'metadata.name names Services and pods: use at most 40 of a-z, 0-9 and -, a letter first'
+              message: 'metadata.name must start with a letter, end with a letter or digit, and have at most 40 characters from a-z, 0-9 and -'
             - rule: "!self.metadata.name.endsWith('-peers')"
-              message: 'metadata.name must not end in -peers, as the Service of another cluster may: choose another'
+              message: 'metadata.name must not end in -peers, which could collide with the peer Service of another cluster'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
             metadata: {type: object}
             spec:
               type: object
+              description: The desired state of the cluster.
               required: [version, data]
               x-kubernetes-validations:
                 - rule: self.data.replicas >= self.replication
                   fieldPath: .data.replicas
-                  message: 'each replica of a shard needs a data node of its own: write at least spec.replication'
+                  message: 'must be at least spec.replication, because each replica of a shard needs its own data node'
               properties:
                 version:
                   type: string
                   maxLength: 64
-                  description: Version of MatrixKV, which is also the tag of its image. A change is rolled out.
+                  description: The MatrixKV version, which is also the image tag. A change starts a rolling upgrade.
                   anyOf:
                     - enum: ['a version with three parts, such as 0.1.0 (YAML reads 0.1 as a number)']
                     - {minimum: 1, maximum: 0}
                   x-kubernetes-validations:
                     - rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+(-[0-9A-Za-z.-]+)?$')
-                      message: 'is the tag of the image: write a whole version such as 0.1.0, without v'
+                      message: 'must be a full version such as 0.1.0, without a leading v'
                 clusterID:
                   type: string
                   maxLength: 80
                   description: >-
-                    What the disks say whose they are; made up when absent. Only for volumes that come from
-                    elsewhere, or went through `mkv recover`, which prints it.
+                    The cluster ID that is stored on the volumes. The operator generates one by default. Set it only for
+                    volumes from another cluster, or after `mkv recover`, which prints the new ID.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9][A-Za-z0-9._-]*$')
-                      message: 'is not a cluster id: copy it from `mkv recover`, such as demo-1a2b3c4d'
+                      message: 'must be a cluster ID such as demo-1a2b3c4d: copy it from `mkv recover`'
                 image:
                   type: object
                   default: {}
+                  description: The container image of the nodes.
                   properties:
                     repository:
                       type: string
                       minLength: 1
                       maxLength: 255
-                      description: Image without its tag. Default, the one that the operator was installed with.
-                    pullPolicy: {type: string, enum: [Always, IfNotPresent, Never], default: IfNotPresent}
+                      description: The image name without a tag. Defaults to the repository that the operator was installed with.
+                    pullPolicy:
+                      type: string
+                      enum: [Always, IfNotPresent, Never]
+                      default: IfNotPresent
+                      description: The imagePullPolicy of the node container.
                     pullSecrets:
                       type: array
                       maxItems: 8
+                      description: Secrets for pulling the image, in the namespace of the cluster.
                       items:
                         type: object
                         required: [name]
                         properties:
-                          name: {type: string, minLength: 1, maxLength: 253}
+                          name: {type: string, minLength: 1, maxLength: 253, description: The name of the Secret.}
                 replication:
                   type: integer
                   enum: [1, 3, 5]
                   default: 3
-                  description: Replicas of each shard. 3 outlive the loss of one node, 5 that of two.
+                  description: Replicas per shard. 3 tolerates the loss of one node, and 5 the loss of two. Immutable.
                   x-kubernetes-validations:
                     - rule: self == oldSelf
-                      message: 'is fixed when a cluster is made: write it as it was, or make a new cluster'
+                      message: 'is immutable: restore the previous value, or create a new cluster'
                 prophet:
                   type: object
                   default: {replicas: 3, storage: {size: 2Gi}}
-                  description: The nodes that place the shards. They hold no keys and stay small.
+                  description: The Prophet nodes, which place the shards. They store no user data and need few resources.
                   properties:
                     replicas:
                       type: integer
                       enum: [1, 3, 5]
                       default: 3
-                      description: Members of Prophet. The operator adds or removes one at a time while the cluster serves.
+                      description: The number of Prophet members. The operator adds or removes one at a time, without downtime.
                     storage:
                       type: object
                       default: {size: 2Gi}
+                      description: The volume of each pod.
                       x-kubernetes-validations:
                         - rule: >-
                             has(self.storageClassName) == has(oldSelf.storageClassName)
                             && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                          message: 'storageClassName is fixed when a cluster is made: write it as it was'
+                          message: 'storageClassName is immutable: restore the previous value'
                       properties:
                         size:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           default: 2Gi
-                          description: Of each volume. May grow, and shrink as long as the volume has not grown yet.
+                          description: The size of each volume, at least 64Mi. It can be increased, and lowered again only until the volume has grown.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
-                              message: 'is not a size of at least 64Mi: write one such as 20Gi'
+                              message: 'must be a size of at least 64Mi, such as 20Gi'
                         storageClassName:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: Default, the StorageClass that is the default of the Kubernetes cluster.
+                          description: The StorageClass of the volumes. If omitted, the default class is used. Immutable.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: 'is not the name of a StorageClass: write one from `kubectl get storageclasses`'
+                              message: 'must be the name of a StorageClass: see `kubectl get storageclasses`'
                     resources:
                       type: object
-                      description: As of any container. A CPU limit makes heartbeats late, so better set none.
+                      description: >-
+                        The resources of the node container. If omitted, it requests 100m CPU and 256Mi of memory. Avoid a
+                        CPU limit, because throttling delays heartbeats.
                       properties:
                         requests:
                           type: object
+                          description: Resource requests by name. Each value is a quantity such as 0.5, 500m or 200Mi.
                           maxProperties: 16
                           additionalProperties:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                         limits:
                           type: object
+                          description: Resource limits by name. Each value is a quantity such as 0.5, 500m or 200Mi.
                           maxProperties: 16
                           additionalProperties:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                     config:
                       type: object
                       maxProperties: 64
-                      description: 'Options of the node program without the dashes in front, such as shard-capacity: 64MiB.'
+                      description: 'Node options without the leading dashes, such as shard-capacity: 64MiB.'
                       additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 4096}
                       x-kubernetes-validations:
                         - rule: self.all(key, key.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$'))
-                          message: 'has a name that no option has: write it without dashes in front, such as shard-capacity'
+                          message: 'keys must be option names without the leading dashes, such as shard-capacity'
                         - rule: >-
                             !self.exists(key, key in ['name', 'data-dir', 'cluster-id', 'roles', 'listen', 'advertise', 'http',
                             'http-advertise', 'initial-prophet', 'join', 'labels', 'exit-with-parent'])
-                          message: 'sets what the operator sets (name, addresses, roles, cluster-id, labels…): remove that'
+                          message: 'must not contain options that the operator sets, such as name, roles, cluster-id, labels or an address'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
-                          message: 'has options with a field of their own: write spec.replication, spec.failover.downAfter'
+                          message: 'must not contain max-replicas or store-down-after: use spec.replication and spec.failover.downAfter'
                     template:
                       type: object
-                      description: Laid over the pod template that the operator makes.
+                      description: >-
+                        Merged into the generated pod template. Objects are merged, lists of named items are merged by name,
+                        and other values are replaced. The name of the MatrixKV container is node.
                       properties:
                         metadata:
                           type: object
+                          description: Additional pod metadata.
                           properties:
                             labels:
                               type: object
+                              description: Additional pod labels.
                               additionalProperties:
                                 type: string
                                 maxLength: 63
                                 pattern: '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'
-                            annotations: {type: object, additionalProperties: {type: string}}
-                        # A whole pod spec: its schema alone would be 400 KB. The operator reports what Kubernetes refuses.
-                        spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                            annotations:
+                              type: object
+                              description: Additional pod annotations.
+                              additionalProperties: {type: string}
+                        # The PodSpec schema would take 400 KB. The operator reports the errors that Kubernetes returns.
+                        spec:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          description: Any PodSpec fields, such as affinity, tolerations, priorityClassName or sidecars.
                 data:
                   type: object
                   required: [storage]
-                  description: The nodes that hold the keys.
+                  description: The data nodes, which store the keys and values.
                   properties:
                     replicas:
                       type: integer
@@ -214,124 +234,148 @@ spec:
                       maximum: 200
                       default: 3
                       description: >-
-                        One more than spec.replication is a spare, onto which shards are repaired while a node is lost.
+                        The number of data nodes. Use at least one more than spec.replication, so that the shards of a
+                        lost node can be re-replicated. A node is drained before it is removed.
                     storage:
                       type: object
                       required: [size]
+                      description: The volume of each pod.
                       x-kubernetes-validations:
                         - rule: >-
                             has(self.storageClassName) == has(oldSelf.storageClassName)
                             && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                          message: 'storageClassName is fixed when a cluster is made: write it as it was'
+                          message: 'storageClassName is immutable: restore the previous value'
                       properties:
                         size:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
-                          description: Of each volume. May grow, and shrink as long as the volume has not grown yet.
+                          description: The size of each volume, at least 64Mi. It can be increased, and lowered again only until the volume has grown.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
-                              message: 'is not a size of at least 64Mi: write one such as 20Gi'
+                              message: 'must be a size of at least 64Mi, such as 20Gi'
                         storageClassName:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: Default, the StorageClass that is the default of the Kubernetes cluster.
+                          description: The StorageClass of the volumes. If omitted, the default class is used. Immutable.
                           x-kubernetes-validations:
                             - rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: 'is not the name of a StorageClass: write one from `kubectl get storageclasses`'
+                              message: 'must be the name of a StorageClass: see `kubectl get storageclasses`'
                     resources:
                       type: object
-                      description: As of any container. A CPU limit makes heartbeats late, so better set none.
+                      description: >-
+                        The resources of the node container. If omitted, it requests 100m CPU and 256Mi of memory. Avoid a
+                        CPU limit, because throttling delays heartbeats.
                       properties:
                         requests:
                           type: object
+                          description: Resource requests by name. Each value is a quantity such as 0.5, 500m or 200Mi.
                           maxProperties: 16
                           additionalProperties:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                         limits:
                           type: object
+                          description: Resource limits by name. Each value is a quantity such as 0.5, 500m or 200Mi.
                           maxProperties: 16
                           additionalProperties:
                             x-kubernetes-preserve-unknown-fields: true
                             not: {pattern: '^\b$', minimum: 1, maximum: 0}
                             maxLength: 32
-                            anyOf:
-                              - enum: ['a quantity that is not negative, such as 0.5, 500m or 200Mi']
-                              - minimum: 0
-                                pattern: '^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
+                            minimum: 0
+                            pattern: '(a quantity such as 0.5, 500m or 200Mi){0}^\s*\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?\s*$'
                     config:
                       type: object
                       maxProperties: 64
-                      description: 'Options of the node program without the dashes in front, such as shard-capacity: 64MiB.'
+                      description: 'Node options without the leading dashes, such as shard-capacity: 64MiB.'
                       additionalProperties: {x-kubernetes-int-or-string: true, maxLength: 4096}
                       x-kubernetes-validations:
                         - rule: self.all(key, key.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$'))
-                          message: 'has a name that no option has: write it without dashes in front, such as shard-capacity'
+                          message: 'keys must be option names without the leading dashes, such as shard-capacity'
                         - rule: >-
                             !self.exists(key, key in ['name', 'data-dir', 'cluster-id', 'roles', 'listen', 'advertise', 'http',
                             'http-advertise', 'initial-prophet', 'join', 'labels', 'exit-with-parent'])
-                          message: 'sets what the operator sets (name, addresses, roles, cluster-id, labels…): remove that'
+                          message: 'must not contain options that the operator sets, such as name, roles, cluster-id, labels or an address'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
-                          message: 'has options with a field of their own: write spec.replication, spec.failover.downAfter'
+                          message: 'must not contain max-replicas or store-down-after: use spec.replication and spec.failover.downAfter'
                     template:
                       type: object
-                      description: Laid over the pod template that the operator makes.
+                      description: >-
+                        Merged into the generated pod template. Objects are merged, lists of named items are merged by name,
+                        and other values are replaced. The name of the MatrixKV container is node.
                       properties:
                         metadata:
                           type: object
+                          description: Additional pod metadata.
                           properties:
                             labels:
                               type: object
+                              description: Additional pod labels.
                               additionalProperties:
                                 type: string
                                 maxLength: 63
                                 pattern: '^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$'
-                            annotations: {type: object, additionalProperties: {type: string}}
-                        # A whole pod spec: its schema alone would be 400 KB. The operator reports what Kubernetes refuses.
-                        spec: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                            annotations:
+                              type: object
+                              description: Additional pod annotations.
+                              additionalProperties: {type: string}
+                        # The PodSpec schema would take 400 KB. The operator reports the errors that Kubernetes returns.
+                        spec:
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                          description: Any PodSpec fields, such as affinity, tolerations, priorityClassName or sidecars.
                 failover:
                   type: object
                   default: {mode: Automatic, downAfter: 5m, replaceAfter: 15m}
-                  description: What happens when a data node stays away.
+                  description: How the cluster handles a node that stays down.
                   x-kubernetes-validations:
                     - rule: duration(self.replaceAfter) >= duration(self.downAfter)
                       fieldPath: .replaceAfter
-                      message: must not be shorter than downAfter, as repair by the other nodes comes first
+                      message: must not be shorter than downAfter, because re-replication precedes volume replacement
                   properties:
                     mode:
                       type: string
                       enum: [Automatic, Manual]
                       default: Automatic
-                      description: Manual never deletes a volume; a person decides.
+                      description: >-
+                        With Manual, the operator replaces no volume and no Prophet member, and the status shows the
+                        commands to run instead. Prophet re-replicates shards in both modes.
                     downAfter:
                       type: string
                       maxLength: 16
                       default: 5m
-                      description: After so long its replicas are made anew on the others.
+                      description: How long a store may be unreachable before it is marked down and its shards are re-replicated.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('10s')
-                          message: 'is not a time of at least 10s: write one such as 90s, 5m or 1h30m'
+                          message: 'must be a duration of at least 10s, such as 90s, 5m or 1h30m'
                     replaceAfter:
                       type: string
                       maxLength: 16
                       default: 15m
-                      description: After so long it may get a new, empty volume, if no data depends on the old one.
+                      description: >-
+                        How long a store or Prophet member must be down before the operator replaces its unreachable or
+                        corrupt volume with an empty one. A volume is replaced only if no data depends on it.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]+(s|m|h))+$')
-                          message: 'is not a time: write one such as 90s, 15m or 1h30m'
+                          message: 'must be a duration such as 90s, 15m or 1h30m'
                 persistentVolumeClaimRetentionPolicy:
                   type: object
                   default: {whenDeleted: Retain, whenScaled: Delete}
-                  description: Whether PVCs are deleted with the cluster, and after a scale-in has drained their stores.
+                  description: When the PVCs of the cluster are deleted.
                   properties:
-                    whenDeleted: {type: string, enum: [Retain, Delete], default: Retain}
-                    whenScaled: {type: string, enum: [Retain, Delete], default: Delete}
+                    whenDeleted:
+                      type: string
+                      enum: [Retain, Delete]
+                      default: Retain
+                      description: Whether the PVCs are deleted together with the cluster.
+                    whenScaled:
+                      type: string
+                      enum: [Retain, Delete]
+                      default: Delete
+                      description: Whether a PVC is deleted after a scale-in has removed its store or Prophet member.
                 deletionProtection:
                   type: boolean
                   default: false
@@ -345,91 +389,127 @@ spec:
                 paused:
                   type: boolean
                   default: false
-                  description: The operator only reports, and makes no change except those that keep PVCs from being deleted.
+                  description: Pauses reconciliation. The operator only updates the status and makes changes that protect PVCs.
             status:
               type: object
+              description: The observed state of the cluster, written by the operator.
               properties:
-                observedGeneration: {type: integer, format: int64}
-                clusterID: {type: string, maxLength: 80}
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  description: The metadata.generation that this status describes.
+                clusterID: {type: string, maxLength: 80, description: The cluster ID in use.}
                 version:
                   type: string
                   maxLength: 64
-                  description: What runs on every node, which during an upgrade is still the old one.
+                  description: The version that all nodes run. During an upgrade, this is still the old version.
                 clusterVersion:
                   type: integer
-                  description: Prophet raises it once every node supports a higher one. Older nodes are then rejected.
-                selector: {type: string, maxLength: 512}
+                  description: >-
+                    The cluster version. Prophet raises it once every node supports a higher one, and then rejects
+                    older nodes.
+                selector:
+                  type: string
+                  maxLength: 512
+                  description: The label selector of the data pods, for the scale subresource.
                 endpoints:
                   type: object
+                  description: The addresses of the cluster's Services.
                   properties:
-                    client: {type: string, maxLength: 512}
-                    prophet: {type: string, maxLength: 512}
+                    client: {type: string, maxLength: 512, description: The host and port for clients.}
+                    prophet: {type: string, maxLength: 512, description: The host and peer port of the headless Service.}
                 prophet:
                   type: object
+                  description: The Prophet pods and members.
                   properties:
-                    replicas: {type: integer}
-                    readyReplicas: {type: integer}
-                    updatedReplicas: {type: integer}
-                    leader: {type: string, maxLength: 253}
+                    replicas: {type: integer, description: The number of pods.}
+                    readyReplicas: {type: integer, description: The number of Ready pods.}
+                    updatedReplicas: {type: integer, description: The number of pods with the newest template.}
+                    leader: {type: string, maxLength: 253, description: The pod of the last known Prophet leader.}
                     members:
                       type: array
                       maxItems: 14
+                      description: The last known members of Prophet.
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
                         required: [id, state]
                         properties:
-                          id: {type: string, maxLength: 32}
-                          pod: {type: string, maxLength: 253}
-                          state: {type: string, enum: [Voter, Learner, Pending, Leaving]}
-                          since: {type: string, format: date-time}
-                          downSince: {type: string, format: date-time}
+                          id: {type: string, maxLength: 32, description: The member ID. A replacement gets a new one.}
+                          pod: {type: string, maxLength: 253, description: The pod of the member.}
+                          state:
+                            type: string
+                            enum: [Voter, Learner, Pending, Leaving]
+                            description: A new member is Pending until its pod joins, and a Learner until it has caught up.
+                          since: {type: string, format: date-time, description: When the operator first saw this state.}
+                          downSince:
+                            type: string
+                            format: date-time
+                            description: When the operator first saw the member down. Absent while it is up.
                 data:
                   type: object
+                  description: The data pods.
                   properties:
-                    replicas: {type: integer}
-                    readyReplicas: {type: integer}
-                    updatedReplicas: {type: integer}
+                    replicas: {type: integer, description: The number of pods.}
+                    readyReplicas: {type: integer, description: The number of Ready pods.}
+                    updatedReplicas: {type: integer, description: The number of pods with the newest template.}
                 stores:
                   type: array
                   maxItems: 400
+                  description: The last known stores, including up to 10 removed ones.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [id]
                   items:
                     type: object
                     required: [id, state]
                     properties:
-                      id: {type: string, maxLength: 32}
-                      pod: {type: string, maxLength: 253}
-                      state: {type: string, enum: [Up, Disconnected, Down, Draining, Removed]}
-                      since: {type: string, format: date-time}
+                      id: {type: string, maxLength: 32, description: The store ID. A new volume gets a new one.}
+                      pod: {type: string, maxLength: 253, description: The pod of the store.}
+                      state:
+                        type: string
+                        enum: [Up, Disconnected, Down, Draining, Removed]
+                        description: A store that misses heartbeats is Disconnected, and Down after spec.failover.downAfter.
+                      since: {type: string, format: date-time, description: When the operator first saw this state.}
                 leavingPod:
                   type: string
                   maxLength: 253
-                  description: Is being emptied, as fewer pods are wanted.
+                  description: The data pod that the operator is draining for a scale-in.
                 volumesDeletedWithCluster:
                   type: boolean
-                  description: Some PVC has an owner reference that deletes it together with the cluster.
+                  description: Whether any PVC has, or is about to get, an owner reference that deletes it with the cluster.
                 operation:
                   type: object
-                  description: The one change that is under way; the next begins when it is done.
+                  description: The operation in progress. The operator runs one at a time.
                   properties:
-                    type: {type: string, maxLength: 32}
-                    pod: {type: string, maxLength: 253}
-                    step: {type: string, maxLength: 64}
-                    startedAt: {type: string, format: date-time}
+                    type:
+                      type: string
+                      maxLength: 32
+                      description: ScaleIn, Upgrade, Replace, AddMember, RemoveMember or ReplaceMember.
+                    pod: {type: string, maxLength: 253, description: The pod that the operation affects.}
+                    step: {type: string, maxLength: 64, description: 'The current step, such as Draining or Restarting.'}
+                    startedAt: {type: string, format: date-time, description: When the operation on this pod started.}
                 conditions:
                   type: array
                   maxItems: 16
+                  description: The conditions of the cluster. Ready summarizes the other three.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316}
-                      status: {type: string, enum: ['True', 'False', Unknown]}
-                      observedGeneration: {type: integer, format: int64, minimum: 0}
-                      lastTransitionTime: {type: string, format: date-time}
-                      reason: {type: string, minLength: 1, maxLength: 1024, pattern: '^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$'}
-                      message: {type: string, maxLength: 32768}
+                      type: {type: string, maxLength: 316, description: 'Ready, Available, Progressing or Degraded.'}
+                      status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        description: The metadata.generation that the condition describes.
+                      lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}
+                      reason:
+                        type: string
+                        minLength: 1
+                        maxLength: 1024
+                        pattern: '^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$'
+                        description: A stable identifier of the cause, for scripts and alerts.
+                      message: {type: string, maxLength: 32768, description: A human-readable explanation. Its wording may change.}
