@@ -1,0 +1,187 @@
+// Renders the reference page of the MatrixKVCluster resource from its CRD.
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+
+const ROOT = join(import.meta.dirname, '..');
+const CRD_PATH = 'deploy/crds/matrixkvclusters.yaml';
+export const CRD_REFERENCE_PATH = join(ROOT, 'docs/reference/crd.md');
+
+/** The parts of an OpenAPI schema that the page shows. */
+export interface Schema {
+  readonly type?: string;
+  readonly format?: string;
+  readonly description?: string;
+  readonly default?: unknown;
+  readonly enum?: readonly unknown[];
+  readonly minimum?: number;
+  readonly maximum?: number;
+  readonly minLength?: number;
+  readonly maxLength?: number;
+  readonly maxItems?: number;
+  readonly maxProperties?: number;
+  readonly pattern?: string;
+  readonly required?: readonly string[];
+  readonly properties?: Readonly<Record<string, Schema>>;
+  readonly additionalProperties?: Schema;
+  readonly items?: Schema;
+  readonly 'x-kubernetes-int-or-string'?: boolean;
+  readonly 'x-kubernetes-validations'?: readonly Rule[];
+}
+
+interface Rule {
+  readonly rule: string;
+  readonly message: string;
+  readonly fieldPath?: string;
+}
+
+export interface Field {
+  readonly path: string;
+  readonly schema: Schema;
+  readonly isRequired: boolean;
+}
+
+export function readCrdSchema(): Schema {
+  return parse(readFileSync(join(ROOT, CRD_PATH), 'utf8')).spec.versions[0].schema.openAPIV3Schema;
+}
+
+/** All fields under `spec` and `status`, depth first. List items have `[]` in their path. */
+export function fieldsOf(root: Schema): readonly Field[] {
+  return descendantsOf(root, '').filter(({ path }) => /^(?:spec|status)\b/.test(path));
+}
+
+export function renderCrdReference(root: Schema): string {
+  const fields = fieldsOf(root);
+  const below = (prefix: string): readonly Field[] =>
+    fields.filter(({ path }) => path.startsWith(prefix));
+  const [prophet, data] = [below('spec.prophet.'), below('spec.data.')];
+  const general = below('spec.').filter((field) => ![...prophet, ...data].includes(field));
+  return `<!-- Generated from ${CRD_PATH} by \`npm run gen\`. Do not edit. -->
+
+# MatrixKVCluster reference
+
+\`MatrixKVCluster\` (\`matrixkv.io/v1alpha1\`, short name \`mkv\`) is the namespaced resource that describes a cluster.
+\`kubectl explain mkv.spec\` shows the same descriptions. For tasks, see [Kubernetes operations](../operate/kubernetes.md);
+for a complete example, see [production.yaml](../../deploy/examples/production.yaml).
+
+## Spec
+
+${specTable(general)}
+
+### Prophet nodes
+
+${specTable(prophet)}
+
+### Data nodes
+
+${specTable(data)}
+
+## Status
+
+The condition reasons are listed under [Troubleshooting](../operate/kubernetes.md#troubleshooting).
+
+${statusTable(below('status.'))}
+
+## Validation rules
+
+The API server enforces these CEL rules in addition to the limits above. The Helm chart adds admission policies that
+reject malformed quantities in a \`template\`, unknown resource names, and requests above their limits.
+
+${ruleTable([{ path: '', schema: root, isRequired: true }, ...fields])}
+`;
+}
+
+function descendantsOf(parent: Schema, prefix: string): readonly Field[] {
+  return Object.entries(parent.properties ?? {}).flatMap(([name, schema]) => {
+    const path = prefix + name;
+    const children =
+      schema.items === undefined
+        ? descendantsOf(schema, `${path}.`)
+        : descendantsOf(schema.items, `${path}[].`);
+    return [{ path, schema, isRequired: parent.required?.includes(name) === true }, ...children];
+  });
+}
+
+function specTable(fields: readonly Field[]): string {
+  const rows = fields.map((field) => {
+    const { path, schema } = field;
+    return [code(path), typeOf(schema), defaultOf(field), limitsOf(schema), descriptionOf(schema)];
+  });
+  return table(['Field', 'Type', 'Default', 'Limits', 'Description'], rows);
+}
+
+function statusTable(fields: readonly Field[]): string {
+  const rows = fields.map(({ path, schema }) => {
+    return [code(path), typeOf(schema), limitsOf(schema), descriptionOf(schema)];
+  });
+  return table(['Field', 'Type', 'Limits', 'Description'], rows);
+}
+
+/** Fields that share a rule, such as those of the two components, share a row. */
+function ruleTable(fields: readonly Field[]): string {
+  const rules = fields.flatMap(({ path, schema }) =>
+    (schema['x-kubernetes-validations'] ?? []).map((rule) => ({ path, ...rule })),
+  );
+  const groups = Map.groupBy(rules, ({ rule, message }) => `${rule}\n${message}`);
+  const rows = [...groups.values()].flatMap((group) => {
+    const paths = group.map(({ path }) => (path === '' ? 'the resource' : code(path))).join(', ');
+    return group.slice(0, 1).map(({ rule, message, fieldPath }) => {
+      const subject = fieldPath === undefined ? '' : `${code(fieldPath.slice(1))} `;
+      return [paths, subject + message, code(rule)];
+    });
+  });
+  return table(['Applies to', 'Requirement', 'Rule'], rows);
+}
+
+function typeOf(schema: Schema): string {
+  if (schema.additionalProperties !== undefined) {
+    return `map of ${typeOf(schema.additionalProperties)}`;
+  }
+  if (schema.items !== undefined) return `list of ${typeOf(schema.items)}`;
+  if (schema['x-kubernetes-int-or-string'] === true) return 'integer or string';
+  if (schema.format === 'date-time') return 'timestamp';
+  // Only resource quantities have no type in the CRD.
+  return schema.type ?? 'quantity';
+}
+
+/** The default of an object only repeats the defaults of its fields. */
+function defaultOf({ schema, isRequired }: Field): string {
+  if (isRequired) return 'required';
+  return schema.default === undefined || schema.type === 'object' ? '' : code(schema.default);
+}
+
+function limitsOf(schema: Schema): string {
+  const values = schema.additionalProperties && limitsOf(schema.additionalProperties);
+  return [
+    schema.enum?.map(code).join(', '),
+    rangeOf(schema.minimum, schema.maximum),
+    rangeOf(schema.minLength, schema.maxLength, ' characters'),
+    rangeOf(undefined, schema.maxItems, ' items'),
+    rangeOf(undefined, schema.maxProperties, ' entries'),
+    // The description of a quantity is clearer than its pattern.
+    schema.type === 'string' && schema.pattern && `matches ${code(schema.pattern)}`,
+    values && `values: ${values}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+function rangeOf(min: number | undefined, max: number | undefined, unit = ''): string {
+  if (max === undefined) return min === undefined ? '' : `at least ${min}${unit}`;
+  return min === undefined ? `at most ${max}${unit}` : `${min} to ${max}${unit}`;
+}
+
+function descriptionOf({ description = '' }: Schema): string {
+  return description;
+}
+
+function code(value: unknown): string {
+  return `\`${String(value)}\``;
+}
+
+function table(headings: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]): string =>
+    `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
+  return [line(headings), `|${'---|'.repeat(headings.length)}`, ...rows.map(line)].join('\n');
+}
