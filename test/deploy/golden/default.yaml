@@ -14,7 +14,7 @@ metadata:
     helm.sh/chart: matrixkv-operator-0.1.0
 spec:
   minAvailable: 1
-  # One that cannot start must not keep its machine from being drained.
+  # A pod that cannot start must not block a Node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -56,7 +56,7 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/status]
     verbs: [get, patch]
-  # OpenShift asks for this of whoever makes objects that block the deletion of their owner.
+  # OpenShift requires this permission to create objects with blockOwnerDeletion.
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/finalizers]
     verbs: [update]
@@ -102,7 +102,7 @@ rules:
 
 ---
 # Source: matrixkv-operator/templates/user-roles.yaml
-# Kubernetes adds these rules to its own roles view, edit and admin.
+# Kubernetes aggregates these rules into the built-in roles view, edit and admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -180,7 +180,7 @@ subjects:
 
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
-# The lease that says which of the operator's replicas works.
+# The Lease for leader election among the operator's replicas.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -304,7 +304,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-      # The one that waits helps only if it stands elsewhere.
+      # A standby is useful only on a different Node.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -613,13 +613,13 @@ metadata:
     app.kubernetes.io/instance: matrixkv-operator
   annotations:
     helm.sh/hook: test
-    # A pod that Helm waits for no longer is stopped at once: soon it will have no right to delete its cluster.
+    # Stop the pod as soon as Helm times out, while it still has permission to delete its cluster.
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   serviceAccountName: matrixkv-operator-test
   restartPolicy: Never
-  # When it is stopped it still deletes its cluster.
+  # Leaves time to delete the cluster after SIGTERM.
   terminationGracePeriodSeconds: 60
   securityContext:
     runAsNonRoot: true

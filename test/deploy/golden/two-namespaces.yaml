@@ -14,7 +14,7 @@ metadata:
     helm.sh/chart: matrixkv-operator-0.1.0
 spec:
   minAvailable: 1
-  # One that cannot start must not keep its machine from being drained.
+  # A pod that cannot start must not block a Node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -57,7 +57,7 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/status]
     verbs: [get, patch]
-  # OpenShift asks for this of whoever makes objects that block the deletion of their owner.
+  # OpenShift requires this permission to create objects with blockOwnerDeletion.
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/finalizers]
     verbs: [update]
@@ -101,7 +101,7 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/status]
     verbs: [get, patch]
-  # OpenShift asks for this of whoever makes objects that block the deletion of their owner.
+  # OpenShift requires this permission to create objects with blockOwnerDeletion.
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/finalizers]
     verbs: [update]
@@ -126,7 +126,7 @@ rules:
 
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
-# The lease that says which of the operator's replicas works.
+# The Lease for leader election among the operator's replicas.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -287,7 +287,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
-      # The one that waits helps only if it stands elsewhere.
+      # A standby is useful only on a different Node.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -319,7 +319,7 @@ spec:
       app.kubernetes.io/name: matrixkv-operator
       app.kubernetes.io/instance: matrixkv-operator
   podMetricsEndpoints:
-    # The operator tells about clusters in other namespaces: its own word on the namespace counts.
+    # honorLabels keeps the namespace label of the operator's metrics, which is that of each cluster.
     - {port: http, interval: 30s, honorLabels: true}
 
 ---
@@ -346,7 +346,7 @@ spec:
     matchNames:
       - orders
       - carts
-  # The dashboard chooses a cluster by its instance.
+  # The dashboard selects a cluster by the instance label.
   podTargetLabels: [app.kubernetes.io/instance, app.kubernetes.io/component]
   podMetricsEndpoints:
     - {port: http, interval: 30s}
@@ -427,13 +427,13 @@ metadata:
     app.kubernetes.io/instance: matrixkv-operator
   annotations:
     helm.sh/hook: test
-    # A pod that Helm waits for no longer is stopped at once: soon it will have no right to delete its cluster.
+    # Stop the pod as soon as Helm times out, while it still has permission to delete its cluster.
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   serviceAccountName: matrixkv-operator-test
   restartPolicy: Never
-  # When it is stopped it still deletes its cluster.
+  # Leaves time to delete the cluster after SIGTERM.
   terminationGracePeriodSeconds: 60
   securityContext:
     runAsNonRoot: true
