@@ -121,7 +121,7 @@ export class ApiServer {
       if (!server.isRunning()) throw new Error(server.output().slice(-2_000));
       this.#certificate = await readFile(join(certificates, 'apiserver.crt'), 'utf8');
       const { status } = await this.call({ method: 'GET', path: '/readyz' });
-      return status === 200 ? '' : `it answers ${status}`;
+      return status === 200 ? '' : `status ${status}`;
     });
     await writeFile(this.kubeconfig, JSON.stringify(this.#access()));
   }

@@ -50,7 +50,7 @@ export class Prometheus {
     try {
       await until({ what: 'Prometheus is ready', withinMs: READY_MS_MAX }, async () => {
         if (!process.isRunning()) throw new Error(process.output());
-        return (await fetch(`${url}/-/ready`)).ok ? '' : 'an answer';
+        return (await fetch(`${url}/-/ready`)).ok ? '' : 'a successful response';
       });
     } catch (error) {
       await prometheus.close();
@@ -62,8 +62,8 @@ export class Prometheus {
   /** Throws Prometheus' error if it cannot parse the expression. */
   async query(expression: string): Promise<readonly Series[]> {
     const body = new URLSearchParams({ query: expression });
-    const answer = await fetch(`${this.#url}/api/v1/query`, { method: 'POST', body });
-    const { status, error, data } = await answer.json();
+    const response = await fetch(`${this.#url}/api/v1/query`, { method: 'POST', body });
+    const { status, error, data } = await response.json();
     if (status !== 'success') throw new Error(`${error} in ${expression}`);
     return data.result;
   }

@@ -203,10 +203,10 @@ export class FakeApiServer {
 }
 
 function sendError(response: ServerResponse, error: unknown): void {
-  const refusal =
+  const failure =
     error instanceof ApiError ? error : new ApiError(500, 'InternalError', String(error));
-  response.writeHead(refusal.status, { 'content-type': 'application/json' });
-  response.end(JSON.stringify(statusOf(refusal)));
+  response.writeHead(failure.status, { 'content-type': 'application/json' });
+  response.end(JSON.stringify(statusOf(failure)));
 }
 
 function targetOf(path: string): Target {

@@ -84,7 +84,7 @@ export class FakeWatches {
     this.#open.add(watch);
     try {
       const version = Number(watched.query.get('resourceVersion'));
-      unwatch = this.#objects.watch(version, (change) => tell(watch, change));
+      unwatch = this.#objects.watch(version, (change) => notify(watch, change));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       send(watch, 'ERROR', statusOf(error));
@@ -102,7 +102,7 @@ function finish({ response, forget }: Watch): void {
   response.end();
 }
 
-function tell(watch: Watch, { kind, before, after, isGone }: StoredChange): void {
+function notify(watch: Watch, { kind, before, after, isGone }: StoredChange): void {
   if (kind.plural !== watch.kind.plural) return;
   if (watch.namespace !== undefined && after.metadata.namespace !== watch.namespace) return;
   const selector = watch.query.get('labelSelector') ?? '';

@@ -174,7 +174,7 @@ export class ObjectStore {
     this.#named.delete(placeOf(kind, key));
     this.#version += 1;
     const after = withMetadata(object, { resourceVersion: `${this.#version}` });
-    this.#tell({ kind, version: this.#version, before: object, after, isGone: true });
+    this.#notify({ kind, version: this.#version, before: object, after, isGone: true });
     return true;
   }
 
@@ -234,11 +234,11 @@ export class ObjectStore {
       },
     );
     this.#objects.set(placeOf(kind, key), after);
-    this.#tell({ kind, version: this.#version, before, after, isGone: false });
+    this.#notify({ kind, version: this.#version, before, after, isGone: false });
     return after;
   }
 
-  #tell(change: StoredChange): void {
+  #notify(change: StoredChange): void {
     this.#changes.push(change);
     for (const watcher of this.#watchers) watcher(change);
   }
