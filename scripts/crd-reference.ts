@@ -57,6 +57,7 @@ export function renderCrdReference(root: Schema): string {
     fields.filter(({ path }) => path.startsWith(prefix));
   const [prophet, data] = [below('spec.prophet.'), below('spec.data.')];
   const general = below('spec.').filter((field) => ![...prophet, ...data].includes(field));
+  const validated = [{ path: '', schema: root, isRequired: true }, ...fields];
   return `<!-- Generated from ${CRD_PATH} by \`npm run gen\`. Do not edit. -->
 
 # MatrixKVCluster reference
@@ -88,7 +89,15 @@ ${statusTable(below('status.'))}
 The API server enforces these CEL rules in addition to the limits above. The Helm chart adds admission policies that
 reject malformed quantities in a \`template\`, unknown resource names, and requests above their limits.
 
-${ruleTable([{ path: '', schema: root, isRequired: true }, ...fields])}
+${ruleTable(validated)}
+
+### Expressions
+
+The CEL expressions of the rules above, and the patterns of fields that have one:
+
+\`\`\`
+${validated.flatMap(expressionsOf).join('\n')}
+\`\`\`
 `;
 }
 
@@ -126,12 +135,19 @@ function ruleTable(fields: readonly Field[]): string {
   const groups = Map.groupBy(rules, ({ rule, message }) => `${rule}\n${message}`);
   const rows = [...groups.values()].flatMap((group) => {
     const paths = group.map(({ path }) => (path === '' ? 'the resource' : code(path))).join(', ');
-    return group.slice(0, 1).map(({ rule, message, fieldPath }) => {
+    return group.slice(0, 1).map(({ message, fieldPath }) => {
       const subject = fieldPath === undefined ? '' : `${code(fieldPath.slice(1))} `;
-      return [paths, subject + message, code(rule)];
+      return [paths, subject + message];
     });
   });
-  return table(['Applies to', 'Requirement', 'Rule'], rows);
+  return table(['Applies to', 'Requirement'], rows);
+}
+
+function expressionsOf({ path, schema }: Field): readonly string[] {
+  const rules = (schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule);
+  const pattern = schema.pattern ?? schema.additionalProperties?.pattern;
+  const lines = pattern === undefined ? rules : [...rules, `pattern: ${pattern}`];
+  return lines.length === 0 ? [] : [path || '(the resource)', ...lines.map((line) => `  ${line}`)];
 }
 
 function typeOf(schema: Schema): string {
@@ -159,8 +175,7 @@ function limitsOf(schema: Schema): string {
     rangeOf(schema.minLength, schema.maxLength, ' characters'),
     rangeOf(undefined, schema.maxItems, ' items'),
     rangeOf(undefined, schema.maxProperties, ' entries'),
-    // The description of a quantity is clearer than its pattern.
-    schema.type === 'string' && schema.pattern && `matches ${code(schema.pattern)}`,
+    schema.pattern && '[pattern](#expressions)',
     values && `values: ${values}`,
   ]
     .filter(Boolean)
