@@ -70,11 +70,11 @@ function checkOwner({ before, survivors }: Plan, ident: Ident | undefined): Iden
   );
   if (ident === undefined || known === undefined || ident.clusterId !== before) {
     const names = survivors.map(({ node }) => node).join(', ');
-    const text = `This data directory has no part in the plan, which is for those of ${names} in cluster ${before}`;
+    const text = `This data directory is not part of the plan, which covers ${names} in cluster ${before}`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
   if (ident.incarnation === known.incarnation) return ident;
-  const text = `${ident.name} was started after its report was made: collect the reports again and make a new plan`;
+  const text = `${ident.name} was started after its report was collected: collect the reports again and create a new plan`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }
 

@@ -33,7 +33,7 @@ test('what was changed, cut off or is something else is refused with its name', 
       message: /node0\.report/,
     });
   }
-  assert.throws(() => decodeFile('plan', { name: 'a', text }), /it is no plan/);
+  assert.throws(() => decodeFile('plan', { name: 'a', text }), /it is not a plan/);
 });
 
 function reverseKeys(text: string): string {
@@ -48,7 +48,7 @@ test('the order of keys does not matter, but the order of a list does', () => {
   assert.deepEqual(decodeFile('report', { name: 'a', text }), report);
   const json = JSON.parse(text);
   json.content.damaged.reverse();
-  assert.throws(() => decodeFile('report', { name: 'a', text: JSON.stringify(json) }), /changed/);
+  assert.throws(() => decodeFile('report', { name: 'a', text: JSON.stringify(json) }), /modified/);
 });
 
 test('files are exchanged with versions that know only the first checksum', () => {

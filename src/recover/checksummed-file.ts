@@ -42,9 +42,10 @@ export function decodeFile<Kind extends keyof Contents>(
 ): Contents[Kind] {
   try {
     const json = parseObject(file.text);
-    if (stringIn(json, 'matrixkv') !== kind) throw new Error(`it is no ${kind}`);
+    if (stringIn(json, 'matrixkv') !== kind) throw new Error(`it is not a ${kind}`);
     const format = numberIn(json, 'format');
-    if (format !== FORMAT) throw new Error(`its format is ${format}, this program knows ${FORMAT}`);
+    if (format !== FORMAT)
+      throw new Error(`its format is ${format}, but this release supports ${FORMAT}`);
     verifyChecksum(json);
     // The cast is safe because the checksum shows that `encodeFile` wrote this content.
     return fromJson(json['content']) as Contents[Kind];
@@ -62,7 +63,7 @@ function verifyChecksum(json: JsonObject): void {
     sortedChecksum === undefined
       ? ' (an older version wrote it, so its keys must keep their order)'
       : '';
-  throw new Error(`it was changed or is not whole${hint}`);
+  throw new Error(`it was modified or is incomplete${hint}`);
 }
 
 function sortKeys(value: unknown): unknown {

@@ -41,7 +41,7 @@ export async function collectReport(engine: Engine): Promise<NodeReport> {
   const quarantined = new Set(await keysIn(engine, quarantinesRange(), shardIdOfQuarantineKey));
   for (const shardId of await keysIn(engine, metasRange(), shardIdOfMetaKey)) {
     try {
-      if (quarantined.has(shardId)) throw new CorruptionError('It was out of service');
+      if (quarantined.has(shardId)) throw new CorruptionError('The replica is quarantined');
       const settled = await settledReplica(engine, shardId);
       if (settled === undefined) continue;
       replicas.push(settled.report);
@@ -89,7 +89,7 @@ async function settledReplica(
   const loss = readLoss(engine);
   // The node would quarantine these replicas too: they may have lost votes and entries (ADR 0016).
   if (loss !== undefined && (loss.before === NO_ID || record.replicaId < loss.before)) {
-    throw new CorruptionError(`Its disk has lost synced writes: ${loss.reason}`);
+    throw new CorruptionError(`The disk lost fsynced writes: ${loss.reason}`);
   }
   const draft = { engine, batch: new OverlayBatch(engine) };
   const replica = await settle(draft, record);

@@ -12,10 +12,10 @@ export function describePlan(plan: Plan): string {
   const { before, decision, survivors, lost, untouched, prophet } = plan;
   const lines = [
     `Cluster ${before} goes on as ${decision.clusterId}`,
-    `From now on lost for good: ${lost.map(describeStore).join(', ') || 'nobody'}`,
-    `Goes on with: ${survivors.map(({ node }) => node).join(', ')}`,
+    `Permanently lost: ${lost.map(describeStore).join(', ') || 'none'}`,
+    `Surviving nodes: ${survivors.map(({ node }) => node).join(', ')}`,
     `Prophet: ${describeProphet(prophet)}`,
-    `Shards left alone, as they can elect a leader: ${untouched}`,
+    `Shards unchanged because they have a quorum: ${untouched}`,
   ];
   const rows = [...plan.restarts.map(restartRow), ...plan.empties.map(emptyRow)];
   if (rows.length > 0) lines.push('', formatTable(HEADS, rows).trimEnd());
@@ -23,13 +23,13 @@ export function describePlan(plan: Plan): string {
 }
 
 function describeProphet(prophet: ProphetPlan | undefined): string {
-  if (prophet === undefined) return 'left alone, as it can elect a leader';
+  if (prophet === undefined) return 'unchanged because it has a quorum';
   const { from, members, voters, votersLeft } = prophet;
   const source =
     from === undefined
-      ? 'no member is left, it learns everything anew'
-      : `${votersLeft} of ${voters} members ${votersLeft === 1 ? 'is' : 'are'} left, it knows what ${from} knew`;
-  return `${source}; its members are ${members.join(', ')} now`;
+      ? 'no member survived, so its state is rebuilt from the stores'
+      : `${votersLeft} of ${voters} members survived, its state is restored from ${from}`;
+  return `${source}; new members: ${members.join(', ')}`;
 }
 
 function restartRow({ shardId, node, parts, voters, votersLeft }: Restart): readonly string[] {
@@ -37,9 +37,9 @@ function restartRow({ shardId, node, parts, voters, votersLeft }: Restart): read
   return [
     String(shardId),
     kept.map(describeRange).join(', ') || 'none: newer elsewhere',
-    kept.length === 0 ? 'nobody' : node,
+    kept.length === 0 ? 'none' : node,
     `${votersLeft} of ${voters}`,
-    votersLeft * 2 > voters ? 'none' : 'possible: the newest may have been on lost disks only',
+    votersLeft * 2 > voters ? 'none' : 'possible: the latest may exist only on lost disks',
   ];
 }
 

@@ -81,7 +81,7 @@ interface PlanContext {
 }
 
 function assess(shardId: ShardId, context: PlanContext): Group {
-  const newest = must(newestOf(context.members), () => `Shard ${shardId} has survivors`);
+  const newest = must(newestOf(context.members), () => `Shard ${shardId} must have a survivor`);
   const { replica } = newest;
   const voters = votersOf(replica.meta);
   const votersLeft = voters.filter((voter) => votes(voter, replica.last, context));

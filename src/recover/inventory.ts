@@ -25,11 +25,11 @@ export function checkReports(
 ): Inventory {
   const clusterIds = [...new Set(reports.map(({ clusterId }) => clusterId))];
   const [clusterId = ''] = clusterIds;
-  if (clusterIds.length > 1) reject(`Reports are of several clusters: ${clusterIds.join(', ')}`);
+  if (clusterIds.length > 1)
+    reject(`The reports belong to different clusters: ${clusterIds.join(', ')}`);
   const names = reports.map(({ node }) => node);
   const twice = names.find((name, position) => names.indexOf(name) !== position);
-  if (twice !== undefined)
-    reject(`Node ${twice} has more than one report: leave the older one out`);
+  if (twice !== undefined) reject(`Node ${twice} has more than one report: omit the older one`);
   const missing = missingOnes(reports, prophet);
   const declared = new Set(lost);
   const isDeclared = ({ id, name }: LostStore): boolean =>
@@ -37,8 +37,8 @@ export function checkReports(
   const forgotten = missing.filter((store) => !isDeclared(store));
   if (forgotten.length > 0) {
     reject(
-      `No word of ${forgotten.map(describeStore).join(', ')}: collect the report of each whose disk ` +
-        'is left, and name the others with --lost',
+      `No report for ${forgotten.map(describeStore).join(', ')}: collect a report from every surviving ` +
+        'disk, and list the other nodes in --lost',
     );
   }
   const unlisted = lost.find(
@@ -50,8 +50,8 @@ export function checkReports(
     );
     reject(
       isReported
-        ? `${unlisted} cannot be lost as there is a report of it: leave out one of the two`
-        : `${unlisted} is not known to the cluster: use names or ids of ${missing.map(describeStore).join(', ') || 'nobody'}`,
+        ? `${unlisted} is listed in --lost but has a report: remove it from --lost or omit its report`
+        : `${unlisted} is not part of the cluster; nodes that --lost can name: ${missing.map(describeStore).join(', ') || 'none'}`,
     );
   }
   return { clusterId, lost: missing };
@@ -82,7 +82,7 @@ function storeIdsIn(reports: readonly NodeReport[]): readonly StoreId[] {
 }
 
 export function describeStore({ id, name }: LostStore): string {
-  return id === NO_ID ? `${name} (member of Prophet)` : `${name} (store ${id})`;
+  return id === NO_ID ? `${name} (Prophet member)` : `${name} (store ${id})`;
 }
 
 function reject(text: string): never {

@@ -262,17 +262,20 @@ describe('reports that do not fit', () => {
   const good = [report(1, [helpless]), report(2, [])];
 
   test('a node that is neither reported nor declared lost is not forgotten', () => {
-    assert.throws(() => plan(good, 'n3'), refusal(/^No word of n4 \(store 4\)/));
+    assert.throws(() => plan(good, 'n3'), refusal(/^No report for n4 \(store 4\)/));
   });
 
   test('who is reported is not lost, and who is unknown cannot be', () => {
-    assert.throws(() => plan(good, 'n3 n4 n2'), refusal(/^n2 cannot be lost as there is a report/));
-    assert.throws(() => plan(good, 'n3 n4 n7'), refusal(/^n7 is not known to the cluster/));
+    assert.throws(
+      () => plan(good, 'n3 n4 n2'),
+      refusal(/^n2 is listed in --lost but has a report/),
+    );
+    assert.throws(() => plan(good, 'n3 n4 n7'), refusal(/^n7 is not part of the cluster/));
   });
 
   test('reports of two clusters, or two of one node, are refused', () => {
     const other = report(2, [], { clusterId: 'other' });
-    assert.throws(() => plan([report(1, []), other], 'n3 n4'), refusal(/several clusters/));
+    assert.throws(() => plan([report(1, []), other], 'n3 n4'), refusal(/different clusters/));
     assert.throws(() => plan([...good, report(2, [])], 'n3 n4'), refusal(/n2 has more than one/));
   });
 });

@@ -85,10 +85,10 @@ function checkNeeded(
 ): void {
   if (restarts.length + empties.length === 0 && prophet === undefined) {
     const text = 'Nothing needs to be recovered: every shard and Prophet can elect a leader';
-    throw new MatrixError('PRECONDITION_FAILED', `${text}; start the nodes that are left`);
+    throw new MatrixError('PRECONDITION_FAILED', `${text}; start the surviving nodes`);
   }
   if (empties.length === 0 || acceptsEmpty) return;
   const ranges = empties.map(describeRange).join(', ');
-  const text = `Nothing is left of the keys ${ranges}: look for more disks that still can be read, or let these keys begin empty with --accept-empty`;
+  const text = `No replica survived for the keys ${ranges}: look for more readable disks, or pass --accept-empty to recreate these ranges empty`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }

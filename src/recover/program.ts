@@ -34,19 +34,19 @@ export interface RecoverContext {
 const MARK_BYTES = 4;
 
 const HELP = `
-For clusters in which most replicas of a shard, or most members of Prophet, are lost for good. If their
-disks can still be read, start them instead: that loses nothing. While most members of Prophet are
-left, \`mkv prophet replace\` replaces a lost one without stopping the cluster.
+Use this when a majority of a shard's replicas, or of Prophet's members, is permanently lost. If their
+disks are still readable, start those nodes instead: that loses no data. While Prophet has a quorum,
+\`mkv prophet replace\` replaces a lost member without stopping the cluster.
 
-  1. Stop every node that is left, and copy its data directory to a safe place.
-  2. For each of them, where its disk is:   mkv recover collect DATA-DIR --to node0.report
-  3. Once, with all reports together:       mkv recover plan *.report --lost node1,node2 --to the.plan
-     Read the table: it says which shards may have lost writes.
-  4. For each of them:                      mkv recover apply DATA-DIR --plan the.plan
-  5. Start them with the new --cluster-id, and what else \`apply\` says.
+  1. Stop every surviving node and back up its data directory.
+  2. On each surviving node:    mkv recover collect DATA-DIR --to node0.report
+  3. Once, with all reports:    mkv recover plan *.report --lost node1,node2 --to the.plan
+     Review the table: it shows which shards may have lost writes.
+  4. On each surviving node:    mkv recover apply DATA-DIR --plan the.plan
+  5. Start the nodes with the new --cluster-id and any other flags that \`apply\` prints.
 
-The lost nodes can join again with empty data directories. Their old disks are refused for ever.
-The whole story: docs/operate/recovery.md`;
+Lost nodes can rejoin with empty data directories. Their old disks are permanently rejected.
+Full guide: docs/operate/recovery.md`;
 
 /** `argv` excludes the program name. Never throws and never exits the process. */
 export async function runRecover(
@@ -80,7 +80,7 @@ function reportError({ message, exitCode }: CliError, { terminal }: RecoverConte
 function createProgram(context: RecoverContext): Command {
   const { terminal } = context;
   const program = new Command('mkv recover')
-    .description('bring a cluster back after most replicas of a shard were lost for good')
+    .description('recover a cluster after a permanent loss of quorum')
     .helpOption('-h, --help', 'print help')
     .helpCommand(false)
     .addHelpText('after', HELP)
@@ -92,34 +92,38 @@ function createProgram(context: RecoverContext): Command {
     .exitOverride();
   program
     .command('collect')
-    .description('write down what the data directory of a stopped node knows')
-    .argument('<data-dir>', 'what the node gets as --data-dir')
-    .requiredOption('--to <file>', 'the report')
+    .description('write a report on the data directory of a stopped node')
+    .argument('<data-dir>', "the node's --data-dir")
+    .requiredOption('--to <file>', 'report file to write')
     .action((directory: string, { to }: { to: string }) => collect({ directory, to }, terminal));
   program
     .command('plan')
-    .description('decide from all reports who goes on; changes no data')
-    .argument('<report...>', 'one of each node that is left')
-    .option('--lost <nodes>', 'names or store ids of all others, with commas: lost for good', '')
+    .description('compute a recovery plan from all reports; changes no data')
+    .argument('<report...>', 'one report file per surviving node')
+    .option(
+      '--lost <nodes>',
+      'comma-separated names or store ids of all permanently lost nodes',
+      '',
+    )
     .option(
       '--prophet <nodes>',
-      'names of those that are to be members of Prophet (default: chosen)',
+      "comma-separated names of Prophet's new members (default: chosen automatically)",
     )
-    .option('--copy', 'the directories are copies: they become a cluster of their own')
-    .option('--accept-empty', 'keys of which nothing is left may begin empty')
-    .requiredOption('--to <file>', 'the plan')
+    .option('--copy', 'treat the directories as copies that become a separate cluster')
+    .option('--accept-empty', 'allow key ranges without a surviving replica to be recreated empty')
+    .requiredOption('--to <file>', 'plan file to write')
     .action((reports: string[], options: PlanOptions) => plan(reports, options, terminal));
   program
     .command('apply')
-    .description('carry the plan out on the data directory of a stopped node')
-    .argument('<data-dir>', 'one that a report was made of')
-    .requiredOption('--plan <file>', 'the same for all nodes')
-    .option('--yes', 'do not ask')
+    .description('apply the plan to the data directory of a stopped node')
+    .argument('<data-dir>', 'a data directory whose report is part of the plan')
+    .requiredOption('--plan <file>', 'plan file; use the same one on all nodes')
+    .option('--yes', 'skip the confirmation prompt')
     .action((directory: string, options: ApplyOptions) => apply(directory, options, context));
   program
     .command('show')
-    .description('tell how the cluster of a data directory was recovered last')
-    .argument('<data-dir>', 'of a stopped node')
+    .description('print the last recovery plan that was applied to a data directory')
+    .argument('<data-dir>', 'the data directory of a stopped node')
     .action((directory: string) => show(directory, terminal));
   return program;
 }
@@ -145,10 +149,10 @@ async function collect(
   await writeFile(to, encodeFile('report', report));
   const { node, clusterId, replicas, damaged } = report;
   terminal.out(
-    `${node} of cluster ${clusterId}: ${counted(replicas.length, 'replica')}, in ${to}\n`,
+    `${node} of cluster ${clusterId}: ${counted(replicas.length, 'replica')}, written to ${to}\n`,
   );
   for (const { shardId, reason } of damaged) {
-    terminal.note(`Replica of shard ${shardId} is damaged and cannot go on: ${reason}`);
+    terminal.note(`The replica of shard ${shardId} is corrupt and cannot be recovered: ${reason}`);
   }
 }
 
@@ -184,27 +188,31 @@ async function apply(
   const { clusterId } = agreed.decision;
   if (yes !== true) {
     terminal.out(`${describePlan(agreed)}\n`);
-    const input = await ask(`To change ${directory} for ever, type the new name of the cluster: `);
+    const input = await ask(
+      `This permanently changes ${directory}. Type the new cluster id to confirm: `,
+    );
     if (input?.trim() !== clusterId) {
-      const text = `Nothing was changed: type ${clusterId}, or say --yes`;
+      const text = `Nothing was changed: type ${clusterId} to confirm, or pass --yes`;
       throw new MatrixError('INVALID_ARGUMENT', text);
     }
   }
   const result = await withEngine(directory, (engine) => applyPlan(engine, agreed));
-  terminal.out(`The plan ${result === 'applied' ? 'is' : 'was already'} applied to ${directory}\n`);
-  terminal.out(`When it is applied everywhere, start the nodes with --cluster-id ${clusterId}\n`);
+  terminal.out(
+    `The plan ${result === 'applied' ? 'was' : 'was already'} applied to ${directory}\n`,
+  );
+  terminal.out(`After applying it on every node, start the nodes with --cluster-id ${clusterId}\n`);
   if (agreed.prophet === undefined) {
     if (agreed.lost.length === 0) return;
-    terminal.out('Then use `mkv prophet replace` or `remove` for each lost member of Prophet\n');
+    terminal.out('Then use `mkv prophet replace` or `remove` for each lost Prophet member\n');
     return;
   }
   const members = agreed.prophet.members.map((name) => `${name}=HOST:PORT`).join(',');
-  terminal.out(`and --initial-prophet ${members}; the role prophet is for these nodes only\n`);
+  terminal.out(`and --initial-prophet ${members}; only these nodes may have the prophet role\n`);
 }
 
 async function show(directory: string, terminal: RecoverContext['terminal']): Promise<void> {
   const record = await withEngine(directory, async (engine) => readRecovery(engine));
-  terminal.out(record?.summary ?? 'The cluster of this data directory was never recovered\n');
+  terminal.out(record?.summary ?? 'No recovery has been applied to this data directory\n');
 }
 
 /** LevelDB locks its directory, so this fails with a clear error while the node is running. */
@@ -216,7 +224,7 @@ async function withEngine<Result>(
   try {
     await stat(join(database, 'CURRENT'));
   } catch (cause) {
-    const text = `${directory} is no data directory of a node: there is no database in it`;
+    const text = `${directory} is not a node's data directory: it contains no database`;
     throw new MatrixError('INVALID_ARGUMENT', text, { cause });
   }
   const clock = new SystemClock();

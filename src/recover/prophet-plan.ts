@@ -98,7 +98,7 @@ function checkMembers(
 ): readonly string[] {
   const unlisted = wanted.find((name) => !reports.some(({ node }) => node === name));
   if (unlisted !== undefined || new Set(wanted).size !== wanted.length) {
-    const text = `Cannot make ${wanted.join(', ')} the members of Prophet: name each node once, and only those with a report`;
+    const text = `Cannot make ${wanted.join(', ')} the members of Prophet: list each node once, and only nodes that have a report`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
   return byName(wanted);

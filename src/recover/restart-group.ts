@@ -37,7 +37,7 @@ export async function restartGroup(
   const { applier, last } = settled;
   const { replicaId } = record;
   const known = replicaById(record.meta, record.replicaId);
-  const storeId = must(known, 'A replica is a member of its own group').storeId;
+  const storeId = must(known, 'A replica must be a member of its own group').storeId;
   const replicas = [{ replicaId, storeId, role: 'voter' }] as const;
   applier.restart({ ...applier.meta, epoch, replicas }, last);
   if (applier.machine.type === 'data') {

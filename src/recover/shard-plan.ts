@@ -144,6 +144,9 @@ function freeStore(hole: KeyRange, { reports }: PlanContext): NodeReport {
       !replicas.some(({ meta }) => meta.id !== PROPHET_SHARD && rangesOverlap(meta, hole)),
   );
   if (free !== undefined) return free;
-  const text = `No surviving store is free to begin the lost keys ${describeRange(hole)} anew`;
-  throw new MatrixError('PRECONDITION_FAILED', `${text}: it must hold nothing damaged`);
+  const text = `No surviving store can recreate the lost keys ${describeRange(hole)}`;
+  throw new MatrixError(
+    'PRECONDITION_FAILED',
+    `${text}: a store without corrupt replicas is required`,
+  );
 }

@@ -26,7 +26,7 @@ test('without a majority of Prophet every node soon says so, and names who is mi
         assert.equal(error.outcome, 'not-applied');
         assert.match(
           error.text,
-          /no majority: of its 3 members only n2 answers, not n1, n3\. Start/,
+          /no quorum: 1 of 3 members reachable, no response from n1, n3\. Start/,
         );
         return true;
       });

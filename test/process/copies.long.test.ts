@@ -96,7 +96,7 @@ describe('copied data directories', { timeout: 240_000 }, () => {
     const members = [0, 1, 2].map((index) => `node${index}=${original.peerAddress(index)}`);
     await clone.start(3, '--initial-prophet', members.join(','));
     await until({ what: 'it is told to wait', withinMs: PATIENCE_MS }, async () =>
-      /runs on a copy of its data, or has to wait/.test(clone.output(3)) ? '' : clone.output(3),
+      /uses a copy of its data or must wait/.test(clone.output(3)) ? '' : clone.output(3),
     );
     await original.untilReady([0, 1, 2, 3], PATIENCE_MS);
     await writeAll(original.url(3), 'original');

@@ -54,10 +54,10 @@ describe('a lost majority', () => {
     await run('collect', cluster.dataDirectory(0), '--to', report0);
     await run('collect', cluster.dataDirectory(3), '--to', report3);
     const forgetful = await mkv('recover', 'plan', report0, report3, '--to', plan);
-    assert.match(forgetful.output, /No word of .*node1.*--lost/);
+    assert.match(forgetful.output, /No report for .*node1.*--lost/);
     const table = await run('plan', report0, report3, '--lost', 'node1,node2', '--to', plan);
     t.diagnostic(table);
-    assert.match(table, /Prophet: 1 of 3 members .* its members are node0 now/);
+    assert.match(table, /Prophet: 1 of 3 members .* new members: node0/);
     const unasked = await mkv('recover', 'apply', cluster.dataDirectory(0), '--plan', plan);
     assert.match(unasked.output, /Nothing was changed/);
     for (const index of [0, 3, 0]) {

@@ -40,7 +40,7 @@ test('a cluster that has grown is recovered, with and without a majority of Prop
   const lost = await addedHolder(nodes);
   const left = ALL.filter((index) => index !== lost);
   const kept = await recover(nodes, left);
-  assert.match(kept, /Prophet: left alone/);
+  assert.match(kept, /Prophet: unchanged/);
   assert.match(kept, /mkv prophet replace/);
   const once = [...founder, '--join', '--cluster-id', 'process-test-recovered-1'];
   for (const index of left) await nodes.start(index, ...once);
@@ -53,7 +53,7 @@ test('a cluster that has grown is recovered, with and without a majority of Prop
 
   // Only an added member is left: it founds Prophet again, and the membership starts over.
   const last = await addedHolder(nodes);
-  assert.match(await recover(nodes, [last]), /Prophet: 1 of 3 members is left/);
+  assert.match(await recover(nodes, [last]), /Prophet: 1 of 3 members survived/);
   const members = ['--initial-prophet', `node${last}=${nodes.peerAddress(last)}`];
   await nodes.start(last, ...members, '--join', '--cluster-id', 'process-test-recovered-2');
   await nodes.untilReady([last], PATIENCE_MS);

@@ -103,6 +103,6 @@ export class AddressBook {
   requireAddress(storeId: StoreId): string {
     const address = this.addressOf(storeId);
     if (address !== undefined) return address;
-    throw new MatrixError('UNAVAILABLE', `Address of store ${storeId} is not known`);
+    throw new MatrixError('UNAVAILABLE', `The address of store ${storeId} is unknown`);
   }
 }

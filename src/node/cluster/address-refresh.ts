@@ -55,7 +55,7 @@ export class AddressRefresh {
     } catch (error) {
       // Keep the previous addresses until the next poll.
       if (!(error instanceof MatrixError)) throw error;
-      observer.log.debug({ error }, 'Prophet was asked in vain for the addresses of stores');
+      observer.log.debug({ error }, 'Failed to fetch store addresses from Prophet');
     } finally {
       this.#isPolling = false;
     }

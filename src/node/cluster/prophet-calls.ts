@@ -130,7 +130,9 @@ function createCall<Name extends CallName>(
     body: { case: name, value: toRequest(request) } as PeerQuestion,
     read: ({ case: responseCase, value }) => {
       if (responseCase === name) return fromResponse(value as Responses[Name]);
-      throw new MatrixError('INTERNAL', `Prophet answered ${responseCase}`, { retry: 'elsewhere' });
+      throw new MatrixError('INTERNAL', `Unexpected response from Prophet: ${responseCase}`, {
+        retry: 'elsewhere',
+      });
     },
     callLocally: (prophet, deadline) => prophet[name](request, deadline),
     termOf: (response) => termOf?.(response),
@@ -144,9 +146,9 @@ export async function handleProphetCall(
 ): Promise<PeerResponseBody> {
   const { prophet, deadline } = context;
   if (prophet === undefined) {
-    throw new MatrixError('NOT_LEADER', 'This node is no member of Prophet');
+    throw new MatrixError('NOT_LEADER', 'This node is not a Prophet member');
   }
-  if (!isCall(name)) throw new MatrixError('UNSUPPORTED', `Prophet knows no call ${name}`);
+  if (!isCall(name)) throw new MatrixError('UNSUPPORTED', `Unknown Prophet RPC: ${name}`);
   return dispatch(name, { message: value as Requests[CallName], prophet, deadline });
 }
 

@@ -75,7 +75,7 @@ class MemberSearch {
         },
         timeout: ({ cause }) => {
           const reason = cause instanceof MatrixError ? `: ${cause.message}` : '';
-          return new MatrixError('TIMEOUT', `No leader of Prophet answered in time${reason}`, {
+          return new MatrixError('TIMEOUT', `Timed out waiting for Prophet's leader${reason}`, {
             cause,
           });
         },
@@ -98,7 +98,10 @@ class MemberSearch {
         : await this.#callPeer(call, target);
     const term = call.termOf(result) ?? this.#term;
     if (term < this.#term) {
-      throw new MatrixError('NOT_LEADER', `Answer is of term ${term}, but ${this.#term} was seen`);
+      throw new MatrixError(
+        'NOT_LEADER',
+        `Stale response from term ${term}: the current term is ${this.#term}`,
+      );
     }
     this.#term = term;
     this.#leader = target.member;

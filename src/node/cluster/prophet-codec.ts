@@ -163,7 +163,7 @@ export function fromSafety({ blockers, warnings, ...flags }: WireSafety): Safety
 
 export function fromMemberProbe({ name, nonce, replicaId }: WireProbe): ProbeMemberRequest {
   if (name.length > MEMBER_BYTES_MAX || nonce.length > MEMBER_BYTES_MAX) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Name or nonce of the member is too long');
+    throw new MatrixError('INVALID_ARGUMENT', 'Member name or nonce is too long');
   }
   return { name, nonce: nonce.slice(), replicaId };
 }
@@ -197,7 +197,7 @@ function fromDescriptor(store: WireDescriptor | undefined): StoreDescriptor {
 function readState(text: string): StoreStatusState {
   const state = STATES.find((known) => known === text);
   if (state === undefined) {
-    throw new MatrixError('INVALID_ARGUMENT', `State ${text.slice(0, 64)} of a store is not known`);
+    throw new MatrixError('INVALID_ARGUMENT', `Unknown store state ${text.slice(0, 64)}`);
   }
   return state;
 }

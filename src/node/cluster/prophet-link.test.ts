@@ -299,7 +299,7 @@ describe('ProphetLink', () => {
     assert.equal(world.registrations.length + world.heartbeats.length, 1);
     const [error] = world.fatal;
     assert.ok(error instanceof MatrixError);
-    assert.equal(error.text, 'Store 1 must not go on: A newer process runs');
+    assert.equal(error.text, 'Store 1 must stop: A newer process runs');
   });
 
   test('an address that leads to a strange node fences nobody', async () => {

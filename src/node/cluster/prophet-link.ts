@@ -119,12 +119,12 @@ export class ProphetLink {
         return await this.#registerOnce(descriptor.id, identity.start);
       } catch (error) {
         if (!(error instanceof MatrixError) || error.retry === 'no') throw error;
-        observer.log.warn({ error }, 'Prophet does not answer the registration yet');
+        observer.log.warn({ error }, 'Failed to register with Prophet; retrying');
       }
       const backoff = { firstMs: REGISTER_PAUSE_MS, maxMs: REGISTER_PAUSE_MS_MAX, round };
       await sleep(clock, nextBackoffMs(random, backoff));
     }
-    throw new MatrixError('UNAVAILABLE', 'This node is closing');
+    throw new MatrixError('UNAVAILABLE', 'This node is shutting down');
   }
 
   async #registerOnce(id: StoreId, start: Start): Promise<RegisterStoreResponse> {
@@ -195,7 +195,7 @@ export class ProphetLink {
     try {
       await this.#beatOnce(store);
       if (this.#isDisconnected)
-        this.#options.observer.log.info({}, 'Prophet hears this store again');
+        this.#options.observer.log.info({}, 'Heartbeats to Prophet have resumed');
       this.#isDisconnected = false;
     } catch (error) {
       this.#handleFailure(error);
@@ -283,7 +283,7 @@ export class ProphetLink {
     }
     const { shardId } = step;
     const fields = { shardId, step: step.step.type, error: taken.error };
-    this.#options.observer.log.debug(fields, 'A step of Prophet was refused');
+    this.#options.observer.log.debug(fields, 'Rejected a placement step from Prophet');
   }
 
   /** An unreachable Prophet is only logged. Being fenced, or an unexpected exception, is fatal. */
@@ -297,7 +297,7 @@ export class ProphetLink {
       onFatal(fencedAs(this.#store?.storeId, error));
     } else if (!this.#isDisconnected) {
       this.#isDisconnected = true;
-      observer.log.warn({ error }, 'Prophet does not hear this store');
+      observer.log.warn({ error }, 'Failed to send a heartbeat to Prophet');
     }
   }
 }
@@ -317,7 +317,7 @@ function isFenced(error: MatrixError): boolean {
 
 function fencedAs(storeId: StoreId | undefined, error: MatrixError): MatrixError {
   if (error.code !== 'STORE_MISMATCH') return error;
-  const text = `Store ${storeId ?? ''} must not go on: ${error.text}`;
+  const text = `Store ${storeId ?? ''} must stop: ${error.text}`;
   return new MatrixError('STORE_MISMATCH', text, { retry: 'no', cause: error });
 }
 

@@ -78,7 +78,7 @@ export class ConsistencyChecker {
         // Leadership changes and store failures are expected. A later round retries the shard.
         if (!(error instanceof MatrixError)) throw error;
         this.#count('incomplete');
-        observer.log.debug({ shard: meta.id, error }, 'Replicas could not be compared');
+        observer.log.debug({ shard: meta.id, error }, 'Consistency check did not complete');
       })
       .finally(() => {
         this.#isChecking = false;

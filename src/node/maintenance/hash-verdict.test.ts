@@ -44,6 +44,6 @@ test('a difference names what each replica has', () => {
   assert.deepEqual(verdict.type === 'different' ? verdict.hashes : {}, {
     1: toHex(Buffer.from('a')),
     2: toHex(Buffer.from('b')),
-    3: 'not heard',
+    3: 'not reported',
   });
 });

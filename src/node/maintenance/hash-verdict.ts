@@ -45,5 +45,5 @@ function majorityOf(replicas: readonly ReplicaHash[]): Uint8Array | undefined {
 }
 
 function nameOf(hash: Uint8Array | undefined): string {
-  return hash === undefined ? 'not heard' : toHex(hash);
+  return hash === undefined ? 'not reported' : toHex(hash);
 }

@@ -106,7 +106,7 @@ export class StaleReplicas {
         for (const { storeId } of shard.replicas) stores.add(storeId);
       }
     } catch (error) {
-      this.#logFailure(error, 'Prophet was asked in vain for the members of a shard');
+      this.#logFailure(error, 'Failed to fetch the replicas of a shard from Prophet');
     }
     return stores;
   }
@@ -127,7 +127,7 @@ export class StaleReplicas {
       const proof = response.case === 'probeReplica' ? response.value.shard : undefined;
       return proof === undefined ? undefined : readShard(proof);
     } catch (error) {
-      this.#logFailure(error, 'A member of a shard was asked in vain');
+      this.#logFailure(error, 'Failed to probe a replica of a shard');
       return undefined;
     }
   }

@@ -73,7 +73,7 @@ async function dispatch(
     case 'replicaHash':
       return handleReplicaHash(request.value, options.hashes);
     case undefined:
-      throw new MatrixError('UNSUPPORTED', 'The call asks nothing that is known here');
+      throw new MatrixError('UNSUPPORTED', 'This node does not support the requested RPC');
     default:
       return handleProphetCall(request, { prophet: options.prophet(), deadline: call.deadline });
   }
@@ -152,7 +152,7 @@ async function execute(
       return { result: { case: 'batch', value } };
     }
     case undefined:
-      throw new MatrixError('UNSUPPORTED', 'The request names no operation that is known here', {
+      throw new MatrixError('UNSUPPORTED', 'This node does not support the requested operation', {
         outcome: 'not-applied',
       });
   }
@@ -160,5 +160,5 @@ async function execute(
 
 function checkedKey(key: Uint8Array): Uint8Array {
   if (key.length > 0 && key.length <= KEY_BYTES_CEILING) return key;
-  throw new MatrixError('INVALID_ARGUMENT', `A key of ${key.length} bytes is none`);
+  throw new MatrixError('INVALID_ARGUMENT', `Invalid key length: ${key.length} bytes`);
 }

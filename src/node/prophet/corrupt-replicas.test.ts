@@ -110,7 +110,7 @@ test('a shard without another majority is left as it is, and it is said why', ()
   world.damage(2, 1);
   world.damage(3, 1);
   assert.deepEqual(planned(world), []);
-  assert.deepEqual(new Set(reasons(world)), new Set(['no majority of its shard is left']));
+  assert.deepEqual(new Set(reasons(world)), new Set(['its shard has no quorum']));
 });
 
 test('damage on many stores is no mass failure: waiting heals no disk', () => {
@@ -128,7 +128,7 @@ test('while many stores are down, damaged replicas wait too, and it is said why'
   for (const id of [5, 6, 7]) world.setStore(id, { liveness: 'down' });
   world.addShard(2, [5, 6, 7]);
   assert.deepEqual(planned(world), []);
-  assert.deepEqual(reasons(world, true), ['many stores are down']);
+  assert.deepEqual(reasons(world, true), ['too many stores are down']);
 });
 
 test('what a store said before it was gone counts until the replica is replaced', () => {
@@ -148,7 +148,7 @@ test('a member of Prophet waits for a request to replace it', () => {
   const world = worldOf(3, [[1, 2, 3]]);
   world.setStore(2, { corrupt: new Map([[0, 2]]) });
   assert.deepEqual(planned(world), []);
-  assert.deepEqual(reasons(world), ['it is a member of Prophet: see `mkv prophet replace`']);
+  assert.deepEqual(reasons(world), ['it is a Prophet member: use `mkv prophet replace`']);
 });
 
 test('lesson 23: a store that lost all its replicas gets them back, a few at a time', () => {

@@ -49,15 +49,15 @@ function blockedByOf(
 ): string {
   const { shardId } = corrupt;
   const { store, cluster, isCircuitOpen } = at;
-  if (shardId === PROPHET_SHARD) return 'it is a member of Prophet: see `mkv prophet replace`';
+  if (shardId === PROPHET_SHARD) return 'it is a Prophet member: use `mkv prophet replace`';
   const shard = cluster.shards.get(shardId);
   // The group has already removed the replica, and its data is being deleted.
   if (shard === undefined || !isMember(cluster, corrupt)) return '';
   if (shard.leader === undefined || !hasQuorum(cluster, shard, votersOf(shard))) {
-    return 'no majority of its shard is left';
+    return 'its shard has no quorum';
   }
-  if (isCircuitOpen) return 'many stores are down';
+  if (isCircuitOpen) return 'too many stores are down';
   const hasPlace =
     isServing(store) || [...cluster.stores.values()].some((other) => mayHold(other, shard));
-  return hasPlace ? '' : 'no store has room for another';
+  return hasPlace ? '' : 'no store has capacity for a replacement';
 }

@@ -22,7 +22,7 @@ test('the leader of Prophet shows how stores and shards are, and nothing once it
   });
   setting.clock.pass(10_000);
   await setting.tick();
-  const lost = { 'stores disconnected': 1, 'stores down': 3, 'stores draining': 1, breaker: 1 };
+  const lost = { 'stores disconnected': 1, 'stores down': 3, 'stores draining': 1, brake: 1 };
   assert.deepEqual(shown(setting), { ...lost, ...thin, shards_without_leader: 1 });
   setting.group.isLeading = false;
   await setting.tick();

@@ -143,7 +143,7 @@ export class Housekeeping {
       const isReplaced = successorOf(machine.state, store) !== undefined;
       if (!isReplaced && leadership.drainBlocker(store.id, clock.now()) !== '') continue;
       this.#propose({ type: 'set-store-state', storeId: store.id, state: 'removed' }, () =>
-        this.#options.observer.log.info({ store: store.id }, 'Store is drained and removed'),
+        this.#options.observer.log.info({ store: store.id }, 'Store drained and removed'),
       );
     }
   }
@@ -169,7 +169,7 @@ export class Housekeeping {
     propose(command, clock.now() + LIMITS.proposalMs)
       .then(whenDone, (error: unknown) => {
         const { code, text } = MatrixError.from(error);
-        observer.log.warn({ command: command.type, code, text }, 'Command of Prophet failed');
+        observer.log.warn({ command: command.type, code, text }, 'Prophet proposal failed');
       })
       .finally(() => this.#pending.delete(command.type));
   }

@@ -134,9 +134,9 @@ export class Leadership {
     const { cluster } = this.#machine.state;
     if (!cluster.isBootstrapped) return 'the cluster has no shards yet';
     if (!this.heartbeats.isPrepared(now) || !this.heartbeats.isComplete()) {
-      return 'Prophet has a new leader that waits for reports';
+      return 'Prophet has a new leader that is waiting for shard reports';
     }
-    return this.isCircuitOpen(now) ? 'many stores are down' : '';
+    return this.isCircuitOpen(now) ? 'too many stores are down' : '';
   }
 
   stepsFor(storeId: StoreId): readonly ShardStep[] {
@@ -250,9 +250,12 @@ export class Leadership {
     if (isTripped === (before.since !== undefined)) return;
     if (isTripped) {
       const holdsForMs = this.#config.circuitBreakerMs;
-      this.#observer.log.error({ holdsForMs }, 'Many stores are down, replicas are not made up');
+      this.#observer.log.error(
+        { holdsForMs },
+        'Too many stores are down; re-replication is paused',
+      );
     } else {
-      this.#observer.log.info({}, 'Mass failure is over');
+      this.#observer.log.info({}, 'Enough stores are up again; re-replication is no longer paused');
     }
   }
 }

@@ -286,7 +286,7 @@ describe('leadership', () => {
     assert.deepEqual((await setting.heartbeat(1)).steps, []);
     assert.match(
       (await setting.prophet.stores({}, LATER)).stores[1]?.blockedBy ?? '',
-      /waits for reports/,
+      /is waiting for shard reports/,
     );
     await setting.heartbeat(4);
     await setting.heartbeat(1, { reports: [reportOf(setting.onlyShard())] });
@@ -411,7 +411,7 @@ describe('drain', () => {
         error instanceof MatrixError &&
         error.code === 'PRECONDITION_FAILED' &&
         error.text ===
-          'Cannot drain store 3 as 3 replicas are wanted and only 2 other stores serve',
+          'Cannot drain store 3: 3 replicas are required and only 2 other stores are available',
     );
     await assert.rejects(
       setting.prophet.drain({ storeId: 9, cancel: false }, LATER),
@@ -466,7 +466,7 @@ describe('drain', () => {
     await setting.tick();
     const [, , , store] = (await setting.prophet.stores({}, LATER)).stores;
     assert.equal(store?.state, 'draining');
-    assert.match(store.blockedBy, /only 2 other stores serve/);
+    assert.match(store.blockedBy, /only 2 other stores are available/);
     await setting.heartbeat(2);
     await setting.tick();
     assert.equal((await setting.prophet.stores({}, LATER)).stores[3]?.state, 'removed');

@@ -140,13 +140,13 @@ export class Prophet {
     const { state } = this.#options.machine;
     const { stores } = state;
     const store = stores.get(storeId);
-    if (store === undefined) throw mismatch(`Store ${storeId} is not known to this cluster`);
+    if (store === undefined) throw mismatch(`Store ${storeId} is not registered in this cluster`);
     const rejection = checkIdentity(store, request);
     if (rejection !== undefined)
       throw new MatrixError(rejection.code, rejection.text, { retry: 'no' });
     checkSuccession(state, store);
     if (!leadership.takeHeartbeat(request, this.#options.clock.now())) {
-      throw mismatch(`Store ${storeId} was started again by a newer process`);
+      throw mismatch(`Store ${storeId} is in use by a newer process`);
     }
     leadership.members.upgrade.noteStore(storeId, reportedVersion(request.supportedVersion));
     return {
@@ -229,7 +229,7 @@ export class Prophet {
     const leadership = await this.#leadUpToDate(deadline);
     const { stores } = this.#options.machine.state;
     const store = stores.get(storeId);
-    if (store === undefined) throw new MatrixError('NOT_FOUND', `Store ${storeId} is not known`);
+    if (store === undefined) throw new MatrixError('NOT_FOUND', `Store ${storeId} does not exist`);
     const now = this.#options.clock.now();
     const { heartbeats } = leadership;
     const hasContact = (id: StoreId): boolean =>
@@ -327,7 +327,7 @@ export class Prophet {
     }
     const { clusterId } = this.#options.machine.state.cluster;
     if (this.#isBehindRecovery()) {
-      const text = `Prophet still has to learn of the recovery of cluster ${clusterId}`;
+      const text = `Prophet has not yet applied the recovery of cluster ${clusterId}`;
       throw new MatrixError('UNAVAILABLE', text);
     }
     if (!this.#isForeign()) return leadership;
@@ -353,14 +353,14 @@ export class Prophet {
     const { isReadyLeader, term } = this.#options.group.status();
     if (!isReadyLeader) {
       if (this.#leadership !== undefined) {
-        this.#options.observer.log.info({ term }, 'Prophet lost the lead');
+        this.#options.observer.log.info({ term }, 'Lost Prophet leadership');
         resetGauges(this.#options.observer.metrics);
       }
       this.#leadership = undefined;
       return undefined;
     }
     if (this.#leadership?.term === term) return this.#leadership;
-    this.#options.observer.log.info({ term }, 'Prophet leads');
+    this.#options.observer.log.info({ term }, 'Became Prophet leader');
     this.#leadership = new Leadership({
       ...this.#options,
       term,
@@ -375,7 +375,7 @@ function mismatch(text: string): MatrixError {
 }
 
 function notLeader(leader: ReplicaId, term: number): MatrixError {
-  const text = 'This member does not lead Prophet';
+  const text = "This member is not Prophet's leader";
   if (leader === NO_ID) return new MatrixError('NOT_LEADER', text, { retry: 'later' });
   return new MatrixError('NOT_LEADER', text, {
     hint: { leader: { replicaId: leader, storeId: NO_ID, term } },

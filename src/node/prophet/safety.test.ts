@@ -35,7 +35,7 @@ describe('a store', () => {
     const thin = 'shard 1 would have 1 of 3 voters';
     const away = worldOf(4, [[1, 2, 3]]);
     away.setStore(2, { liveness: 'down' });
-    assert.deepEqual(verdict(away, 3), ['', 'store 2 is away', thin]);
+    assert.deepEqual(verdict(away, 3), ['', 'store 2 is unavailable', thin]);
     const corrupt = worldOf(4, [[1, 2, 3]]);
     corrupt.damage(2, 1);
     assert.deepEqual(verdict(corrupt, 3), ['', thin]);
@@ -47,7 +47,11 @@ describe('a store', () => {
   test('is needed although nobody has missed the other one for long', () => {
     const alive = new Set([1, 3]);
     const thin = 'shard 1 would have 1 of 3 voters';
-    assert.deepEqual(verdict(worldOf(3, [[1, 2, 3]]), 3, { alive }), ['', 'store 2 is away', thin]);
+    assert.deepEqual(verdict(worldOf(3, [[1, 2, 3]]), 3, { alive }), [
+      '',
+      'store 2 is unavailable',
+      thin,
+    ]);
   });
 
   test('is not restarted while one is away with which it shares no shard', () => {
@@ -56,7 +60,7 @@ describe('a store', () => {
       [4, 5, 6],
     ]);
     world.setStore(6, { liveness: 'disconnected' });
-    assert.deepEqual(verdict(world, 3), ['forget', 'store 6 is away']);
+    assert.deepEqual(verdict(world, 3), ['forget', 'store 6 is unavailable']);
   });
 
   test('is not held up by stores that nobody waits for', () => {
@@ -110,7 +114,7 @@ describe('a store beside a member of Prophet', () => {
   const member = (replicaId: number, isHealthyStore: boolean) => {
     return { replicaId, isUp: true, isCaughtUp: isHealthyStore, isLearner: false };
   };
-  const fixed = 'the disk also belongs to a member of Prophet, which must be removed first';
+  const fixed = 'the disk also belongs to a Prophet member, which must be removed first';
 
   test('is restarted only while the other members are a majority', () => {
     const world = worldOf(3, [[1, 2, 3]]);
@@ -174,7 +178,7 @@ describe('Prophet', () => {
     assert.deepEqual(await setting.prophet.safety({ storeId: 3 }, LATER), all);
     await assert.rejects(setting.prophet.safety({ storeId: 9 }, LATER), refusedWith('NOT_FOUND'));
     setting.group.term += 1;
-    const blockers = ['Prophet has a new leader that waits for reports'];
+    const blockers = ['Prophet has a new leader that is waiting for shard reports'];
     assert.deepEqual(await setting.prophet.safety({ storeId: 3 }, LATER), { ...none, blockers });
     await setting.heartbeat(1, { reports: [reportOf(setting.onlyShard())] });
     assert.equal(
@@ -192,7 +196,10 @@ describe('Prophet', () => {
     for (const id of [1, 3]) await setting.heartbeat(id);
     const { canRestart, blockers } = await setting.prophet.safety({ storeId: 3 }, LATER);
     assert.equal(canRestart, false);
-    assert.deepEqual(blockers, ['store 2 is away', 'shard 1 would have 1 of 3 voters'].map(named));
+    assert.deepEqual(
+      blockers,
+      ['store 2 is unavailable', 'shard 1 would have 1 of 3 voters'].map(named),
+    );
     function named(text: string): string {
       return text.replace('shard 1', `shard ${setting.onlyShard().id}`);
     }
@@ -208,7 +215,7 @@ describe('Prophet', () => {
     await setting.heartbeat(1);
     await setting.tick();
     assert.deepEqual((await setting.prophet.safety({ storeId: 1 }, LATER)).blockers, [
-      'many stores are down',
+      'too many stores are down',
     ]);
   });
 });

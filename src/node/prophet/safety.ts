@@ -46,7 +46,7 @@ export function checkSafety(cluster: ClusterInfo, query: SafetyQuery): SafetyRes
   ];
   const forget = [checkShardQuorums(cluster, query, { isPermanent: true })];
   if (prophet !== undefined) {
-    const text = 'the disk also belongs to a member of Prophet, which must be removed first';
+    const text = 'the disk also belongs to a Prophet member, which must be removed first';
     forget.push({ blockers: [text], warnings: [] });
   }
   const findings = [...restart, ...forget];
@@ -72,7 +72,7 @@ function checkOtherStores(cluster: ClusterInfo, { storeId, alive }: SafetyQuery)
     return !isGivenUp && !(alive.has(store.id) && store.isReachable);
   };
   const missed = [...cluster.stores.values()].filter(isMissed);
-  return { blockers: listed(missed, ({ id }) => `store ${id} is away`), warnings: [] };
+  return { blockers: listed(missed, ({ id }) => `store ${id} is unavailable`), warnings: [] };
 }
 
 function holdsAny({ shards }: ClusterInfo, storeId: StoreId): boolean {
@@ -96,7 +96,9 @@ function checkShardQuorums(
     if (shard.leader === undefined) atRisk.push(`shard ${id} has no leader`);
     else if (left > voters.length / 2) continue;
     else if (voters.length === 1 && cluster.maxReplicas === 1 && !isPermanent) {
-      alone.push(`shard ${id} has no other replica: its keys are away as long as the store is`);
+      alone.push(
+        `shard ${id} has no other replica: its keys are unavailable while the store is down`,
+      );
     } else atRisk.push(`shard ${id} would have ${left} of ${voters.length} voters`);
   }
   const asIs = (text: string): string => text;
@@ -123,7 +125,7 @@ function countHealthy(
 
 function checkProphetQuorum({ total, others }: OtherMembers): Findings {
   if (others.length === 0) {
-    const text = 'Prophet has no other member: nothing is placed as long as the node is away';
+    const text = 'Prophet has no other member: scheduling stops while the node is down';
     return { blockers: [], warnings: [text] };
   }
   const healthy = others.filter((member) => member.isUp && member.isCaughtUp).length;

@@ -94,7 +94,7 @@ export function describeCluster(
 function blockedBy(store: StoreInfo, cluster: ClusterInfo, leadership: Leadership): string {
   if (store.state !== 'draining') return '';
   if (!leadership.heartbeats.isPrepared(cluster.now)) {
-    return 'Prophet has a new leader that waits for reports';
+    return 'Prophet has a new leader that is waiting for shard reports';
   }
   const blocked = describeBlockedDrain(cluster, store.id);
   return blocked === '' ? leadership.drainBlocker(store.id, cluster.now) : blocked;

@@ -122,7 +122,7 @@ export class Admin implements AdminService {
       );
     } catch (error) {
       if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
-      const text = 'A member of Prophet runs an older release: upgrade all nodes first';
+      const text = 'A Prophet member runs an older release: upgrade all nodes first';
       throw new MatrixError('PRECONDITION_FAILED', text, { retry: 'no', cause: error });
     }
   }
@@ -158,10 +158,10 @@ export class Admin implements AdminService {
       const route = routes.find(({ shard }) => shard.id === shardId);
       if (route?.leader !== undefined) return route.leader.storeId;
       if (route !== undefined) {
-        throw new MatrixError('UNAVAILABLE', `Shard ${shardId} has no leader that is known`);
+        throw new MatrixError('UNAVAILABLE', `Shard ${shardId} has no known leader`);
       }
     }
-    throw new MatrixError('NOT_FOUND', `Shard ${shardId} is not known`);
+    throw new MatrixError('NOT_FOUND', `Shard ${shardId} does not exist`);
   }
 
   async #transferAt(

@@ -95,7 +95,7 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     const { signal } = this.request;
     if (signal === undefined) return result;
     const code = this.isWrite ? 'OUTCOME_UNKNOWN' : 'UNAVAILABLE';
-    const gone = () => new MatrixError(code, 'The caller has gone', { retry: 'no' });
+    const gone = () => new MatrixError(code, 'The caller cancelled the request', { retry: 'no' });
     return unlessAborted(result, signal, gone);
   }
 
@@ -146,11 +146,7 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   timeout(options: MatrixErrorOptions): MatrixError {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? `: ${cause.message}` : '';
-    return new MatrixError(
-      'TIMEOUT',
-      `No leader carried out the request in time${reason}`,
-      options,
-    );
+    return new MatrixError('TIMEOUT', `Timed out waiting for the shard's leader${reason}`, options);
   }
 
   /**
@@ -183,7 +179,7 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
       const meta = await this.#context.finder.find(this.#call.key, this.request.deadline);
       if (this.#likelyLeader(meta) !== undefined) return undefined;
       const stores = meta.replicas.map(({ storeId }) => storeId).join(', ');
-      const text = `Shard ${meta.id} cannot be asked as no address of its stores ${stores} is known`;
+      const text = `Cannot reach shard ${meta.id}: the addresses of its stores ${stores} are unknown`;
       return new MatrixError('UNAVAILABLE', text);
     } catch (error) {
       if (error instanceof MatrixError) return error;
@@ -202,7 +198,10 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
     if (response.case === 'error') throw fromErrorMessage(response.value);
     const result = response.case === 'shard' ? this.#call.read(response.value.result) : undefined;
     if (result === undefined) {
-      throw new MatrixError('INTERNAL', `Store ${storeId} answered ${response.case}`);
+      throw new MatrixError(
+        'INTERNAL',
+        `Unexpected response from store ${storeId}: ${response.case}`,
+      );
     }
     suspects.delete(storeId);
     cache.confirmLeader(meta.id, {

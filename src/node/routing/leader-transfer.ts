@@ -24,7 +24,7 @@ export function transferLocally(store: LocalStore, transfer: LeaderTransfer): vo
   if (!shard.isLeader) throw notLeader(shard);
   const target = replicaOn(shard.meta, storeId);
   if (target?.role !== 'voter') {
-    const text = `Shard ${shardId} has no voter on store ${storeId} that could lead it`;
+    const text = `Cannot transfer leadership: shard ${shardId} has no voter on store ${storeId}`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
   if (target.replicaId === shard.replicaId) return;
@@ -35,7 +35,7 @@ export function transferLocally(store: LocalStore, transfer: LeaderTransfer): vo
 
 function notLeader({ meta, term, leaderReplicaId }: LocalShard): MatrixError {
   const leader = replicaById(meta, leaderReplicaId);
-  const text = `The replica of shard ${meta.id} here does not lead it`;
+  const text = `The local replica is not the leader of shard ${meta.id}`;
   if (leader === undefined) return new MatrixError('NOT_LEADER', text);
   const { replicaId, storeId } = leader;
   return new MatrixError('NOT_LEADER', text, { hint: { leader: { replicaId, storeId, term } } });

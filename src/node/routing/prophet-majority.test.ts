@@ -47,5 +47,5 @@ async function heardWith(there: readonly string[]): Promise<string> {
 test('an answer is waited for while a majority of Prophet is there, as it may be electing', async () => {
   assert.equal(await heardWith(['b']), 'the answer');
   assert.equal(await heardWith(['b', 'c']), 'the answer');
-  assert.match(await heardWith([]), /only a answers, not b, c/);
+  assert.match(await heardWith([]), /1 of 3 members reachable, no response from b, c/);
 });

@@ -60,13 +60,11 @@ function noQuorum({
   readonly missing: readonly string[];
 }): MatrixError {
   const total = reachable.length + missing.length;
-  const answering =
-    reachable.length === 0 ? 'none answers' : `only ${reachable.join(', ')} answers`;
   return new MatrixError(
     'UNAVAILABLE',
-    `Prophet has no majority: of its ${total} members ${answering}, not ${missing.join(', ')}. ` +
+    `Prophet has no quorum: ${reachable.length} of ${total} members reachable, no response from ${missing.join(', ')}. ` +
       'Start the missing nodes (in a local cluster: `npx mkv local start`); ' +
-      'if their disks are gone, see docs/operate/recovery.md',
+      'if their disks are lost, see docs/operate/recovery.md',
     { retry: 'elsewhere' },
   );
 }

@@ -51,7 +51,9 @@ export class RouteFinder {
       const known = this.known(key);
       if (known !== undefined) return known;
       if (this.#options.clock.now() >= deadline) {
-        throw new MatrixError('TIMEOUT', 'No route was found in time', { outcome: 'not-applied' });
+        throw new MatrixError('TIMEOUT', 'Timed out looking up the route', {
+          outcome: 'not-applied',
+        });
       }
       if (this.#lookup === undefined) return this.#lookUp(key, deadline);
       await this.#lookup;
@@ -105,7 +107,10 @@ export class RouteFinder {
     await response;
     const found = this.known(key);
     if (found !== undefined) return found;
-    throw new MatrixError('UNAVAILABLE', 'No shard holds the key yet, as the cluster is starting');
+    throw new MatrixError(
+      'UNAVAILABLE',
+      'No shard holds the key yet because the cluster is starting',
+    );
   }
 
   async #fetch(key: Uint8Array, latest: number): Promise<void> {
@@ -130,7 +135,7 @@ export class RouteFinder {
     this.#lookup = response.then(forget, (error: unknown) => {
       forget();
       const { log } = this.#options.observer;
-      log.debug({ error }, 'Prophet was asked for routes in vain');
+      log.debug({ error }, 'Failed to fetch routes from Prophet');
     });
   }
 }

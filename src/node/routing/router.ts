@@ -146,7 +146,7 @@ export class Router implements KvService, PlaceService {
 
   #admit<Result>(work: () => Promise<Result>): Promise<Result> {
     if (this.#inFlight >= this.#context.limits.requestsInFlight) {
-      const text = `${this.#inFlight} requests are in flight on this node`;
+      const text = `Too many requests: ${this.#inFlight} are in flight on this node`;
       return Promise.reject(new MatrixError('OVERLOADED', text));
     }
     this.#inFlight += 1;

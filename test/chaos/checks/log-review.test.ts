@@ -34,7 +34,7 @@ describe('the review of logs', () => {
 
   test('does not mind what faults explain', async () => {
     const found = await review(
-      entry('error', 'Many stores are down, replicas are not made up'),
+      entry('error', 'Too many stores are down; re-replication is paused'),
       entry('error', 'Disk is nearly full: delete keys or enlarge the volume'),
       'Cannot write to storage /x/db, so the node must stop: IO error: No space left on device',
       '',

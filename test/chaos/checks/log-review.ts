@@ -12,7 +12,7 @@ export interface NodeLog {
 
 /** Beginnings of what nodes rightly say under these faults. */
 const EXPECTED = [
-  'Many stores are down',
+  'Too many stores are down',
   'Disk is ',
   // Its process ends: the keeper of the nodes knows whether it may.
   'The node cannot go on',

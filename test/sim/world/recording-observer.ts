@@ -11,7 +11,7 @@ export interface RecordingOptions {
 
 const EXPECTED: readonly string[] = [
   // Two of three machines may well be down for longer than a store may be silent.
-  'Many stores are down, replicas are not made up',
+  'Too many stores are down; re-replication is paused',
   // Disks are filled.
   'Disk is nearly full: delete keys or enlarge the volume',
   'Disk is too full for deletes: enlarge the volume',

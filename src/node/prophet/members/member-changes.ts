@@ -85,7 +85,7 @@ function checkMajorityWithout(view: GroupView, member: Member): void {
   if (2 * up > others.length) return;
   throw rejected(
     `Without ${member.name} only ${up} of Prophet's ${others.length} voting members would be up, ` +
-      'which is no majority: start or remove the members that are down first',
+      'which is not a majority: start or remove the members that are down first',
   );
 }
 

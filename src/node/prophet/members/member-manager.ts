@@ -104,7 +104,7 @@ export class MemberManager {
     if (members === undefined) return;
     await this.#put(members, deadline);
     const fields = { action: request.action, member: request.name };
-    this.#options.observer.log.info(fields, "Prophet's membership changes");
+    this.#options.observer.log.info(fields, "Prophet's membership changed");
   }
 
   /**
@@ -134,7 +134,7 @@ export class MemberManager {
     if (view.replicas.length === 0) throw new MatrixError('NOT_LEADER', 'Prophet has a new leader');
     const isNew = this.#options.clock.now() - this.#startedAt < LIMITS.memberTimeoutMs;
     if (isNew && view.replicas.some(({ isUp }) => !isUp)) {
-      throw new MatrixError('UNAVAILABLE', "Prophet's leader is new and has not heard all members");
+      throw new MatrixError('UNAVAILABLE', "Prophet's new leader has not reached all members yet");
     }
     const members = changeMembers(view, request);
     if (members === view.members) return undefined;
@@ -215,7 +215,10 @@ export class MemberManager {
     void work()
       .catch((error: unknown) => {
         if (error instanceof AssertionError) throw error;
-        this.#options.observer.log.debug({ task, error }, 'Prophet will try again');
+        this.#options.observer.log.debug(
+          { task, error },
+          'Prophet membership task failed; retrying',
+        );
       })
       .finally(() => this.#running.delete(task));
   }

@@ -49,10 +49,10 @@ export function skipFinishedSteps(operator: Operator, shard: ShardInfo, now: num
 export function evaluate(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): Verdict {
   const { meta } = shard;
   const step = operator.steps[operator.done];
-  if (isNewerEpoch(meta.epoch, operator.epoch)) return cancel('Epoch moved on unexpectedly');
+  if (isNewerEpoch(meta.epoch, operator.epoch)) return cancel('Shard epoch changed unexpectedly');
   if (step === undefined) return { type: 'done' };
-  if (!sameEpoch(meta.epoch, operator.epoch)) return wait('Reports are behind');
-  if (cluster.now - operator.stepSince > timeoutMs(step)) return cancel('Step took too long');
+  if (!sameEpoch(meta.epoch, operator.epoch)) return wait('Waiting for a newer shard report');
+  if (cluster.now - operator.stepSince > timeoutMs(step)) return cancel('Step timed out');
   const obsolete = obsoleteReason(operator, shard, cluster);
   if (obsolete !== '') return cancel(obsolete);
   if (shard.leader === undefined) return wait('Shard has no leader');
@@ -95,9 +95,9 @@ function mayLead(cluster: ClusterInfo, shard: ShardInfo, replica: ReplicaDescrip
 function obsoleteReason(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): string {
   const { plan } = operator;
   const dead = 'deadId' in plan ? replicaById(shard.meta, plan.deadId) : undefined;
-  if (dead !== undefined && isLive(cluster, shard, dead)) return 'Replica came back';
+  if (dead !== undefined && isLive(cluster, shard, dead)) return 'Replica is live again';
   const added = replicaById(shard.meta, operator.newId);
-  if (added !== undefined && isCorrupt(cluster, shard, added)) return 'New replica is damaged';
+  if (added !== undefined && isCorrupt(cluster, shard, added)) return 'New replica is corrupt';
   const storeId = addedTo(plan);
   if (storeId === undefined) {
     // This plan promotes an existing learner, which can also be lost.

@@ -54,9 +54,9 @@ export class Operators {
   ): void {
     assert(
       !this.#operators.has(plan.shardId),
-      () => `Shard ${plan.shardId} has an operator already`,
+      () => `Shard ${plan.shardId} already has an operator`,
     );
-    assert(this.#operators.size < LIMITS.operatorsMax, 'Too many operators at once');
+    assert(this.#operators.size < LIMITS.operatorsMax, 'Too many concurrent operators');
     const storeId = addedTo(plan);
     const newId = storeId === undefined ? promotedBy(plan) : at.unusedId;
     this.#operators.set(plan.shardId, {
@@ -73,7 +73,7 @@ export class Operators {
     }
     this.#log.info(
       { shard: plan.shardId, plan: plan.type, reason: plan.reason },
-      'Operator starts',
+      'Placement operation started',
     );
   }
 
@@ -115,8 +115,9 @@ export class Operators {
       this.#operators.delete(shardId);
       const reason = verdict.type === 'done' ? '' : verdict.reason;
       const { type } = operator.plan;
-      if (reason === '') this.#log.info({ shard: shardId, plan: type }, 'Operator is done');
-      else this.#log.warn({ shard: shardId, plan: type, reason }, 'Operator is cancelled');
+      if (reason === '')
+        this.#log.info({ shard: shardId, plan: type }, 'Placement operation finished');
+      else this.#log.warn({ shard: shardId, plan: type, reason }, 'Placement operation cancelled');
       return;
     }
     this.#operators.set(shardId, operator);

@@ -109,7 +109,7 @@ export function describeBlockedDrain(cluster: ClusterInfo, storeId: StoreId): st
   const withoutTarget = held.filter(
     (shard) => !isReplaced(cluster, shard, storeId) && !open.some((store) => mayHold(store, shard)),
   );
-  return withoutTarget.length > 0 ? `${shardsHave(withoutTarget)} no other store to go to` : '';
+  return withoutTarget.length > 0 ? `${shardsHave(withoutTarget)} no eligible target store` : '';
 }
 
 /**

@@ -67,7 +67,7 @@ function promoteLearner(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
     type: 'promote',
     shardId: shard.meta.id,
     replicaId: learner.replicaId,
-    reason: `Voter is missing and store ${learner.storeId} has a learner`,
+    reason: `A voter is missing and store ${learner.storeId} has a learner`,
     isBalance: false,
   };
 }
@@ -77,7 +77,7 @@ function removeOrphan(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
   if (orphan === undefined) return undefined;
   // An unresponsive learner may belong to a repair. Wait until it responds or is declared dead.
   if (votersOf(shard).length < cluster.maxReplicas) return 'leave';
-  return removal(shard, orphan, 'Learner is left over');
+  return removal(shard, orphan, 'Leftover learner');
 }
 
 function removeExtraVoter(shard: ShardInfo, context: PolicyContext): Verdict {
@@ -86,7 +86,7 @@ function removeExtraVoter(shard: ShardInfo, context: PolicyContext): Verdict {
   const [worst] = votersOf(shard)
     .filter((voter) => isSafeToLose(shard, context, voter))
     .sort((a, b) => rankForRemoval(shard, context, b) - rankForRemoval(shard, context, a));
-  return worst === undefined ? 'leave' : removal(shard, worst, 'More voters than wanted');
+  return worst === undefined ? 'leave' : removal(shard, worst, 'Too many voters');
 }
 
 function addMissingVoter(shard: ShardInfo, context: PolicyContext): Verdict {
@@ -98,7 +98,7 @@ function addMissingVoter(shard: ShardInfo, context: PolicyContext): Verdict {
     type: 'add',
     shardId: shard.meta.id,
     storeId: store.id,
-    reason: `Voters are missing: ${missing}`,
+    reason: `Missing voters: ${missing}`,
     isBalance: false,
   };
 }
@@ -133,7 +133,11 @@ function removeCorruptVoter(shard: ShardInfo, { cluster, isCircuitOpen }: Policy
   if ([...cluster.stores.values()].some((store) => mayHold(store, shard))) return undefined;
   const { replicaId } = corrupt;
   if (!keepsQuorum(cluster, shard, { type: 'remove', replicaId })) return undefined;
-  return removal(shard, corrupt, `${describeDead(shard, cluster, corrupt)}, no other has room`);
+  return removal(
+    shard,
+    corrupt,
+    `${describeDead(shard, cluster, corrupt)}, and no other store has capacity`,
+  );
 }
 
 /**
@@ -151,7 +155,7 @@ function adoptOrphanedData(shard: ShardInfo, { cluster, isCircuitOpen }: PolicyC
       replicaOn(shard.meta, store.id) === undefined,
   );
   if (home === undefined || isCircuitOpen) return undefined;
-  const reason = `Store ${home.id} cannot say which replica it keeps the remains of`;
+  const reason = `Store ${home.id} holds corrupt data of an unidentified replica`;
   return { type: 'add', shardId: id, storeId: home.id, reason, isBalance: false };
 }
 
@@ -192,7 +196,7 @@ function rankForRemoval(
 function describeDead(shard: ShardInfo, cluster: ClusterInfo, dead: ReplicaDescriptor): string {
   const isOfReplica = isCorrupt(cluster, shard, dead);
   return isOfReplica
-    ? `Replica on store ${dead.storeId} is damaged`
+    ? `Replica on store ${dead.storeId} is corrupt`
     : `Store ${dead.storeId} is down`;
 }
 

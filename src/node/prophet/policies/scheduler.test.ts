@@ -257,7 +257,7 @@ describe('drain', () => {
     world.setStore(1, { state: 'draining' });
     assert.equal(describeBlockedDrain(world.view(), 1), '');
     world.setStore(4, { liveness: 'disconnected' });
-    assert.match(describeBlockedDrain(world.view(), 1), /3 replicas are wanted and only 2 other/);
+    assert.match(describeBlockedDrain(world.view(), 1), /3 replicas are required and only 2 other/);
     assert.deepEqual(
       planned(world).filter((plan) => plan !== 'transfer-leader'),
       [],
@@ -286,7 +286,7 @@ describe('a drain in words', () => {
     world.setStore(2, { diskLevel: 'full' });
     // What was damaged there is not cleared away yet.
     for (const id of [4, 5]) world.setStore(id, { corrupt: new Map([[1, 9]]) });
-    assert.equal(describeBlockedDrain(world.view(), 1), '1 shard has no other store to go to');
+    assert.equal(describeBlockedDrain(world.view(), 1), '1 shard has no eligible target store');
     world.leaders.set(1, 0);
     assert.equal(describeBlockedDrain(world.view(), 1), '1 shard has no leader or no quorum');
   });

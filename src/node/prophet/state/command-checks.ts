@@ -49,9 +49,14 @@ export function checkRegistration(
   const { store, nonce, incarnation } = command;
   const known = store.id === NO_ID ? storeByNonce(state, nonce) : state.stores.get(store.id);
   if (known === undefined) {
-    if (store.id !== NO_ID) return mismatch(`Store ${store.id} is not known to this cluster`);
+    if (store.id !== NO_ID) return mismatch(`Store ${store.id} is not registered in this cluster`);
     if (state.stores.size < LIMITS.storesMax) return { known };
-    return { rejection: { code: 'OVERLOADED', text: `Cluster has ${LIMITS.storesMax} stores` } };
+    return {
+      rejection: {
+        code: 'OVERLOADED',
+        text: `The cluster has reached its limit of ${LIMITS.storesMax} stores`,
+      },
+    };
   }
   const fenced = checkIdentity(known, { nonce, incarnation });
   return fenced === undefined ? { known } : { rejection: fenced };
@@ -68,7 +73,7 @@ export function checkIdentity(
   if (store.state === 'removed') {
     const text =
       `Store ${store.id} (${store.name}) was drained and removed from the cluster: ` +
-      'give the node an empty data directory to join as a new store';
+      'start the node with an empty data directory to join as a new store';
     return { code: 'STORE_REMOVED', text };
   }
   if (claim.incarnation < store.incarnation) {
@@ -85,7 +90,7 @@ export function checkStateChange(
 ): { readonly rejection: Rejection } | { readonly store: StoreRecord } {
   const store = state.stores.get(command.storeId);
   if (store === undefined) {
-    return { rejection: { code: 'NOT_FOUND', text: `Store ${command.storeId} is not known` } };
+    return { rejection: { code: 'NOT_FOUND', text: `Store ${command.storeId} does not exist` } };
   }
   if (store.state === command.state) return { store };
   const text = describeForbidden(state, store, command.state);
@@ -116,11 +121,11 @@ export function storesLeft(state: ProphetState, without: StoreId): readonly Stor
 /** Why a drain could never finish (lesson 11), or '' if there are enough other stores. */
 export function describeTooFew(storeId: StoreId, maxReplicas: number, others: number): string {
   if (maxReplicas === 0) {
-    return `Cannot drain store ${storeId} as the cluster has not begun: how many replicas are wanted is not known yet`;
+    return `Cannot drain store ${storeId}: the cluster is still starting and has no replica count yet`;
   }
   if (others >= maxReplicas) return '';
-  const stores = others === 1 ? 'store serves' : 'stores serve';
-  return `Cannot drain store ${storeId} as ${maxReplicas} replicas are wanted and only ${others} other ${stores}`;
+  const stores = others === 1 ? 'store is' : 'stores are';
+  return `Cannot drain store ${storeId}: ${maxReplicas} replicas are required and only ${others} other ${stores} available`;
 }
 
 export function checkBootstrap(
@@ -129,7 +134,7 @@ export function checkBootstrap(
 ): Rejection | undefined {
   const { storeIds, splitKeys } = command;
   if (state.cluster.isBootstrapped) {
-    return { code: 'PRECONDITION_FAILED', text: 'Cluster is bootstrapped already' };
+    return { code: 'PRECONDITION_FAILED', text: 'The cluster is already bootstrapped' };
   }
   const isValid =
     storeIds.length > 0 &&
@@ -144,7 +149,10 @@ export function checkBootstrap(
     return before !== undefined && compareBytes(before, key) < 0;
   });
   if (isAscending && splitKeys.length <= SPLIT_KEYS_MAX) return undefined;
-  return { code: 'INVALID_ARGUMENT', text: 'Split keys are not ascending, or too many' };
+  return {
+    code: 'INVALID_ARGUMENT',
+    text: `Expected at most ${SPLIT_KEYS_MAX} split keys in ascending order`,
+  };
 }
 
 /** Describes what is invalid in a reported shard, or returns undefined if it is valid. */
@@ -156,10 +164,12 @@ export function checkShard(shard: ShardMeta): string | undefined {
     return `Shard ${shard.id} has ${replicas.length} replicas`;
   }
   if (replicas.some((replica) => replica.replicaId === NO_ID || replica.replicaId > ID_MAX)) {
-    return `Shard ${shard.id} has a replica without a sound id`;
+    return `Shard ${shard.id} has a replica with an invalid id`;
   }
   const stores = new Set(replicas.map((replica) => replica.storeId));
-  return stores.size === replicas.length ? undefined : `Shard ${shard.id} has a store twice`;
+  return stores.size === replicas.length
+    ? undefined
+    : `Shard ${shard.id} has two replicas on one store`;
 }
 
 export function highestId(shard: ShardMeta): number {
@@ -176,8 +186,9 @@ function describeMalformed({ store, nonce }: CommandOf<'register-store'>): strin
   const texts = [store.name, store.address, store.httpAddress, store.version];
   const labels = Object.entries(store.labels);
   if (store.name === '' || store.address === '') return 'Store has no name or no address';
-  if (nonce.length === 0 || nonce.length > NONCE_MAX) return `Nonce has ${nonce.length} bytes`;
-  if (labels.length > LABELS_MAX) return `Store has ${labels.length} labels`;
+  if (nonce.length === 0 || nonce.length > NONCE_MAX)
+    return `Invalid nonce length: ${nonce.length} bytes`;
+  if (labels.length > LABELS_MAX) return `Store has too many labels: ${labels.length}`;
   const isTooLong = [...texts, ...labels.flat()].some((text) => text.length > TEXT_MAX);
   return isTooLong ? `Description of store ${store.name.slice(0, 64)} is too long` : '';
 }

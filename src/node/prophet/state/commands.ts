@@ -138,7 +138,7 @@ function readBody(reader: ByteReader): Command {
     case TAGS['put-membership']:
       return { type: 'put-membership', membership: readMembership(reader) };
     default:
-      throw new DecodeError(`Command ${tag} is not known`);
+      throw new DecodeError(`Unknown command ${tag}`);
   }
 }
 
@@ -182,7 +182,7 @@ export function encodeResult(result: CommandResult): Uint8Array {
 export function decodeResult(bytes: Uint8Array): number {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
-  if (format !== FORMAT) throw new MatrixError('INTERNAL', `Answer has format ${format}`);
+  if (format !== FORMAT) throw new MatrixError('INTERNAL', `Unknown result format ${format}`);
   if (reader.bool()) return reader.u64();
   const code = reader.text();
   const text = reader.text();

@@ -149,7 +149,7 @@ describe('drain', () => {
     machine.drain(a);
     assert.throws(
       () => machine.drain(b),
-      /Cannot drain store 2 as 3 replicas are wanted and only 2 other stores serve/,
+      /Cannot drain store 2: 3 replicas are required and only 2 other stores are available/,
     );
     machine.apply({ type: 'set-store-state', storeId: a, state: 'serving' });
     machine.drain(b);
@@ -160,7 +160,7 @@ describe('drain', () => {
     machine.configure(3);
     for (const name of ['n1', 'n2', 'n3']) machine.register(name);
     const fresh = machine.register('n3', { nonce: 'a new disk' });
-    assert.throws(() => machine.drain(fresh), /only 2 other stores serve/);
+    assert.throws(() => machine.drain(fresh), /only 2 other stores are available/);
     machine.register('n4');
     machine.drain(fresh);
   });
@@ -168,7 +168,7 @@ describe('drain', () => {
   test('no store is drained before it is known how many replicas are wanted', () => {
     const machine = new Machine();
     const [first = 0] = ['n1', 'n2', 'n3'].map((name) => machine.register(name));
-    assert.throws(() => machine.drain(first), /how many replicas are wanted is not known yet/);
+    assert.throws(() => machine.drain(first), /has no replica count yet/);
   });
 
   test('a store that holds a replica is not removed', () => {

@@ -107,7 +107,7 @@ export class ProphetMachine implements StateMachine {
     } else if (kind === records.RECORD_KINDS.membership) {
       this.#membership = records.decodeMembership(key, value);
     } else {
-      throw new CorruptRecordError(key, `its kind ${kind} is not known`);
+      throw new CorruptRecordError(key, `unknown record kind ${kind}`);
     }
   }
 
@@ -117,7 +117,10 @@ export class ProphetMachine implements StateMachine {
     } catch (error) {
       // Reject an undecodable entry, because throwing would crash every replica in turn.
       if (!(error instanceof DecodeError)) throw error;
-      return rejected({ code: 'INVALID_ARGUMENT', text: `Cannot read command: ${error.message}` });
+      return rejected({
+        code: 'INVALID_ARGUMENT',
+        text: `Cannot decode the command: ${error.message}`,
+      });
     }
   }
 
@@ -221,7 +224,7 @@ export class ProphetMachine implements StateMachine {
   #extendIds(command: CommandOf<'extend-ids'>, batch: ApplyBatch): CommandResult {
     const { count } = command;
     if (count < 1 || count > LIMITS.idsPerCallMax) {
-      const text = `Cannot allocate ${count} ids, allowed are 1 to ${LIMITS.idsPerCallMax}`;
+      const text = `Cannot allocate ${count} ids: the count must be from 1 to ${LIMITS.idsPerCallMax}`;
       return rejected({ code: 'INVALID_ARGUMENT', text });
     }
     return done(this.#allocate(count, batch));
@@ -230,7 +233,7 @@ export class ProphetMachine implements StateMachine {
   #putConfig(command: CommandOf<'put-config'>, batch: ApplyBatch): CommandResult {
     const { clusterId, maxReplicas } = command;
     if (clusterId === '' || maxReplicas < 1) {
-      return rejected({ code: 'INVALID_ARGUMENT', text: 'Configuration is not complete' });
+      return rejected({ code: 'INVALID_ARGUMENT', text: 'The configuration is incomplete' });
     }
     if (this.#cluster.clusterId !== '' && this.#cluster.clusterId !== clusterId) {
       const text = `Cluster id is ${this.#cluster.clusterId}, not ${clusterId}`;
@@ -285,7 +288,7 @@ export class ProphetMachine implements StateMachine {
     const { clusterId, nextId } = this.#cluster;
     if (clusterId === command.clusterId) return done(0);
     if (clusterId !== '' && !descendsFrom(command.clusterId, clusterId)) {
-      const text = `Cluster ${command.clusterId} is no recovery of ${clusterId}`;
+      const text = `Cluster ${command.clusterId} is not a recovery of ${clusterId}`;
       return rejected({ code: 'STORE_MISMATCH', text });
     }
     for (const id of command.lostStoreIds) {

@@ -163,7 +163,7 @@ export function writeLifecycle(writer: ByteWriter, state: StoreLifecycle): void 
 export function readLifecycle(reader: ByteReader): StoreLifecycle {
   const code = reader.u8();
   const state = LIFECYCLES[code];
-  if (state === undefined) throw new DecodeError(`State ${code} of a store is not known`);
+  if (state === undefined) throw new DecodeError(`Unknown store state ${code}`);
   return state;
 }
 

@@ -40,13 +40,13 @@ export function checkSuccession(state: ProphetState, store: StoreRecord): void {
   const successor = successorOf(state, store);
   if (successor === undefined) return;
   const text =
-    `${describeSuccession(store, successor)}. What is on this one is kept, as shards may need it: when the other ` +
-    'one is silent, this one can be started again';
+    `${describeSuccession(store, successor)}. This disk's data is kept because shards may need it. ` +
+    'You can start it again once the other store has stopped';
   throw new MatrixError(store.isProphetMember ? 'STORE_REMOVED' : 'LEFT_BEHIND', text);
 }
 
 function describeSuccession({ id, name }: StoreRecord, successor: StoreRecord): string {
-  return `Store ${id} (${name}) was replaced by store ${successor.id}, another disk under its name`;
+  return `Store ${id} (${name}) was replaced by store ${successor.id}, another disk with the same node name`;
 }
 
 /**
@@ -71,7 +71,7 @@ function checkPlace(
 ): void {
   const isInPlace = address === '' || store.address === address;
   if (requested === incarnation || isInPlace || !isAlive(id)) return;
-  const text = `Store ${id} lives at ${address}: a process at ${store.address} runs on a copy of its data, or has to wait until the other is silent`;
+  const text = `Store ${id} is running at ${address}: the process at ${store.address} either uses a copy of its data or must wait until the other process has stopped`;
   throw new MatrixError('UNAVAILABLE', text);
 }
 
@@ -83,7 +83,7 @@ function checkReturn(
 ): void {
   const successor = successorOf(state, known);
   if (successor?.address !== address || !isAlive(successor.id)) return;
-  const text = `${describeSuccession(known, successor)}: this one has to wait until that is silent`;
+  const text = `${describeSuccession(known, successor)}: this disk must wait until that store has stopped`;
   throw new MatrixError('UNAVAILABLE', text);
 }
 
@@ -131,7 +131,7 @@ export class Registrations {
       for (const other of state.stores.values()) {
         const isSameNode = other.name === name && other.address === address;
         if (!isSameNode || other.state === 'removed' || !isAlive(other.id)) continue;
-        const text = `Node ${name} speaks as store ${other.id}, with another disk: this one has to wait until it is silent`;
+        const text = `Node ${name} is running as store ${other.id} with another disk: this disk must wait until that store has stopped`;
         throw new MatrixError('UNAVAILABLE', text);
       }
       return this.#admitNew({ name, nonce }, propose);
