@@ -1,5 +1,6 @@
-// How a request changes Prophet's membership, and which Raft configuration change comes next (ADR
-// 0041). Pure: the leader decides here, and replicates the resulting membership as a whole.
+// Computes the membership that results from a request, and the next Raft configuration change (ADR
+// 0041). The functions are pure: the leader runs them and replicates the complete resulting
+// membership.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -18,15 +19,15 @@ export interface GroupView {
   /** The Raft configuration, as the leader sees it. */
   readonly replicas: readonly MemberHealth[];
   readonly leader: ReplicaId;
-  /** Prophet has handed out every id below. */
+  /** Every id below this one has been allocated. */
   readonly nextId: number;
 }
 
-/** The members after the request: the same array if it was carried out before. Throws. */
+/** The members after the request, or the same array if it changes nothing. Throws to reject it. */
 export function changeMembers(view: GroupView, request: ChangeMemberRequest): readonly Member[] {
   if (request.action === 'add') return add(view, request);
   const member = stayingMember(view.members, request.name);
-  // The id ties a repeated request to the member that it meant, and spares its successor.
+  // The id ties a retried request to its original target, and protects that member's successor.
   if (member?.replicaId !== request.replicaId) return view.members;
   if (request.action === 'replace') checkReplaceable(view, member);
   checkMajorityWithout(view, member);
@@ -37,8 +38,8 @@ export function changeMembers(view: GroupView, request: ChangeMemberRequest): re
 }
 
 /**
- * For the first change. A founder that never claimed its name may still have voted, with a disk
- * that nobody knows, so no disk can be given its id.
+ * Replaces the founders that never claimed their names, as part of the first change. Such a founder
+ * may still have voted with an unknown disk, so no other disk may take over its id.
  */
 export function withAbsentFoundersReplaced(view: GroupView): readonly Member[] {
   const absent = view.members.filter(
@@ -103,7 +104,7 @@ export function withoutRemoved({ members, replicas }: GroupView): readonly Membe
   return listed.length === members.length ? members : listed;
 }
 
-/** What would bring the Raft configuration closer to the membership, the most urgent first. */
+/** The steps that move the Raft configuration towards the membership, most urgent first. */
 export function nextSteps(view: GroupView): readonly MemberStep[] {
   const leavingFirst = view.members.toSorted((a, b) => Number(b.isLeaving) - Number(a.isLeaving));
   // A member can be unlisted while the step that adds it as a learner is still in the log.

@@ -1,6 +1,6 @@
-// Prophet's own group during one term of its leader (ADR 0041): takes requests to change the
-// membership, binds new members to their data directories, and moves the Raft configuration towards
-// the membership one step at a time. All progress is replicated, so any later leader continues.
+// Manages Prophet's own Raft group during one leader term (ADR 0041). It handles membership change
+// requests, binds new members to their data directories, and moves the Raft configuration towards
+// the membership one step at a time. All progress is replicated, so a later leader can continue.
 
 import { AssertionError } from '../../../kernel/assert.ts';
 import { EMPTY, equalBytes } from '../../../kernel/bytes.ts';
@@ -49,8 +49,9 @@ export class MemberManager {
   }
 
   /**
-   * Raft forgets with every election timeout who has responded, and hears from them again one
-   * heartbeat later. A single observation says nothing, so several are combined.
+   * The members' health, smoothed over several observations. A single one is unreliable, because
+   * Raft clears its record of active members at every election timeout and refills it one heartbeat
+   * later.
    */
   health(): readonly MemberHealth[] {
     const now = this.#options.clock.now();
@@ -62,7 +63,7 @@ export class MemberManager {
     });
   }
 
-  /** The voters besides the member of this name; undefined if there is no such member. */
+  /** The voters other than the named member, or undefined if there is no such member. */
   votersBeside(name: string): OtherMembers | undefined {
     const { members, replicas } = this.#view();
     const own = members.filter((member) => member.name === name).map(({ replicaId }) => replicaId);
@@ -72,7 +73,7 @@ export class MemberManager {
     return { total: voters.length, others };
   }
 
-  /** Starts whatever is due. What fails is tried again in the next round. */
+  /** Starts every task that is due. A failed task is retried in the next round. */
   tick(): void {
     const { machine, group, local, observer } = this.#options;
     const view = this.#view();
@@ -83,13 +84,13 @@ export class MemberManager {
     if (listed !== view.members) this.#inBackground('unlist', () => this.#put(listed, deadline));
     const step = nextSteps(view).find((candidate) => group.takeStep(candidate));
     if (step !== undefined) observer.log.info({ ...step }, "Changing Prophet's Raft group");
-    // The handshake tells a node that waits to be added, even if it knows no current member.
+    // The handshake delivers the membership to a joining node, even if it knows no current member.
     for (const member of view.members.filter((other) => !isClaimed(other))) {
       this.#inBackground(`invite ${member.name}`, () => local.askVersions(member));
     }
   }
 
-  /** Resolves when the change is committed, which is before the Raft group has followed it. */
+  /** Resolves when the change is committed. The Raft configuration follows later. */
   async change(request: ChangeMemberRequest, deadline: number): Promise<void> {
     // Raising the version cannot be undone, so the request is checked first.
     if (this.#plan(request) === undefined) return;
@@ -108,8 +109,8 @@ export class MemberManager {
   }
 
   /**
-   * Whether another data directory is the member of this name. If none is, the one that asks
-   * becomes it. Only for a cluster whose membership has changed.
+   * Returns true if another data directory has claimed the name. An unclaimed name is bound to the
+   * requester. Used only after the first membership change.
    */
   async claim({ name, nonce, replicaId }: ProbeMemberRequest, deadline: number): Promise<boolean> {
     const { members } = this.#view();
@@ -118,7 +119,7 @@ export class MemberManager {
       throw new MatrixError('INVALID_ARGUMENT', `Prophet has no member named ${name}`);
     }
     if (isClaimed(member)) return !equalBytes(member.nonce, nonce);
-    // A node that does not know of its new id would start as a founder, under an old one.
+    // A node that does not know its new id would start as a founder, under an old id.
     const isReady = replicaId === member.replicaId && nonce.length > 0;
     if (!isReady || members.some((other) => other.name === name && other.isLeaving)) {
       throw new MatrixError('UNAVAILABLE', `Prophet member ${name} cannot be claimed yet`);
@@ -152,7 +153,7 @@ export class MemberManager {
     if (members.length !== replicas.length || !isLeaderListed) {
       throw rejected(`--initial-prophet of ${name} must list the current members and no others`);
     }
-    // It is about to claim its name. Listed without a nonce, it would be locked out.
+    // This founder is about to claim its name. Listing it without a nonce would lock it out.
     const joining = members.find(
       (member) =>
         !isClaimed(member) &&
@@ -169,8 +170,9 @@ export class MemberManager {
   }
 
   /**
-   * A majority of the founders with empty disks starts a new cluster. While the founders are the
-   * members, that takes a lost majority. Afterwards it can happen beside a healthy cluster.
+   * Requires `--join` before the members diverge from the founders, because a majority of the
+   * founders with empty disks bootstraps a new cluster. While the founders are the members, this
+   * can happen only after a loss of quorum. Afterwards it can happen next to a healthy cluster.
    */
   #checkJoining({ members }: GroupView, { isForced }: ChangeMemberRequest): void {
     const { local, machine } = this.#options;
@@ -200,7 +202,7 @@ export class MemberManager {
     return { members, replicas: this.health(), leader, nextId: cluster.nextId };
   }
 
-  /** The members must derive from the current state, with no await in between. */
+  /** `members` must be derived from the current state, with no await in between. */
   async #put(members: readonly Member[], deadline: number): Promise<void> {
     const { machine, local, propose } = this.#options;
     const { revision = 0, founders = local.configured } = machine.state.membership ?? {};

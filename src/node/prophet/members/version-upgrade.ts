@@ -25,7 +25,7 @@ export interface VersionUpgradeOptions {
   readonly propose: (command: Command, deadline: number) => Promise<number>;
 }
 
-/** More than anybody reads. */
+/** The most blockers that one message names. */
 const NAMED_MAX = 5;
 
 export class VersionUpgrade {
@@ -43,7 +43,7 @@ export class VersionUpgrade {
     return machine.state.clusterVersion < local.versions().supportedVersion;
   }
 
-  /** Why the last attempt did not raise the version; empty when there is nothing to raise. */
+  /** Why the last attempt did not raise the version, or '' if no upgrade is due. */
   get blockedBy(): string {
     return this.isDue ? this.#blockedBy : '';
   }
@@ -53,9 +53,9 @@ export class VersionUpgrade {
   }
 
   /**
-   * Rejects PRECONDITION_FAILED while a node is too old or unreachable. A lost member could never
-   * be replaced if it had to agree, so a membership change names the members that are `down`.
-   * Then these do not count, nor do the stores that are down.
+   * Rejects with PRECONDITION_FAILED while a node is too old or unreachable. A membership change
+   * passes the members that are `down`, because a lost member could never be replaced if it had to
+   * agree. In that case these members, and the stores that are down, are ignored.
    */
   async raise(deadline: number, down?: readonly string[]): Promise<void> {
     const { local, propose } = this.#options;
@@ -79,7 +79,7 @@ export class VersionUpgrade {
     await propose({ type: 'raise-version', version }, deadline);
   }
 
-  /** A store has just registered, or the leader is new, so the caller should try again. */
+  /** True if a store has just registered or the leader is new, so that the caller should retry. */
   #awaitsHeartbeat(): boolean {
     const { machine, heartbeats, clock } = this.#options;
     return [...machine.state.stores.keys()].some(
@@ -108,7 +108,7 @@ export class VersionUpgrade {
     return [...state.stores.values()].flatMap((store) => {
       const { id, name } = store;
       if (store.state === 'removed' || successorOf(state, store) !== undefined) return [];
-      // A store that has just stopped may be going back to its older release.
+      // A store that has just stopped may be rolling back to its older release.
       const isRecent = heartbeats.heartbeatAgeMs(id, now) < LIMITS.safetyTimeoutMs;
       const isDown = down?.includes(name) === true || heartbeats.liveness(id, now) === 'down';
       if (down !== undefined && isDown && !isRecent) return [];
