@@ -427,7 +427,7 @@ export class Node {
       identity: this.#identity,
       supportedVersion: supportedBy(this.#config),
       measure: async () => this.#measure(),
-      onNews: ({ stores, fullStoreIds, isDraining }) => {
+      onStoreUpdates: ({ stores, fullStoreIds, isDraining }) => {
         transport.learn(stores);
         this.#store.learnFullStores(fullStoreIds);
         this.#health.draining(isDraining);
@@ -465,7 +465,7 @@ export class Node {
     };
     return {
       onEnvelope: (envelope, from) => {
-        this.#addressBook.hear(from.storeId, from.address);
+        this.#addressBook.observe(from.storeId, from.address);
         const isFromMember = (): boolean =>
           this.#addressBook.mayActAs(envelope.from.replicaId, from.nonce);
         if (envelope.shardId !== PROPHET_SHARD || isFromMember()) this.#store.receive(envelope);

@@ -93,7 +93,7 @@ export class AddressBook {
    * Records the address of a store that contacted this node, until Prophet's list replaces it. This
    * lets a node that restarts during a Prophet outage find its peers (lesson 21).
    */
-  hear(storeId: StoreId, address: string): void {
+  observe(storeId: StoreId, address: string): void {
     if (storeId === NO_ID || address === '' || this.#stores.has(storeId)) return;
     if (this.#observed.size >= STORES_MAX && !this.#observed.has(storeId)) return;
     this.#observed.set(storeId, address);

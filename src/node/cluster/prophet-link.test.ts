@@ -41,7 +41,7 @@ class TestLink {
       snapshotsSending: 1,
       snapshotsReceiving: 2,
     }),
-    onNews: ({ stores, fullStoreIds, isDraining }) => {
+    onStoreUpdates: ({ stores, fullStoreIds, isDraining }) => {
       this.news = { stores, fullStoreIds, isDraining };
     },
     onFatal: (error) => {
@@ -324,12 +324,12 @@ describe('ProphetLink', () => {
 describe('AddressBook', () => {
   test('lesson 21: a store that spoke to us can be reached until Prophet tells where it is', () => {
     const book = new AddressBook([]);
-    book.hear(2, 'heard:1');
-    book.hear(0, 'nobody:1');
+    book.observe(2, 'heard:1');
+    book.observe(0, 'nobody:1');
     assert.equal(book.addressOf(2), 'heard:1');
     assert.equal(book.addressOf(0), undefined);
     book.learn([descriptorOf(2)]);
-    book.hear(2, 'late:1');
+    book.observe(2, 'late:1');
     assert.equal(book.addressOf(2), 'store2');
   });
 

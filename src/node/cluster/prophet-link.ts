@@ -62,7 +62,7 @@ export interface ProphetLinkOptions {
   /** The highest cluster version that this node supports. */
   readonly supportedVersion: number;
   readonly measure: () => Promise<StoreStats>;
-  readonly onNews: (updates: StoreUpdates) => void;
+  readonly onStoreUpdates: (updates: StoreUpdates) => void;
   /** Called when the store must stop. The process exits. */
   readonly onFatal: (error: unknown) => void;
   readonly heartbeatMs?: number;
@@ -263,7 +263,7 @@ export class ProphetLink {
       }
     }
     this.#options.addressBook.learn(result.stores);
-    this.#options.onNews(result);
+    this.#options.onStoreUpdates(result);
     await this.#createInitial(store, result.initialShards);
     for (const step of result.steps) this.#takeStep(store, step);
   }

@@ -45,7 +45,7 @@ export interface PeerHandlersOptions {
 /** Creates the transport's `onCall` handler, which never rejects. */
 export function createCallHandler(options: PeerHandlersOptions): TransportHandlers['onCall'] {
   return async (request, from, call): Promise<PeerResponseInit> => {
-    options.addressBook.hear(from.storeId, from.address);
+    options.addressBook.observe(from.storeId, from.address);
     try {
       return { response: await dispatch(request, options, call) };
     } catch (error) {

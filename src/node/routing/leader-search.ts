@@ -213,10 +213,10 @@ export class LeaderSearch<Result> implements RetryPolicy<Target, Result> {
   }
 
   #reportPlace({ start, end }: ShardMeta, storeId: StoreId): void {
-    const { onPassedOn } = this.request;
-    if (onPassedOn === undefined) return;
+    const { onForwarded } = this.request;
+    if (onForwarded === undefined) return;
     const address = this.#context.addressBook.userAddressOf(storeId);
-    if (address !== undefined) onPassedOn({ start, end, address });
+    if (address !== undefined) onForwarded({ start, end, address });
   }
 }
 

@@ -56,8 +56,8 @@ describe('Router', () => {
       addressBook.learn([1, 2, 3].map((id) => ({ ...descriptorOf(id), httpAddress })));
       const router = cluster.router({ addressBook });
       const told: string[] = [];
-      const onPassedOn = ({ address }: Place): void => void told.push(address);
-      await cluster.settle(router.get(KEY, { deadline: 5000, onPassedOn }));
+      const onForwarded = ({ address }: Place): void => void told.push(address);
+      await cluster.settle(router.get(KEY, { deadline: 5000, onForwarded }));
       const everywhere = { start: EMPTY, end: EMPTY, limit: 9 };
       const places = await cluster.settle(router.places(everywhere, { deadline: 5000 }));
       assert.deepEqual([...told, ...places.map(({ address }) => address)], [expected, expected]);

@@ -33,7 +33,7 @@ export interface CallContext {
   /** Counts memory that the decoded request takes beyond its bytes, or throws OVERLOADED. */
   readonly ticket?: { charge(bytes: number): void } | undefined;
   /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
-  readonly onPassedOn?: (place: Place) => void;
+  readonly onForwarded?: (place: Place) => void;
 }
 
 export interface KvService {

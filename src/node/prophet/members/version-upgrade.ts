@@ -60,7 +60,7 @@ export class VersionUpgrade {
   async raise(deadline: number, down?: readonly string[]): Promise<void> {
     const { local, propose } = this.#options;
     const { supportedVersion: version, clusterVersion: stored } = local.versions();
-    const reports = await this.#askMembers(down);
+    const reports = await this.#fetchVersions(down);
     const blockers = [
       ...[...reports].flatMap(([name, report]) => blocker(name, report?.supportedVersion, version)),
       // Once a member has stored the version, older stores are rejected anyway.
@@ -72,7 +72,7 @@ export class VersionUpgrade {
       throw this.#awaitsHeartbeat() ? new MatrixError('UNAVAILABLE', text) : rejected(text);
     }
     await local.storeVersion(version);
-    const confirmed = await this.#askMembers(down);
+    const confirmed = await this.#fetchVersions(down);
     if ([...confirmed.values()].some((report) => (report?.clusterVersion ?? 0) < version)) {
       throw new MatrixError('UNAVAILABLE', `Prophet's members are storing version ${version}`);
     }
@@ -89,16 +89,16 @@ export class VersionUpgrade {
     );
   }
 
-  async #askMembers(
+  async #fetchVersions(
     down: readonly string[] = [],
   ): Promise<ReadonlyMap<string, VersionReport | undefined>> {
     const { machine, local } = this.#options;
     const { membership } = machine.state;
     const hasReplica = (member: Member): boolean => membership === undefined || isClaimed(member);
-    const asked = resolveMembers(membership, local.configured)
+    const pending = resolveMembers(membership, local.configured)
       .filter((member) => hasReplica(member) && ![local.name, ...down].includes(member.name))
       .map(async (member) => [member.name, await local.askVersions(member)] as const);
-    return new Map(await Promise.all(asked));
+    return new Map(await Promise.all(pending));
   }
 
   #storeBlockers(version: number, down: readonly string[] | undefined): readonly string[] {

@@ -190,7 +190,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       deadline: clock.now() + Math.min(wanted, limits.timeoutMaxMs),
       budget: ticket.reads,
       ticket,
-      onPassedOn: (place) => this.#placesToReport.set(place.start, place),
+      onForwarded: (place) => this.#placesToReport.set(place.start, place),
       ...(session === undefined ? {} : { session: fromSession(session) }),
     };
   }
