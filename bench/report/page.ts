@@ -32,7 +32,7 @@ const COLUMNS: readonly (readonly [keyof Figures, string])[] = [
 
 const CHARTS = [
   { name: 'operations', figure: 'operationsPerSecond', title: 'Operations per second' },
-  { name: 'p99', figure: 'p99Ms', title: 'p99 latency in ms (shorter is better)' },
+  { name: 'p99', figure: 'p99Ms', title: 'p99 latency in ms (lower is better)' },
 ] as const;
 
 /** `chartsAt`: where the charts lie, as seen from the page. */
