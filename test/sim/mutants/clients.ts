@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 export const CLIENTS: readonly Mutant[] = [
   {
     name: 'repeated-unstamped',
-    text: 'A client repeats a write without saying that it is the same',
+    text: 'A client retries a write without its session',
     edits: [
       {
         file: 'client/calls.ts',
@@ -18,7 +18,7 @@ export const CLIENTS: readonly Mutant[] = [
   },
   {
     name: 'client-forgets-unknown',
-    text: 'A client says of a write that may have happened that it has failed',
+    text: 'A client reports a write with an unknown outcome as not applied',
     edits: [
       {
         file: 'client/calls.ts',
@@ -31,7 +31,7 @@ export const CLIENTS: readonly Mutant[] = [
   },
   {
     name: 'answers-mixed-up',
-    text: 'Answers that come together go to the calls of each other',
+    text: 'Responses in one frame are delivered to the wrong requests',
     edits: [
       {
         file: 'client/node-stream.ts',

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 export const CONSENSUS: readonly Mutant[] = [
   {
     name: 'ack-before-sync',
-    text: 'A follower says that it has entries before they are synced',
+    text: 'A follower acknowledges entries before they are synced',
     edits: [
       { file: 'node/raft/outbox.ts', replace: "message.type === 'append-response' ||", by: '' },
     ],
@@ -14,7 +14,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'vote-before-sync',
-    text: 'A vote is given before it is synced',
+    text: 'A vote is sent before it is synced',
     edits: [
       { file: 'node/raft/outbox.ts', replace: "message.type === 'vote-response' ||", by: '' },
     ],
@@ -39,7 +39,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'vote-forgotten',
-    text: 'A restart forgets the vote',
+    text: 'A restart loses the vote',
     edits: [
       {
         file: 'node/raft/core.ts',
@@ -52,7 +52,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'second-vote',
-    text: 'A replica gives its vote to whoever asks',
+    text: 'A replica votes for every candidate',
     edits: [
       {
         file: 'node/raft/raft.ts',
@@ -65,7 +65,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'vote-for-short-log',
-    text: 'A candidate is elected whose log lacks entries',
+    text: 'A candidate with an outdated log is elected',
     edits: [
       {
         file: 'node/raft/raft.ts',
@@ -78,14 +78,14 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'old-term-committed',
-    text: 'A leader commits entries of older terms by counting',
+    text: 'A leader commits entries of older terms by counting replicas',
     edits: [{ file: 'node/raft/leader.ts', replace: ' || log.term(stored) !== term', by: '' }],
     scenario: 'elections',
     runsMax: 25,
   },
   {
     name: 'learners-counted',
-    text: 'Learners count in the majority that commits',
+    text: 'Learners count towards the commit quorum',
     edits: [
       {
         file: 'node/raft/replication.ts',
@@ -98,7 +98,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'half-is-majority',
-    text: 'Half of the voters are taken for a majority',
+    text: 'Half of the voters count as a quorum',
     edits: [
       {
         file: 'node/raft/quorum.ts',
@@ -111,7 +111,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'two-changes',
-    text: 'A change of members is proposed while another is under way',
+    text: 'A membership change is proposed while another is pending',
     edits: [
       {
         file: 'node/raft/leader.ts',
@@ -124,7 +124,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'read-unasked',
-    text: 'A leader answers reads without asking a majority',
+    text: 'A leader serves reads without confirmation from a quorum',
     edits: [
       {
         file: 'node/raft/reads.ts',
@@ -146,7 +146,7 @@ export const CONSENSUS: readonly Mutant[] = [
   },
   {
     name: 'new-leader-reads',
-    text: 'A new leader answers reads before it has committed anything',
+    text: 'A new leader serves reads before it has committed an entry',
     edits: [
       {
         file: 'node/raft/leader.ts',

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 export const DISKS: readonly Mutant[] = [
   {
     name: 'log-not-awaited',
-    text: 'A write counts as durable before the log has it',
+    text: 'A write counts as durable before it is in the WAL',
     edits: [
       {
         file: 'node/storage/segment-log/segment-log.ts',
@@ -18,7 +18,7 @@ export const DISKS: readonly Mutant[] = [
   },
   {
     name: 'log-released-early',
-    text: 'A segment of the log is written over while its entries are needed',
+    text: 'A WAL segment is reused while its entries are needed',
     edits: [
       {
         file: 'node/storage/logged-engine/logged-engine.ts',
@@ -31,7 +31,7 @@ export const DISKS: readonly Mutant[] = [
   },
   {
     name: 'entries-forgotten-early',
-    text: 'Entries are gone after a crash, though the state that came of them was lost',
+    text: 'A crash loses both entries and the state applied from them',
     edits: [
       {
         file: 'node/storage/logged-engine/recovery.ts',
@@ -44,7 +44,7 @@ export const DISKS: readonly Mutant[] = [
   },
   {
     name: 'members-in-memory',
-    text: 'A change of members waits for the next checkpoint',
+    text: 'A membership change waits for the next checkpoint',
     edits: [
       {
         file: 'node/store/turn-loop.ts',
@@ -70,7 +70,7 @@ export const DISKS: readonly Mutant[] = [
   },
   {
     name: 'blob-removed-early',
-    text: 'A blob file goes before the values that were moved out of it are durable',
+    text: 'A blob file is deleted before the values moved out of it are durable',
     edits: [
       {
         file: 'node/storage/blob-engine/blob-engine.ts',
@@ -83,7 +83,7 @@ export const DISKS: readonly Mutant[] = [
   },
   {
     name: 'blob-moved-over-newer',
-    text: 'A value that is moved takes the place of a newer one of its key',
+    text: 'A moved value overwrites a newer value of its key',
     edits: [
       {
         file: 'node/storage/blob-engine/blob-engine.ts',
@@ -96,7 +96,7 @@ export const DISKS: readonly Mutant[] = [
   },
   {
     name: 'blob-garbage-revived',
-    text: 'A value counts as needed because its key points into the same file',
+    text: 'A value counts as live because its key points into the same file',
     edits: [
       {
         file: 'node/storage/blob-engine/blob-collector.ts',

@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 export const MEMBERS: readonly Mutant[] = [
   {
     name: 'member-id-reused',
-    text: 'A new member of Prophet gets the lowest replica id that is not in use',
+    text: 'A new Prophet member gets the lowest unused replica id',
     edits: [
       {
         file: 'node/prophet/members/member-changes.ts',
@@ -31,7 +31,7 @@ export const MEMBERS: readonly Mutant[] = [
   },
   {
     name: 'empty-disk-joins',
-    text: "A node with an empty disk takes up the replica of its name's lost disk",
+    text: 'A node with an empty disk takes over the replica of the lost disk',
     edits: [
       {
         file: 'node/identity/prophet-member.ts',
@@ -49,7 +49,7 @@ export const MEMBERS: readonly Mutant[] = [
   },
   {
     name: 'member-leaves-early',
-    text: 'A member of Prophet deletes its replica before its removal is committed',
+    text: 'A Prophet member deletes its replica before its removal is committed',
     edits: [
       {
         file: 'node/identity/prophet-member.ts',

@@ -7,7 +7,7 @@ import { hunt } from './hunt.ts';
 import { MUTANTS } from './mutants.ts';
 import { runTargetedScenario, SCENARIO_NAMES } from './targeted-scenarios.ts';
 
-/** Runs of each ambush without a bug. */
+/** Runs of each targeted scenario without a bug. */
 const HEALTHY_RUNS = 3;
 
 describe('the simulator notices that', { concurrency: 2 }, () => {

@@ -6,7 +6,7 @@ import type { Mutant } from './mutant.ts';
 export const PLACEMENT: readonly Mutant[] = [
   {
     name: 'removed-store-returns',
-    text: 'A store that was removed for good speaks again when its old disk is found',
+    text: 'A decommissioned store rejoins when its old disk returns',
     edits: [
       {
         file: 'node/prophet/state/command-checks.ts',
@@ -19,7 +19,7 @@ export const PLACEMENT: readonly Mutant[] = [
   },
   {
     name: 'replaced-store-awaited',
-    text: 'A store whose disk was replaced is waited for like any that is silent',
+    text: 'A store whose disk was replaced is only treated as unreachable',
     edits: [
       {
         file: 'node/prophet/view/cluster-view.ts',
@@ -33,7 +33,7 @@ export const PLACEMENT: readonly Mutant[] = [
   {
     // A first shard that ignored them would be mended soon: nothing looks at zones any more.
     name: 'zones-ignored',
-    text: 'The first shard, and all that moves later, goes anywhere in whatever zone',
+    text: 'Placement ignores zones',
     edits: [
       {
         file: 'node/prophet/policies/siblings.ts',
@@ -46,7 +46,7 @@ export const PLACEMENT: readonly Mutant[] = [
   },
   {
     name: 'needed-store-may-go',
-    text: 'A store may go although it is needed for a majority',
+    text: 'The safety check approves a store that a quorum needs',
     edits: [
       {
         file: 'node/prophet/safety.ts',

@@ -18,7 +18,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'applied-twice',
-    text: 'A restart applies again what the log still holds',
+    text: 'A restart applies the entries in the log again',
     edits: [
       {
         file: 'node/shard/replica.ts',
@@ -31,7 +31,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'applied-index-late',
-    text: 'The applied index is written a turn later than what was applied',
+    text: 'The applied index is written a turn after the applied state',
     edits: [
       {
         file: 'node/shard/replica.ts',
@@ -44,14 +44,14 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'log-cut-above-durable',
-    text: 'The log is cut above what is applied',
+    text: 'The log is truncated beyond the applied index',
     edits: [{ file: 'node/shard/log-compaction.ts', replace: '    status.applied,\n', by: '' }],
     scenario: 'snapshots',
     runsMax: 4,
   },
   {
     name: 'cut-without-state',
-    text: 'Entries leave the log while what has come of them is in memory only',
+    text: 'Entries are truncated while their applied state is only in memory',
     edits: [
       {
         file: 'node/shard/replica.ts',
@@ -64,7 +64,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'unflushed-members',
-    text: 'Members and range of a shard reach the disk without what was applied before',
+    text: 'Shard metadata reaches the disk without the state applied before it',
     edits: [
       {
         file: 'node/shard/applier.ts',
@@ -77,7 +77,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'unflushed-unread',
-    text: 'A read of a key does not see what is in memory only',
+    text: 'A get misses unflushed values',
     edits: [
       {
         file: 'node/store/requests/requests.ts',
@@ -90,7 +90,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'plain-put-again',
-    text: 'A plain put is applied again when it is repeated',
+    text: 'A retried put is applied again on the fast path',
     edits: [
       {
         file: 'node/shard/kv/kv-machine.ts',
@@ -116,7 +116,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'no-precondition',
-    text: 'Preconditions of writes are not looked at',
+    text: 'Preconditions of writes are ignored',
     edits: [
       {
         file: 'node/shard/kv/kv-machine.ts',
@@ -129,7 +129,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'no-dedup',
-    text: 'A write that is repeated is carried out again',
+    text: 'A retried write is applied again',
     edits: [
       { file: 'node/shard/kv/sessions.ts', replace: 'if (result !== undefined)', by: 'if (false)' },
     ],
@@ -138,14 +138,14 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'heads-outlive-state',
-    text: 'What is known by heart of values is not forgotten when a snapshot replaces them',
+    text: 'The value metadata cache survives a snapshot installation',
     edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'this.#metadata.clear();', by: '' }],
     scenario: 'moves',
     runsMax: 12,
   },
   {
     name: 'torn-batch',
-    text: 'Of a batch the first write is left out',
+    text: 'The first write of a batch is skipped',
     edits: [
       {
         file: 'node/shard/kv/kv-machine.ts',
@@ -158,14 +158,14 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'batch-despite-conditions',
-    text: 'A batch is carried out when only some of its preconditions hold',
+    text: 'A batch is applied although only some of its preconditions hold',
     edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'found.every((', by: 'found.some((' }],
     scenario: 'batches',
     runsMax: 4,
   },
   {
     name: 'forgotten-batch',
-    text: 'A session does not remember batches',
+    text: 'A session does not record the results of batches',
     edits: [
       {
         file: 'node/shard/kv/kv-machine.ts',
@@ -191,7 +191,7 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'split-forgets-version',
-    text: 'A new shard counts versions from the beginning',
+    text: 'A new shard restarts its version counter',
     edits: [
       {
         file: 'node/shard/split-apply.ts',
@@ -206,7 +206,7 @@ export const SHARDS: readonly Mutant[] = [
     // Young replicas ask for votes more often as well, which alone does no harm: it makes the
     // moment less rare.
     name: 'first-vote-forgotten',
-    text: 'A vote that was given before the shard was made here is forgotten',
+    text: 'A split overwrites a vote that the new replica has already cast',
     edits: [
       {
         file: 'node/shard/split-apply.ts',
@@ -224,14 +224,14 @@ export const SHARDS: readonly Mutant[] = [
   },
   {
     name: 'removed-id-returns',
-    text: 'The id of a removed replica may come back',
+    text: 'The id of a removed replica can return',
     edits: [{ file: 'node/shard/shard-records.ts', replace: 'replicaId + 1);', by: '0);' }],
     scenario: 'moves',
     runsMax: 20,
   },
   {
     name: 'split-unreserved',
-    text: 'The range of a new shard is not claimed until it is opened',
+    text: 'The range of a new shard is not reserved until it is opened',
     edits: [{ file: 'node/shard/split-apply.ts', replace: 'turn.reserve(meta);', by: '' }],
     scenario: 'splits',
     runsMax: 12,

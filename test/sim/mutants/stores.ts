@@ -5,7 +5,7 @@ import type { Mutant } from './mutant.ts';
 export const STORES: readonly Mutant[] = [
   {
     name: 'sync-failure-ignored',
-    text: 'A write that failed counts as written',
+    text: 'A failed write counts as successful',
     edits: [
       {
         file: 'node/store/turn-loop.ts',
@@ -18,14 +18,14 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'stale-scans',
-    text: 'A scan that is answered from memory misses what was written since',
+    text: 'A cached scan misses later writes',
     edits: [{ file: 'node/store/turn-loop.ts', replace: 'written(operations);', by: '' }],
     scenario: 'splits',
     runsMax: 10,
   },
   {
     name: 'uncleared-snapshot',
-    text: 'A snapshot is written over the old state, which is not cleared',
+    text: 'A snapshot is installed without clearing the old state',
     edits: [
       {
         file: 'node/store/replicas/snapshot-install.ts',
@@ -68,7 +68,7 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'wiped-disk-votes',
-    text: 'A member of Prophet votes on after it has lost its disk',
+    text: 'A Prophet member votes after it has lost its disk',
     edits: [
       {
         file: 'node/identity/prophet-start.ts',
@@ -86,7 +86,7 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'early-votes-forgotten',
-    text: 'Only a leader remembers which disk a member of Prophet had when it first voted',
+    text: 'Only the leader records the disk with which a Prophet member first voted',
     edits: [
       {
         file: 'node/identity/member-history.ts',
@@ -99,7 +99,7 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'older-copy-votes',
-    text: 'A node goes on with an older copy of its disk, as if it had said nothing since',
+    text: 'A node continues with an older copy of its disk',
     edits: [
       {
         file: 'kernel/incarnation.ts',
@@ -112,7 +112,7 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'no-epoch-at-read',
-    text: 'Epoch and range are not checked when a read is carried out',
+    text: 'Epoch and range are not checked when a read is executed',
     edits: [
       {
         file: 'node/store/requests/requests.ts',
@@ -125,7 +125,7 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'ticks-in-a-burst',
-    text: 'Ticks that are late are made up for',
+    text: 'Late ticks fire in a burst',
     edits: [
       {
         file: 'kernel/clock.ts',
@@ -140,7 +140,7 @@ export const STORES: readonly Mutant[] = [
     // Who sends it waits a while after a split, which makes this rare: so the patience goes as
     // well, which alone does no harm.
     name: 'overlapping-snapshot',
-    text: 'A snapshot is taken in that overlaps another shard',
+    text: 'A snapshot that overlaps another shard is accepted',
     edits: [
       {
         file: 'node/store/replicas/replica-host.ts',
@@ -158,7 +158,7 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'scan-ends-at-shard',
-    text: 'A scan ends where its first shard ends',
+    text: 'A scan ends at the end of its first shard',
     edits: [
       {
         file: 'node/store/requests/requests.ts',
@@ -171,14 +171,14 @@ export const STORES: readonly Mutant[] = [
   },
   {
     name: 'count-of-one-shard',
-    text: 'A count forgets all shards but the last',
+    text: 'A count includes only the last shard',
     edits: [{ file: 'node/routing/range-requests.ts', replace: 'count += ', by: 'count = ' }],
     scenario: 'splits',
     runsMax: 40,
   },
   {
     name: 'unknown-called-failed',
-    text: 'A write whose fate is unknown is said to have failed',
+    text: 'A write with an unknown outcome is reported as not applied',
     edits: [
       {
         file: 'node/routing/leader-search.ts',

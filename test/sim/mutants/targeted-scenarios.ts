@@ -11,7 +11,7 @@ import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
 import { watchSuccessors } from './successors.ts';
 
-interface Ambush {
+interface TargetedScenario {
   readonly scene: Omit<Scene, 'faults' | 'seed'>;
   /** Again and again one of them; the faults of a strike come at once. */
   readonly strikes: readonly (readonly Fault[])[];
@@ -24,7 +24,7 @@ interface Ambush {
 const BUSIEST = { role: 'busiest-leader' } as const;
 const FROM_MS = 500;
 
-const AMBUSHES = {
+const SCENARIOS = {
   /** A leader that was asleep, and that nobody has told yet that there is a newer one. */
   'old-leaders': {
     scene: { keys: 1, clients: 4, faultsMs: 10_000 },
@@ -285,12 +285,12 @@ const AMBUSHES = {
     fromMs: 1_500,
     gapMsMax: 4_000,
   },
-} satisfies Readonly<Record<string, Ambush>>;
+} satisfies Readonly<Record<string, TargetedScenario>>;
 
-export type ScenarioName = keyof typeof AMBUSHES | 'member-changes';
+export type ScenarioName = keyof typeof SCENARIOS | 'member-changes';
 
 export const SCENARIO_NAMES = [
-  ...Object.keys(AMBUSHES),
+  ...Object.keys(SCENARIOS),
   'member-changes',
 ] as readonly ScenarioName[];
 
@@ -301,7 +301,7 @@ export function runTargetedScenario(
 ): Promise<SimulationReport> {
   if (name === undefined) return runCluster(seed);
   if (name === 'member-changes') return runMemberChanges(seed);
-  const scenario: Ambush = AMBUSHES[name];
+  const scenario: TargetedScenario = SCENARIOS[name];
   return simulateScene({
     ...scenario.scene,
     seed,
@@ -311,7 +311,7 @@ export function runTargetedScenario(
 
 function drawFaults(
   random: Random,
-  { scene, strikes, fromMs = FROM_MS, gapMsMax }: Ambush,
+  { scene, strikes, fromMs = FROM_MS, gapMsMax }: TargetedScenario,
 ): readonly PlannedFault[] {
   const faults: PlannedFault[] = [];
   const untilMs = scene.faultsMs ?? 0;
