@@ -1,5 +1,6 @@
-// A replica that asks for votes: first without any effect (pre-vote, thesis 9.6), so that one which
-// was cut off does not disturb a working leader; then in earnest, in a new term.
+// The pre-candidate and candidate roles. An election starts with a pre-vote, which changes no
+// state, so that a partitioned replica cannot disrupt a healthy leader (thesis 9.6). Only a replica
+// that wins the pre-vote campaigns in a new term.
 
 import type { ReplicaId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
@@ -19,7 +20,7 @@ export class Candidate {
     this.role = role;
   }
 
-  /** Asks all other voters. A lone voter has won a pre-vote at once. */
+  /** Requests votes from all other voters. A sole voter wins its pre-vote immediately. */
   start(isTransfer: boolean): Transition | undefined {
     const core = this.#core;
     for (const id of core.peers().filter((peer) => core.isVoter(peer))) {
@@ -35,19 +36,19 @@ export class Candidate {
   step(message: Message): Transition | undefined {
     if (message.type !== 'vote-response' && message.type !== 'pre-vote-response') return undefined;
     if (!this.#isCurrentResponse(message)) return undefined;
-    // The first answer of each voter counts: a repeated message changes nothing.
+    // Only the first response of each voter counts, so duplicates have no effect.
     if (!this.#votes.has(message.from)) this.#votes.set(message.from, message.granted);
     return this.#count();
   }
 
   tick(): Transition | undefined {
     if (!this.#core.timer.tick()) return undefined;
-    // The members may have changed meanwhile.
+    // The configuration may have changed since the election started.
     if (this.#core.canCampaign()) return { to: 'pre-candidate' };
     return { to: 'follower', leader: NO_ID };
   }
 
-  /** The disk may now hold the vote for oneself. */
+  /** Counts the candidate's own vote once it is durable. */
   persisted(): Transition | undefined {
     if (this.role === 'candidate' && this.#core.hasDurableVoteForSelf()) {
       this.#votes.set(this.#core.id, true);
@@ -60,7 +61,7 @@ export class Candidate {
     return this.#count();
   }
 
-  /** Answers to an earlier attempt, or to the other sort of question, count for nothing. */
+  /** False for a response to an earlier election or to the other election phase. */
   #isCurrentResponse(message: VoteResponse | PreVoteResponse): boolean {
     if (this.role === 'candidate') return message.type === 'vote-response';
     if (message.type !== 'pre-vote-response') return false;

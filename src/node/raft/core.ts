@@ -1,5 +1,5 @@
-// What all roles of one replica share: who it is, its term and vote, the members, the log, the
-// election timer and the outbox. Roles change it and return a Transition when the role itself ends.
+// The state that all roles of a replica share: id, term, vote, configuration, log, election timer
+// and outbox. A role mutates this state, and returns a Transition to change to another role.
 
 import { assert } from '../../kernel/assert.ts';
 import type { LogIndex, ReplicaId, Term } from '../../kernel/ids.ts';
@@ -10,62 +10,62 @@ import type { ConfState, Entry, HardState, SentMessage } from './messages.ts';
 import { Outbox } from './outbox.ts';
 
 export interface RaftLimits {
-  /** Entries of one append message; one entry is always sent, however large. */
+  /** Maximum size of the entries in one append. A single larger entry is still sent. */
   readonly messageBytesMax: number;
-  /** Appends with entries that may be on their way to one follower. */
+  /** Maximum number of unacknowledged, non-empty appends per follower. */
   readonly inflightMessagesMax: number;
   readonly inflightBytesMax: number;
-  /** Proposals of a leader that are not committed yet; more are refused as busy. */
+  /** Maximum size of a leader's uncommitted entries. Further proposals are rejected as busy. */
   readonly uncommittedBytesMax: number;
-  /** Committed entries of one Ready; one entry is always handed out. */
+  /** Maximum size of the committed entries in one Ready. A single larger entry still passes. */
   readonly applyBytesMax: number;
 }
 
 export interface RaftOptions {
   readonly id: ReplicaId;
   readonly random: Random;
-  /** Election time-outs are drawn from [electionTicks, 2 * electionTicks). */
+  /** Election timeouts are randomized within [electionTicks, 2 * electionTicks). */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** The group may hibernate after so many ticks in which nothing happened; never if left out. */
+  /** Idle ticks after which the group may hibernate. Omit it to disable hibernation. */
   readonly quietTicks?: number;
   /**
-   * A new commit index goes to followers with the next entries, or else with the next tick, which
-   * spares each of them a message and a write (`skip_bcast_commit` of TiKV's raft-rs). When this is
-   * left out it is broadcast at once.
+   * Piggybacks a new commit index on the next append, or sends it on the next tick, instead of
+   * broadcasting it immediately. This saves each follower a message and a write
+   * (`skip_bcast_commit` in TiKV's raft-rs).
    */
   readonly skipsCommitBroadcast?: boolean;
   /**
-   * A read round goes only to the quorum that confirmed the last one first ("thrifty", in the words
-   * of Paxos). If that does not answer, all are asked at the next tick.
+   * Sends a read round only to the quorum that confirmed the previous round first ("thrifty" in
+   * Paxos terms). If that quorum does not respond, the next tick sends the round to all members.
    */
   readonly hasThriftyReads?: boolean;
   readonly limits: RaftLimits;
 }
 
-/** The role that a step leads to. Terms change before, in `Core`. */
+/** The role that a step leads to. `Core` handles term changes separately. */
 export type Transition =
   | { readonly to: 'follower'; readonly leader: ReplicaId }
   | { readonly to: 'pre-candidate' }
   | { readonly to: 'candidate'; readonly isTransfer: boolean }
   | { readonly to: 'leader' };
 
-/** Invariants: the term never falls; within a term the vote is given once. */
+/** Invariants: the term never decreases, and the replica votes at most once per term. */
 export class Core {
   readonly id: ReplicaId;
   readonly options: RaftOptions;
   readonly log: Log;
   readonly timer: ElectionTimer;
   readonly outbox = new Outbox();
-  /** The newest number of a read round, so that it goes on over leaderships. */
+  /** The latest read round number. It is kept here so that it keeps growing across terms. */
   readSequence = 0;
-  /** True while an accepted snapshot is on its way to the disk. */
+  /** True while an accepted snapshot is being written to disk. */
   isInstalling = false;
   #conf: ConfState;
   #peers: readonly ReplicaId[];
   #term: Term;
   #vote: ReplicaId;
-  /** What the disk holds of term and vote. */
+  /** The last hard state known to be durable. */
   #durable: HardState;
 
   constructor(options: RaftOptions, state: { hardState: HardState; conf: ConfState; log: Log }) {
@@ -97,8 +97,8 @@ export class Core {
   }
 
   /**
-   * False for a replica that knows no members. The first members of a group stand in no entry, so
-   * that it can begin only from a snapshot, even where the log reaches back to its first entry.
+   * False for a replica that has no configuration. No log entry records a group's initial members,
+   * so such a replica needs a snapshot even if the leader's log has never been compacted.
    */
   get isInitialised(): boolean {
     return this.#conf.voters.length > 0;
@@ -108,20 +108,20 @@ export class Core {
     return this.#conf.voters.includes(id);
   }
 
-  /** The vote for oneself counts once no crash can make it forgotten. */
+  /** A candidate counts its own vote only once the vote is durable. */
   hasDurableVoteForSelf(): boolean {
     return this.#durable.term === this.#term && this.#durable.vote === this.id;
   }
 
-  /** Whether this replica may ask for votes at all. */
+  /** Whether this replica is eligible to start an election. */
   canCampaign(): boolean {
     if (!this.isVoter(this.id)) return false;
-    // Someone who is about to change the members must not lead by the old ones (etcd#7625).
+    // Campaigning with an unapplied configuration change would use a stale quorum (etcd#7625).
     if (this.log.hasUnappliedConf()) return false;
     return !this.isInstalling && !this.outbox.hasSnapshot;
   }
 
-  /** A newer term was seen, in which no vote is given yet. */
+  /** Advances to a higher term and clears the vote. */
   enterTerm(term: Term): void {
     assert(term > this.#term, () => `Term ${term} is not newer than ${this.#term}`);
     this.#term = term;
@@ -149,17 +149,17 @@ export class Core {
     this.outbox.send(message);
   }
 
-  /** What every message begins with, in the present term. */
+  /** The common message fields, with the current term. */
   header(to: ReplicaId): { from: ReplicaId; to: ReplicaId; term: Term } {
     return { from: this.id, to, term: this.#term };
   }
 
-  /** All members but oneself, ascending, so that a run repeats exactly. */
+  /** All other members, sorted by id so that runs are deterministic. */
   peers(): readonly ReplicaId[] {
     return this.#peers;
   }
 
-  /** Entries of the present term at the end of the log, ready to be appended. */
+  /** Builds entries of the current term that follow the last log entry, without appending them. */
   entriesAtEnd(kind: Entry['kind'], data: readonly Uint8Array[]): Entry[] {
     const first: LogIndex = this.log.last.index + 1;
     return data.map((bytes, offset) => ({
@@ -176,9 +176,9 @@ function peersOf(id: ReplicaId, { voters, learners }: ConfState): readonly Repli
 }
 
 /**
- * When a replica that hears no leader may try to become one. The time-out is drawn anew for each
- * attempt, so that two replicas do not collide for ever (Raft 5.2). The same clock holds the lease:
- * for one election time-out after hearing a leader, no other candidate is supported (thesis 4.2.3).
+ * The election timeout and the leader lease. The timeout is randomized for each attempt to break
+ * repeated split votes (Raft 5.2). The lease lasts one minimum election timeout from the last
+ * message of the leader. While it holds, the replica supports no other candidate (thesis 4.2.3).
  */
 class ElectionTimer {
   readonly #options: RaftOptions;
@@ -191,12 +191,12 @@ class ElectionTimer {
     this.reset();
   }
 
-  /** True while the leader was heard within one election time-out. */
+  /** True if the leader made contact within the minimum election timeout. */
   get isLeased(): boolean {
     return this.#lease > 0;
   }
 
-  /** A new role begins: a new time-out, and no lease. */
+  /** On a role change: picks a new random timeout and drops the lease. */
   reset(): void {
     const ticks = this.#options.electionTicks;
     this.#timeout = between(this.#options.random, ticks, 2 * ticks - 1);
@@ -204,7 +204,7 @@ class ElectionTimer {
     this.#lease = 0;
   }
 
-  /** Wait the whole time-out again, as after giving a vote. */
+  /** Restarts the current timeout, for example after granting a vote. */
   restart(): void {
     this.#remaining = this.#timeout;
   }
@@ -214,7 +214,7 @@ class ElectionTimer {
     this.#lease = this.#options.electionTicks;
   }
 
-  /** The leader is known to be gone: try soon, though not all replicas at the same tick. */
+  /** The leader is known to be down: drops the lease and times out after a short random delay. */
   lostLeader(): void {
     this.#lease = 0;
     const soon = between(this.#options.random, 1, 2 * this.#options.heartbeatTicks);
@@ -222,14 +222,15 @@ class ElectionTimer {
   }
 
   /**
-   * So many ticks went by uncounted. Of the time-out one is left, so that a tick finds it passed.
+   * Accounts for ticks that were not delivered. Leaves at least one tick of the timeout, so that it
+   * expires in `tick`.
    */
   skip(ticks: number): void {
     this.#lease = Math.max(this.#lease - ticks, 0);
     this.#remaining = Math.max(this.#remaining - ticks, 1);
   }
 
-  /** True when the time-out has passed. */
+  /** Returns true when the timeout has expired. */
   tick(): boolean {
     this.#lease = Math.max(this.#lease - 1, 0);
     this.#remaining = Math.max(this.#remaining - 1, 0);

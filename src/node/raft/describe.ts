@@ -1,5 +1,5 @@
-// Messages and Readys as lines of text, for golden scripts and debug logs: `2->1 append-response
-// term=1 index=12`. Positions are written term/index.
+// Formats messages and Readys as text for the golden scripts, for example `2->1 append-response
+// term=1 index=12`. Log positions are printed as term/index.
 
 import { unreachable } from '../../kernel/assert.ts';
 import { describeBytes } from '../../kernel/bytes.ts';
@@ -12,7 +12,7 @@ export function describeMessage(message: Message): string {
   return `${from}->${to} ${type} term=${term}${details === '' ? '' : ` ${details}`}`;
 }
 
-/** One line for each thing that the owner has to do, in the order in which it is done. */
+/** One line per action that the Ready requires of the caller, in execution order. */
 export function describeReady(ready: Ready): string[] {
   const { hardState, snapshot } = ready;
   const lines: string[] = [];

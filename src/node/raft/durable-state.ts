@@ -1,23 +1,23 @@
-// The gate between the disk and the core: what was durable must not contradict itself, or the
-// replica would vote and answer from a history that never was.
+// Validates the state loaded from disk before Raft starts from it. With inconsistent state, a
+// replica would vote and respond on the basis of a history that never existed.
 
 import { CorruptionError } from '../../kernel/corruption.ts';
 import type { EntryId, LogIndex } from '../../kernel/ids.ts';
 import type { ConfState, Entry, HardState } from './messages.ts';
 
-/** What was durable when the process ended. */
+/** The durable state that a replica starts from. */
 export interface RaftState {
   readonly hardState: HardState;
   readonly conf: ConfState;
-  /** The entry just before the log window; 0/0 for a group that starts from nothing. */
+  /** The last compacted entry, or 0/0 for a group that starts empty. */
   readonly truncated: EntryId;
-  /** Without gaps from truncated.index + 1 on. */
+  /** Contiguous, starting at truncated.index + 1. */
   readonly entries: readonly Entry[];
   /** truncated.index <= applied <= hardState.commit. */
   readonly applied: LogIndex;
 }
 
-/** The disk holds something that no correct replica can have written. */
+/** The stored state is one that no correct replica could have written. */
 export class RaftStateError extends CorruptionError {
   override readonly name = 'RaftStateError';
 }
@@ -41,7 +41,7 @@ export function checkDurableState(state: RaftState): void {
   rejectIf(new Set(members).size < members.length, `Members ${members.join()} repeat themselves`);
 }
 
-/** Checks on the way that the entries follow each other. */
+/** Returns the id of the last entry. Throws if the entries have a gap or a term decreases. */
 function lastOf(truncated: EntryId, entries: readonly Entry[]): EntryId {
   let last = truncated;
   for (const entry of entries) {

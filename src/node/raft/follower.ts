@@ -1,5 +1,5 @@
-// A follower: stores what the leader sends and asks for an election when it hears nothing any more.
-// A replica that is no member yet is a follower that never asks.
+// The follower role: appends the leader's entries and starts an election when the leader times out.
+// Learners and replicas that are not members yet are followers that never campaign.
 
 import type { ReplicaId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
@@ -27,7 +27,7 @@ export class Follower {
     return this.#leader;
   }
 
-  /** True while the leader need not be heard: it said so, and this log lacks nothing. */
+  /** True after the leader offered hibernation and this replica had applied the entire log. */
   get isHibernating(): boolean {
     return this.#isHibernating;
   }
@@ -55,7 +55,7 @@ export class Follower {
       case 'timeout-now':
         return this.#core.canCampaign() ? { to: 'candidate', isTransfer: true } : undefined;
       default:
-        // Answers to a role that this replica no longer has.
+        // A late response to a request that this replica sent in an earlier role.
         return undefined;
     }
   }
@@ -63,7 +63,7 @@ export class Follower {
   tick(): Transition | undefined {
     if (!this.#core.timer.tick()) return undefined;
     if (this.#core.canCampaign()) return { to: 'pre-candidate' };
-    // Whoever must not ask is without a leader all the same: a learner may have been removed.
+    // A replica that cannot campaign still forgets its leader: a learner may have been removed.
     this.#leader = NO_ID;
     this.#core.timer.restart();
     return undefined;
@@ -76,8 +76,9 @@ export class Follower {
   }
 
   /**
-   * A snapshot was on its way for longer than its sender led. What it stands for is committed all
-   * the same, and the leader of today need not send it again once it knows (lesson 20).
+   * Restores a snapshot whose sender lost leadership during the transfer. The snapshot's state is
+   * committed regardless, and the acknowledgement saves the current leader from sending it again
+   * (lesson 20).
    */
   restoreLate(message: SnapshotRequest): void {
     this.#restore(message);
@@ -93,7 +94,7 @@ export class Follower {
     const { log } = this.#core;
     const { previous, entries } = message;
     if (previous.index < log.commit) {
-      // Committed entries equal the leader's: tell how far it may go on from.
+      // Committed entries always match the leader's, so it can continue from the commit index.
       this.#acknowledge(message.from, log.commit);
       return;
     }
@@ -103,7 +104,7 @@ export class Follower {
       this.#core.send({ ...header, type: 'append-response', index: previous.index, hint });
       return;
     }
-    // A sender that breaks the protocol gets no answer, and nothing of it is stored.
+    // Drop an append that violates the protocol, without storing it or responding.
     if (!isWellFormed(message) || !log.accept(entries)) return;
     const last = previous.index + entries.length;
     log.commitTo(Math.min(message.commit, last));
@@ -112,7 +113,7 @@ export class Follower {
 
   #heartbeat(message: HeartbeatRequest): void {
     const { log } = this.#core;
-    // A correct leader names only what this log has confirmed to hold.
+    // A correct leader never sends a commit index above what this follower has acknowledged.
     if (message.commit <= log.last.index) log.commitTo(message.commit);
     const isCaughtUp = log.applied === log.last.index && log.applied === message.commit;
     this.#isHibernating = isCaughtUp && message.maySleep === true;
@@ -138,11 +139,11 @@ export class Follower {
     const { log, id } = this.#core;
     if (snapshot.last.index <= log.commit || snapshot.last.term > term) return false;
     if (log.holds(snapshot.last)) {
-      // The log has it all, it only did not know that it is committed.
+      // The log already contains the snapshot's last entry, so only the commit index advances.
       log.commitTo(snapshot.last.index);
       return false;
     }
-    // One from before this replica was added would turn a member into a stranger.
+    // A snapshot from before this replica was added would drop it from its own configuration.
     return snapshot.conf.voters.includes(id) || snapshot.conf.learners.includes(id);
   }
 
@@ -151,7 +152,7 @@ export class Follower {
   }
 }
 
-/** Entries without a gap, in terms that never fall and are not newer than the sender's. */
+/** True if the entries are contiguous and their terms neither decrease nor exceed the sender's. */
 function isWellFormed(message: AppendRequest): boolean {
   let { term, index } = message.previous;
   for (const entry of message.entries) {

@@ -1,5 +1,5 @@
-// A leader: takes proposals, decides what is committed, confirms reads, and gives up as soon as it
-// cannot be sure to be followed (check quorum, thesis 6.2).
+// The leader role: appends proposals, advances the commit index, confirms reads, and steps down
+// when it loses contact with a quorum (CheckQuorum, thesis 6.2).
 
 import { must } from '../../kernel/assert.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
@@ -15,8 +15,8 @@ const STEP_DOWN: Transition = { to: 'follower', leader: NO_ID };
 
 /**
  * Invariants:
- * - Only entries of the leader's own term are committed by counting (Raft 5.4.2).
- * - At most one change of members is in the log and not applied.
+ * - Only entries of the leader's own term are committed by counting replicas (Raft 5.4.2).
+ * - The log contains at most one unapplied configuration change.
  */
 export class Leader {
   readonly role = 'leader';
@@ -25,18 +25,18 @@ export class Leader {
   readonly #core: Core;
   readonly #reads: Reads;
   readonly #hibernation: Hibernation;
-  /** A change of members may be waiting up to this index. */
+  /** The log may contain an unapplied configuration change up to this index. */
   #pendingConf: LogIndex;
-  /** The commit of entries up to this one is broadcast at once. */
+  /** Commits of entries up to this index are broadcast immediately. */
   #eagerCommit: LogIndex;
   #uncommittedBytes: number;
   #isHeartbeatDue = false;
   #heartbeatTicks = 0;
-  /** The last read round went to a quorum only. */
+  /** True if the last read round was sent only to a quorum instead of all members. */
   #isRoundThrifty = false;
-  /** Since followers were last counted (check quorum). */
+  /** Ticks since the last quorum check. */
   #checkTicks = 0;
-  /** Who is to lead next, or NO_ID: meanwhile no proposals are taken. */
+  /** The target of a leader transfer, or NO_ID. Proposals are rejected during a transfer. */
   #transferee: ReplicaId = NO_ID;
   #transferTicks = 0;
 
@@ -47,12 +47,12 @@ export class Leader {
     this.#reads = new Reads(core.readSequence);
     this.#hibernation = new Hibernation(core.options.quietTicks ?? Number.POSITIVE_INFINITY);
     const { log } = core;
-    // There may be a change somewhere in the inherited log: rather wait than look.
+    // Conservatively assume that the inherited log has a configuration change instead of scanning.
     this.#pendingConf = log.last.index;
     this.#eagerCommit = log.last.index + 1;
     this.replication.broadcastCommit(log.commit);
     this.#uncommittedBytes = log.bytesBetween(log.commit, log.last.index);
-    // Only an entry of the own term lets the older ones be committed (Raft 8).
+    // Entries of earlier terms can commit only together with an entry of this term (Raft 8).
     this.#append(core.entriesAtEnd('empty', [EMPTY]));
   }
 
@@ -68,7 +68,7 @@ export class Leader {
     return this.#core.log.term(this.#core.log.commit) === this.#core.term;
   }
 
-  /** Nothing happens, and no member waits for a heartbeat: every one of them hibernates. */
+  /** True if the group is idle and every follower hibernates, so that none expects a heartbeat. */
   get isHibernating(): boolean {
     return this.#isQuiet && this.#hibernation.areAllHibernating(this.#core.peers());
   }
@@ -77,7 +77,7 @@ export class Leader {
     return this.#hibernation.isQuiet(() => this.#activity());
   }
 
-  /** Grows with all that happens in the group; undefined while something is under way. */
+  /** A counter that grows with every entry and read round. Undefined while work is in progress. */
   #activity(): number | undefined {
     const { log } = this.#core;
     const isSettled =
@@ -98,14 +98,14 @@ export class Leader {
     this.#isHeartbeatDue = true;
   }
 
-  /** The id of the first of the new entries; undefined when they have to wait. */
+  /** Returns the id of the first new entry, or undefined if the leader is busy. */
   propose(kind: 'normal' | 'conf', data: readonly Uint8Array[]): EntryId | undefined {
     if (this.#transferee !== NO_ID) return undefined;
     if (kind === 'conf' && this.hasPendingConf) return undefined;
     const entries = this.#core.entriesAtEnd(kind, data);
     const bytes = this.#uncommittedBytes + sizeOf(entries);
     const isFull = bytes > this.#core.options.limits.uncommittedBytesMax;
-    // What is too large on its own goes through when nothing else waits: a limit is no dead end.
+    // Accept an oversized proposal when nothing is uncommitted. Otherwise it could never succeed.
     if (isFull && this.#uncommittedBytes > 0) return undefined;
     this.#append(entries);
     const first = must(entries[0], 'A proposal has at least one entry');
@@ -116,12 +116,12 @@ export class Leader {
     return { term: first.term, index: first.index };
   }
 
-  /** Followers are told at once when this entry is committed. */
+  /** Broadcasts the commit index as soon as this entry commits. */
   broadcastCommitOf(index: LogIndex): void {
     this.#eagerCommit = Math.max(this.#eagerCommit, index);
   }
 
-  /** The number of the read round; undefined when no read can be served now. */
+  /** Returns the number of the read round, or undefined if reads cannot be served yet. */
   readIndex(): number | undefined {
     return this.isReadReady ? this.#reads.join() : undefined;
   }
@@ -177,7 +177,7 @@ export class Leader {
     return this.#isHeartbeatDue || this.#reads.isOpen || this.replication.hasWork();
   }
 
-  /** Writes all messages that are due into the outbox. */
+  /** Moves all due messages into the outbox. */
   flush(): void {
     if (this.#isHeartbeatDue || this.#reads.isOpen) this.#sendHeartbeats();
     this.replication.flush();
@@ -187,14 +187,14 @@ export class Leader {
     const isThrifty = this.#core.options.hasThriftyReads === true && !this.#isHeartbeatDue;
     const to = isThrifty ? this.#reads.quorum : undefined;
     this.#isHeartbeatDue = false;
-    // Whatever heartbeats to all are sent for, the next are due as long after them.
+    // Any heartbeat to all members restarts the heartbeat interval, even one sent for a read.
     if (to === undefined) this.#heartbeatTicks = 0;
     this.#isRoundThrifty = to !== undefined;
     this.#reads.begin(this.#core.log.commit);
     const maySleep = this.#isQuiet;
     const readSequence = this.#reads.newest;
     this.replication.sendHeartbeats({ readSequence, ...(maySleep && { maySleep }) }, to);
-    // A lone voter needs nobody's word.
+    // A sole voter is its own quorum.
     this.#confirmReads();
   }
 
@@ -203,8 +203,7 @@ export class Leader {
   }
 
   confChanged(): Transition | undefined {
-    // The change is committed by now: a leader that it removes has nothing more to do (thesis
-    // 4.2.2).
+    // The change is already committed, so a leader that it removes can step down (thesis 4.2.2).
     if (!this.#core.isVoter(this.#core.id)) return STEP_DOWN;
     this.replication.syncMembers();
     this.#reads.keepOnly(new Set(this.#core.peers()));
@@ -214,7 +213,7 @@ export class Leader {
     return undefined;
   }
 
-  /** The leadership is over. */
+  /** Called when this replica stops being the leader. */
   resign(): void {
     this.#core.outbox.dropReads(this.#reads.drop());
     this.#core.readSequence = this.#reads.sequence;
@@ -224,7 +223,7 @@ export class Leader {
     const wasHibernating = this.isHibernating;
     this.#hibernation.recordResponse(from, isAsleep);
     if (wasHibernating || !this.isHibernating) return;
-    // However long it lasts: whoever wakes has a whole time-out to be heard in.
+    // However long the group hibernates, followers get a full election timeout after it wakes.
     this.#checkTicks = 0;
     this.replication.markAllActive();
   }
@@ -240,7 +239,7 @@ export class Leader {
     const before = log.commit;
     if (stored <= before || log.term(stored) !== term) return;
     log.commitTo(stored);
-    // Until that entry is committed, all before it may be as urgent.
+    // While the urgent entry is uncommitted, broadcast every commit that leads up to it.
     const isEager = before < this.#eagerCommit || this.#core.options.skipsCommitBroadcast !== true;
     if (isEager) this.replication.broadcastCommit(stored);
     this.#uncommittedBytes -= log.bytesBetween(before, stored);
@@ -251,7 +250,7 @@ export class Leader {
     outbox.confirmReads(this.#reads.takeConfirmed(conf.voters, id));
   }
 
-  /** The successor campaigns as soon as it has everything. */
+  /** Tells the transferee to campaign, once its log has caught up. */
   #sendTimeoutNow(): void {
     const match = this.replication.follower(this.#transferee)?.match;
     if (match !== this.#core.log.last.index) return;
@@ -260,14 +259,14 @@ export class Leader {
 }
 
 /**
- * When a leader lets its group hibernate (ADR 0018): nothing has happened for a while, and every
- * other member has answered lately that it does. The core only says so: that no time passes for a
- * hibernating replica is its owner's doing.
+ * Decides when a leader's group may hibernate (ADR 0018): the group has been idle long enough, and
+ * every other member has recently reported that it hibernates. Raft only reports this state. The
+ * caller is responsible for suspending ticks.
  */
 class Hibernation {
   readonly #ticksMin: number;
   #ticks = 0;
-  /** How much had happened at the last tick; undefined when something was under way. */
+  /** The activity counter at the last tick, or undefined if work was in progress. */
   #activity: number | undefined;
   readonly #hibernating = new Set<ReplicaId>();
 
@@ -275,7 +274,7 @@ class Hibernation {
     this.#ticksMin = ticksMin;
   }
 
-  /** True when this is all that ever happened, and has been for long enough. */
+  /** True if the activity counter has not changed for the required number of ticks. */
   isQuiet(activity: () => number | undefined): boolean {
     return this.#ticks >= this.#ticksMin && this.#activity === activity();
   }
@@ -296,7 +295,7 @@ class Hibernation {
     else this.#hibernating.delete(id);
   }
 
-  /** A new time-out begins, within which everybody has to answer anew. */
+  /** Starts a new period, in which every member must confirm hibernation again. */
   clearResponses(): void {
     this.#hibernating.clear();
   }

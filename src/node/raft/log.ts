@@ -1,14 +1,13 @@
-// The replicated log, as far as it is held in memory: a window that starts behind the last
-// compacted entry. It also keeps the marks that say how far entries are stored, committed and
-// applied.
+// The in-memory Raft log: a window of entries that starts after the last compacted entry. It also
+// tracks the stable, committed and applied indexes.
 
 import { assert, must } from '../../kernel/assert.ts';
 import type { EntryId, LogIndex, Term } from '../../kernel/ids.ts';
 import type { Entry } from './messages.ts';
 
 /**
- * What an entry costs beside its data, so that a flood of small entries is bounded as well: the
- * objects around it take 170 to 270 bytes of the heap.
+ * Memory charged per entry in addition to its data, so that byte limits also bound many small
+ * entries. The objects of an entry take 170 to 270 bytes of heap.
  */
 const ENTRY_OVERHEAD_BYTES = 256;
 
@@ -22,11 +21,11 @@ export interface LogMarks {
 /**
  * Invariants:
  * - `entries` holds exactly the indexes truncated.index + 1 to last.index, without gaps.
- * - Terms never fall from one entry to the next.
- * - truncated.index <= applied <= applying <= commit <= last.index. `applied` and `commit` never go
- *   back, `applying` only by `redeliver`.
- * - applying <= storing <= last.index: an entry is handed out for storing before or together with
- *   being handed out for applying.
+ * - Terms never decrease from one entry to the next.
+ * - truncated.index <= applied <= applying <= commit <= last.index. `applied` and `commit` never
+ *   decrease, and `applying` decreases only in `redeliver`.
+ * - applying <= storing <= last.index: an entry is delivered for storage no later than it is
+ *   delivered for applying.
  * - An entry at or below `commit` is never replaced.
  */
 export class Log {
@@ -34,13 +33,13 @@ export class Log {
   #entries: Entry[];
   #bytes: number;
   #commit: LogIndex;
-  /** The owner has applied up to here. */
+  /** The highest index that the caller has applied. */
   #applied: LogIndex;
-  /** Handed out for applying up to here. */
+  /** The highest index delivered for applying. */
   #applying: LogIndex;
-  /** Handed out for storing up to here. */
+  /** The highest index delivered for storage. */
   #storing: LogIndex;
-  /** Known to be durable up to here. */
+  /** The highest index known to be durable. */
   #stable: LogIndex;
 
   constructor(marks: LogMarks) {
@@ -54,7 +53,7 @@ export class Log {
     this.#stable = this.#storing;
   }
 
-  /** The entry just before the window. */
+  /** The last compacted entry, which immediately precedes the window. */
   get truncated(): EntryId {
     return this.#truncated;
   }
@@ -80,7 +79,7 @@ export class Log {
     return this.#bytes;
   }
 
-  /** The term of an entry of the window or of the one just before it; undefined elsewhere. */
+  /** The term of an entry in the window or of the last compacted entry, otherwise undefined. */
   term(index: LogIndex): Term | undefined {
     if (index === this.#truncated.index) return this.#truncated.term;
     return this.#at(index)?.term;
@@ -90,17 +89,17 @@ export class Log {
     return this.term(id.index) === id.term;
   }
 
-  /** Entries from `from` on: as many as fit, but at least one if there is one. */
+  /** Entries starting at `from`, limited to `bytesMax` but at least one if any exists. */
   read(from: LogIndex, bytesMax: number): Entry[] {
     return this.#readWithin({ from, to: this.last.index, bytesMax });
   }
 
-  /** What the entries in (from, to] weigh. */
+  /** The size of the entries in (from, to]. */
   bytesBetween(from: LogIndex, to: LogIndex): number {
     return sizeOf(this.#slice(from + 1, to));
   }
 
-  /** How many of the newest entries fit into so many bytes. */
+  /** The number of newest entries that fit in `bytesMax`. */
   entriesWithin(bytesMax: number): number {
     if (this.#bytes <= bytesMax) return this.#entries.length;
     let bytes = 0;
@@ -111,7 +110,7 @@ export class Log {
     return this.#entries.length - 1 - last;
   }
 
-  /** Adds entries at the end, as a leader does with its own. */
+  /** Appends entries that directly follow the last one. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
       assert(
@@ -125,9 +124,9 @@ export class Log {
   }
 
   /**
-   * Takes over a leader's entries, replacing what contradicts them (Raft 5.3). False, with nothing
-   * changed, when they would contradict what is committed: no correct leader sends that. The caller
-   * has checked that they have no gap, and that the log holds the entry before the first of them.
+   * Appends a leader's entries and truncates any conflicting suffix (Raft 5.3). Returns false and
+   * changes nothing if they conflict with a committed entry, which a correct leader never causes.
+   * The caller must check that the entries are contiguous and that the log has their predecessor.
    */
   accept(entries: readonly Entry[]): boolean {
     const firstNew = entries.findIndex((entry) => !this.holds(entry));
@@ -140,8 +139,8 @@ export class Log {
   }
 
   /**
-   * The newest entry at or below `limit.index` whose term is not above `limit.term`. All entries
-   * above it cannot equal a log that has `limit` there, so a whole term is skipped at a time.
+   * Finds the newest entry with an index <= `limit.index` and a term <= `limit.term`. No later
+   * entry can match a log that contains `limit`, so probing can skip an entire term at a time.
    */
   findConflictByTerm(limit: EntryId): EntryId {
     let index = Math.min(limit.index, this.last.index);
@@ -149,11 +148,11 @@ export class Log {
       const term = must(this.term(index), () => `Entry ${index} is not in the window`);
       if (term <= limit.term) return { term, index };
     }
-    // Below the window nothing is known: a term of 0 says so.
+    // Term 0 means unknown: the entry has been compacted.
     return { term: this.term(index) ?? 0, index };
   }
 
-  /** Marks entries as committed. Marks below the present one are old news. */
+  /** Advances the commit index. Returns false if `index` is already committed. */
   commitTo(index: LogIndex): boolean {
     if (index <= this.#commit) return false;
     assert(
@@ -172,7 +171,7 @@ export class Log {
     this.#applied = Math.max(this.#applied, index);
   }
 
-  /** True when a committed change of members waits to be applied. */
+  /** True if a configuration change is committed but not yet applied. */
   hasUnappliedConf(): boolean {
     return this.#slice(this.#applied + 1, this.#commit).some((entry) => entry.kind === 'conf');
   }
@@ -181,7 +180,7 @@ export class Log {
     return this.#storing < this.last.index;
   }
 
-  /** Hands out, once, the entries that have to be stored. */
+  /** Returns the entries that must be written to disk. Each entry is returned once. */
   takeUnstable(): Entry[] {
     const entries = this.#slice(this.#storing + 1, this.last.index);
     this.#storing = this.last.index;
@@ -192,7 +191,7 @@ export class Log {
     return this.#applying < this.#commit;
   }
 
-  /** Hands out, once, committed entries that are stored or being stored. */
+  /** Returns the next committed entries that are stable or being written. Each is returned once. */
   takeCommitted(bytesMax: number): Entry[] {
     const to = Math.min(this.#commit, this.#storing);
     const entries = this.#readWithin({ from: this.#applying + 1, to, bytesMax });
@@ -200,7 +199,9 @@ export class Log {
     return entries;
   }
 
-  /** What was handed out behind `index` was not applied, and is handed out again. */
+  /**
+   * Makes `takeCommitted` return the entries after `index` again, because they were not applied.
+   */
   redeliver(index: LogIndex): void {
     assert(
       this.#applied <= index && index <= this.#applying,
@@ -210,12 +211,12 @@ export class Log {
     this.#applying = index;
   }
 
-  /** The disk holds everything up to `id`, unless it was replaced in memory meanwhile. */
+  /** Marks the log as durable up to `id`, unless that entry was replaced during the write. */
   stableTo(id: EntryId): void {
     if (this.holds(id)) this.#stable = Math.max(this.#stable, id.index);
   }
 
-  /** Forgets applied entries up to `to`. */
+  /** Discards the entries up to and including `to`, which must be applied. */
   compact(to: LogIndex): void {
     if (to <= this.#truncated.index) return;
     assert(
@@ -228,7 +229,7 @@ export class Log {
     this.#truncated = { term, index: to };
   }
 
-  /** A snapshot takes the place of the whole log. It becomes stable when its Ready is persisted. */
+  /** Replaces the entire log with a snapshot, which becomes stable when its Ready is persisted. */
   reset(last: EntryId): void {
     assert(
       last.index > this.#commit,
@@ -245,17 +246,17 @@ export class Log {
   }
 
   #at(index: LogIndex): Entry | undefined {
-    // A negative position would count from the end, but at() is not used: plain indexing does not.
+    // Do not use Array.at(): a negative position must yield undefined, not count from the end.
     return this.#entries[index - this.#truncated.index - 1];
   }
 
-  /** The entries from `from` to `to`, both included. */
+  /** The entries in [from, to]. */
   #slice(from: LogIndex, to: LogIndex): Entry[] {
     const base = this.#truncated.index + 1;
     return this.#entries.slice(Math.max(from - base, 0), Math.max(to - base + 1, 0));
   }
 
-  /** As many entries of the range as fit, but at least one if there is one. */
+  /** The entries of the range, limited to `bytesMax` but at least one if any exists. */
   #readWithin(range: { from: LogIndex; to: LogIndex; bytesMax: number }): Entry[] {
     const entries: Entry[] = [];
     let bytes = 0;
@@ -268,7 +269,7 @@ export class Log {
     return entries;
   }
 
-  /** Takes off the end of the log, behind `last`. */
+  /** Removes all entries after `last`. */
   #truncateAfter(last: LogIndex): void {
     const removed = this.#entries.splice(last - this.#truncated.index);
     this.#bytes -= sizeOf(removed);

@@ -1,44 +1,44 @@
-// The words of consensus: what a Raft group stores, sends, and hands to its owner. Messages are a
-// closed union in which every kind has just its own fields.
+// The data types of Raft: what a replica stores, sends, and returns to its caller. Messages form a
+// discriminated union in which each type has only the fields it uses.
 
 import type { EntryId, LogIndex, ReplicaId, Term } from '../../kernel/ids.ts';
 
-/** `empty` is what a new leader appends (Raft 8); `conf` changes the members of the group. */
+/** `empty` is the no-op that a new leader appends (Raft 8). `conf` is a configuration change. */
 export type EntryKind = 'normal' | 'conf' | 'empty';
 
 export interface Entry {
   readonly term: Term;
   readonly index: LogIndex;
   readonly kind: EntryKind;
-  /** Whoever stores the entry may put the same bytes here in memory of its own. */
+  /** Mutable so that storage can replace it with an identical copy in its own buffer. */
   data: Uint8Array;
 }
 
-/** What must be durable before anything that depends on it leaves the node (Raft figure 2). */
+/** State that must be durable before any message that depends on it is sent (Raft figure 2). */
 export interface HardState {
   readonly term: Term;
-  /** The replica voted for in `term`, or NO_ID. */
+  /** The candidate that received this replica's vote in `term`, or NO_ID. */
   readonly vote: ReplicaId;
   readonly commit: LogIndex;
 }
 
-/** The members of a group. Learners receive the log and count in no quorum. */
+/** The members of a group. Learners receive the log but do not count toward any quorum. */
 export interface ConfState {
   readonly voters: readonly ReplicaId[];
   readonly learners: readonly ReplicaId[];
 }
 
-/** What a snapshot stands for: everything up to `last`, with the members as of then. */
+/** A snapshot covers all entries up to `last`, and carries the configuration at that entry. */
 export interface SnapshotMeta {
   readonly last: EntryId;
   readonly conf: ConfState;
 }
 
-/** What every message begins with. */
+/** Fields common to all messages. */
 interface Header {
   readonly from: ReplicaId;
   readonly to: ReplicaId;
-  /** The sender's term; of a pre-vote, the term that it would campaign in. */
+  /** The sender's term. In a pre-vote, the term in which the sender would campaign. */
   readonly term: Term;
 }
 
@@ -53,7 +53,7 @@ export interface PreVoteResponse extends Header {
 export interface VoteRequest extends Header {
   readonly type: 'vote';
   readonly last: EntryId;
-  /** A leader handed over on purpose: voters need not wait for its lease to pass (thesis 3.10). */
+  /** Set during a leader transfer: voters ignore the current leader's lease (thesis 3.10). */
   readonly isTransfer: boolean;
 }
 export interface VoteResponse extends Header {
@@ -69,39 +69,40 @@ export interface AppendRequest extends Header {
 export interface AppendResponse extends Header {
   readonly type: 'append-response';
   /**
-   * Accepted: the highest index known to equal the leader's. Refused: the `previous.index` refused.
+   * The highest index known to match the leader's log or, in a rejection, the rejected
+   * `previous.index`.
    */
   readonly index: LogIndex;
   /**
-   * Present when refused: the last entry at which the logs may still agree (Raft 5.3, at its end).
+   * Set only in a rejection: the last entry at which the logs may still match (end of Raft 5.3).
    */
   readonly hint?: EntryId;
 }
 export interface HeartbeatRequest extends Header {
   readonly type: 'heartbeat';
   readonly commit: LogIndex;
-  /** The newest read round that this heartbeat confirms, 0 when none waits. */
+  /** The latest read round that a response confirms, or 0 if none is pending. */
   readonly readSequence: number;
-  /** Nothing happens in the group: whoever has everything may hibernate. */
+  /** The group is idle: a follower that has applied the entire log may hibernate. */
   readonly maySleep?: boolean;
 }
 export interface HeartbeatResponse extends Header {
   readonly type: 'heartbeat-response';
   readonly readSequence: number;
-  /** The sender took the offer to hibernate, and waits for no further heartbeat. */
+  /** The sender has accepted the offer to hibernate and expects no further heartbeat. */
   readonly isAsleep?: boolean;
 }
-/** Sent by the snapshot stream once the content lies safely at the receiver, never by the core. */
+/** Never sent by Raft itself. The receiving store steps it once the snapshot data is durable. */
 export interface SnapshotRequest extends Header {
   readonly type: 'snapshot';
   readonly snapshot: SnapshotMeta;
 }
-/** Campaign now: the last step of a leader transfer. */
+/** Tells the transferee to campaign immediately: the last step of a leader transfer. */
 export interface TimeoutNow extends Header {
   readonly type: 'timeout-now';
 }
 
-/** What a core sends to others. */
+/** Messages that Raft sends. */
 export type SentMessage =
   | PreVoteRequest
   | PreVoteResponse
@@ -113,32 +114,32 @@ export type SentMessage =
   | HeartbeatResponse
   | TimeoutNow;
 
-/** What a core takes in. */
+/** Messages that `Raft.step` accepts. */
 export type Message = SentMessage | SnapshotRequest;
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** All that a core asks of its owner at one time: the manual in `raft.ts` says what to do. */
+/** A batch of work for the caller. The comment on `Raft` describes how to process it. */
 export interface Ready {
-  /** Present when term, vote or commit changed. */
+  /** Set if the term, vote or commit index changed. */
   readonly hardState?: HardState;
-  /** False when nobody relies on this Ready being on disk: its write may wait for the next. */
+  /** If false, nothing depends on this Ready being durable, and its write may be deferred. */
   readonly mustSync: boolean;
-  /** To be made durable. Overwrites whatever the disk holds from the first index on. */
+  /** Entries to persist. They replace all stored entries from their first index on. */
   readonly entries: readonly Entry[];
-  /** A snapshot that was accepted: install it, in place of the whole log and state. */
+  /** An accepted snapshot to install in place of the entire log and state. */
   readonly snapshot?: SnapshotMeta;
-  /** May leave before the disk is done (thesis 10.2.1): appends, heartbeats, requests for votes. */
+  /** May be sent before the write completes (thesis 10.2.1): appends, heartbeats, vote requests. */
   readonly messages: readonly SentMessage[];
-  /** Leave once the disk has this Ready: they say something that has to survive a crash. */
+  /** Must be sent only after this Ready is durable, because they acknowledge durable state. */
   readonly messagesAfterPersist: readonly SentMessage[];
-  /** To be applied, in order, each exactly once; a rest can be had again (`Raft.redeliver`). */
+  /** Entries to apply in order, exactly once. `Raft.redeliver` postpones a suffix of them. */
   readonly committed: readonly Entry[];
-  /** Read rounds that were confirmed by a quorum: serve them once `index` is applied. */
+  /** Read rounds that a quorum has confirmed. Serve each once its `index` is applied. */
   readonly reads: readonly ReadState[];
   /** Read rounds that will never be confirmed because leadership was lost. */
   readonly droppedReads: readonly number[];
-  /** Followers whose next entries are no longer in the log: stream them a snapshot. */
+  /** Followers that need compacted entries. The caller must stream a snapshot to each. */
   readonly snapshotsWanted: readonly ReplicaId[];
 }
 

@@ -1,10 +1,11 @@
-// What the core has to say between two Readys.
+// Buffers the output of Raft until the next Ready.
 
 import type { ReplicaId } from '../../kernel/ids.ts';
 import type { ReadState, Ready, SentMessage, SnapshotMeta } from './messages.ts';
 
 /**
- * Messages kept of each sort while the owner's disk hangs. More are dropped, as a network would.
+ * Capacity of each of the two message queues, which fill up while the disk stalls. Further messages
+ * are dropped, which Raft tolerates like packet loss.
  */
 const MESSAGES_MAX = 4096;
 
@@ -74,8 +75,8 @@ export class Outbox {
 }
 
 /**
- * Answers that say "I have stored this" or "I am in this term". The answer to a heartbeat says
- * nothing that a crash could undo: only that no newer term was known when it was written.
+ * True for responses that vouch for stored entries, a vote or a term. A heartbeat response needs no
+ * fsync: it states only that the sender knew no higher term at the time, which a crash cannot undo.
  */
 function mustWaitForDisk(message: SentMessage): boolean {
   return (

@@ -1,6 +1,7 @@
-// What the leader knows of one follower's log, and how much it may send there. A follower is probed
-// with one append at a time until it accepts one; then appends are streamed ahead of the answers,
-// within bounds; a follower that needs entries which the log has forgotten waits for a snapshot.
+// The leader's view of one follower's log, and flow control for that follower. The states are:
+// - probe: one append at a time, until the follower accepts one;
+// - replicate: appends are pipelined, up to the in-flight limits;
+// - snapshot: the follower needs compacted entries, and replication pauses until it has a snapshot.
 
 import type { LogIndex } from '../../kernel/ids.ts';
 import { sizeOf } from './log.ts';
@@ -18,24 +19,24 @@ export interface ProgressStatus {
   readonly next: LogIndex;
   readonly state: ProgressState;
   readonly isRecentlyActive: boolean;
-  /** True when nothing more is sent until an answer comes. */
+  /** True if no more entries are sent until the follower responds. */
   readonly isPaused: boolean;
   readonly inflightMessages: number;
-  /** The commit index when the snapshot was asked for; 0 outside of state snapshot. */
+  /** The commit index when the snapshot was requested. 0 in the other states. */
   readonly pendingSnapshot: LogIndex;
 }
 
 /** Invariant: match < next. */
 export class Progress {
-  /** The highest index known to be equal to the leader's and durable at the follower. */
+  /** The highest index known to match the leader's log and to be durable on the follower. */
   #match: LogIndex = 0;
   #next: LogIndex;
   #state: ProgressState = 'probe';
-  /** The commit index that the messages sent so far have carried to the follower. */
+  /** The highest commit index sent to the follower. */
   #sentCommit: LogIndex = 0;
   #isProbeSent = false;
   #isProbeRepeated = false;
-  /** An answer came although entries are missing: one append has to find out what is lost. */
+  /** The follower is responsive but behind: send an append, even an empty one, to detect losses. */
   #needsEmptyAppend = false;
   #pendingSnapshot: LogIndex = 0;
   readonly #inflight: { last: LogIndex; bytes: number }[] = [];
@@ -60,22 +61,22 @@ export class Progress {
     return this.#state;
   }
 
-  /** True when no further entries may be sent. */
+  /** True if no more entries may be sent. */
   get isPaused(): boolean {
     if (this.#state === 'probe') return this.#isProbeSent;
     return this.#state === 'snapshot' || this.#isFull();
   }
 
   /**
-   * True when the probe to be sent was sent before, and not answered by the next sign of life. On a
-   * slow line it may still be on its way: to send all its entries again, at each heartbeat, would
-   * keep it full.
+   * True if a heartbeat response arrived while the previous probe was unanswered. On a slow link
+   * that probe may still be in flight, and resending all its entries after every heartbeat would
+   * saturate the link.
    */
   get isProbeRepeated(): boolean {
     return this.#isProbeRepeated;
   }
 
-  /** True when an append should be sent, be it without entries. */
+  /** True if an append is due, possibly an empty one. */
   wantsAppend(last: LogIndex, commit: LogIndex): boolean {
     if (this.#state === 'probe') return !this.#isProbeSent;
     if (this.#state === 'snapshot') return false;
@@ -83,12 +84,12 @@ export class Progress {
     return Math.min(commit, this.#next - 1) > this.#sentCommit;
   }
 
-  /** An append with these entries behind `next - 1` and this commit index is on its way. */
+  /** Records an append with these entries, starting at `next`, and this commit index. */
   sent(entries: readonly Entry[], commit: LogIndex): void {
     const last = entries.at(-1);
     this.#needsEmptyAppend = false;
     if (this.#state === 'probe') {
-      // Whether it fits is not known yet: `next` stays, and nothing else goes out.
+      // The follower may reject the probe, so keep `next` and pause until it responds.
       this.#isProbeSent = true;
       return;
     }
@@ -101,9 +102,9 @@ export class Progress {
     this.#sentCommit = Math.max(this.#sentCommit, Math.min(commit, this.#next - 1));
   }
 
-  /** The follower accepted up to `index`; `first` is the first index of the leader's window. */
+  /** The follower acknowledged `index`. `first` is the first index in the leader's log. */
   accepted(index: LogIndex, first: LogIndex): void {
-    // A leader has at least one entry to offer: 0 is how a replica only tells its term.
+    // A leader's log has at least one entry, so index 0 only reports the follower's term.
     if (index === 0) return;
     const hasAdvanced = index > this.#match;
     if (hasAdvanced) {
@@ -119,15 +120,15 @@ export class Progress {
   }
 
   /**
-   * The follower refused an append behind `refused`; the logs may still agree at `matchHint`. That
-   * may be below what it once confirmed: its disk has lost entries, or is an older copy. They count
-   * as missing then, and are sent again. A refusal that comes late, or twice, costs no more than
-   * that.
+   * The follower rejected an append whose previous index was `rejected`, and the logs may still
+   * match at `matchHint`. The hint can be below `match` if the follower's disk lost entries or was
+   * restored from an older copy. Those entries are then sent again. A late or duplicate rejection
+   * causes at worst the same retransmission.
    */
   rejected(rejected: LogIndex, matchHint: LogIndex): void {
     if (this.#state === 'snapshot') return;
     if (this.#state === 'replicate') {
-      // Refusals overtaken by a later acceptance are old.
+      // Ignore a stale rejection that a later acknowledgement has superseded.
       if (rejected >= this.#match) this.becomeProbe(this.#match + 1);
       return;
     }
@@ -136,12 +137,12 @@ export class Progress {
     const isLoss = next <= this.#match;
     this.#match = Math.min(this.#match, next - 1);
     this.becomeProbe(next);
-    // The next sign of life lets the probe go: who holds something else would refuse and accept
-    // without end.
+    // After a loss, probe again only on the next heartbeat response. Otherwise a follower with
+    // different entries would alternate between rejecting and accepting in a tight loop.
     this.#isProbeSent = isLoss;
   }
 
-  /** A sign of life: a lost probe is repeated, and lost appends are found out about. */
+  /** Resends a probe that may be lost, or checks for lost appends. */
   heartbeatResponded(last: LogIndex): void {
     this.isRecentlyActive = true;
     if (this.#state === 'probe') {
@@ -160,8 +161,8 @@ export class Progress {
   }
 
   /**
-   * The snapshot was delivered up to `index`, or failed: go on, or ask again, after the next sign
-   * of life.
+   * The snapshot was delivered up to `index`, or failed (undefined). Replication resumes, or
+   * another snapshot is requested, after the next heartbeat response.
    */
   snapshotEnded(index: LogIndex | undefined): void {
     if (this.#state !== 'snapshot') return;

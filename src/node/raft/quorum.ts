@@ -1,15 +1,15 @@
-// The arithmetic of majorities. Only voters are ever handed in; learners count in no quorum.
+// Majority quorum arithmetic. Callers pass only voters, because learners do not count.
 
 import type { ReplicaId } from '../../kernel/ids.ts';
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/** How many of `count` voters make a majority. */
+/** The size of a majority of `count` voters. */
 export function majority(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** The result of an election as far as the votes that came in decide it. */
+/** The outcome of an election, given the votes received so far. */
 export function voteResult(
   voters: readonly ReplicaId[],
   votes: ReadonlyMap<ReplicaId, boolean>,
@@ -21,7 +21,7 @@ export function voteResult(
   return voters.length - rejected >= needed ? 'pending' : 'lost';
 }
 
-/** The highest number that a majority of the voters has reached; 0 when there are no voters. */
+/** The highest value that a majority of the voters has reached, or 0 if there are no voters. */
 export function reachedByMajority(
   voters: readonly ReplicaId[],
   numberOf: (id: ReplicaId) => number,

@@ -1,15 +1,14 @@
-// The interface of consensus: one replica of one Raft group as a pure, synchronous state machine.
-// Ticks, messages and proposals come in; a Ready goes out, and `persisted` says that the disk has
-// it. With equal seeds, equal inputs give equal outputs. This file holds the rules about terms and
-// roles.
+// The public interface of Raft: one replica of one group as a pure, synchronous state machine. Its
+// inputs are ticks, messages and proposals. Its output is a Ready, which the caller acknowledges
+// with `persisted`. It is deterministic for a given seed. This file handles terms and role changes.
 //
-// Implemented: Raft with pre-vote, check quorum and lease-based refusal of votes, read index,
-// learners, leader transfer and one-at-a-time membership changes that take effect when applied.
+// Features: PreVote, CheckQuorum with a leader lease for votes, ReadIndex, learners, leader
+// transfer, and single-member configuration changes that take effect when they are applied.
 //
-// Behind this file: `core.ts` is what all roles share, with the `log.ts` and the `outbox.ts` of the
-// next Ready; the roles are `follower.ts`, `candidate.ts` and `leader.ts`; a leader has
-// `replication.ts`, with one `progress.ts` for each follower, and `reads.ts`. The scripts in
-// `testdata` show what a change does: `raft.golden.test.ts` says how to run and rewrite them.
+// `core.ts` holds the state that all roles share, including `log.ts` and `outbox.ts`. The roles are
+// in `follower.ts`, `candidate.ts` and `leader.ts`. The leader uses `reads.ts` and
+// `replication.ts`, which keeps a `progress.ts` per follower. The golden scripts in `testdata` show
+// the effect of a code change, and `raft.golden.test.ts` explains how to run and regenerate them.
 
 import { assert } from '../../kernel/assert.ts';
 import type { EntryId, LogIndex, ReplicaId, Term } from '../../kernel/ids.ts';
@@ -35,19 +34,17 @@ import type {
 import type { ProgressStatus } from './progress.ts';
 
 export type ProposeResult =
-  /** The entries stand in the log one after another, from this one on. Not committed yet. */
+  /** The entries were appended consecutively, starting at `first`. They are not committed yet. */
   | { readonly type: 'accepted'; readonly first: EntryId }
   | { readonly type: 'not-leader'; readonly leader: ReplicaId }
-  /**
-   * Too much is uncommitted, a change of members is pending, or leadership is being handed over.
-   */
+  /** The uncommitted limit is reached, or a configuration change or leader transfer is pending. */
   | { readonly type: 'busy' };
 
 export type ReadIndexResult =
-  /** Ready.reads or Ready.droppedReads will name this number. Several calls may share it. */
+  /** Ready.reads or Ready.droppedReads will report this number. Several calls may share it. */
   | { readonly type: 'accepted'; readonly sequence: number }
   | { readonly type: 'not-leader'; readonly leader: ReplicaId }
-  /** Nothing of the own term is committed yet, or too many rounds wait. */
+  /** The leader has not committed an entry in its term yet, or too many rounds are pending. */
   | { readonly type: 'not-ready' };
 
 export interface RaftStatus {
@@ -63,58 +60,59 @@ export interface RaftStatus {
   readonly firstIndex: LogIndex;
   readonly lastIndex: LogIndex;
   readonly logBytes: number;
-  /** At a leader: all other members. */
+  /** Only on a leader: the progress of every other member. */
   readonly progress?: ReadonlyMap<ReplicaId, ProgressStatus>;
   readonly leaderTransferee: ReplicaId;
   readonly pendingConf: boolean;
-  /** True at a leader that has committed in its own term. */
+  /** True on a leader that has committed an entry in its own term. */
   readonly isReadReady: boolean;
 }
 
 /**
- * Far above every honest term, and far below where counting on would leave the safe integers. A
- * term is taken over from whoever names it: without a bound one flipped bit could move a group to
- * the end of the numbers for good, and no election can follow there.
+ * Far above any legitimate term, and far below the largest safe integer. A replica adopts any
+ * higher term it receives, so without this bound one flipped bit could move a group to a term that
+ * cannot be incremented, and prevent elections permanently.
  */
 const TERM_MAX = 2 ** 52;
 
-/** What a Ready in flight will have made durable. */
+/** The state that is durable once the outstanding Ready is persisted. */
 interface InflightReady {
   readonly hardState: HardState;
   readonly last: EntryId;
 }
 
 /**
- * # How to drive it
+ * # Usage
  *
- * The owner calls `tick()` at a steady pace, `step()` for each message, `propose()` and the like
- * for its users. Whenever `hasReady()`, it takes a `Ready` and does, in this order:
+ * The caller invokes `tick()` at a fixed interval, `step()` for each incoming message, and
+ * `propose()` or `readIndex()` for client requests. Whenever `hasReady()` is true, it takes a
+ * `Ready` and processes it in this order:
  *
- * 1. Send `messages`. They wait for no disk, not even a leader's appends for its own.
- * 2. Put `snapshot`, `hardState` and `entries` into ONE atomic, durable write. A snapshot replaces
- *    log and state. Then entries replace all that the disk holds from the first of them on.
- * 3. Call `persisted()`. Only now does the core count its own vote and its own entries, and only
- *    now is there a next Ready.
- * 4. Send `messagesAfterPersist`: votes, and answers that say what is stored.
+ * 1. Send `messages`. They need not wait for the disk, not even a leader's appends.
+ * 2. Persist `snapshot`, `hardState` and `entries` in ONE atomic, durable write. A snapshot
+ *    replaces the log and the state. Entries replace all stored entries from their first index on.
+ * 3. Call `persisted()`. Only then does the replica count its own vote and its own entries toward
+ *    a quorum, and only then is the next Ready available.
+ * 4. Send `messagesAfterPersist`: the vote and append responses.
  *
- * While `mustSync` is false, 3 may come before 2, and the write may wait for that of a later Ready.
+ * If `mustSync` is false, step 3 may precede step 2, and the write may be merged into a later one.
  *
- * `committed` is applied in order, in memory or on disk, and there always together with the index
- * that was applied last. For an entry of kind `conf` call `applyConf()`, also when the change is
- * refused. Then call `applied(index)`: the log may be compacted up to there, together with a write
- * of what has come of it. `redeliver(index)` has the next Ready bring again what follows `index`.
- * Reads that `reads` names are answered as soon as their index is applied.
+ * Apply `committed` in order, in memory or on disk. State on disk must always be written atomically
+ * with its applied index. For a `conf` entry, call `applyConf()`, even if the change is rejected.
+ * Then call `applied(index)`. The log may be compacted up to that index, together with a write of
+ * the applied state. To stop early, call `redeliver(index)`: the next Ready repeats the entries
+ * after `index`. Serve each round in `reads` once its index is applied.
  *
- * A crash needs nothing but a new `Raft` over what is on disk. Before the write, nobody had been
- * told what is lost now. After it, messages that did not leave are asked for again. Committed
- * entries behind the applied index are handed out again.
+ * To recover from a crash, construct a new `Raft` from the state on disk. A crash before the write
+ * loses only state that was never acknowledged. A crash after it loses only messages, which the
+ * peers request again. Committed entries above the applied index are delivered again.
  *
- * # For those who know etcd-io/raft
+ * # Correspondence to etcd-io/raft
  *
- * | there | here |
+ * | etcd-io/raft | this module |
  * |---|---|
  * | RawNode; Ready, Advance | Raft; `ready()`, `persisted()` |
- * | AsyncStorageWrites | always so, with one write at a time |
+ * | AsyncStorageWrites | always on, with one write at a time |
  * | MsgStorageAppend.Responses, MsgStorageApplyResp | `messagesAfterPersist`, `applied()` |
  * | HardState, MustSync; SoftState | the same; `role` and `leader` |
  * | ConfState | the same; one member changes at a time, without joint consensus |
@@ -123,11 +121,11 @@ interface InflightReady {
  * | MsgHeartbeat, its Context | `heartbeat`, its `readSequence` |
  * | MsgPreVote, MsgVote, MsgTimeoutNow | `pre-vote`, `vote`, `timeout-now` |
  * | MsgHup, MsgTransferLeader | `campaign()`, which skips the pre-vote; `transferLeader()` |
- * | MsgSnap | `snapshotsWanted`: the owner streams it, then steps a `snapshot` at the receiver |
+ * | MsgSnap | `snapshotsWanted`: the caller streams it, the receiver steps a `snapshot` |
  * | MsgUnreachable, MsgSnapStatus | `reportUnreachable()`, `reportSnapshot()` |
  * | Progress: StateProbe, StateReplicate, StateSnapshot | `Progress`: probe, replicate, snapshot |
- * | raftLog: unstable; applying, applied | `Log`: all behind `stable`; `applying`, `applied` |
- * | ReadIndex, ReadState | `readIndex()`, `reads`; as ReadOnlySafe, never by lease |
+ * | raftLog: unstable; applying, applied | `Log`: entries after `stable`; `applying`, `applied` |
+ * | ReadIndex, ReadState | `readIndex()`, `reads`; always ReadOnlySafe, never lease-based |
  * | PreVote, CheckQuorum, DisableProposalForwarding | always on |
  * | MaxSizePerMsg, MaxInflightMsgs | `messageBytesMax`, `inflightMessagesMax` |
  * | MaxUncommittedEntriesSize, MaxCommittedSizePerReady | `uncommittedBytesMax`, `applyBytesMax` |
@@ -135,11 +133,11 @@ interface InflightReady {
 export class Raft {
   readonly #core: Core;
   #role: Follower | Candidate | Leader;
-  /** As the owner was given it last: a Ready brings it again when it has changed. */
+  /** The hard state last returned to the caller. A Ready includes it only if it has changed. */
   #reported: HardState;
   #inflight: InflightReady | undefined;
 
-  /** Throws RaftStateError when the durable state contradicts itself. */
+  /** Throws RaftStateError if the durable state is inconsistent. */
   constructor(options: RaftOptions, state: RaftState) {
     assert(options.id !== NO_ID, 'A replica needs an id');
     checkDurableState(state);
@@ -150,9 +148,7 @@ export class Raft {
     this.#reported = hardState;
   }
 
-  /**
-   * Takes in a message. What does not fit is answered or ignored; nothing a peer sends can throw.
-   */
+  /** Processes a message. Stale or invalid messages are rejected or ignored, and never throw. */
   step(message: Message): void {
     if (message.to !== this.#core.id || message.from === this.#core.id) return;
     if (message.term > TERM_MAX) return;
@@ -165,39 +161,38 @@ export class Raft {
     this.#changeRole(this.#role.tick());
   }
 
-  /**
-   * Starts an election at once, without pre-vote. Not at a leader, nor at one who may not campaign.
-   */
+  /** Starts an election without a pre-vote. Does nothing on a leader or an ineligible replica. */
   campaign(): void {
     if (this.#role.role === 'leader' || !this.#core.canCampaign()) return;
     this.#changeRole({ to: 'candidate', isTransfer: false });
   }
 
-  /** Appends entries with these contents, which must not be changed afterwards. */
+  /** Appends one entry per buffer. The caller must not modify the buffers afterwards. */
   propose(data: readonly Uint8Array[]): ProposeResult {
     return this.#propose('normal', data);
   }
 
-  /** Followers are told at once when this entry is committed, also with `skipsCommitBroadcast`. */
+  /** Broadcasts the commit of this entry immediately, even with `skipsCommitBroadcast`. */
   broadcastCommitOf(index: LogIndex): void {
     if (this.#role.role === 'leader') this.#role.broadcastCommitOf(index);
   }
 
   /**
-   * Appends a change of members: refused as busy while an earlier one is not applied.
+   * Appends a configuration change. Returns `busy` while an earlier change is unapplied.
    *
-   * The owner hands leadership away before it removes a leader, and after going from two voters to
-   * one it keeps what `learnCommit` needs: the one that stays needs the vote of the one that goes
-   * until it knows that the change is committed, and a crash can make it forget just that.
+   * The caller must transfer leadership before it removes the leader. When it shrinks a group from
+   * two voters to one, it must keep the proof that `learnCommit` needs. The remaining voter depends
+   * on the removed voter's vote until it knows that the change is committed, and a crash can lose
+   * that commit index.
    */
   proposeConf(data: Uint8Array): ProposeResult {
     return this.#propose('conf', [data]);
   }
 
   /**
-   * The members from now on. Called for each committed entry of kind conf before `applied` is told
-   * of it, with the same members as before when the change was refused. One member at a time may
-   * differ, or two majorities could decide against each other.
+   * Switches to a new configuration. Call it for every committed `conf` entry before `applied`,
+   * with the unchanged configuration if the change was rejected. At most one member may differ,
+   * because otherwise the old and new configurations could have disjoint majorities.
    */
   applyConf(conf: ConfState): void {
     this.#core.changeMembers(conf);
@@ -210,31 +205,31 @@ export class Raft {
     return sequence === undefined ? { type: 'not-ready' } : { type: 'accepted', sequence };
   }
 
-  /** Hands leadership to another voter; given up after one election time-out. */
+  /** Starts a leader transfer to another voter. It is aborted after one election timeout. */
   transferLeader(to: ReplicaId): boolean {
     return this.#role.role === 'leader' && this.#role.transferTo(to);
   }
 
-  /** The leader's process is known to be gone: elect soon, still with pre-vote. */
+  /** Reports that the leader's process is down, so that a pre-vote starts early. */
   leaderLost(): void {
     if (this.#role.role === 'follower') this.#role.leaderLost();
   }
 
   /**
-   * True when nothing happens in the group and its members know it: the owner need not call `tick`
-   * until it is false again. Safety does not depend on it: reads still ask a majority (ADR 0018).
+   * True if the group is idle and has agreed to hibernate. The caller may suspend `tick` while this
+   * holds. Safety does not depend on it, because reads still need a quorum (ADR 0018).
    */
   get isHibernating(): boolean {
     return this.#role.isHibernating;
   }
 
-  /** Time passes again. Of it, `missedTicks` have already passed without a word from the leader. */
+  /** Ends hibernation. `missedTicks` count as already elapsed without contact from the leader. */
   wake(missedTicks: number): void {
     if (this.#role.role === 'follower') this.#role.wake(missedTicks);
     else if (this.#role.role === 'leader') this.#role.wake();
   }
 
-  /** A hibernating leader says that it is there, and is awake until all members have answered. */
+  /** Sends a heartbeat from a hibernating leader, which stays awake until all members respond. */
   broadcastHeartbeat(): void {
     if (this.#role.role === 'leader') this.#role.broadcastHeartbeat();
   }
@@ -243,7 +238,7 @@ export class Raft {
     if (this.#role.role === 'leader') this.#role.replication.follower(id)?.unreachable();
   }
 
-  /** How the snapshot that a Ready wanted for `id` ended; `index` is what it stood for. */
+  /** Reports the outcome of a snapshot requested for `id`. `index` is the snapshot's last index. */
   reportSnapshot(
     id: ReplicaId,
     result: { readonly ok: true; readonly index: LogIndex } | { readonly ok: false },
@@ -261,19 +256,19 @@ export class Raft {
     return this.#role.role === 'leader' && this.#role.hasWork();
   }
 
-  /** Takes all that there is to do. The next one comes only after `persisted`. */
+  /** Returns all pending work. The next Ready is available only after `persisted`. */
   ready(): Ready {
     assert(this.#inflight === undefined, 'The previous Ready is not persisted yet');
     if (this.#role.role === 'leader') this.#role.flush();
     const { log, outbox, hardState, options } = this.#core;
     const content = outbox.take();
     const entries = log.takeUnstable();
-    // A snapshot is installed on its own; what follows it is applied with the next Ready.
+    // A snapshot is installed alone. Entries that follow it are applied from the next Ready.
     const isInstalling = content.snapshot !== undefined;
     const committed = isInstalling ? [] : log.takeCommitted(options.limits.applyBytesMax);
     const before = this.#reported;
     const isElection = before.term !== hardState.term || before.vote !== hardState.vote;
-    // Whatever the messages say beside that is on disk since an earlier Ready.
+    // Any other state that the messages depend on was persisted by an earlier Ready.
     const mustSync = isElection || isInstalling || entries.length > 0;
     this.#reported = hardState;
     this.#core.isInstalling = isInstalling;
@@ -282,7 +277,7 @@ export class Raft {
     return isSame(before, hardState) ? ready : { ...ready, hardState };
   }
 
-  /** The last Ready is durable, or need not be (`mustSync`). */
+  /** Reports that the last Ready is durable, or did not have to be (`mustSync` was false). */
   persisted(): void {
     assert(this.#inflight !== undefined, 'No Ready is being persisted');
     const { hardState, last } = this.#inflight;
@@ -294,12 +289,12 @@ export class Raft {
     else if (this.#role.role !== 'follower') this.#changeRole(this.#role.persisted());
   }
 
-  /** The owner has applied everything up to `index`. */
+  /** Reports that the caller has applied all entries up to `index`. */
   applied(index: LogIndex): void {
     this.#core.log.appliedTo(index);
   }
 
-  /** The owner stopped applying at `index`: the next Ready brings again what follows. */
+  /** Reports that the caller stopped applying at `index`. The next Ready repeats the rest. */
   redeliver(index: LogIndex): void {
     this.#core.log.redeliver(index);
   }
@@ -309,22 +304,22 @@ export class Raft {
     return log.read(log.applied + 1, Number.POSITIVE_INFINITY);
   }
 
-  /** An entry of this log is committed, as somebody has shown who applied it. */
+  /** Advances the commit index, given proof that another replica has applied this entry. */
   learnCommit(index: LogIndex): void {
     this.#core.log.commitTo(index);
   }
 
-  /** Forgets the entries up to `to`, which must be applied. */
+  /** Discards the entries up to `to`, which must be applied. */
   compact(to: LogIndex): void {
     this.#core.log.compact(to);
   }
 
-  /** True from the moment when a snapshot is accepted until it is handed out with a Ready. */
+  /** True from the time a snapshot is accepted until a Ready delivers it. */
   get hasSnapshot(): boolean {
     return this.#core.outbox.hasSnapshot;
   }
 
-  /** The term of an entry, as long as the window remembers it. */
+  /** The term of an entry, or undefined if it is outside the window. */
   termAt(index: LogIndex): Term | undefined {
     return this.#core.log.term(index);
   }
@@ -337,19 +332,19 @@ export class Raft {
     return this.#core.term;
   }
 
-  /** The leader of the present term, NO_ID while none is known. */
+  /** The leader of the current term, or NO_ID if it is unknown. */
   get leader(): ReplicaId {
     return this.#role.leader;
   }
 
-  /** True when the window has grown past either bound: asked every turn, so cheap. */
+  /** True if the log exceeds either limit. Cheap, because it is called on every turn. */
   isLogOver(bounds: { readonly logEntriesMax: number; readonly logBytesMax: number }): boolean {
     const { log } = this.#core;
     const length = log.last.index - log.truncated.index;
     return length > bounds.logEntriesMax || log.bytes > bounds.logBytesMax;
   }
 
-  /** The entry just before the window. */
+  /** The last compacted entry. */
   get truncated(): EntryId {
     return this.#core.log.truncated;
   }
@@ -358,12 +353,12 @@ export class Raft {
     return this.#core.log.bytes;
   }
 
-  /** What the entries in (from, to] weigh. */
+  /** The size of the entries in (from, to]. */
   logBytesBetween(from: LogIndex, to: LogIndex): number {
     return this.#core.log.bytesBetween(from, to);
   }
 
-  /** How many of the newest entries fit into so many bytes. */
+  /** The number of newest entries that fit in `bytes`. */
   logEntriesWithin(bytes: number): number {
     return this.#core.log.entriesWithin(bytes);
   }
@@ -393,8 +388,8 @@ export class Raft {
   }
 
   /**
-   * A sender that is behind learns the present term. Without an answer, a replica with a higher
-   * term and a leader that ignores it could keep each other from ever making progress (etcd#8243).
+   * Responds to a sender with a stale term, so that it learns the current one. Otherwise a replica
+   * with a higher term and a leader that ignores its votes could livelock (etcd#8243).
    */
   #stepStaleTerm(message: Message): void {
     if (message.type === 'snapshot' && this.#role.role === 'follower') {
@@ -408,7 +403,9 @@ export class Raft {
     }
   }
 
-  /** False for a candidate that is not to be heard because the leader is alive (thesis 4.2.3). */
+  /**
+   * False for a vote request that must be ignored because the leader lease holds (thesis 4.2.3).
+   */
   #passesLease(message: Message): boolean {
     if (message.term === this.#core.term) return true;
     if (message.type === 'vote') return message.isTransfer || !this.#isLeased();
@@ -420,7 +417,7 @@ export class Raft {
     return this.#role.leader !== NO_ID && this.#core.timer.isLeased;
   }
 
-  /** The message is of the present term or a newer one. */
+  /** Handles a message of the current term or a higher one. */
   #stepInTerm(message: Message): void {
     const isSpeculative =
       message.type === 'pre-vote' || (message.type === 'pre-vote-response' && message.granted);
@@ -435,7 +432,7 @@ export class Raft {
     }
     const isFromLeader =
       message.type === 'append' || message.type === 'heartbeat' || message.type === 'snapshot';
-    // Somebody else won the election of this term.
+    // Another replica won the election of this term.
     if (isFromLeader && this.#role instanceof Candidate) {
       this.#become({ to: 'follower', leader: message.from });
     }
@@ -443,9 +440,9 @@ export class Raft {
   }
 
   /**
-   * In any role (Raft 5.2, 5.4.1 and thesis 9.6). Learners answer too: a candidate may know them as
-   * voters already, and then the election can depend on them. The sender's term is not older than
-   * ours, and for a vote it has been entered.
+   * Handles a vote or pre-vote request in any role (Raft 5.2, 5.4.1 and thesis 9.6). Learners
+   * respond too, because the candidate may have applied their promotion and need their vote. The
+   * request's term is at least the local term. For a vote, the two are already equal.
    */
   #handleVoteRequest(request: PreVoteRequest | VoteRequest): void {
     const core = this.#core;
@@ -453,7 +450,7 @@ export class Raft {
     const granted = isLogUpToDate && this.#canVoteFor(request);
     const header = core.header(request.from);
     if (request.type === 'pre-vote') {
-      // A grant speaks of the term that would be campaigned in, a refusal tells our own.
+      // A grant echoes the proposed term. A rejection carries the local term.
       const term = granted ? request.term : core.term;
       core.send({ ...header, term, type: 'pre-vote-response', granted });
       return;
@@ -479,7 +476,7 @@ export class Raft {
     return first === undefined ? { type: 'busy' } : { type: 'accepted', first };
   }
 
-  /** A role may end as it begins: a lone voter wins its pre-vote at once. */
+  /** Loops because a role can end immediately: a sole voter wins its pre-vote on entry. */
   #changeRole(transition: Transition | undefined): void {
     for (let next = transition; next !== undefined; ) {
       this.#leaveRole();
@@ -513,7 +510,7 @@ export class Raft {
   }
 }
 
-/** Something is wanted from this replica: more than to go on hibernating. */
+/** True if the message ends hibernation: any request except a heartbeat that offers it. */
 function wakes(message: Message): boolean {
   if (message.type === 'heartbeat') return message.maySleep !== true;
   return !message.type.endsWith('-response');

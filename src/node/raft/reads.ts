@@ -1,19 +1,19 @@
-// Linearizable reads without touching the log (ReadIndex, Raft thesis 6.4). All reads asked for in
-// one turn form a round. A round is confirmed when a majority of the voters answered a heartbeat
-// that left after the round began: then no newer leader can have committed anything before it.
+// Linearizable reads that bypass the log (ReadIndex, Raft thesis 6.4). All reads requested in one
+// turn share a round. A round is confirmed when a quorum acknowledges a heartbeat that was sent
+// after the round began, which proves that no newer leader had committed anything by then.
 
 import type { LogIndex, ReplicaId } from '../../kernel/ids.ts';
 import type { ReadState } from './messages.ts';
 import { reachedByMajority } from './quorum.ts';
 
-/** Rounds that may wait at once; without an answer for that long, more only eats memory. */
+/** Maximum number of unconfirmed rounds. Bounds memory while the quorum does not respond. */
 const ROUNDS_MAX = 1024;
 
 export class Reads {
-  /** Grows by one with each round; a core never gives a number twice, whatever the term. */
+  /** Incremented for each round. A Raft instance never reuses a number, even across terms. */
   #sequence: number;
   #isOpen = false;
-  /** Rounds on their way, oldest first. */
+  /** Rounds that were sent but not yet confirmed, oldest first. */
   readonly #waiting: ReadState[] = [];
   readonly #acks = new Map<ReplicaId, number>();
   #quorum: readonly ReplicaId[] | undefined;
@@ -22,32 +22,32 @@ export class Reads {
     this.#sequence = sequence;
   }
 
-  /** The newest number given, for the next leadership to go on from. */
+  /** The latest round number, from which this replica continues if it leads again. */
   get sequence(): number {
     return this.#sequence;
   }
 
-  /** True when reads wait for the next broadcast. */
+  /** True if a round is waiting for the next heartbeat broadcast. */
   get isOpen(): boolean {
     return this.#isOpen;
   }
 
-  /** True when nobody waits for an answer. */
+  /** True if no round is open or unconfirmed. */
   get isIdle(): boolean {
     return !this.#isOpen && this.#waiting.length === 0;
   }
 
-  /** What a heartbeat carries: the newest round on its way, 0 when none waits. */
+  /** The number that heartbeats carry: the latest unconfirmed round, or 0 if there is none. */
   get newest(): number {
     return this.#waiting.at(-1)?.sequence ?? 0;
   }
 
-  /** The followers whose answers confirmed the last round; undefined where all must be asked. */
+  /** The followers that confirmed the last round, or undefined if all members must be contacted. */
   get quorum(): readonly ReplicaId[] | undefined {
     return this.#quorum;
   }
 
-  /** Joins the open round or begins one. Undefined when too many wait. */
+  /** Joins the open round or opens one. Returns undefined if too many rounds are pending. */
   join(): number | undefined {
     if (this.#isOpen) return this.#sequence;
     if (this.#waiting.length >= ROUNDS_MAX) return undefined;
@@ -56,7 +56,7 @@ export class Reads {
     return this.#sequence;
   }
 
-  /** The open round leaves with the heartbeats that are sent now. */
+  /** Closes the open round, which the heartbeats that are about to be sent will carry. */
   begin(commit: LogIndex): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -64,13 +64,14 @@ export class Reads {
   }
 
   recordAck(id: ReplicaId, sequence: number): void {
-    // Nobody can confirm a round that has not begun, and such a number would stand for all later
-    // ones.
+    // Ignore a number that has not been sent yet. It would confirm future rounds in advance.
     if (sequence > (this.#isOpen ? this.#sequence - 1 : this.#sequence)) return;
     this.#acks.set(id, Math.max(this.#acks.get(id) ?? 0, sequence));
   }
 
-  /** Takes out what a majority has confirmed; the leader itself agrees with all. */
+  /**
+   * Removes and returns the rounds that a quorum has confirmed. The leader confirms all of them.
+   */
   takeConfirmed(voters: readonly ReplicaId[], self: ReplicaId): ReadState[] {
     const confirmed = reachedByMajority(voters, (id) =>
       id === self ? this.#sequence : (this.#acks.get(id) ?? 0),
@@ -83,7 +84,7 @@ export class Reads {
     return rounds;
   }
 
-  /** The leadership ends: what was not confirmed never will be. */
+  /** Drops all unconfirmed rounds on loss of leadership, and returns their numbers. */
   drop(): number[] {
     const dropped = this.#waiting.splice(0).map((round) => round.sequence);
     if (this.#isOpen) dropped.push(this.#sequence);
@@ -91,7 +92,7 @@ export class Reads {
     return dropped;
   }
 
-  /** Forgets members that left. */
+  /** Discards the acknowledgements of removed members. */
   keepOnly(members: ReadonlySet<ReplicaId>): void {
     this.#quorum = undefined;
     for (const id of this.#acks.keys()) if (!members.has(id)) this.#acks.delete(id);

@@ -1,6 +1,6 @@
-// The leader's work of making all followers' logs equal to its own: what to send to whom, and what
-// the answers say. Nothing is sent at once: `flush` looks, once for each Ready, at what each
-// follower lacks, so that many proposals leave as one message.
+// Log replication on the leader: decides what to send to each follower and processes the responses.
+// Appends are not sent immediately. `flush` runs once per Ready and sends each follower what it
+// lacks, so that many proposals share one message.
 
 import { must } from '../../kernel/assert.ts';
 import type { LogIndex, ReplicaId } from '../../kernel/ids.ts';
@@ -14,7 +14,7 @@ import { reachedByMajority } from './quorum.ts';
 export class Replication {
   readonly #core: Core;
   readonly #followers = new Map<ReplicaId, Progress>();
-  /** Up to here followers are told what is committed, though there may be no entries for them. */
+  /** The commit index that followers must learn, even if that takes an empty append. */
   #commitToSend: LogIndex = 0;
 
   constructor(core: Core) {
@@ -22,14 +22,14 @@ export class Replication {
     this.syncMembers();
   }
 
-  /** Begins with members that came and forgets those that left. */
+  /** Starts tracking added members and stops tracking removed ones. */
   syncMembers(): void {
     const peers = this.#core.peers();
     for (const id of this.#followers.keys()) if (!peers.includes(id)) this.#followers.delete(id);
     for (const id of peers) {
       if (this.#followers.has(id)) continue;
       const progress = new Progress(this.#core.log.last.index + 1, this.#core.options.limits);
-      // Nobody is held to be dead before there was a chance to answer.
+      // A new member counts as active until it has had time to respond.
       progress.isRecentlyActive = true;
       this.#followers.set(id, progress);
     }
@@ -44,7 +44,7 @@ export class Replication {
     return reachedByMajority(this.#core.conf.voters, (id) => this.#stored(id));
   }
 
-  /** Whether a majority was heard of since the last call. */
+  /** True if a quorum has been active since the last call. */
   checkQuorum(): boolean {
     const { conf, id: self } = this.#core;
     const handleHeartbeatResponse = reachedByMajority(conf.voters, (id) =>
@@ -54,7 +54,7 @@ export class Replication {
     return handleHeartbeatResponse === 1;
   }
 
-  /** True when every member is known to have the whole log. */
+  /** True if every member is known to have the entire log. */
   get isComplete(): boolean {
     const { index } = this.#core.log.last;
     for (const { state, match } of this.#followers.values()) {
@@ -63,7 +63,7 @@ export class Replication {
     return true;
   }
 
-  /** Nobody is held to be dead before there was a chance to answer. */
+  /** Counts all followers as active until they have had time to respond. */
   markAllActive(): void {
     for (const progress of this.#followers.values()) progress.isRecentlyActive = true;
   }
@@ -83,7 +83,7 @@ export class Replication {
       return;
     }
     if (message.index === 0) {
-      // Only one that knows no members refuses even the beginning of the log.
+      // Only an uninitialised replica rejects an append at the start of the log.
       if (progress.match === 0 && progress.state !== 'snapshot') {
         this.#wantSnapshot(message.from, progress);
       }
@@ -107,8 +107,8 @@ export class Replication {
     to: readonly ReplicaId[] = this.#core.peers(),
   ): void {
     for (const id of to) {
-      // A follower that is probed may have come back with an older disk, and something else at
-      // these places.
+      // A follower in the probe state may have restarted from an older disk, with different entries
+      // below `match`. It must not commit those.
       const isCertain = this.#followers.get(id)?.state !== 'probe';
       const commit = isCertain ? Math.min(this.#stored(id), this.#core.log.commit) : 0;
       this.#core.send({ ...this.#core.header(id), type: 'heartbeat', commit, ...message });
@@ -138,7 +138,7 @@ export class Replication {
   #wants(progress: Progress): boolean {
     const { log } = this.#core;
     if (!progress.wantsAppend(log.last.index, this.#commitToSend)) return false;
-    // A snapshot is dear: it is not made for someone who may be dead.
+    // Snapshots are expensive, so do not request one for a follower that may be down.
     return !this.#isTooFarBehind(progress) || progress.isRecentlyActive;
   }
 
@@ -146,7 +146,7 @@ export class Replication {
     return progress.next - 1 < this.#core.log.truncated.index;
   }
 
-  /** An append, or else the wish for a snapshot. Either makes the progress want less. */
+  /** Sends an append or requests a snapshot. Both update the progress, so `flush` terminates. */
   #sendAppend(id: ReplicaId, progress: Progress): void {
     const { log, options } = this.#core;
     if (this.#isTooFarBehind(progress)) {
@@ -155,7 +155,7 @@ export class Replication {
     }
     const index = progress.next - 1;
     const term = must(log.term(index), () => `Entry ${index} is not in the window`);
-    // While too much is on its way, an append goes without entries: it brings the commit index.
+    // While the in-flight window is full, send an empty append that carries the commit index.
     const bytesMax = progress.isProbeRepeated ? 0 : options.limits.messageBytesMax;
     const entries: Entry[] = progress.isPaused ? [] : log.read(progress.next, bytesMax);
     const previous = { term, index };

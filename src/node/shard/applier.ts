@@ -1,5 +1,5 @@
-// Applies committed entries: commands to the state machine, changes of members and splits to the
-// shard itself. Runs inside a turn, synchronously; whatever it decides is equal on all replicas.
+// Applies committed entries: commands to the state machine, and configuration changes and splits to
+// the shard itself. It runs synchronously inside a turn and is deterministic across replicas.
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import type { EntryId, ReplicaId } from '../../kernel/ids.ts';
@@ -23,7 +23,7 @@ import { splitShard } from './split.ts';
 import { writeCreated } from './split-apply.ts';
 import type { Turn } from './turn.ts';
 
-/** User data can be split; Prophet's knowledge cannot. */
+/** Only a shard of user data can be split. Prophet's group cannot. */
 export type ReplicaMachine =
   | { readonly type: 'data'; readonly machine: KvMachine }
   | { readonly type: 'prophet'; readonly machine: StateMachine };
@@ -32,7 +32,7 @@ export interface ApplierOptions {
   readonly replicaId: ReplicaId;
   readonly meta: ShardMeta;
   readonly raft: { applyConf(conf: ConfState): void; readonly role: string };
-  /** Told of each entry once it is applied. */
+  /** Notified after each entry is applied. */
   readonly proposals: Pick<Proposals, 'settle'>;
   readonly applied: EntryId;
   readonly machine: (meta: () => ShardMeta) => ReplicaMachine;
@@ -59,7 +59,7 @@ export class Applier {
     this.machine = options.machine(() => this.#meta);
   }
 
-  /** As of the last applied entry. */
+  /** The shard metadata as of the last applied entry. */
   get meta(): ShardMeta {
     return this.#meta;
   }
@@ -68,33 +68,33 @@ export class Applier {
     return this.#applied;
   }
 
-  /** True once the removal of this very replica was applied: it takes part in nothing any more. */
+  /** True once this replica has applied its own removal. It then does no further work. */
   get isRemoved(): boolean {
     return this.#isRemoved;
   }
 
-  /** True when what was applied last has to reach the batch of this very turn. */
+  /** True if the applied state must be flushed in the current turn. */
   get wantsFlush(): boolean {
     return this.#wantsFlush || this.machine.type === 'prophet';
   }
 
-  /** Puts into the batch what the state machine still has in memory only. */
+  /** Writes the state machine's unflushed state to the batch. */
   flush(batch: ApplyBatch): void {
     this.#wantsFlush = false;
     this.machine.machine.flush(batch);
   }
 
-  /** A snapshot took the place of everything applied so far. */
+  /** Resets the applied state after a snapshot was installed. */
   restart(meta: ShardMeta, applied: EntryId): void {
     this.#meta = meta;
     this.#applied = applied;
   }
 
   /**
-   * Applies committed entries in order, and answers their writers.
+   * Applies committed entries in order and settles their proposals.
    *
-   * Stops behind an entry as of which the state is to be hashed: the batch of this turn must hold
-   * that state and nothing later. The caller looks at `applied`.
+   * Stops after a hash command, because the turn's batch must hold the state as of that entry and
+   * nothing later. The caller must check `applied` to see how far it got.
    */
   apply(entries: readonly Entry[], turn: Turn): void {
     for (const entry of entries) {
@@ -107,7 +107,7 @@ export class Applier {
     }
   }
 
-  /** The answer to each command of the entry. */
+  /** Returns one result per command in the entry. */
   #applyEntry(entry: Entry, id: EntryId, turn: Turn): readonly Uint8Array[] {
     switch (entry.kind) {
       case 'empty':
@@ -126,7 +126,7 @@ export class Applier {
     }
   }
 
-  /** The core is always told, even of a refused change: it waits for this one before the next. */
+  /** Always calls `applyConf`, even for a rejected change, as the contract of `Raft` requires. */
   #changeMembers(data: Uint8Array, turn: Turn): void {
     const meta = metaAfter(this.#meta, data) ?? this.#meta;
     this.#meta = meta;
@@ -146,7 +146,7 @@ export class Applier {
     turn.effect({ type: 'removed', shardId: this.#meta.id, meta: this.#meta });
   }
 
-  /** Nothing of the state changes: the store computes and compares behind the turn. */
+  /** Changes no state. The store computes or compares the hash after the turn. */
   #hash(data: Uint8Array, id: EntryId, turn: Turn): Uint8Array {
     const command = decodeHashCommandOrUndefined(data);
     this.#wantsFlush = true;
@@ -165,7 +165,7 @@ export class Applier {
     if (command === undefined || result === undefined) {
       return encodeResult({ type: 'epoch-not-match' });
     }
-    // The new shards live on here even if the next entry removes this replica.
+    // Flush now: the new shards need this data even if the next entry removes this replica.
     machine.flush(turn.batch);
     const local = replicaById(this.#meta, this.#replicaId);
     const created = writeCreated({

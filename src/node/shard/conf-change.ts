@@ -1,5 +1,5 @@
-// One step of membership change: a learner comes, a learner becomes a voter, a replica goes.
-// The change is an entry of the log; its effect comes with its application, on every replica alike.
+// A single-step configuration change: add a learner, promote a learner, or remove a replica. The
+// change is a log entry and takes effect on each replica when it is applied.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import type { LogIndex, ReplicaId, StoreId } from '../../kernel/ids.ts';
@@ -57,8 +57,8 @@ function decodeChange(reader: ByteReader): ConfChange {
 }
 
 /**
- * The shard after the change, or why the change does nothing. Equal on all replicas: it depends on
- * the meta and the change alone.
+ * Returns the metadata after the change, or the reason for rejecting it. The result is the same on
+ * all replicas because it depends only on the arguments.
  */
 export function changedMeta(
   meta: ShardMeta,
@@ -103,7 +103,7 @@ export function changedMeta(
   }
 }
 
-/** As `changedMeta`, for a change as it stands in the log. Undefined when it does nothing. */
+/** `changedMeta` for an encoded change. Returns undefined if it is malformed or rejected. */
 export function metaAfter(meta: ShardMeta, data: Uint8Array): ShardMeta | undefined {
   try {
     const result = changedMeta(meta, decodeConfChange(data));
@@ -115,14 +115,15 @@ export function metaAfter(meta: ShardMeta, data: Uint8Array): ShardMeta | undefi
 }
 
 /**
- * How the last of two voters learns that it is the last. The one that is removed may apply that,
- * and be gone, before the one that stays has the commit on its disk. A crash then makes the latter
- * forget it, and wait for ever for a vote that nobody can give. So the tombstone of the former
- * answers, with the members as of its removal, which it can only know from applying the entry.
+ * Lets the survivor of two voters learn that the other's removal is committed. The removed voter
+ * may apply the change and shut down before the survivor has persisted the commit index. After a
+ * crash, the survivor would wait indefinitely for a vote that no replica can grant. The removed
+ * voter's tombstone resolves this: it holds the configuration after the removal (`proof`), which
+ * only applying the entry can produce.
  *
- * The result is the index of the removal that `proof` shows to be committed, if it shows one. Only
- * of two voters: what they commit is in both logs, so that the next change in this one is the one
- * that was applied there.
+ * Returns the index of the removal if `proof` shows that it is committed. This is sound only for
+ * two voters: every committed entry is in both logs, so the next change in the local log is the one
+ * that the other voter applied.
  */
 export function committedRemoval(
   proof: ShardMeta,

@@ -1,11 +1,10 @@
-// When the state that a replica has applied goes to the engine. Until then it is in the state
-// machine only, so that a key that is written over and over goes there once. A crash takes it back,
-// and the log has what leads there again.
+// Decides when a replica flushes its applied state to the engine. Until then the state is only in
+// memory, so a frequently overwritten key is written once. After a crash, the log is replayed.
 
 const FLUSH_MS = 1_000;
 
 export class FlushSchedule {
-  /** When the first of what is not flushed was applied. */
+  /** When the oldest unflushed entry was applied. */
   #since: number | undefined;
   #isRequested = false;
 
@@ -21,7 +20,7 @@ export class FlushSchedule {
     this.#since ??= now;
   }
 
-  /** Somebody reads in the engine. */
+  /** Requests a flush in the next turn, for example for a reader of the engine. */
   request(): void {
     this.#isRequested = true;
   }

@@ -1,7 +1,7 @@
-// The log lives in memory inside a bounded window, and on disk just as far (ADR 0004). Each replica
-// compacts its own log, in both at once: when it has grown past its window, and further when all
-// logs of the store together need too much memory. A leader keeps what its live followers still
-// need, up to a second, hard bound.
+// Raft log compaction (ADR 0004). The log is a bounded window, with the same entries in memory and
+// on disk. Each replica compacts its own log when it outgrows the window, and further when the logs
+// of the store exceed their shared memory budget. A leader retains the entries that its active
+// followers still need, up to a hard limit.
 
 import type { LogIndex, ShardId } from '../../kernel/ids.ts';
 import type { RaftLimits } from '../raft/core.ts';
@@ -10,27 +10,27 @@ import { deleteEntries } from './log-store.ts';
 import type { Turn } from './turn.ts';
 
 export interface LogLimits extends RaftLimits {
-  /** Compact the log when it is longer than this. */
+  /** The log is compacted when it has more entries than this. */
   readonly logEntriesMax: number;
   readonly logBytesMax: number;
-  /** Entries removed in one turn: removal costs a write each. */
+  /** Maximum number of entries removed per turn, because each removal is a write operation. */
   readonly cutEntriesMax: number;
   readonly proposalsMax: number;
-  /** Commands that a leader appends in one turn. A larger command goes alone. */
+  /** Maximum size of the commands that a leader appends per turn. A larger one is sent alone. */
   readonly proposeBytesMax: number;
   readonly readsMax: number;
 }
 
-/** Of the window that is kept behind the cut, so that the next cut is not due at once. */
+/** The fraction of the window that compaction retains, so that it does not run on every turn. */
 const KEEP_SHARE = 0.5;
-/** Beyond so many windows nobody is waited for: the follower gets a snapshot instead. */
+/** The hard limit, in windows. A follower that lags further gets a snapshot. */
 const HARD_SHARE = 4;
 
 export interface CompactionInput {
   readonly limits: LogLimits;
-  /** Indexes of snapshots on their way: their receivers go on from there. */
+  /** The indexes of snapshots in flight. Their receivers need the entries that follow. */
   readonly held: readonly LogIndex[];
-  /** How many of the newest entries fit into so many bytes. */
+  /** The number of newest entries that fit in `bytes`. */
   readonly entriesWithin: (bytes: number) => number;
 }
 
@@ -42,27 +42,27 @@ export interface LogCompactorOptions {
 
 export class LogCompactor {
   readonly #options: LogCompactorOptions;
-  /** Entries up to here are to go although the window has room for them. */
+  /** Entries up to this index are scheduled for removal, even though they fit in the window. */
   #goal: LogIndex = 0;
-  /** What is still there of them. */
+  /** The size of the scheduled entries that are still in the log. */
   #dueBytes = 0;
 
   constructor(options: LogCompactorOptions) {
     this.#options = options;
   }
 
-  /** What the log holds in memory, without what is about to go. */
+  /** The log's memory usage, excluding entries that are scheduled for removal. */
   get bytes(): number {
     const { logBytes } = this.#options.raft;
     return this.isDue ? logBytes - this.#dueBytes : logBytes;
   }
 
-  /** True while entries wait for a turn in which they go. */
+  /** True while entries are scheduled for removal. */
   get isDue(): boolean {
     return this.#goal > this.#options.raft.truncated.index;
   }
 
-  /** What lies outside of a window of this size goes with the next turns. */
+  /** Schedules the entries outside a window of this size for removal in the next turns. */
   compactTo(windowBytes: number, held: CompactionInput['held']): void {
     const { raft } = this.#options;
     const to = shorterPoint(raft.status(), { ...this.#inputOf(held), windowBytes });
@@ -72,8 +72,8 @@ export class LogCompactor {
   }
 
   /**
-   * True when something went: the batch must say where the log begins now, and have the state that
-   * has come of it.
+   * Returns true if entries were removed. The caller must then add the new truncated index and the
+   * applied state to the same batch.
    */
   compact(turn: Turn, held: CompactionInput['held']): boolean {
     const { shardId, raft, limits } = this.#options;
@@ -96,7 +96,7 @@ export class LogCompactor {
   }
 }
 
-/** The last index to forget, or undefined when nothing may go. */
+/** The last index to remove, or undefined if nothing can be removed. */
 export function compactionPoint(status: RaftStatus, input: CompactionInput): LogIndex | undefined {
   const { limits } = input;
   if (status.lastIndex === status.truncated.index) return undefined;
@@ -106,7 +106,7 @@ export function compactionPoint(status: RaftStatus, input: CompactionInput): Log
       input.entriesWithin(limits.logBytesMax * share),
     );
   const wanted = status.lastIndex - windows(KEEP_SHARE);
-  // Whoever lacks the last few gets them, however large they are.
+  // Always retain the last few entries for a lagging follower, however large they are.
   const hard = status.lastIndex - Math.max(windows(HARD_SHARE), HARD_SHARE);
   const needed = Math.min(...input.held, ...activeMatches(status));
   const to = Math.min(
@@ -119,8 +119,8 @@ export function compactionPoint(status: RaftStatus, input: CompactionInput): Log
 }
 
 /**
- * The same where memory is short: with a smaller window, and as far at once as that allows. A
- * snapshot on its way is not made worthless for it.
+ * `compactionPoint` under memory pressure: uses a smaller window and no per-turn limit. It never
+ * removes entries that the receiver of an in-flight snapshot needs.
  */
 export function shorterPoint(
   status: RaftStatus,
@@ -134,15 +134,15 @@ export function shorterPoint(
 }
 
 /**
- * True when every member has the whole log, as far as this replica can tell: a follower knows of
- * itself.
+ * True if the entire log is applied locally and, on a leader, replicated to every member. A
+ * follower can check only itself.
  */
 export function isFullyReplicated({ applied, lastIndex, progress }: RaftStatus): boolean {
   const others = [...(progress?.values() ?? [])];
   return applied === lastIndex && others.every(({ match }) => match === lastIndex);
 }
 
-/** How far the followers are that answer. A silent one does not hold the log. */
+/** The match indexes of the active followers. An unreachable one does not block compaction. */
 function activeMatches(status: RaftStatus): LogIndex[] {
   return [...(status.progress?.values() ?? [])]
     .filter((progress) => progress.isRecentlyActive && progress.state !== 'snapshot')

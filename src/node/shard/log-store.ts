@@ -1,5 +1,6 @@
-// The Raft log and hard state of a shard on disk, and the checks that refuse a damaged log instead
-// of guessing: every entry is sealed; the log has no gap; commit and applied lie inside it.
+// Stores a shard's Raft log, and loads it with the hard state. Loading rejects a corrupt log: each
+// entry must match its checksum, the log must have no gap, and the commit and applied indexes must
+// be within it.
 
 import { ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { CorruptionError } from '../../kernel/corruption.ts';
@@ -13,7 +14,7 @@ import { readPages } from '../storage/read-pages.ts';
 import type { ApplyBatch } from './model/state-machine.ts';
 import { decodeApplyState, decodeHardState } from './shard-records.ts';
 
-/** What the disk says of a shard's log: exactly what a Raft core starts from. */
+/** The durable state that a Raft instance starts from. */
 export interface StoredLog {
   readonly hardState: HardState;
   readonly applied: EntryId;
@@ -21,7 +22,7 @@ export interface StoredLog {
   readonly entries: readonly Entry[];
 }
 
-/** The durable state of one replica contradicts itself: it must neither vote nor serve. */
+/** A replica's durable state is inconsistent. The replica must neither vote nor serve. */
 export class CorruptReplicaError extends CorruptionError {
   override readonly name = 'CorruptReplicaError';
 }
@@ -33,8 +34,8 @@ const PAGE_BYTES = 4 * 1024 * 1024;
 const NOTHING: EntryId = { term: 0, index: 0 };
 
 /**
- * Puts entries into the batch, and removes what the disk holds behind them: `lastOnDisk` is the
- * highest index written before. A shorter rewritten suffix must not leave its old tail (Raft 5.3).
+ * Adds entries to the batch and deletes any stored entries after them, up to `lastOnDisk`. A
+ * shorter suffix that overwrites a longer one must not leave the old tail behind (Raft 5.3).
  */
 export function putEntries(
   batch: ApplyBatch,
@@ -46,7 +47,7 @@ export function putEntries(
     const writer = recordWriter(RECORD_VERSION, 9 + entry.data.length).u64(entry.term);
     const record = finishRecord(key, writer.u8(KINDS.indexOf(entry.kind)).raw(entry.data));
     batch.put(key, record, true);
-    // Log and storage keep the same memory, and nobody the frame in which the entry came.
+    // Share the record's buffer, so that the log does not pin the frame that carried the entry.
     entry.data = record.subarray(record.length - entry.data.length);
   }
   const last = log.entries.at(-1)?.index ?? log.lastOnDisk;
@@ -56,8 +57,8 @@ export function putEntries(
 }
 
 /**
- * Removes the entries `from` to `to`, both inclusive, once the state that has come of them is on
- * disk: until then a crash would need them again.
+ * Deletes the entries in [from, to]. The deletes become durable only with the applied state,
+ * because recovery from a crash needs the entries until then.
  */
 export function deleteEntries(
   batch: ApplyBatch,
@@ -70,8 +71,8 @@ export function deleteEntries(
 }
 
 /**
- * Reads everything that a Raft core starts from. Throws CorruptionError; an error of the disk
- * itself says nothing about the records and passes unchanged.
+ * Loads and validates a replica's durable Raft state. Throws CorruptionError. An I/O error does not
+ * imply corruption and propagates unchanged.
  */
 export async function readLog(engine: Engine, shardId: ShardId): Promise<StoredLog> {
   const log = await readUnchecked(engine, shardId);
@@ -91,7 +92,7 @@ async function readUnchecked(engine: Engine, shardId: ShardId): Promise<StoredLo
   const { term, vote, commit } =
     hard === undefined ? { term: 0, vote: NO_ID, commit: 0 } : decodeHardState(hardKey, hard);
   return {
-    // Nothing is applied that is not committed.
+    // The stored commit index may lag, but every applied entry is committed.
     hardState: { term, vote, commit: Math.max(commit, state.applied.index) },
     ...state,
     entries: await readEntries(engine, shardId, state.truncated.index + 1),
@@ -123,7 +124,7 @@ function decodeEntry(key: Uint8Array, value: Uint8Array, index: LogIndex): Entry
   return entry;
 }
 
-/** The key that this index should have, for the shard that `key` belongs to. */
+/** The expected key of entry `index` in the shard that `key` belongs to. */
 function logKeyTail(key: Uint8Array, index: LogIndex): Uint8Array {
   const expected = Uint8Array.from(key);
   const tail = new ByteWriter(8).u64(index).finish();

@@ -1,12 +1,12 @@
-// Readers of a shard from their call until they may read: first the round that a majority must
-// confirm, then the index that must be applied. Each is settled exactly once.
+// Tracks a shard's pending reads. A read waits first for a quorum to confirm its ReadIndex round,
+// then for the read index to be applied. Each read is settled exactly once.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import type { LogIndex } from '../../kernel/ids.ts';
 import type { Waiter } from './proposals.ts';
 
 export interface Reader extends Waiter<void> {
-  /** What it wants is read from the engine: applied is not enough. */
+  /** The reader uses the engine directly, so the state must be flushed as well as applied. */
   readonly wantsEngine?: boolean;
 }
 
@@ -21,7 +21,7 @@ export class PendingReads {
   #queued: Reader[] = [];
   #rounds: WaitingRound[] = [];
 
-  /** Readers that no round has taken in yet. */
+  /** True if any reader has not been assigned to a round yet. */
   get hasQueued(): boolean {
     return this.#queued.length > 0;
   }
@@ -34,7 +34,7 @@ export class PendingReads {
     this.#queued.push(reader);
   }
 
-  /** All readers that have asked so far share this round. */
+  /** Assigns all queued readers to this round. */
   startRound(sequence: number): void {
     this.#rounds.push({ sequence, index: undefined, waiters: this.#queued });
     this.#queued = [];
@@ -46,13 +46,13 @@ export class PendingReads {
     }
   }
 
-  /** Somebody who may read as of this index does so in the engine. */
+  /** True if a reader that is servable at `applied` needs a flush. */
   wantEngine(applied: LogIndex): boolean {
     const waits = (round: WaitingRound): boolean => round.waiters.some((one) => one.wantsEngine);
     return this.#rounds.some((round) => isServable(round, applied) && waits(round));
   }
 
-  /** Lets everybody read whose index is applied here, and flushed for those who need that. */
+  /** Releases the readers whose index is applied. Readers of the engine also need `isFlushed`. */
   serve(applied: LogIndex, { isFlushed }: { readonly isFlushed: boolean }): void {
     const ready = this.#rounds.filter((round) => isServable(round, applied));
     if (ready.length === 0) return;
@@ -64,7 +64,7 @@ export class PendingReads {
     this.#rounds = this.#rounds.filter(({ waiters }) => waiters.length > 0);
   }
 
-  /** A read has no outcome to worry about: it may simply be asked again elsewhere. */
+  /** Rejects all readers. Reads have no side effects, so the caller can safely retry elsewhere. */
   abandon(error: MatrixError): void {
     for (const waiter of this.#queued) waiter.reject(error);
     for (const round of this.#rounds) {

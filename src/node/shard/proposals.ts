@@ -1,6 +1,5 @@
-// Writers of a shard from their call to their answer: first in the queue for the next turn, then by
-// the index of their entry in the log. Each is settled exactly once: by its answer, by a refusal,
-// or by its deadline.
+// Tracks a shard's pending proposals: first in a queue for the next turn, then by the index of
+// their log entry. Each is settled exactly once, with a result, a rejection or a timeout.
 
 import { must } from '../../kernel/assert.ts';
 import { MatrixError, type RouteHint } from '../../kernel/errors.ts';
@@ -10,7 +9,7 @@ import { encodeEntryBatch, splitIntoEntries } from './kv/entry-batch.ts';
 import type { LogLimits } from './log-compaction.ts';
 
 export interface Waiter<Value> {
-  /** Absolute, on the node's clock. */
+  /** An absolute time on the node's clock. */
   readonly deadline: number;
   resolve(value: Value): void;
   reject(error: MatrixError): void;
@@ -18,11 +17,11 @@ export interface Waiter<Value> {
 
 export interface Proposal {
   readonly bytes: Uint8Array;
-  /** Gets the encoded result of `apply`. */
+  /** Receives the encoded result of `apply`. */
   readonly waiter: Waiter<Uint8Array>;
-  /** It changes the shard itself: followers are to apply it at once. */
+  /** The command changes the shard itself, so its commit is broadcast immediately. */
   readonly isUrgent?: boolean;
-  /** The same for all attempts of one write: while one is in the log, the others wait for it. */
+  /** Identifies all attempts of one write. While one is in the log, the others wait for it. */
   readonly callId?: string | undefined;
 }
 
@@ -33,27 +32,27 @@ export interface ProposalsOptions {
     LogLimits,
     'proposalsMax' | 'proposeBytesMax' | 'uncommittedBytesMax' | 'messageBytesMax'
   >;
-  /** The refusal of a replica that does not lead. */
+  /** Builds the NOT_LEADER error. */
   readonly notLeader: () => MatrixError;
 }
 
 interface Writer {
   readonly waiter: Waiter<Uint8Array>;
-  /** Of its command in the entry. */
+  /** The position of the writer's command within the entry. */
   readonly position: number;
 }
 
 interface ProposedEntry {
   readonly term: Term;
   readonly callIds: string[];
-  /** Those that still wait. */
+  /** The writers that are still waiting. */
   writers: Writer[];
 }
 
-/** Entries stay well below what one message holds: a lost message does not cost much. */
+/** Keeps entries well below the message size limit, so that a retransmission is cheap. */
 const ENTRIES_PER_MESSAGE = 4;
 
-/** Invariant: at most `proposalsMax` writers wait, in the queue and in the log together. */
+/** Invariant: at most `proposalsMax` writers are pending, in the queue and the log combined. */
 export class Proposals {
   readonly #options: ProposalsOptions;
   #queue: Proposal[] = [];
@@ -66,7 +65,7 @@ export class Proposals {
     this.#options = options;
   }
 
-  /** Writers that wait. */
+  /** The number of pending writers. */
   get size(): number {
     return this.#queue.length + this.#writersInLog;
   }
@@ -84,8 +83,8 @@ export class Proposals {
     const { shardId, limits } = this.#options;
     if (this.size < limits.proposalsMax && this.#joinEarlierAttempt(proposal)) return;
     const bytes = this.#queuedBytes + proposal.bytes.length;
-    // A turn may last as long as the disk hangs, so the bytes are bounded as well (lesson 18). What
-    // is too large on its own goes through alone: a limit is no dead end.
+    // A stalled disk blocks the turn indefinitely, so bound the bytes as well (lesson 18). An empty
+    // queue accepts an oversized command, which could otherwise never succeed.
     const fits = this.#queue.length === 0 || bytes <= queueBytesMax(limits);
     if (this.size < limits.proposalsMax && fits) {
       this.#queue.push(proposal);
@@ -96,7 +95,7 @@ export class Proposals {
     proposal.waiter.reject(new MatrixError('OVERLOADED', text));
   }
 
-  /** Appends one turn's share of the queue in as few entries as hold it, or rejects that share. */
+  /** Proposes one turn's worth of the queue in as few entries as possible, or rejects it. */
   proposeQueued(): void {
     const queue = this.#takeForTurn();
     if (queue.length === 0) return;
@@ -115,7 +114,7 @@ export class Proposals {
     });
   }
 
-  /** The entry at this position was applied: whoever proposed its commands gets their answers. */
+  /** Delivers the results of an applied entry to the writers waiting at its index. */
   settle(id: EntryId, results: readonly Uint8Array[]): void {
     const entry = this.#takeEntry(id.index);
     if (entry === undefined) return;
@@ -126,8 +125,8 @@ export class Proposals {
   }
 
   /**
-   * Leadership is gone. Entries that are in the log may still be committed by the next leader, or
-   * may not.
+   * Fails the writers in the log with an unknown outcome after a loss of leadership. The next
+   * leader may or may not commit their entries.
    */
   abandon(hint: RouteHint): void {
     for (const index of [...this.#inLog.keys()]) this.#abandonEntry(index, hint);
@@ -148,7 +147,7 @@ export class Proposals {
     }
   }
 
-  /** Those in the queue are told why; of those in the log nobody knows the outcome. */
+  /** Rejects queued writers with `error`, and writers in the log with an unknown outcome. */
   close(error: MatrixError): void {
     for (const { waiter } of this.#takeQueue()) waiter.reject(error);
     this.abandon({});
@@ -162,7 +161,7 @@ export class Proposals {
     return true;
   }
 
-  /** A disk that hangs holds the queue back, but not the word that nothing was done. */
+  /** Times out queued writes as not applied, even while a stalled disk blocks the turn. */
   #expireQueue(now: number): void {
     if (this.#queue.every(({ waiter }) => waiter.deadline > now)) return;
     const text = 'Write was not begun before its deadline';
@@ -194,10 +193,10 @@ export class Proposals {
     return queue;
   }
 
-  /** In the order of their commands in the entry. */
+  /** `proposals` must be in the order of their commands in the entry. */
   #await(id: EntryId, proposals: readonly Proposal[]): void {
-    // An older proposal that waited here is gone from this log, but may live on in another one and
-    // be committed by a later leader: only what is applied at its place decides.
+    // An older proposal at this index was truncated from the local log. Its outcome is unknown,
+    // because a later leader may still commit it from another replica's log.
     this.#abandonEntry(id.index, {});
     const entry: ProposedEntry = { term: id.term, callIds: [], writers: [] };
     proposals.forEach(({ waiter, callId }, position) => {
@@ -230,13 +229,13 @@ export class Proposals {
   }
 }
 
-/** As much as may be uncommitted, plus the part of that which does not fit in one turn. */
+/** The uncommitted limit, plus the part of that limit that does not fit in one turn. */
 function queueBytesMax(limits: ProposalsOptions['limits']): number {
   const { uncommittedBytesMax, proposeBytesMax } = limits;
   return uncommittedBytesMax + Math.max(0, uncommittedBytesMax - proposeBytesMax);
 }
 
-/** Who writes alone needs no frame around the command. */
+/** A single command is stored without the batch wrapper. */
 function dataOf(proposals: readonly Proposal[]): Uint8Array {
   const commands = proposals.map(({ bytes }) => bytes);
   const [first] = commands;
@@ -248,7 +247,7 @@ function undecided(hint: RouteHint): MatrixError {
   return new MatrixError('OUTCOME_UNKNOWN', 'Leadership changed during the write', options);
 }
 
-/** Another entry was committed at this place, so this one never will be. */
+/** Another entry was committed at this index, so the proposed entry can never commit. */
 function overwritten(index: LogIndex): MatrixError {
   return new MatrixError('NOT_LEADER', `Entry ${index} was replaced by a newer leader`);
 }

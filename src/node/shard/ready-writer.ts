@@ -1,5 +1,5 @@
-// Puts into the batch of a turn what the core of a replica wants on disk before it goes on: term,
-// vote, commit index and entries, all at once (lesson 1).
+// Adds the durable part of a Ready to the turn's batch, so that the term, vote, commit index and
+// entries are written atomically (lesson 1).
 
 import { type LogIndex, NO_ID, type ShardId } from '../../kernel/ids.ts';
 import type { HardState, Ready, SentMessage } from '../raft/messages.ts';
@@ -9,11 +9,12 @@ import { putHardState } from './shard-records.ts';
 
 export class ReadyWriter {
   readonly #shardId: ShardId;
-  /** Where the log on disk ends: what new entries leave of an older end is deleted. */
+  /** The last index on disk. A conflicting append deletes the old tail up to here. */
   #lastOnDisk: LogIndex;
   /**
-   * Its commit index is not on disk yet, and goes there with the next entries: whoever has a change
-   * of members there has to know, after a crash as well, that the one before is committed.
+   * A hard state whose commit index is not on disk yet. It is written with the next entries,
+   * because a replica that stores a configuration change must know, even after a crash, that the
+   * previous change is committed.
    */
   #hardStateDue: HardState | undefined;
 
@@ -22,7 +23,7 @@ export class ReadyWriter {
     this.#lastOnDisk = lastOnDisk;
   }
 
-  /** A snapshot has replaced the log. */
+  /** Resets the last index after a snapshot has replaced the log. */
   restart(lastOnDisk: LogIndex): void {
     this.#lastOnDisk = lastOnDisk;
   }
@@ -30,7 +31,7 @@ export class ReadyWriter {
   write({ hardState, snapshot, mustSync, entries }: Ready, batch: ApplyBatch): void {
     this.#hardStateDue = hardState ?? this.#hardStateDue;
     if (mustSync && this.#hardStateDue !== undefined) {
-      // What a snapshot says is committed is true together with its state only.
+      // A snapshot's commit index is valid only with its state, so it must not go to the WAL alone.
       putHardState(batch, this.#shardId, this.#hardStateDue, snapshot === undefined);
       this.#hardStateDue = undefined;
     }
@@ -41,9 +42,9 @@ export class ReadyWriter {
 }
 
 /**
- * A core that knows its id only is not written down until it votes, as it has no entries: so
- * nothing is left of a replica that its group gives up before its snapshot has come. A vote that is
- * void already, as a newer term followed at once, is written nowhere then: so it is not given.
+ * An uninitialised replica has no entries and persists nothing until it votes, so it leaves no
+ * trace if its group abandons it before the snapshot arrives. If a higher term supersedes a vote
+ * within the same Ready, that vote is never persisted, so its response must be dropped.
  */
 export function withoutVoidVotes(ready: Ready): Ready {
   const { hardState, snapshot, messagesAfterPersist, ...rest } = ready;

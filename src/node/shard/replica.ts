@@ -1,12 +1,11 @@
-// One replica of one shard: a Raft core, a state machine, and everybody who waits for them. It does
-// no I/O: the store loop tells it what happens, has it `collect` what that led to into the batch of
-// a turn, and calls `finish` once that batch is durable. `raft/raft.ts` explains the core's side.
+// One replica of a shard: a Raft instance, a state machine, and their pending requests. It does no
+// I/O. The store loop feeds it events, calls `collect` to add its writes to a turn's batch, and
+// calls `finish` once that batch is durable. `raft/raft.ts` documents the Raft side.
 //
 // Invariants:
-// - What is applied, the applied index and the shard's meta are in one batch (lesson 1).
-// - A writer is answered only after its entry was committed; a reader only reads what is applied
-//   here.
-// - While a snapshot is being installed the replica takes part in nothing.
+// - The applied state, the applied index and the shard metadata share one batch (lesson 1).
+// - A write is acknowledged only after its entry commits. A read sees only locally applied state.
+// - The replica does no other work while it installs a snapshot.
 
 import { assert, must } from '../../kernel/assert.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -35,7 +34,7 @@ import { ReadyWriter, withoutVoidVotes } from './ready-writer.ts';
 import { type MetaRecord, putApplyState, putMeta } from './shard-records.ts';
 import type { Effect, Turn } from './turn.ts';
 
-/** In ticks of the store: `RaftOptions` says what each of them does. */
+/** Durations are in store ticks. `RaftOptions` documents each field. */
 export interface ReplicaTiming {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
@@ -45,12 +44,12 @@ export interface ReplicaTiming {
 }
 
 export interface ReplicaOptions {
-  /** Absent for a replica that knows its id only, because a message for it came first. */
+  /** Absent for an uninitialised replica, which a message created before its data arrived. */
   readonly record?: MetaRecord;
   readonly shardId: ShardId;
   readonly replicaId: ReplicaId;
   readonly log: StoredLog;
-  /** Builds the state machine over the range and epoch as of the entry being applied. */
+  /** Builds the state machine. `meta` returns the metadata as of the entry being applied. */
   readonly machine: (meta: () => ShardMeta) => ReplicaMachine;
   readonly timing: ReplicaTiming;
   readonly limits: LogLimits;
@@ -59,9 +58,9 @@ export interface ReplicaOptions {
   readonly observer: Observer;
 }
 
-/** So much of what is applied may be in the state machine only. */
+/** The amount of unflushed state that triggers a flush. */
 const FLUSH_BYTES = 512 * 1024;
-/** How long after its start a replica may elect early. */
+/** How long after its creation a replica may start an election early. */
 const EARLY_ELECTION_MS = 5000;
 
 export class Replica {
@@ -76,26 +75,26 @@ export class Replica {
   readonly #observer: Observer;
   readonly #proposals: Proposals;
   readonly #reads = new PendingReads();
-  /** Taken in by `collect`, and not yet known to be on disk. */
+  /** The Ready that `collect` took, until it is known to be durable. */
   #ready: Ready | undefined;
   readonly #writer: ReadyWriter;
   readonly #flushes = new FlushSchedule();
-  /** The engine has the state as of here: what scans and snapshots see. */
+  /** The last entry flushed to the engine. Scans and snapshots see the state as of this entry. */
   #flushed: EntryId;
-  /** The same, with what this turn takes there. */
+  /** The value of `#flushed` once the current turn completes. */
   #flushing: EntryId;
-  /** Of the snapshot that came last: it becomes `meta` if the core takes that snapshot. */
+  /** The metadata of the last snapshot received. It becomes `meta` if Raft accepts the snapshot. */
   #incoming: ShardMeta | undefined;
-  /** True while the core does not take reads yet: asking again waits for its next Ready. */
+  /** True while Raft is not ready for reads. The next Ready triggers another attempt. */
   #readsWait = false;
   #isInstalling = false;
   #isClosed = false;
-  /** What `collect` saw last, to notice a change by. */
+  /** The leader and term at the last `collect`, used to detect changes. */
   #leaderSeen: { readonly leader: ReplicaId; readonly term: number } = { leader: NO_ID, term: 0 };
   #leaderlessSince: number | undefined;
   #hasSeenLeader = false;
   #leaderSince: number;
-  /** To whom snapshots are on their way, and as of which index: the log is kept from there. */
+  /** The index of each outgoing snapshot, by receiver. Compaction retains the entries after it. */
   readonly #snapshotsSending = new Map<ReplicaId, LogIndex>();
 
   constructor(options: ReplicaOptions) {
@@ -131,13 +130,13 @@ export class Replica {
     this.machine = this.#applier.machine;
   }
 
-  // ---- what happens to the replica --------------------------------------------------------------
+  // ---- events and requests ---------------------------------------------------------------------
 
   receive(message: SentMessage): void {
     if (!this.#isReplacing) this.#raft.step(message);
   }
 
-  /** The content of this snapshot lies staged; the core decides whether it is wanted. */
+  /** Offers a staged snapshot to Raft, which decides whether to install it. */
   receiveSnapshot(message: SnapshotRequest, meta: ShardMeta): void {
     if (this.#isReplacing) return;
     this.#incoming = meta;
@@ -154,13 +153,13 @@ export class Replica {
     this.#flushes.tick(now);
   }
 
-  /** Queues a command for the next turn. The waiter gets the encoded result of `apply`. */
+  /** Queues a command for the next turn. The waiter receives the encoded result of `apply`. */
   propose(bytes: Uint8Array, waiter: Waiter<Uint8Array>, isUrgent = false, callId?: string): void {
     if (this.#isClosed) waiter.reject(this.notLeader());
     else this.#proposals.add({ bytes, waiter, isUrgent, callId });
   }
 
-  /** Queues a reader: it is let through once everything committed by now is applied here. */
+  /** Queues a reader, and releases it once all entries committed so far are applied locally. */
   read(waiter: Reader): void {
     if (this.#isClosed) {
       waiter.reject(this.notLeader());
@@ -192,15 +191,15 @@ export class Replica {
   }
 
   /**
-   * Just started and without a leader: whoever is there elects at once instead of after a whole
-   * time-out. Pre-vote keeps this from disturbing a leader that is alive.
+   * Shortens the election timeout of a new replica that has not seen a leader yet. PreVote keeps
+   * this from disrupting a live leader.
    */
   electEarly(): void {
     if (this.#hasSeenLeader || this.leaderlessMs > EARLY_ELECTION_MS) return;
     this.#raft.leaderLost();
   }
 
-  /** The leader's process is gone: no need to wait for the whole time-out. */
+  /** Reports that the leader's process is down, which shortens the election timeout. */
   leaderLost(): void {
     this.#raft.leaderLost();
   }
@@ -209,7 +208,7 @@ export class Replica {
     this.#raft.reportUnreachable(replicaId);
   }
 
-  /** Somebody who applied it shows the next list of members: see `committedRemoval`. */
+  /** Takes a newer configuration from a replica that has applied it. See `committedRemoval`. */
   learnMembers(proof: ShardMeta): void {
     const { meta, replicaId } = this;
     const index = committedRemoval(proof, { meta, replicaId, unapplied: this.#raft.unapplied() });
@@ -220,7 +219,7 @@ export class Replica {
     this.#snapshotsSending.set(to, this.#flushed.index);
   }
 
-  /** The log stays held for one that is still on its way from an earlier term. */
+  /** Keeps the hold on the log, because a snapshot from an earlier term may still be in flight. */
   snapshotDeclined(to: ReplicaId): void {
     this.#raft.reportSnapshot(to, { ok: false });
   }
@@ -231,12 +230,12 @@ export class Replica {
     this.#raft.reportSnapshot(to, isDelivered ? { ok: true, index } : { ok: false });
   }
 
-  /** After a time in which no ticks were needed; `missedTicks` of them have passed all the same. */
+  /** Ends hibernation. `missedTicks` count as already elapsed without contact from the leader. */
   wake(missedTicks: number): void {
     this.#raft.wake(missedTicks);
   }
 
-  /** What is applied reaches the engine with its next turn, for whoever reads there. */
+  /** Flushes the applied state in the next turn, for a caller that reads the engine directly. */
   requestFlush(): void {
     this.#flushes.request();
   }
@@ -245,14 +244,14 @@ export class Replica {
     this.#raft.broadcastHeartbeat();
   }
 
-  /** Leaves the log no more than such a window this once, as the store is short of memory. */
+  /** Compacts the log to this window once, because the store is over its log memory budget. */
   compactLog(windowBytes: number): void {
     this.#log.compactTo(windowBytes, [...this.#snapshotsSending.values()]);
   }
 
   /**
-   * Rejects everybody who waits: the replica goes away, or the node stops. It works no more. Writes
-   * that are in the log may yet be committed by others, and their outcome is unknown.
+   * Stops the replica and rejects all waiters, on removal or shutdown. Writes that are already in
+   * the log fail with an unknown outcome, because other replicas may still commit them.
    */
   close(error: MatrixError): void {
     this.#isClosed = true;
@@ -260,7 +259,7 @@ export class Replica {
     this.#reads.abandon(error);
   }
 
-  // ---- its turn ---------------------------------------------------------------------------------
+  // ---- the turn --------------------------------------------------------------------------------
 
   hasWork(): boolean {
     if (this.#isInstalling || this.#isClosed || this.#applier.isRemoved) return false;
@@ -269,10 +268,7 @@ export class Replica {
     return canRead || hasOwn || this.#raft.hasReady();
   }
 
-  /**
-   * Puts everything that is to be written into the turn. True when it took part: then `finish` must
-   * follow.
-   */
+  /** Adds pending writes to the turn. If it returns true, the caller must call `finish`. */
   collect(turn: Turn): boolean {
     this.#proposals.proposeQueued();
     if (this.#reads.hasQueued) this.#startReadRound();
@@ -293,17 +289,17 @@ export class Replica {
     for (const read of ready.reads) this.#reads.confirm(read.sequence, read.index);
     if (ready.droppedReads.length > 0) this.#reads.abandon(this.notLeader());
     this.#apply(ready, turn);
-    // Readers need not wait for this disk. What is applied is committed: a majority has the entries
-    // on disk, and so has every later leader (Raft 5.4). A crash takes the applied state of this
-    // node back, but not the entries. Before anybody reads here again, this or another replica has
-    // to lead, to commit an entry of its own term, and to apply all up to there (ADR 0006).
+    // Reads need not wait for the local write. Applied entries are committed, so they are durable
+    // on a quorum and on every future leader (Raft 5.4). A crash loses the applied state but not
+    // the entries. Before the shard serves another read, some replica must become leader, commit an
+    // entry of its own term, and apply everything up to it (ADR 0006).
     this.#reads.serve(this.#applier.applied.index, { isFlushed: false });
     return true;
   }
 
-  /** The batch of the turn is on disk: the messages that had to wait for that leave now. */
+  /** Called once the turn's batch is durable. Sends the messages that waited for the write. */
   finish(send: (shardId: ShardId, message: SentMessage) => void): void {
-    // Whoever was closed while the turn was on its way says nothing any more.
+    // A replica that was closed during the turn must not send anything.
     if (this.#isInstalling || this.#isClosed) return;
     const ready = this.#ready;
     this.#ready = undefined;
@@ -311,7 +307,7 @@ export class Replica {
     if (ready !== undefined) this.#raft.persisted();
     const { index } = this.#applier.applied;
     this.#raft.applied(index);
-    // `Applier.apply` stops behind some entries.
+    // `Applier.apply` may have stopped early.
     const handedOut = ready?.committed.at(-1)?.index ?? 0;
     if (handedOut > index) this.#raft.redeliver(index);
     for (const message of ready?.messagesAfterPersist ?? []) send(this.shardId, message);
@@ -322,8 +318,7 @@ export class Replica {
     const round = this.#raft.readIndex();
     if (round.type === 'accepted') this.#reads.startRound(round.sequence);
     else if (round.type === 'not-leader') this.#reads.abandon(this.notLeader());
-    // A new leader is ready as soon as something of its term is committed: that brings another
-    // turn.
+    // A new leader becomes ready when an entry of its term commits, which triggers another turn.
     this.#readsWait = round.type === 'not-ready';
   }
 
@@ -358,8 +353,8 @@ export class Replica {
   }
 
   /**
-   * True when the state goes to the engine with this turn. An entry may leave the log only together
-   * with the state that has come of it.
+   * Returns true if the state is flushed in this turn. Compaction forces a flush, because an entry
+   * may be deleted only together with a write of the state it produced.
    */
   #flushIfDue(turn: Turn): boolean {
     const isCompacted = this.#log.compact(turn, [...this.#snapshotsSending.values()]);
@@ -387,11 +382,11 @@ export class Replica {
     if (bytes > 0) turn.effect({ type: 'data-deleted', shardId: this.shardId, bytes });
   }
 
-  // ---- a snapshot takes the place of log and state ----------------------------------------------
+  // ---- snapshot installation -------------------------------------------------------------------
 
   /**
-   * From the moment when a snapshot is accepted nothing more is taken in: what a leader appends
-   * behind it would be confirmed, and then be cleared with the rest of the old log.
+   * The replica ignores messages from the moment it accepts a snapshot. Otherwise it would
+   * acknowledge entries after the snapshot, and then delete them with the rest of the old log.
    */
   get #isReplacing(): boolean {
     return this.#isInstalling || this.#raft.hasSnapshot;
@@ -413,8 +408,8 @@ export class Replica {
   }
 
   /**
-   * The staged snapshot has replaced log and state on disk, and the machine was loaded from it.
-   * Ends the turn that began the installation.
+   * Called once the staged snapshot has replaced the log and state on disk and the state machine
+   * has been reloaded. Completes the turn that began the installation.
    */
   installed(last: EntryId, send: (shardId: ShardId, message: SentMessage) => void): void {
     assert(this.#isInstalling, () => `Shard ${this.shardId} has no snapshot to finish`);
@@ -428,7 +423,7 @@ export class Replica {
     this.finish(send);
   }
 
-  // ---- what others may know of it ---------------------------------------------------------------
+  // ---- status ----------------------------------------------------------------------------------
 
   get meta(): ShardMeta {
     return this.#applier.meta;
@@ -448,14 +443,14 @@ export class Replica {
   }
 
   /**
-   * At a leader that has applied an entry of its own term, and flushed that: then its state is the
-   * newest (Raft 8). The core's `isReadReady` is true earlier, once that entry is committed.
+   * True on a leader that has applied and flushed an entry of its own term, and so has the latest
+   * state (Raft 8). Raft's `isReadReady` becomes true earlier, when that entry commits.
    */
   get hasAppliedOwnTerm(): boolean {
     return this.isLeader && this.#flushed.term === this.#raft.term;
   }
 
-  /** The leader as far as this replica knows it, NO_ID when it knows none. */
+  /** The leader known to this replica, or NO_ID. */
   get leader(): ReplicaId {
     return this.#raft.leader;
   }
@@ -464,14 +459,14 @@ export class Replica {
     return this.#raft.term;
   }
 
-  /** The engine has the state as of here. */
+  /** The last entry whose state is in the engine. */
   get flushed(): EntryId {
     return this.#flushed;
   }
 
-  /** When this replica last became leader, or was made: silence of a follower counts from here. */
+  /** When this replica last became leader, or was created. Follower downtime counts from here. */
   get leaderSince(): number {
-    // It leads from an answer on, and notices it with its next turn.
+    // A vote response makes it leader immediately, but only its next turn records the time.
     return this.#leaderSeen.leader === this.replicaId ? this.#leaderSince : this.#clock.now();
   }
 
@@ -479,7 +474,7 @@ export class Replica {
     return this.#leaderlessSince === undefined ? 0 : this.#clock.now() - this.#leaderlessSince;
   }
 
-  /** Nothing happens in the group, and nobody waits here: no time needs to pass (ADR 0018). */
+  /** True if the group is idle and no work is pending, so ticks can be suspended (ADR 0018). */
   get isHibernating(): boolean {
     const isWaiting = this.#proposals.size + this.#reads.size > 0 || this.#flushes.isUnflushed;
     return this.#raft.isHibernating && !isWaiting;
@@ -489,25 +484,25 @@ export class Replica {
     return this.#raft.status();
   }
 
-  /** What the log holds in memory, without what is about to go. */
+  /** The log's memory usage, excluding entries that are scheduled for removal. */
   get logBytes(): number {
     return this.#log.bytes;
   }
 
-  /** Bytes of the keys and values of users. */
+  /** The total size of the user keys and values. */
   get sizeBytes(): number {
     const { type, machine } = this.machine;
     return type === 'data' ? machine.counters.sizeBytes : 0;
   }
 
-  /** Data whose state the engine does not have yet: queued, in the log, or applied in memory. */
+  /** Bytes not yet flushed to the engine: queued, unapplied, or applied only in memory. */
   get pendingBytes(): number {
     const { type, machine } = this.machine;
     const unapplied = this.#raft.unapplied().reduce((sum, { data }) => sum + data.length, 0);
     return this.#proposals.queuedBytes + unapplied + (type === 'data' ? machine.unflushedBytes : 0);
   }
 
-  /** The refusal that names the leader, if one is known. */
+  /** A NOT_LEADER error, with a hint if the leader is known. */
   notLeader(): MatrixError {
     const text = `Replica ${this.replicaId} does not lead shard ${this.shardId}`;
     return new MatrixError('NOT_LEADER', text, { hint: this.#leaderHint() });

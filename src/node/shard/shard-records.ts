@@ -1,5 +1,5 @@
-// What a store keeps on disk about each shard beside the log and the data: whose replica it is and
-// in what state, and how far it has applied. All sealed, all versioned.
+// The per-shard records that a store keeps in addition to the log and the data: replica metadata,
+// hard state, apply state and garbage marker. All of them are checksummed and versioned.
 
 import { type ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { CorruptionError } from '../../kernel/corruption.ts';
@@ -12,8 +12,9 @@ import { decodeShardMeta, encodeShardMeta } from './model/shard-meta-codec.ts';
 import type { ApplyBatch } from './model/state-machine.ts';
 
 /**
- * `normal` serves. `applying` is in the middle of replacing its state by a staged snapshot and goes
- * on with that at start. `tombstone` was removed: ids below `minReplicaId` never come back.
+ * - `normal`: the replica is in service.
+ * - `applying`: a staged snapshot is replacing the state. A restart resumes the installation.
+ * - `tombstone`: the replica was removed. Ids below `minReplicaId` can never return.
  */
 export type ReplicaState = 'normal' | 'applying' | 'tombstone';
 
@@ -22,16 +23,16 @@ export interface MetaRecord {
   readonly meta: ShardMeta;
   /** The id of the replica on this store. */
   readonly replicaId: ReplicaId;
-  /** Messages to replicas with a lower id are answered by nobody. */
+  /** Messages to replicas with a lower id are dropped. */
   readonly minReplicaId: ReplicaId;
-  /** While `applying`: what the replica held before. It may have been wider, and is cleared too. */
+  /** While `applying`: the previous metadata. Its range may be wider and must also be cleared. */
   readonly replaced?: ShardMeta;
 }
 
-/** Written in the same batch as the data that it counts (lesson 1). */
+/** Written in the same batch as the state that it describes (lesson 1). */
 export interface ApplyState {
   readonly applied: EntryId;
-  /** The last entry that is no longer in the log. */
+  /** The last compacted entry. */
   readonly truncated: EntryId;
 }
 
@@ -41,8 +42,8 @@ const RECORD_VERSION = 1;
 const STATES: readonly ReplicaState[] = ['normal', 'applying', 'tombstone'];
 
 /**
- * Writes the record and its copy. A damaged replica is replaced by its group, which has to be told
- * which replica and which range that is: so this one record must survive one flipped byte.
+ * Writes the record twice, so that it survives a corrupt byte. The group can replace a corrupt
+ * replica only if the store can still report the replica's id and range.
  */
 export function putMeta(batch: ApplyBatch, record: MetaRecord): void {
   const { id } = record.meta;
@@ -57,8 +58,7 @@ export function putMeta(batch: ApplyBatch, record: MetaRecord): void {
 }
 
 /**
- * Undefined when the disk has never heard of the shard. Throws CorruptionError when both are
- * damaged.
+ * Returns undefined if the shard has no record. Throws CorruptionError if both copies are corrupt.
  */
 export function readMeta(reader: RecordReader, shardId: ShardId): MetaRecord | undefined {
   const key = metaKey(shardId);
@@ -75,7 +75,7 @@ export function readMeta(reader: RecordReader, shardId: ShardId): MetaRecord | u
   }
 }
 
-/** What is wrong with the record or with its copy, if anything is. */
+/** The error for the first copy of the record that is missing or corrupt, if any. */
 export function metaCorruption(
   reader: RecordReader,
   shardId: ShardId,
@@ -93,7 +93,7 @@ export function metaCorruption(
   return undefined;
 }
 
-/** `key` is that of the record or of its copy. Throws CorruptRecordError. */
+/** `key` is the key of either copy. Throws CorruptRecordError. */
 export function decodeMeta(key: Uint8Array, bytes: Uint8Array): MetaRecord {
   return readRecord(key, bytes, readMetaRecord);
 }
@@ -108,8 +108,8 @@ function readMetaRecord(reader: ByteReader): MetaRecord {
 }
 
 /**
- * The members that a removed replica has left behind. Undefined when there is none, or when nothing
- * sound is left of its record.
+ * The metadata in a removed replica's tombstone. Undefined if there is no tombstone or both copies
+ * are corrupt.
  */
 export function readTombstone(reader: RecordReader, shardId: ShardId): ShardMeta | undefined {
   try {
@@ -121,12 +121,12 @@ export function readTombstone(reader: RecordReader, shardId: ShardId): ShardMeta
   }
 }
 
-/** Replicas of this shard with a lower id never come back to this store. Throws CorruptionError. */
+/** The lowest replica id of this shard that the store may still host. Throws CorruptionError. */
 export function minReplicaId(reader: RecordReader, shardId: ShardId): ReplicaId {
   return readMeta(reader, shardId)?.minReplicaId ?? NO_ID;
 }
 
-/** `inLog` for a core that goes on; a first hard state comes with all else of its replica. */
+/** Set `inLog` for a running replica. An initial hard state is written with the replica's state. */
 export function putHardState(
   batch: ApplyBatch,
   shardId: ShardId,
@@ -163,21 +163,21 @@ export function decodeApplyState(key: Uint8Array, bytes: Uint8Array): ApplyState
 }
 
 /**
- * Marks a replica as gone for good: ids up to its own never come back, and what it held is garbage,
- * which is still collected after a crash in between.
+ * Marks a replica as permanently removed, so that ids up to its own can never return. Also writes a
+ * garbage marker, so that the deletion of its data resumes after a crash.
  */
 export function putTombstone(
   batch: ApplyBatch,
   replica: { readonly meta: ShardMeta; readonly replicaId: ReplicaId },
 ): void {
   const { meta, replicaId } = replica;
-  // There may be the tombstone of a later replica: its id must not become free again.
+  // A later replica may have left a tombstone already. Never lower the minimum id.
   const lowest = Math.max(knownMinReplicaId(batch, meta.id), replicaId + 1);
   putMeta(batch, { state: 'tombstone', meta, replicaId, minReplicaId: lowest });
   batch.put(garbageKey(meta.id), encodeGarbage(meta));
 }
 
-/** What is too damaged to be read is replaced by the new tombstone. */
+/** Treats a corrupt record as absent, because the new tombstone overwrites it. */
 function knownMinReplicaId(reader: RecordReader, shardId: ShardId): ReplicaId {
   try {
     return minReplicaId(reader, shardId);
@@ -196,7 +196,7 @@ function encodeGarbage(meta: ShardMeta): Uint8Array {
   );
 }
 
-/** The removed replica whose state is still to be deleted. Throws CorruptRecordError. */
+/** The metadata of a removed replica whose data awaits deletion. Throws CorruptRecordError. */
 export function decodeGarbage(key: Uint8Array, bytes: Uint8Array): ShardMeta {
   return readRecord(key, bytes, decodeShardMeta);
 }

@@ -1,5 +1,5 @@
-// The bytes of a snapshot on its way: a header that says what it is, sealed chunks of engine
-// entries, and a trailer that says how many there were, so that a stream cut short is noticed.
+// The wire format of a snapshot: a header, checksummed chunks of engine entries, and a trailer with
+// the entry count, which detects a truncated stream.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { utf8 } from '../../kernel/bytes.ts';
@@ -11,13 +11,13 @@ import { decodeShardMeta, encodeShardMeta } from './model/shard-meta-codec.ts';
 
 export interface SnapshotHeader {
   readonly meta: ShardMeta;
-  /** The state is exactly that after this entry. */
+  /** The snapshot holds exactly the state after applying this entry. */
   readonly last: EntryId;
   readonly from: ReplicaId;
   readonly to: ReplicaId;
   /** The sender's term. */
   readonly term: number;
-  /** About how many bytes of keys and values follow. Older senders do not say. */
+  /** The approximate size of the keys and values. Older senders omit it. */
   readonly sizeBytes?: number;
 }
 
@@ -30,7 +30,7 @@ const CHUNK_NAME = utf8('snapshot chunk');
 const HEADER_NAME = utf8('snapshot header');
 const PART = { entries: 1, end: 2 } as const;
 
-/** Entries of one chunk: small enough to be staged without a stall. */
+/** The target size of a chunk: small enough to be staged without stalling the store loop. */
 export const CHUNK_BYTES_MAX = 512 * 1024;
 
 export function encodeHeader(header: SnapshotHeader): Uint8Array {
@@ -64,9 +64,7 @@ export function encodePart(part: SnapshotPart): Uint8Array {
   return finishRecord(CHUNK_NAME, writer);
 }
 
-/**
- * Exactly: a chunk that grows while it is written would be copied, and leave as much garbage again.
- */
+/** The exact encoded size. Growing the buffer would copy the chunk and double the garbage. */
 function sizeOf(part: SnapshotPart): number {
   if (part.type === 'end') return 1 + 8;
   const sizes = part.entries.map(({ key, value }) => 4 + key.length + 4 + value.length);

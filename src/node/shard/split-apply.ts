@@ -1,5 +1,5 @@
-// The disk side of a split: the whole first state of every new shard goes into the same batch as
-// the shrunken old one, so that no crash can leave a hole or an overlap (lesson 8).
+// Persists a split. The complete initial state of every new shard is written in the same batch as
+// the shrunken parent, so that a crash cannot leave a gap or an overlap (lesson 8).
 
 import { NO_ID, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { HardState } from '../raft/messages.ts';
@@ -27,7 +27,7 @@ export interface CreatedShards {
   readonly turn: Turn;
 }
 
-/** Writes the new shards. Returns those that now live on this store. */
+/** Writes the new shards, and returns those that now have a replica on this store. */
 export function writeCreated(options: CreatedShards): readonly ShardMeta[] {
   const { created, parts, machine, turn } = options;
   const { lastVersion } = machine.counters;
@@ -36,7 +36,7 @@ export function writeCreated(options: CreatedShards): readonly ShardMeta[] {
     const part = parts[position];
     if (local === undefined || part === undefined) return false;
     if (minReplicaId(turn.batch, meta.id) > local.replicaId) {
-      // This replica of the new shard was removed again before this store heard of the split.
+      // The new shard removed this replica before this store applied the split.
       putTombstone(turn.batch, { meta, replicaId: local.replicaId });
       turn.effect({ type: 'removed', shardId: meta.id, meta });
       return false;
@@ -52,14 +52,14 @@ export function writeCreated(options: CreatedShards): readonly ShardMeta[] {
   });
 }
 
-/** Meta, log position and hard state of a replica that starts its life on this store. */
+/** Writes the metadata, apply state and hard state of a new replica. */
 export function writeFirstState(batch: ApplyBatch, meta: ShardMeta, replicaId: number): void {
   putMeta(batch, { state: 'normal', meta, replicaId, minReplicaId: replicaId });
   putApplyState(batch, meta.id, { applied: FIRST_ENTRY, truncated: FIRST_ENTRY });
   putHardState(batch, meta.id, firstHardState(batch, meta.id));
 }
 
-/** A vote that an uninitialised core gave before the split came must not be forgotten. */
+/** Preserves any vote that the uninitialised replica granted before the split was applied. */
 function firstHardState(batch: ApplyBatch, shardId: ShardId): HardState {
   const first = { term: FIRST_ENTRY.term, vote: NO_ID, commit: FIRST_ENTRY.index };
   const key = hardStateKey(shardId);

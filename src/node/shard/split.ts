@@ -1,5 +1,5 @@
-// How one range becomes several: the new shards are cut off on the left, the last part keeps
-// the id. Pure: what the parts are is a function of the shard and the command.
+// Chooses split keys and computes the result of a split. New shards are split off on the left, and
+// the last part keeps the parent's id. The result depends only on the shard and the command.
 
 import { compareBytes } from '../../kernel/bytes.ts';
 import type { EntryId } from '../../kernel/ids.ts';
@@ -7,21 +7,23 @@ import type { SplitCommand, SplitPart } from './kv/commands.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 
 /**
- * Where the log of every new group starts. Not 0: a replica that missed the creation must need a
- * snapshot; with a log from its first entry on it would catch up without the data.
+ * The initial log position of every new group. It is above 0 so that a replica that missed the
+ * creation needs a snapshot. If the log started at index 1, it would catch up without the data.
  */
 export const FIRST_ENTRY: EntryId = { term: 5, index: 5 };
 
-/** Parts that one split may cut off. */
+/** Maximum number of new shards per split. */
 export const SPLIT_PARTS_MAX = 16;
 
 export interface SplitResult {
-  /** The old shard with what is left to it. */
+  /** The parent shard with its remaining range. */
   readonly rest: ShardMeta;
   readonly created: readonly ShardMeta[];
 }
 
-/** Undefined when the command does not fit the shard any more: then it does nothing. */
+/**
+ * Returns undefined if the command does not match the shard's epoch or range. It is then a no-op.
+ */
 export function splitShard(meta: ShardMeta, command: SplitCommand): SplitResult | undefined {
   if (!fits(meta, command)) return undefined;
   const generation = meta.epoch.generation + command.parts.length;
@@ -60,7 +62,7 @@ function fits(meta: ShardMeta, command: SplitCommand): boolean {
   });
 }
 
-/** What the leader saw of one key while it looked for places to cut. */
+/** A key and its size, from the leader's scan for split keys. */
 export interface KeySize {
   readonly key: Uint8Array;
   readonly bytes: number;
@@ -68,14 +70,16 @@ export interface KeySize {
 
 export type PlannedPart = Pick<SplitPart, 'end' | 'sizeBytes' | 'keys'>;
 
-/** Decides where to cut, while the shard's keys pass by in ascending order. */
+/** Chooses split keys from a scan of the shard in ascending key order. */
 export interface Planner {
   add(entry: KeySize): void;
-  /** Empty when there is no place to cut. */
+  /** Empty if the shard cannot be split. */
   parts(): readonly PlannedPart[];
 }
 
-/** Cuts at given keys, ascending and inside the shard, and measures the parts. */
+/**
+ * Splits at the given keys, which must be ascending and inside the shard, and measures the parts.
+ */
 export class KeyPlanner implements Planner {
   readonly #cuts: readonly Uint8Array[];
   readonly #parts: PlannedPart[] = [];
@@ -109,11 +113,11 @@ export class KeyPlanner implements Planner {
 }
 
 /**
- * Cuts a shard evenly into parts of at most about `targetBytes`, at keys that exist. A shard whose
- * weight lies in its last key is cut before that key, so that a growing range always splits; a
- * single key at the very start of its shard cannot be cut off any further. What turns out to be
- * smaller than the target stays whole: the counters of a shard are an estimate since its last
- * split, and one that is counted too large must not be cut to pieces.
+ * Splits a shard evenly, at existing keys, into parts of at most about `targetBytes`. If the last
+ * key holds most of the data, the shard is split before that key, so that a growing range always
+ * splits. A single key at the very start of its shard cannot be split off. A shard that measures
+ * less than the target is not split, because its size counter is an estimate after a split and an
+ * overestimate must not fragment it.
  */
 export class SplitPlanner implements Planner {
   readonly #start: Uint8Array;
@@ -139,12 +143,12 @@ export class SplitPlanner implements Planner {
     this.#stepBytes = Math.ceil(shard.sizeBytes / count);
   }
 
-  /** What the keys that passed by weigh. */
+  /** The total size of the entries added so far. */
   get measuredBytes(): number {
     return this.#measuredBytes;
   }
 
-  /** Takes the shard's keys in ascending order. */
+  /** Keys must be added in ascending order. */
   add(entry: KeySize): void {
     this.#measuredBytes += entry.bytes;
     if (this.#sizeBytes >= this.#stepBytes && this.#parts.length < SPLIT_PARTS_MAX) {

@@ -1,6 +1,5 @@
-// Opens every replica that the disk knows. A replica whose records are damaged or contradict
-// themselves is quarantined (lesson 23). A disk that cannot be read is another matter: it says
-// nothing about any replica, and ends the start.
+// Opens every replica on disk at startup. A replica with corrupt or inconsistent records is
+// quarantined (lesson 23). An I/O error is not specific to any replica, so it aborts the startup.
 
 import { CorruptionError } from '../../kernel/corruption.ts';
 import { PROPHET_SHARD, type ShardId } from '../../kernel/ids.ts';
@@ -25,14 +24,14 @@ import type { StoreContext } from './store-context.ts';
 export interface BootOptions extends SweepOptions, Pick<StoreContext, 'host' | 'observer'> {
   readonly quarantine: Quarantine;
   readonly factory: Pick<ReplicaFactory, 'open'>;
-  /** Whether the node has the role `prophet`, and so the state machine for that group. */
+  /** Whether the node has the `prophet` role, and therefore the state machine for that group. */
   readonly runsProphet: boolean;
 }
 
 const PAGE_SHARDS = 1000;
 const PAGE_BYTES = 16 * 1024 * 1024;
 
-/** The quarantine knows by now who was out of service before. */
+/** The quarantine records must be loaded first. */
 export async function openReplicas(options: BootOptions): Promise<void> {
   const metas = { ...metasRange(), limit: PAGE_SHARDS, bytesMax: PAGE_BYTES, keysOnly: true };
   for await (const page of readPages(options.engine, metas)) {
@@ -71,7 +70,7 @@ async function openOne(options: BootOptions, shardId: ShardId): Promise<void> {
   options.host.add(await options.factory.open({ ...record, meta, state: 'normal' }, log));
 }
 
-/** The meta record, in two sound copies again if one of them is damaged. */
+/** Reads the metadata record, and rewrites both copies if one of them is corrupt. */
 async function repairedMeta(
   { engine, submit, observer }: BootOptions,
   shardId: ShardId,
@@ -87,9 +86,7 @@ async function repairedMeta(
   return record;
 }
 
-/**
- * Snapshots that were accepted are installed by now; all others come again from their beginning.
- */
+/** Deletes partly received snapshots, which will be resent. Accepted ones are installed by now. */
 async function clearStagings(options: BootOptions): Promise<void> {
   const stagings = { ...stagingsRange(), limit: PAGE_SHARDS, bytesMax: PAGE_BYTES, keysOnly: true };
   for await (const page of readPages(options.engine, stagings)) {
@@ -100,8 +97,8 @@ async function clearStagings(options: BootOptions): Promise<void> {
 }
 
 /**
- * What an installation could not finish stays with all else of its damaged replica, until that is
- * replaced. Prophet's replica keeps it only while it is not opened for lack of the role.
+ * The snapshot of an unfinished installation is kept with its quarantined replica until that is
+ * replaced. For Prophet's replica it is kept only while the node lacks the role to open it.
  */
 function isUnfinishedInstall(
   { engine, quarantine, runsProphet }: BootOptions,

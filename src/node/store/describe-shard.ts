@@ -1,4 +1,4 @@
-// One replica in the words of `LocalStore`.
+// Builds the `LocalShard` description of a replica.
 
 import { NO_ID, type ReplicaId } from '../../kernel/ids.ts';
 import type { Replica } from '../shard/replica.ts';
@@ -6,13 +6,13 @@ import type { LocalShard, ReplicaHealth } from './local-store.ts';
 
 export interface DescribeOptions {
   readonly now: number;
-  /** When a replica was last heard of, on the node's clock. */
+  /** When the last message from a replica arrived, on the node's clock. */
   readonly lastContactAt: (replicaId: ReplicaId) => number | undefined;
 }
 
-/** Silence shorter than this is no news: a few lost heartbeats. */
+/** A follower is reported as down after this long without contact: several lost heartbeats. */
 const DOWN_AFTER_MS = 2000;
-/** A follower this many entries behind cannot take over or be promoted yet. */
+/** A follower that lags by more entries cannot become leader or be promoted yet. */
 const PENDING_ENTRIES = 64;
 
 export function describeShard(replica: Replica, options: DescribeOptions): LocalShard {
@@ -36,7 +36,7 @@ function healthOf(replica: Replica, { now, lastContactAt }: DescribeOptions): Re
   return replica.meta.replicas
     .filter(({ replicaId }) => replicaId !== replica.replicaId)
     .map(({ replicaId }) => {
-      // Followers answer their leader alone: what somebody else last heard of them says nothing.
+      // Followers respond only to the leader, so count from the start of this leadership at most.
       const idleMs = now - Math.max(lastContactAt(replicaId) ?? 0, replica.leaderSince);
       const progress = status.progress?.get(replicaId);
       const isCaughtUp =

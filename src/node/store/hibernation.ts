@@ -1,15 +1,14 @@
-// The replicas of groups in which nothing happens: no time passes for them, and they say next to
-// nothing (ADR 0018). What their own heartbeats told them the stores now tell each other: the
-// leaders that hibernate here take turns at a heartbeat, so that each store with a member of theirs
-// goes on hearing from this one. When a store falls silent, all that rely on it wake.
+// Manages the replicas of idle groups, which get no ticks and send almost no messages (ADR 0018).
+// Failure detection moves from the group to the store: the hibernating leaders send heartbeats in
+// rotation, so that every store with one of their members keeps receiving messages from this one.
+// When a store becomes unreachable, the replicas that depend on it wake.
 //
-// Thousands that elect in one moment would keep the stores so busy that these miss one another
-// again. So who is asked for wakes at once, and the others later and a few at a time: when a store
-// falls silent, which is often over before anybody has noticed, and when this one starts (ADR
-// 0018).
+// Thousands of simultaneous elections would overload the stores until they missed each other's
+// heartbeats again. A replica therefore wakes immediately only when it gets a request. The others
+// wake at a limited rate, both at startup and when a store is unreachable, which is often brief.
 //
-// A turn also asks the members of that one group whether they are still there, and a follower that
-// has missed its turns wakes: its leader may be gone while the store behind it lives.
+// Each heartbeat of the rotation also checks the members of its own group. A follower that misses
+// its heartbeats wakes, because its leader may be gone even though the leader's store is up.
 
 import { PROPHET_SHARD, type ReplicaId, type ShardId, type StoreId } from '../../kernel/ids.ts';
 import type { ReplicaDescriptor } from '../shard/model/shard-meta.ts';
@@ -30,47 +29,43 @@ interface Hibernating {
   readonly replica: Replica;
   readonly isLeader: boolean;
   readonly leader: ReplicaId;
-  /** The stores that it relies on: a leader on those of all others, a follower on its leader's. */
+  /** The stores it depends on: those of all followers for a leader, the leader's for a follower. */
   readonly storeIds: readonly StoreId[];
   readonly description: LocalShard;
   confirmedAt: number;
 }
 
-/** Whether a replica runs in the process that is gone. */
+/** Whether a replica belongs to the process that was lost. */
 export type IsLost = (shardId: ShardId, replica: ReplicaDescriptor) => boolean;
 
-/** Another store, for as long as somebody who hibernates here relies on it. */
+/** A peer store, tracked while a local hibernating replica depends on it. */
 interface Neighbour {
   ticksSinceContact: number;
-  /** In the order in which they began to hibernate. */
+  /** In the order in which they started hibernating. */
   readonly leaders: Set<Hibernating>;
   readonly followers: Set<Hibernating>;
 }
 
-/**
- * Each leader has its turn within ten times the quiet after which it hibernates: 30 s.
- */
+/** The period of the rotation, in multiples of `quietTicks`: each leader is due every 30 s. */
 const ROTATION_QUIET_PERIODS = 10;
-/** A follower may miss one turn, but not the next. */
+/** A follower tolerates one missed heartbeat of the rotation, but not two. */
 const MISSED_ROTATIONS = 2.25;
-/** Election time-outs of silence after which those wake that nobody has asked for. */
+/** Election timeouts without contact from a store before its dependents wake without a request. */
 const PEER_TIMEOUT_ELECTIONS = 2;
-/**
- * Of those that rely on one silent store, and of those that this store starts with: 200 in a
- * second.
- */
+/** The wake rate per unreachable store, and at startup: 200 replicas per second. */
 const WOKEN_PER_TICK = 10;
 
 export class Hibernation {
   readonly #options: HibernationOptions;
-  /** Who was heard of the longest ago comes first. */
+  /** Ordered by `confirmedAt`, oldest first. */
   readonly #hibernating = new Map<ShardId, Hibernating>();
   readonly #neighbours = new Map<StoreId, Neighbour>();
   /**
-   * With other members. In the order in which they began: heartbeats go round in this order.
+   * Leaders that have followers, in the order in which they started hibernating. Heartbeats rotate
+   * in this order.
    */
   readonly #leaders = new Set<Hibernating>();
-  /** Replicas of a store that has just started: no time has passed for them yet. */
+  /** Replicas opened at startup that have not been ticked yet. */
   readonly #starting = new Set<Replica>();
   readonly #rotationTicks: number;
   readonly #peerTimeoutTicks: number;
@@ -83,7 +78,8 @@ export class Hibernation {
   }
 
   /**
-   * All that lay on the disk when the store started. Prophet's group is what the others wait for.
+   * Starts the replicas found on disk gradually. Prophet's group is exempt, because the rest of the
+   * cluster depends on it.
    */
   startLater(replicas: Iterable<Replica>): void {
     for (const replica of replicas) {
@@ -93,7 +89,7 @@ export class Hibernation {
     }
   }
 
-  /** No more time passes for this replica, which says that it hibernates. */
+  /** Suspends ticks for a replica that reports `isHibernating`. */
   add(replica: Replica): void {
     const { meta, replicaId, isLeader, leader } = replica;
     const storeIds = meta.replicas
@@ -111,12 +107,12 @@ export class Hibernation {
     if (replica.machine.type === 'data') replica.machine.machine.unloadSessions();
   }
 
-  /** What there is to tell of it stays as it is; undefined for a replica that is awake. */
+  /** The cached description of a hibernating replica, or undefined if it is awake. */
   describe(shardId: ShardId): LocalShard | undefined {
     return this.#hibernating.get(shardId)?.description;
   }
 
-  /** Something has happened to this replica. */
+  /** Called after any event on a replica. Wakes it unless it is still hibernating. */
   notice(replica: Replica): void {
     if (this.#starting.has(replica)) this.#start(replica);
     const idle = this.#hibernating.get(replica.shardId);
@@ -126,15 +122,13 @@ export class Hibernation {
     else this.#wake(idle);
   }
 
-  /** The replica of this shard is gone. */
+  /** Stops tracking a dropped replica. */
   forget(shardId: ShardId): void {
     const idle = this.#hibernating.get(shardId);
     if (idle !== undefined) this.#remove(idle);
   }
 
-  /**
-   * The process behind these replicas is gone: no need to wait for long whether it is heard again.
-   */
+  /** Marks the stores of a lost process as unreachable without waiting for the timeout. */
   peerLost(isLost: IsLost): void {
     for (const { replica, storeIds } of this.#hibernating.values()) {
       const lost = replica.meta.replicas.filter((peer) => isLost(replica.shardId, peer));
@@ -145,7 +139,7 @@ export class Hibernation {
     }
   }
 
-  /** A Raft message came from this store: its loop turns, and its disk writes (ADR 0012). */
+  /** A Raft message proves that the sender's store loop and disk are working (ADR 0012). */
   recordContact(storeId: StoreId): void {
     const neighbour = this.#neighbours.get(storeId);
     if (neighbour !== undefined) neighbour.ticksSinceContact = 0;
@@ -169,8 +163,8 @@ export class Hibernation {
   }
 
   /**
-   * So many leaders send a heartbeat that each has its turn in time, and one more for each store
-   * that heard none of them.
+   * Sends heartbeats from enough leaders to complete the rotation on time, plus one for each peer
+   * store that none of them reached.
    */
   #rotateHeartbeats(): void {
     const { heartbeatTicks } = this.#options.timing;
@@ -190,7 +184,7 @@ export class Hibernation {
     }
   }
 
-  /** Those without a leader first. */
+  /** Wakes followers first, because they have lost their leader. */
   #wakeDependents({ leaders, followers }: Neighbour): void {
     const woken = [...followers, ...leaders].slice(0, WOKEN_PER_TICK);
     for (const idle of woken) this.#suspect(idle);
@@ -205,7 +199,7 @@ export class Hibernation {
   #wakeOverdue(): void {
     for (const idle of this.#hibernating.values()) {
       if (this.#ticks - idle.confirmedAt < MISSED_ROTATIONS * this.#rotationTicks) return;
-      // A leader that has had no turn has nobody to send a heartbeat to.
+      // An overdue leader is outside the rotation because it has no followers.
       if (idle.isLeader) this.#confirm(idle);
       else this.#suspect(idle);
     }
@@ -217,7 +211,7 @@ export class Hibernation {
     this.#hibernating.set(idle.replica.shardId, idle);
   }
 
-  /** As if it had been awake: it suspects its leader or its members from now on. */
+  /** Wakes a replica as if an election timeout had already elapsed without contact. */
   #suspect(idle: Hibernating): void {
     idle.replica.wake(this.#options.timing.electionTicks);
     this.#wake(idle);

@@ -1,6 +1,6 @@
-// The port of the store: what the rest of the node may ask of the replicas that live here. `Store`
-// stands behind it, and hands requests on keys to `Requests`. Everything is addressed to a shard at
-// a generation; a wrong address is refused with the routes that this store knows (lesson 10).
+// The interface through which the rest of the node uses the local replicas. `Store` implements it
+// and delegates key requests to `Requests`. Every request addresses a shard at a generation. A
+// stale address is rejected with the routes that this store knows (lesson 10).
 
 import type { ReadBudget } from '../../kernel/budget.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
@@ -18,44 +18,44 @@ import type { ConfChange } from '../shard/conf-change.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
-/** What a replica on this store knows of the way to its shard. */
+/** A local replica's routing information for its shard. */
 export interface LocalRoute {
   readonly meta: ShardMeta;
   readonly term: Term;
   readonly isLeader: boolean;
-  /** As far as this replica knows; NO_ID when it knows none. */
+  /** The leader known to this replica, or NO_ID. */
   readonly leaderReplicaId: ReplicaId;
 }
 
-/** One replica on this store, as it is at this moment. */
+/** The current status of a local replica. */
 export interface LocalShard extends LocalRoute {
   readonly replicaId: ReplicaId;
-  /** For how long no leader was known, in milliseconds; 0 when one is. */
+  /** Milliseconds without a known leader, or 0 if there is one. */
   readonly leaderlessMs: number;
   readonly sizeBytes: number;
   readonly keys: number;
-  /** What the leader knows of its followers; empty elsewhere. */
+  /** The health of the followers. Empty unless this replica is the leader. */
   readonly health: readonly ReplicaHealth[];
 }
 
-/** One replica on this store that is out of service, as a record of it is damaged. */
+/** A local replica that is out of service because one of its records is corrupt. */
 export interface QuarantinedShard {
-  /** As the replica knew the shard last. */
+  /** The last metadata known to the replica. */
   readonly meta: ShardMeta;
-  /** NO_ID when even that is damaged. */
+  /** NO_ID if the record with the id is corrupt too. */
   readonly replicaId: ReplicaId;
   readonly reason: string;
 }
 
 export interface ReplicaHealth {
   readonly replicaId: ReplicaId;
-  /** Silent for so long; 0 when it answers. */
+  /** Milliseconds since the last contact, or 0 if the replica is responsive. */
   readonly downMs: number;
-  /** Far behind, or receiving a snapshot. */
+  /** The replica lags far behind or is receiving a snapshot. */
   readonly isPending: boolean;
 }
 
-/** What Prophet may ask the leader of a shard to do; void once the epoch moved on. */
+/** A placement step that Prophet sends to a shard's leader. It is void once the epoch changes. */
 export type StoreStep =
   | { readonly type: 'conf-change'; readonly shardId: ShardId; readonly change: ConfChange }
   | {
@@ -72,16 +72,16 @@ export type StoreStep =
     };
 
 export interface StoreListener {
-  /** Leader, members or range of a shard here changed: tell Prophet soon. */
+  /** The leader, members or range of a local shard changed. Prophet should be notified soon. */
   onShardChanged(shardId: ShardId): void;
-  /** Consecutive new ids from Prophet, for a split. Resolves with the first. */
+  /** Allocates consecutive ids from Prophet for a split. Resolves with the first. */
   allocateIds(count: number): Promise<number>;
   /**
-   * A newer replica of this shard is addressed at this store while an old one is here, or this one
-   * hears from nobody: ask the group whether it is still a member.
+   * A message addressed a newer replica of this shard than the local one. The listener should check
+   * with the group whether the local replica is still a member.
    */
   onMaybeStale(shardId: ShardId): void;
-  /** A storage failure or a broken invariant: the process must end. */
+  /** Storage failed or an invariant was violated. The process must exit. */
   onFatal(error: unknown): void;
 }
 
@@ -112,42 +112,41 @@ export interface ShardWrite<Command = WriteCommand> {
 }
 
 /**
- * Errors of all requests on keys: NOT_LEADER with the leader, EPOCH_NOT_MATCH and SHARD_NOT_FOUND
- * with the local shards that overlap, OVERLOADED, TIMEOUT, OUTCOME_UNKNOWN, SESSION_EXPIRED.
+ * Any key request can fail with NOT_LEADER (with the leader), EPOCH_NOT_MATCH or SHARD_NOT_FOUND
+ * (with the overlapping local shards), OVERLOADED, TIMEOUT, OUTCOME_UNKNOWN or SESSION_EXPIRED.
  */
 export interface LocalStore {
   readonly storeId: StoreId;
   write(request: ShardWrite, deadline: number): Promise<WriteResult>;
-  /** INVALID_ARGUMENT when the first key lies in the shard, and not all others do. */
+  /** Fails with INVALID_ARGUMENT if the first key is in the shard but another key is not. */
   writeBatch(request: ShardWrite<BatchCommand>, deadline: number): Promise<BatchResult>;
   get(request: ShardGet, deadline: number): Promise<GetResult>;
-  /**
-   * One page inside one shard; `next` is set when the page or the shard ends before the range does.
-   */
+  /** Reads one page of one shard. `next` is set if the page or shard ends before the range does. */
   scan(request: ShardScan, deadline: number): Promise<ScanResult>;
-  /** As far as one answer reaches inside one shard: `next` as of a scan. */
+  /** Counts a bounded number of keys in one shard. `next` has the same meaning as in `scan`. */
   count(request: ShardCount, deadline: number): Promise<CountResult>;
 
-  /** The initialised user shards that have a replica here, in key order. */
+  /** The initialised user shards with a local replica, in key order. */
   shards(): readonly LocalShard[];
   shard(shardId: ShardId): LocalShard | undefined;
-  /** Every request asks this, so that it says no more than that needs. */
+  /** Called for every request, so it returns only what routing needs. */
   routeAt(key: Uint8Array): LocalRoute | undefined;
 
-  /** The replicas here that are out of service until their groups have replaced them. */
+  /** The local replicas that are out of service until their groups replace them. */
   quarantined(): readonly QuarantinedShard[];
 
-  /** Creates the replica of a first shard of the cluster; harmless when it is there already. */
+  /** Creates the local replica of one of the cluster's initial shards. Idempotent. */
   createInitial(meta: ShardMeta): Promise<void>;
-  /** Does a step if this replica leads and the epoch fits; otherwise says why not. */
+  /** Starts a step if the local replica is the leader and the epoch matches, or rejects it. */
   takeStep(
     step: StoreStep,
   ): { readonly type: 'taken' } | { readonly type: 'rejected'; readonly error: MatrixError };
-  /** The newest members that a replica here has applied, be it one that was removed by that. */
+  /** The latest configuration applied locally, even if it removed the local replica. */
   membersOf(shardId: ShardId): ShardMeta | undefined;
   /**
-   * Somebody who applied it sent this newer list of members. If this store's replica is not in it,
-   * the replica is deleted. The only way in which a replica that was away is removed (lesson 9).
+   * Takes a newer configuration from a replica that has applied it, and deletes the local replica
+   * if it is not a member. This is the only way to delete a replica that missed its removal (lesson
+   * 9).
    */
   acceptProof(proof: ShardMeta): void;
 }

@@ -1,6 +1,5 @@
-// Prophet's Raft group as Prophet sees it: propose, wait for what was committed before, know
-// whether this node leads, and change members. The replica behind it is an ordinary one of this
-// store.
+// Prophet's interface to its own Raft group: proposals, read barriers, leadership status and
+// configuration changes. The underlying replica is an ordinary replica of this store.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../../kernel/ids.ts';
@@ -22,20 +21,20 @@ export interface GroupStep {
   readonly replicaId: ReplicaId;
 }
 
-/** A member that lacks more entries cannot take over yet. */
+/** A member that lags by more entries cannot become leader yet. */
 const BEHIND_ENTRIES = 64;
 
 export class ProphetGroup implements ReplicatedGroup {
   readonly #store: Store;
   readonly #isOwn: (replicaId: ReplicaId) => boolean;
 
-  /** `isOwn` says whether this data directory may still act as the given replica. */
+  /** `isOwn` returns whether this data directory may still act as the given replica. */
   constructor(store: Store, isOwn: (replicaId: ReplicaId) => boolean) {
     this.#store = store;
     this.#isOwn = isOwn;
   }
 
-  /** Of the replica here, also a corrupt one; undefined if there is none. */
+  /** The id of the local replica, even a quarantined one. Undefined if there is none. */
   get replicaId(): ReplicaId | undefined {
     const corrupt = this.#store.quarantined().find(({ meta }) => meta.id === PROPHET_SHARD);
     return (this.#store.replica(PROPHET_SHARD) ?? corrupt)?.replicaId;
@@ -58,7 +57,7 @@ export class ProphetGroup implements ReplicatedGroup {
     return this.#store.lifecycle.leaveProphet();
   }
 
-  /** Takes the Raft configuration with which another member was removed: see `committedRemoval`. */
+  /** Takes the Raft configuration that removed another member. See `committedRemoval`. */
   learnRemoval(proof: ShardMeta): void {
     const replica = this.#store.replica(PROPHET_SHARD);
     if (replica === undefined || replica.isInstalling) return;
@@ -66,7 +65,7 @@ export class ProphetGroup implements ReplicatedGroup {
     this.#store.enqueue(replica);
   }
 
-  /** False if the step is unsafe or impossible now. */
+  /** Returns false if the step is currently unsafe or impossible. */
   takeStep({ type, replicaId }: GroupStep): boolean {
     const replica = this.#store.replica(PROPHET_SHARD);
     if (replica === undefined || !replica.isLeader) return false;
@@ -100,7 +99,7 @@ export class ProphetGroup implements ReplicatedGroup {
     return { isReadyLeader, term: replica.term, leader: replica.leader };
   }
 
-  /** All members as this one sees them at this very moment, while it leads; none otherwise. */
+  /** The current status of all members. Empty unless the local replica is the leader. */
   members(): readonly GroupMember[] {
     const replica = this.#store.replica(PROPHET_SHARD);
     if (replica === undefined || !replica.isLeader) return [];

@@ -1,7 +1,7 @@
-// Raft messages between the replicas here and those on other stores. One that comes in goes to the
-// replica that it names; to a new, still uninitialised one if it names one that belongs here; or
-// nowhere, with a reason. One that goes out says from which replica to which, and what the sender
-// knows of the shard, so that a receiver that does not know it can judge.
+// Routes Raft messages between local replicas and other stores. An incoming message goes to the
+// addressed replica, creates an uninitialised replica if one belongs here, or is dropped. An
+// outgoing message carries the sender, the receiver, and the shard's range and epoch, so that a
+// store without the shard can decide whether to create a replica.
 
 import { forgetOldest } from '../../collections/forget-oldest.ts';
 import { CorruptionError } from '../../kernel/corruption.ts';
@@ -22,7 +22,7 @@ export interface RaftMessagesOptions
     Pick<StoreContext, 'enqueue' | 'maybeStale'> {
   readonly factory: Pick<ReplicaFactory, 'uninitialised'>;
   readonly quarantine: Quarantine;
-  /** Hands an envelope to the transport, which finds the address of the store. */
+  /** Passes an envelope to the transport, which resolves the store's address. */
   readonly transmit: (envelope: Envelope) => void;
 }
 
@@ -36,23 +36,21 @@ interface Contact {
   readonly lastContactAt: number;
 }
 
-/** Vote requests that came before the split that creates their shard. */
+/** Limits for vote requests that arrive before the split that creates their shard. */
 const EARLY_VOTES_MAX = 256;
 const EARLY_VOTE_LIFE_MS = 60_000;
-/** Peers of all replicas here that are remembered, those heard of last: how to answer, and when. */
+/** Maximum number of peer replicas whose store and last contact time are tracked (LRU). */
 const CONTACTS_MAX = 65_536;
-/**
- * Cores that know their id only, and wait to hear more; beyond, the oldest of them is forgotten.
- */
+/** Maximum number of uninitialised replicas. Beyond it, the oldest is dropped. */
 const UNINITIALISED_MAX = 1024;
-/** A replica that was heard of within this time knows its group. */
+/** A replica that made contact within this time is assumed to know its group. */
 const KNOWN_MS = 1000;
 
 export class RaftMessages {
   readonly #options: RaftMessagesOptions;
   readonly #earlyVotes = new Map<string, EarlyVote>();
   readonly #contacts = new Map<ReplicaId, Contact>();
-  /** In the order in which messages made them; those that came to more are sorted out late. */
+  /** In creation order. Replicas that have since been initialised are removed lazily. */
   readonly #uninitialised = new Set<Replica>();
 
   constructor(options: RaftMessagesOptions) {
@@ -62,13 +60,13 @@ export class RaftMessages {
   receive(envelope: Envelope): void {
     const replica = this.#replicaFor(envelope);
     if (replica === undefined) return;
-    // Members of Prophet have numbers of their own, which replicas of other shards may have, too.
+    // Prophet's members have their own id space, which overlaps that of other replicas.
     if (envelope.shardId !== PROPHET_SHARD) this.#remember(envelope.from);
     replica.receive(envelope.message);
     this.#options.enqueue(replica);
   }
 
-  /** A message to somebody whom neither the members nor an earlier message name is dropped. */
+  /** Drops the message if the receiver is neither a member nor the sender of an earlier message. */
   send(shardId: ShardId, message: SentMessage): void {
     const { host, storeId, transmit } = this.#options;
     const replica = host.get(shardId);
@@ -92,19 +90,19 @@ export class RaftMessages {
     return this.#contacts.get(replicaId)?.from;
   }
 
-  /** Who answered a moment ago knows the group, and whoever sent a heartbeat does. */
+  /** The receiver knows the group if it made contact recently or has just sent a heartbeat. */
   #isKnownTo(message: SentMessage): boolean {
     if (message.type === 'heartbeat-response') return true;
     const lastContactAt = this.lastContactAt(message.to);
     return lastContactAt !== undefined && this.#options.clock.now() - lastContactAt < KNOWN_MS;
   }
 
-  /** When this replica was last heard of, on the node's clock. */
+  /** When the last message from this replica arrived, on the node's clock. */
   lastContactAt(replicaId: ReplicaId): number | undefined {
     return this.#contacts.get(replicaId)?.lastContactAt;
   }
 
-  /** These said nothing because their group hibernated: their silence counts from now on. */
+  /** Restarts the downtime of these replicas, which sent nothing because their group hibernated. */
   resetContactTime(replicaIds: readonly ReplicaId[]): void {
     for (const replicaId of replicaIds) {
       const contact = this.#contacts.get(replicaId);
@@ -112,7 +110,7 @@ export class RaftMessages {
     }
   }
 
-  /** A split has created this shard: votes that were asked of it before are answered now. */
+  /** Delivers the vote requests that arrived before a split created this shard. */
   replayVotes(shardId: ShardId): void {
     this.#forgetOldVotes();
     for (const [key, { envelope }] of this.#earlyVotes) {
@@ -128,11 +126,11 @@ export class RaftMessages {
     const replica = host.get(shardId);
     if (replica === undefined) return this.#createFor(envelope);
     if (to.replicaId === replica.replicaId) return replica;
-    // Only the membership starts and ends a replica of Prophet's group.
+    // Only Prophet's membership creates and destroys a replica of its group.
     if (shardId === PROPHET_SHARD) return undefined;
     if (to.replicaId < replica.replicaId || replica.isInstalling) return undefined;
     if (replica.isInitialised) {
-      // The group counts a newer replica on this store: ours was removed while it slept.
+      // The group has a newer replica on this store, so the local one missed its own removal.
       maybeStale(shardId);
       return undefined;
     }
@@ -144,7 +142,7 @@ export class RaftMessages {
   #createFor(envelope: Envelope): Replica | undefined {
     const { host, engine, factory } = this.#options;
     const { shardId, to, shard } = envelope;
-    // A member of Prophet starts when it knows that it may vote, never because of a message.
+    // A Prophet member starts only once it knows that it may vote, never because of a message.
     if (shardId === PROPHET_SHARD || envelope.isKnown === true) return undefined;
     if (host.claimOf(shardId) === 'quarantine') this.#identifyQuarantined(envelope);
     const conflict = host.conflict(shardId, shard);
@@ -168,25 +166,25 @@ export class RaftMessages {
     }
   }
 
-  /** The group addresses a replica that is out of service here. */
+  /** Handles a message to a shard whose local replica is quarantined. */
   #identifyQuarantined({ shardId, to, shard, from }: Envelope): void {
     const { quarantine, maybeStale } = this.#options;
     const meta = { id: shardId, ...shard, replicas: [from, to] };
     const isSameReplica = quarantine.identify(shardId, { meta, replicaId: to.replicaId });
-    // The group counts a newer replica on this store: the damaged one is a member no more.
+    // The group has a newer replica on this store, so the corrupt one is no longer a member.
     if (!isSameReplica) maybeStale(shardId);
   }
 
-  /** What the disk remembers of this shard, a vote or a tombstone, is damaged: nobody may vote. */
+  /** The shard's stored vote or tombstone is corrupt, so no local replica may vote. */
   #quarantineCorrupt({ shardId, from, to, shard }: Envelope, error: CorruptionError): void {
     const meta = { id: shardId, ...NO_KEYS, epoch: shard.epoch, replicas: [from, to] };
     this.#options.quarantine.add({ meta, replicaId: to.replicaId, reason: error.message });
   }
 
   /**
-   * Whatever a message names becomes a core, so that a peer that makes shards up would fill the
-   * memory. A forgotten one that is meant in earnest is made anew by the next message, with the
-   * vote on disk.
+   * Drops the oldest uninitialised replica. Any message can create one, so a peer that invents
+   * shard ids could exhaust memory. If the dropped replica is real, the next message recreates it
+   * with its vote from disk.
    */
   #forgetUninitialised(): void {
     const { host } = this.#options;
@@ -203,7 +201,7 @@ export class RaftMessages {
     }
   }
 
-  /** The un-split parent is still here: only a vote is worth keeping, the last of each sender. */
+  /** The parent has not split here yet. Keeps only the latest vote request of each sender. */
   #keepVote(envelope: Envelope): void {
     const { type } = envelope.message;
     if (type !== 'vote' && type !== 'pre-vote') return;
@@ -222,7 +220,7 @@ export class RaftMessages {
 
   #remember(from: ReplicaDescriptor): void {
     const { replicaId } = from;
-    // Taken out first, so that the map stays in the order in which peers were heard of.
+    // Delete first, so that the map stays ordered by last contact.
     this.#contacts.delete(replicaId);
     this.#contacts.set(replicaId, { from, lastContactAt: this.#options.clock.now() });
     forgetOldest(this.#contacts, CONTACTS_MAX);

@@ -1,5 +1,5 @@
-// What the parts of a store share, and what they tell each other through it. A part names what it
-// needs of this; who hears of what is said in one place, at the end of `store.ts`.
+// The dependencies and callbacks that the components of a store share. Each component picks the
+// members it needs. `#connect` at the end of `store.ts` wires all callbacks in one place.
 
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -18,39 +18,39 @@ export interface StoreContext {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly host: ReplicaHost;
-  /** NO_ID until Prophet has given one. */
+  /** NO_ID until Prophet has assigned an id. */
   storeId(): StoreId;
-  /** Consecutive new ids from Prophet. Resolves with the first, rejects when it does not answer. */
+  /** Allocates consecutive ids from Prophet and resolves with the first. Rejects if it is down. */
   allocateIds(count: number): Promise<number>;
 
-  // ---- the turn --------------------------------------------------------------------------------
+  // ---- store loop ------------------------------------------------------------------------------
 
-  /** Something has happened to this replica: it may have work for the next turn. */
+  /** Schedules a replica that may have work for the next turn. */
   enqueue(replica: Replica): void;
-  /** Writes beside the replicas, with the next turn. Resolves once durable. */
+  /** Adds writes that belong to no replica's Ready to the next turn. Resolves once durable. */
   submit(operations: readonly WriteOperation[]): Promise<void>;
-  /** Resolves when everybody who was queued before this call has had a turn that began after it. */
+  /** Resolves after every replica queued before this call has completed a new turn. */
   nextTurn(): Promise<void>;
-  /** A Raft message of the replica of this shard. */
+  /** Sends a Raft message from this shard's local replica. */
   send(shardId: ShardId, message: SentMessage): void;
 
-  // ---- what has happened -----------------------------------------------------------------------
+  // ---- events ----------------------------------------------------------------------------------
 
-  /** Leader, members or range changed, or the replica went out of service: Prophet is told soon. */
+  /** The leader, members or range changed, or the replica was quarantined. Notifies Prophet. */
   shardChanged(shardId: ShardId): void;
-  /** A split has made this shard here, and its replica is open. */
+  /** A split created this shard locally, and its replica is open. */
   shardCreated(shardId: ShardId): void;
-  /** The replica here may be no member of its group any more: its group is asked. */
+  /** The local replica may have been removed. Triggers a check with its group. */
   maybeStale(shardId: ShardId): void;
-  /** The replica of this shard takes part in nothing any more. */
+  /** The shard's local replica was closed and unregistered. */
   replicaDropped(shardId: ShardId): void;
-  /** This replica has met damage, and the shard is what it was `before`: it goes out of service. */
+  /** The replica found corruption and must be quarantined with the metadata in `found.before`. */
   replicaCorrupted(replica: Replica, found: FoundCorruption): void;
-  /** A record that was read beside the turn does not fit its checksum. */
+  /** A read outside the store loop found a record with a checksum mismatch. */
   recordCorrupted(shardId: ShardId, error: CorruptRecordError): void;
-  /** So many bytes of keys and values were deleted from the range. */
+  /** This many bytes of keys and values were deleted from the range. */
   deleted(range: KeyRange, bytes: number): void;
-  /** The disk failed, or an invariant is broken: the process must end. */
+  /** The disk failed or an invariant was violated. The process must exit. */
   failed(error: unknown): void;
 }
 

@@ -1,12 +1,12 @@
-// The replicas of one node and what drives them, behind the port `LocalStore`.
+// The store: all replicas of a node and the components that drive them. Implements `LocalStore`.
 //
-// How a write comes through: `Requests` gives it to the replica that leads, and queues the replica.
-// `TurnLoop` gives every replica that is queued its part of the next turn, writes to disk once for
-// all of them, and lets out what had to wait for that. `RaftMessages` brings what peers answer, and
-// queues it again. Whatever else a turn leads to, such as a new shard, `#perform` does behind it.
+// The path of a write: `Requests` proposes it on the leader and queues the replica. `TurnLoop`
+// collects the work of all queued replicas, writes it in one batch, and sends the messages that
+// waited for the write. `RaftMessages` delivers the peers' responses and queues the replica again.
+// After each turn, `#perform` executes its effects, such as opening a new shard.
 //
-// The constructor puts the parts together, in the order in which one needs another. What they tell
-// each other goes through one `StoreContext`, which is at the end of the class.
+// The constructor builds the components in dependency order. They communicate through one
+// `StoreContext`, which `#connect` creates.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
 import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../kernel/disk-level.ts';
@@ -61,15 +61,15 @@ export interface StoreOptions {
   readonly random: Random;
   readonly observer: Observer;
   readonly timing: ReplicaTiming & { readonly tickMs: number };
-  /** Bytes of keys and values at which a shard is split. */
+  /** The size of keys and values at which a shard is split. */
   readonly shardCapacityBytes: number;
-  /** In place of the usual ones: a simulation cuts its logs early, so that snapshots are needed. */
+  /** Overrides the default limits. The simulator compacts logs early to force snapshots. */
   readonly limits?: Partial<StoreLimits>;
-  /** The disk is unlimited when left out. */
+  /** If omitted, disk space is treated as unlimited. */
   readonly space?: SpaceAccount;
   readonly prophetMachine?: StateMachine;
   readonly listener: StoreListener;
-  /** Hands an envelope to the transport, which finds the address of the store. */
+  /** Passes an envelope to the transport, which resolves the store's address. */
   readonly send: (envelope: Envelope) => void;
   readonly streamSnapshot: SnapshotStream;
 }
@@ -77,7 +77,7 @@ export interface StoreOptions {
 const SAMPLE_MS = 5000;
 const SWEEP_MS = 5000;
 const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
-/** Between two attempts of replicas that have just started to elect a leader. */
+/** The interval between early election attempts of newly started replicas. */
 const EARLY_ELECTION_TICKS = 6;
 
 export class Store implements LocalStore {
@@ -126,18 +126,18 @@ export class Store implements LocalStore {
     });
     this.#loop = loop;
 
-    // How replicas come and go.
+    // Replica lifecycle.
     const factory = new ReplicaFactory({ ...options, engine, limits });
     const quarantine = new Quarantine(context);
     const garbage = new GarbageCollector({ ...context, quarantine });
-    // Whether a record is damaged on the disk, no cache can tell.
+    // Bypass the cache, which would hide corruption on disk.
     const lifecycle = new Lifecycle({ ...context, engine: stored, factory, quarantine, garbage });
     this.#factory = factory;
     this.#quarantine = quarantine;
     this.#garbage = garbage;
     this.#lifecycle = lifecycle;
 
-    // What gives them work: peers, time, and requests.
+    // Sources of work: peers, ticks and requests.
     const messages = new RaftMessages({ ...context, factory, quarantine, transmit: options.send });
     this.#messages = messages;
     this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
@@ -149,7 +149,7 @@ export class Store implements LocalStore {
     this.#admission = admission;
     this.#requests = new Requests({ ...context, limits, admission, loop });
 
-    // What keeps them whole and small.
+    // Snapshots, consistency checks and space management.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
     this.#incoming = new SnapshotAdmission({ ...context, admission, space });
     this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission: this.#incoming });
@@ -170,7 +170,7 @@ export class Store implements LocalStore {
     return { sending: this.#sender.sending, receiving: this.#receiver.receiving };
   }
 
-  /** Opens every replica on disk and starts the clock. Rejects when the disk cannot be read. */
+  /** Opens every replica on disk and starts the timers. Rejects if the disk cannot be read. */
   async start(): Promise<void> {
     const { clock, timing } = this.#options;
     const context = this.#context;
@@ -190,13 +190,13 @@ export class Store implements LocalStore {
     );
   }
 
-  /** From now on this node is known under this id. */
+  /** Sets the store id that Prophet assigned. */
   identify(storeId: StoreId): void {
     this.#storeId = storeId;
   }
 
   /**
-   * Settles every waiter, ends the turn in flight. The engine is closed by its owner afterwards.
+   * Rejects all waiters and finishes the turn in flight. The caller closes the engine afterwards.
    */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -235,17 +235,17 @@ export class Store implements LocalStore {
     return this.#quarantine.all();
   }
 
-  /** True when the disk knows the shard, but its replica is damaged and out of service. */
+  /** True if the shard's local replica is corrupt and out of service. */
   isQuarantined(shardId: ShardId): boolean {
     return this.#quarantine.get(shardId) !== undefined;
   }
 
-  /** The replica itself: for Prophet's group, which has no port of its own here. */
+  /** Direct access to a replica, for `ProphetGroup`. */
   replica(shardId: ShardId): Replica | undefined {
     return this.#host.get(shardId);
   }
 
-  /** Something has happened to this replica: it may have work for the next turn. */
+  /** Schedules a replica that may have work for the next turn, and wakes it if necessary. */
   enqueue(replica: Replica): void {
     this.#loop.enqueue(replica);
     this.#hibernation.notice(replica);
@@ -255,7 +255,7 @@ export class Store implements LocalStore {
     return takeStep(step, { ...this.#context, splitter: this.#splitter });
   }
 
-  // ---- replicas come and go --------------------------------------------------------------------
+  // ---- replica lifecycle -----------------------------------------------------------------------
 
   async createInitial(meta: ShardMeta): Promise<void> {
     const local = replicaOn(meta, this.#storeId);
@@ -266,7 +266,7 @@ export class Store implements LocalStore {
     return this.#lifecycle.create(meta, local);
   }
 
-  /** For Prophet's group, whose replica here follows the membership. */
+  /** For Prophet's group, whose local replica follows the membership. */
   get lifecycle(): Pick<Lifecycle, 'joinProphet' | 'leaveProphet'> {
     return this.#lifecycle;
   }
@@ -279,9 +279,7 @@ export class Store implements LocalStore {
     this.#lifecycle.acceptProof(proof);
   }
 
-  /**
-   * Hands every leadership on this store to a follower that is up to date. Returns those it tries.
-   */
+  /** Starts a transfer from every local leader to its best follower. Returns those leaders. */
   transferLeaders(): readonly Replica[] {
     const transferring = [...this.#host.all()].filter((replica) => {
       const to = replica.isLeader ? bestFollower(replica) : undefined;
@@ -291,32 +289,30 @@ export class Store implements LocalStore {
     return transferring;
   }
 
-  // ---- the disk --------------------------------------------------------------------------------
+  // ---- disk space ------------------------------------------------------------------------------
 
-  /** How full the disk of this store is from now on. */
+  /** Sets the usage level of the local disk. */
   diskIsAt(level: DiskLevel): void {
     this.#admission.ownDisk(level);
     this.#reclaimer.spaceIsShort(rejectsWrites(level));
   }
 
-  /**
-   * All stores of the cluster whose disks take no new data, as Prophet knows them at this moment.
-   */
+  /** Sets the stores whose disks accept no new data, as reported by Prophet. */
   learnFullStores(storeIds: readonly StoreId[]): void {
     this.#admission.fullStores(storeIds);
   }
 
-  /** Data that is admitted and whose state the engine does not have yet. */
+  /** Admitted bytes that are not flushed to the engine yet. */
   pendingBytes(): number {
     return [...this.#host.awake()].reduce((sum, replica) => sum + replica.pendingBytes, 0);
   }
 
-  /** Where the data of each shard begins in the engine, in ascending order. */
+  /** The first engine key of each shard's data, in ascending order. */
   #boundaries(): Uint8Array[] {
     return this.#host.ordered().map(({ meta }) => dataRange(meta).start);
   }
 
-  /** Writes nothing and takes part in nothing until `resume`. Compactions go on. */
+  /** Suspends the store loop, and with it all writes, until `resume`. Compactions continue. */
   hold(): void {
     this.#admission.outOfSpace(true);
     this.#loop.hold();
@@ -327,7 +323,7 @@ export class Store implements LocalStore {
     this.#loop.resume();
   }
 
-  /** Writes beside the replicas. Resolves once durable. */
+  /** Writes through the store loop, outside any replica. Resolves once durable. */
   writeDurably(operations: readonly WriteOperation[]): Promise<void> {
     return this.#loop.submit(operations);
   }
@@ -345,8 +341,8 @@ export class Store implements LocalStore {
   }
 
   /**
-   * The process behind these replicas is gone or cannot be reached: nobody waits for a whole
-   * time-out (ADR 0009).
+   * Reports that the process hosting these replicas is down or unreachable, so that failover need
+   * not wait for a full election timeout (ADR 0009).
    */
   peerLost(isLost: IsLost): void {
     for (const replica of this.#host.awake()) {
@@ -361,7 +357,7 @@ export class Store implements LocalStore {
     this.#hibernation.peerLost(isLost);
   }
 
-  // ---- what drives the parts -------------------------------------------------------------------
+  // ---- ticks, effects and wiring ---------------------------------------------------------------
 
   #tick(): void {
     this.#ticks += 1;
@@ -378,7 +374,7 @@ export class Store implements LocalStore {
     this.#hibernation.tick();
   }
 
-  /** What a replica asked for in its part of a turn, now that the turn is durable. */
+  /** Executes an effect that a replica requested, once the turn is durable. */
   #perform(effect: Effect): void {
     const host = this.#host;
     switch (effect.type) {
@@ -417,7 +413,7 @@ export class Store implements LocalStore {
     }
   }
 
-  /** Who hears of what. */
+  /** Wires the components' callbacks. */
   #connect(engine: Engine): StoreContext {
     const { clock, observer, listener } = this.#options;
     return {
@@ -458,13 +454,13 @@ export class Store implements LocalStore {
 }
 
 /**
- * The engine as the replicas use it: a read that fails ends the process, as a write that fails
- * does. What could not be read may be a vote, an entry or a value; who goes on without it guesses.
- * That a record is damaged is another matter: then the read succeeded, and its reader notices.
+ * Wraps the engine so that a read error is fatal, like a write error. The unreadable data could be
+ * a vote, an entry or a value, and continuing without it is unsafe. Corruption is different: the
+ * read succeeds, and the caller detects the checksum mismatch.
  */
 function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engine {
   const rethrow = (error: unknown): never => {
-    // An engine that is closed says UNAVAILABLE: the node is stopping anyhow.
+    // A closed engine throws UNAVAILABLE, which is not fatal because the node is already stopping.
     if (error instanceof MatrixError && error.code === 'INTERNAL') failed(error);
     throw error;
   };
@@ -485,7 +481,7 @@ function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engin
   };
 }
 
-/** For dashboards: looked at now and then instead of being counted along the way. */
+/** Samples the gauges periodically instead of updating them on every change. */
 function sampleStore({ engine, observer, host }: StoreContext): void {
   const { metrics } = observer;
   const replicas = [...host.all()];

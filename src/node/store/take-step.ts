@@ -1,5 +1,5 @@
-// Does what Prophet wants of a shard, if the replica here leads it and the shard is still as
-// Prophet saw it. A step that would endanger the quorum is refused, whoever asks for it.
+// Executes a placement step from Prophet if the local replica is the leader and the epoch still
+// matches. A step that would endanger the quorum is always rejected.
 
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId } from '../../kernel/ids.ts';
@@ -18,7 +18,7 @@ export type StepResult =
   | { readonly type: 'taken' }
   | { readonly type: 'rejected'; readonly error: MatrixError };
 
-/** A learner this close to the leader's commit may become a voter. */
+/** A learner may be promoted once it is within this many entries of the commit index. */
 const PROMOTE_LAG_MAX = 64;
 const TAKEN: StepResult = { type: 'taken' };
 
@@ -63,7 +63,7 @@ export function changeMembers(replica: Replica, change: ConfChange): StepResult 
   return rejected('OVERLOADED', `Another change of shard ${replica.shardId} is not finished`);
 }
 
-/** Why the change must not be made now, in words. */
+/** The reason why the change is unsafe now, or undefined if it may proceed. */
 function objectionTo(replica: Replica, change: ConfChange): string | undefined {
   const status = replica.status();
   if (!status.isReadReady) return 'the leader has not committed anything in its term yet';
@@ -85,7 +85,7 @@ function objectionTo(replica: Replica, change: ConfChange): string | undefined {
   return member.role === 'voter' ? quorumObjection(replica, change.replicaId) : undefined;
 }
 
-/** After the removal a majority of the voters must be answering. */
+/** A majority of the voters that remain after the removal must be active. */
 function quorumObjection(replica: Replica, removed: ReplicaId): string | undefined {
   const { progress } = replica.status();
   const voters = replica.meta.replicas.filter(

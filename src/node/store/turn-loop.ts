@@ -1,11 +1,11 @@
-// The loop that drives all replicas of a node, one turn after the other. A turn has three steps:
+// The store loop, which drives all replicas of a node. Each iteration is a turn with three phases:
 //
-// 1. collect: every replica that is queued puts what must become durable into one batch;
-// 2. write: the batch goes to disk in ONE synced write, whatever it holds (lesson 1);
-// 3. finish: each replica hears of it, and the messages leave that had to wait for the disk.
+// 1. collect: every queued replica adds its writes to one shared batch;
+// 2. write: the batch is written with ONE fsync, as a group commit (lesson 1);
+// 3. finish: each replica is notified, and sends the messages that waited for the write.
 //
-// While a batch is on its way to the disk, work gathers for the next turn: batching and
-// back-pressure are one.
+// Work for the next turn accumulates during the write, which provides both batching and
+// backpressure.
 
 import { CorruptionError } from '../../kernel/corruption.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
@@ -20,29 +20,26 @@ export interface TurnLoopOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'send'>,
     Pick<StoreContext, 'replicaCorrupted' | 'failed'> {
   readonly limits: Pick<StoreLimits, 'turnBytesMax'>;
-  /**
-   * The engine without a cache, for replicas that apply: what they need often they keep by
-   * themselves.
-   */
+  /** The uncached engine, for applying entries. State machines have their own caches. */
   readonly stored: OverlayReader;
-  /** The batch holds the first state of this new shard: its range is taken from now on. */
+  /** Claims the range of a new shard whose initial state is in the batch. */
   readonly reserve: (meta: ShardMeta) => void;
-  /** What a replica asked for, once its turn is durable. */
+  /** Executes an effect once its turn is durable. */
   readonly perform: (effect: Effect) => void;
-  /** These are on disk now; said before anybody may read them. */
+  /** Reports completed writes, before any reader can see them. */
   readonly written: (operations: readonly WriteOperation[]) => void;
   readonly tookTurn: (replica: Replica) => void;
 }
 
-/** What the replicas made of a turn, until it is written. */
+/** The output of the collect phase, kept until the write completes. */
 interface Collected {
   readonly batch: OverlayBatch;
   readonly effects: Effect[];
-  /** Everybody who was asked. */
+  /** All replicas on which `collect` was called. */
   readonly taken: Replica[];
-  /** Who of them took part, and is to hear that it is written. */
+  /** The replicas that need a `finish` call after the write. */
   readonly finishing: Replica[];
-  /** What of it is awaited on disk. */
+  /** Which part of the batch must be durable before the turn finishes. */
   survives: Survives;
 }
 
@@ -54,27 +51,27 @@ interface Submission {
 
 const MIB = 1024 * 1024;
 /**
- * Bytes of submissions in one turn beside what the replicas write. A client waits for the turn
- * before its own: 10 ms longer on a common disk, while snapshots come in four times as fast as with
- * 1 MiB.
+ * Maximum size of the submissions in one turn, in addition to the replicas' writes. A client write
+ * waits for the preceding turn, which this lengthens by 10 ms on a typical disk. In return,
+ * snapshots are received four times as fast as with 1 MiB.
  */
 const SUBMITTED_BYTES_MAX = 4 * MIB;
-/** Small ones are bounded by the time that it takes to hand them to the disk. */
+/** Bounds the CPU time that many small operations add to a turn. */
 const SUBMITTED_OPERATIONS_MAX = 4_000;
 /**
- * A turn with this many operations, or with `turnBytesMax`, leaves the other replicas to the next,
- * where they come first. The last replica may exceed both, as far as its own limits allow.
+ * Once a turn reaches this many operations or `turnBytesMax`, the remaining replicas go first in
+ * the next turn. The last replica may exceed both limits, up to its own.
  */
 const TURN_OPERATIONS_MAX = 100_000;
 
 export class TurnLoop {
   readonly #options: TurnLoopOptions;
-  /** Replicas that may have work, and between them who waits until all before had their turn. */
+  /** Replicas that may have work, interleaved with the markers of `nextTurn` callers. */
   readonly #queue = new Set<Replica | Submission>();
   #submissions: Submission[] = [];
   #isScheduled = false;
   #collected: Collected | undefined;
-  /** The turn in flight; settled by its end, whatever that is. */
+  /** Settles when the turn in flight ends, whether it succeeds or fails. */
   #running: Promise<void> | undefined;
   #isHeld = false;
   #isStopped = false;
@@ -83,29 +80,29 @@ export class TurnLoop {
     this.#options = options;
   }
 
-  /** As of what is flushed, though it may still be on its way to the engine. */
+  /** Reads the flushed state, including the batch that is still being written. */
   read(key: Uint8Array): Uint8Array | undefined {
     const { engine } = this.#options;
     return this.#collected === undefined ? engine.get(key) : this.#collected.batch.get(key, engine);
   }
 
-  /** This replica may have work: it takes part in the next turn that has room. */
+  /** Schedules a replica that may have work for the next turn with spare capacity. */
   enqueue(replica: Replica): void {
-    // Many a message leaves nothing to do, such as the second answer to a read round. While a turn
-    // is running nobody can tell: what its replicas have to do shows when it has ended.
+    // Many messages cause no work, such as a redundant read acknowledgement. During a turn always
+    // enqueue, because `hasWork` is not reliable until the turn has finished.
     if (this.#running === undefined && !replica.hasWork()) return;
     this.#queue.add(replica);
     this.#schedule();
   }
 
-  /** Writes beside the replicas, such as the chunks of a snapshot. Resolves once durable. */
+  /** Adds other writes, such as snapshot chunks, to the next turn. Resolves once durable. */
   submit(operations: readonly WriteOperation[]): Promise<void> {
     return this.#wait(operations, (submission) => this.#submissions.push(submission));
   }
 
   /**
-   * Resolves when everybody who was queued before this call has had a turn that began after it.
-   * Rejects when the loop is stopped.
+   * Resolves after every replica queued before this call has completed a turn that began after the
+   * call. Rejects if the loop is stopped.
    */
   nextTurn(): Promise<void> {
     return this.#wait([], (submission) => this.#queue.add(submission));
@@ -126,8 +123,8 @@ export class TurnLoop {
   }
 
   /**
-   * No turn begins until `resume`: nothing is written, and nothing is said that a turn would say.
-   * For everybody else that is a disk that hangs (ADR 0012).
+   * Starts no turn until `resume`, so nothing is written and no turn sends messages. To the rest of
+   * the cluster this looks like a stalled disk (ADR 0012).
    */
   hold(): void {
     this.#isHeld = true;
@@ -138,7 +135,7 @@ export class TurnLoop {
     if (this.#hasWork()) this.#schedule();
   }
 
-  /** No turn begins any more. Resolves when the one in flight has ended. */
+  /** Stops the loop. Resolves when the turn in flight has ended. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#running;
@@ -150,8 +147,8 @@ export class TurnLoop {
     this.#isScheduled = true;
     this.#options.clock.soon(() => {
       if (!this.#isStopped && !this.#isHeld) this.#start();
-      // Not before: what a turn leads to while it collects, such as a record of damage, is for the
-      // next.
+      // Clear the flag only now. Work submitted during the collect phase, such as a quarantine
+      // record, must not schedule a concurrent turn.
       this.#isScheduled = false;
     });
   }
@@ -173,7 +170,7 @@ export class TurnLoop {
     return this.#queue.size + this.#submissions.length > 0;
   }
 
-  /** Nothing of this turn was promised to anybody, and no turn follows. */
+  /** Stops the loop after a failed turn. Nothing that depended on its write was acknowledged. */
   #failed(error: unknown, submissions: readonly Submission[]): void {
     this.#running = undefined;
     this.#isStopped = true;
@@ -181,7 +178,7 @@ export class TurnLoop {
     this.#options.failed(error);
   }
 
-  /** Those of a turn that has failed, and all that wait. */
+  /** Rejects the submissions of the failed turn and all queued ones. */
   #rejectAll(submissions: readonly Submission[], error: unknown): void {
     const waiting = [...this.#queue].filter((entry) => isSubmission(entry));
     for (const { reject } of [...submissions, ...this.#submissions, ...waiting]) reject(error);
@@ -230,7 +227,7 @@ export class TurnLoop {
     observer.metrics.observe('matrixkv_store_write_operations', operations.length);
   }
 
-  /** The replicas with work, until there is enough to write. Who waited for them joins the turn. */
+  /** Yields replicas with work until the batch is full, and moves markers to `submissions`. */
   *#nextInQueue(batch: OverlayBatch, submissions: Submission[]): Generator<Replica> {
     for (const entry of [...this.#queue]) {
       if (isFull(batch, this.#options.limits) && !isSubmission(entry)) return;
@@ -240,7 +237,7 @@ export class TurnLoop {
     }
   }
 
-  /** All of a replica's part or nothing of it: damage that it meets is its own affair. */
+  /** Collects atomically. Corruption rolls back this replica's writes and affects no other. */
   #collectFrom(replica: Replica, collected: Collected): boolean {
     const { send, reserve, replicaCorrupted } = this.#options;
     const { batch, effects } = collected;

@@ -1,7 +1,7 @@
-// (test) The language of the golden scripts: a small group on simulated disks, driven by commands,
-// that says what it does. A script is a comment, then blocks of commands, `----`, and the expected
-// output. Nothing happens by itself: messages wait until they are delivered, Readys until they are
-// written.
+// (test) The interpreter of the golden scripts: runs commands against a small group on simulated
+// disks and prints what happens. A script is a comment followed by blocks of commands, `----`, and
+// the expected output. Only commands make progress: messages stay queued until one delivers them,
+// and Readys until one writes them.
 
 import { assert, must } from '../../../kernel/assert.ts';
 import { utf8 } from '../../../kernel/bytes.ts';

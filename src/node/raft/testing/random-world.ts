@@ -1,5 +1,5 @@
-// (test) A group of replicas whose every step is drawn from a seed, with the safety properties
-// checked on the way.
+// (test) A Raft group that takes random steps determined by a seed, and checks the safety
+// properties throughout.
 
 import assert from 'node:assert/strict';
 import { utf8 } from '../../../kernel/bytes.ts';

@@ -1,4 +1,4 @@
-// (test) The safety properties of Raft (paper, figure 3), checked from outside, knowing all.
+// (test) Checks the safety properties of Raft (paper, figure 3) from a global view of all replicas.
 
 import assert from 'node:assert/strict';
 import type { EntryId, LogIndex, ReplicaId, Term } from '../../../kernel/ids.ts';

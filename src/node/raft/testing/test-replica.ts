@@ -1,6 +1,6 @@
-// (test) A replica on a simulated disk: does with a Ready what the store does, in two halves, so
-// that tests can crash in between. Members change by entries that read `add 4`, `promote 4`,
-// `remove 4`.
+// (test) A replica on a simulated disk. It processes a Ready like the store does, in two phases, so
+// that a test can crash it in between. Configuration changes are entries with the text `add 4`,
+// `promote 4` or `remove 4`.
 
 import { assert } from '../../../kernel/assert.ts';
 import { utf8 } from '../../../kernel/bytes.ts';

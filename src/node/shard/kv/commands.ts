@@ -1,13 +1,12 @@
-// What a shard's log says: writes of users, one by one or in batches, and the split of the shard
-// itself. Each command starts with a version byte and a kind byte.
+// The commands in a shard's log: single writes, atomic batches and splits. Each command starts with
+// a version byte and a kind byte.
 //
-// A replica that does not know a kind answers `bad-command` where others apply it, and differs from
-// then on: a release may understand a new kind, and only the next one propose it. Every release
-// knows all of these.
+// A replica that does not know a kind returns `bad-command` while the others apply it, and so
+// diverges. One release must therefore learn to decode a new kind before the next may propose it.
+// All releases know the kinds in this file.
 //
-// A command carries everything that its application depends on: the generation it was meant for,
-// and the session that makes it exactly-once (ADR 0005). Decoding never trusts the log: see
-// `decodeCommand`.
+// A command carries everything needed to apply it: the generation it was addressed to, and the
+// session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
 
 import { bytesOf, describeKey, repeatedKey } from '../../../kernel/batches.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
@@ -23,33 +22,27 @@ interface WriteHeader {
 
 export type WriteCommand = WriteHeader & KeyWrite;
 
-/**
- * All of the writes or none. Each is of another key: together they have one moment and one version.
- */
+/** An atomic set of writes to distinct keys. They take effect together and share one version. */
 export interface BatchCommand extends WriteHeader {
   readonly type: 'batch';
   readonly writes: readonly KeyWrite[];
 }
 
-/**
- * A -> B1, B2, … , A': each new shard ends at its key, the last part keeps the id of the old shard.
- */
+/** A -> B1, B2, …, A'. Each new shard ends at its split key, and the last part keeps the old id. */
 export interface SplitCommand {
   readonly type: 'split';
   readonly epoch: Epoch;
-  /** Ascending, inside the shard. */
+  /** In ascending key order, all inside the shard. */
   readonly parts: readonly SplitPart[];
 }
 
 export interface SplitPart {
-  /** Where this new shard ends and the next one starts. */
+  /** The split key: the exclusive end of this shard and the start of the next. */
   readonly end: Uint8Array;
   readonly shardId: ShardId;
-  /** One id for each replica of the old shard, in the order of its meta. */
+  /** One id per replica of the parent shard, in the order of its metadata. */
   readonly replicaIds: readonly ReplicaId[];
-  /**
-   * Measured by the leader when it chose the keys; writes since then are counted to the old shard.
-   */
+  /** Measured by the leader when it chose the keys. Later writes are counted toward the parent. */
   readonly sizeBytes: number;
   readonly keys: number;
 }
@@ -70,12 +63,12 @@ export function encodeCommand(command: Command): Uint8Array {
   return writer.finish();
 }
 
-/** What a command writes: one key, or several at once. */
+/** The writes of a single-key command or a batch. */
 export function writesOf(command: WriteCommand | BatchCommand): readonly KeyWrite[] {
   return command.type === 'batch' ? command.writes : [command];
 }
 
-/** Throws DecodeError for bytes that are no command of a version this program knows. */
+/** Throws DecodeError if the bytes are malformed or have an unknown version or kind. */
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
   const version = reader.u8();
@@ -111,8 +104,8 @@ function decodeHeader(reader: ByteReader): WriteHeader {
 }
 
 /**
- * Most commands are plain puts: a literal is made several times as fast as a copy of unknown
- * fields.
+ * Most commands are unconditional puts, and an object literal is several times faster than a
+ * spread.
  */
 function withHeader({ generation, session }: WriteHeader, write: KeyWrite): WriteCommand {
   const { type, key, precondition } = write;
@@ -142,7 +135,7 @@ function encodeWrites(writer: ByteWriter, writes: readonly KeyWrite[]): void {
   for (const write of writes) encodeWrite(writer.u8(KIND[write.type]), write);
 }
 
-/** Two writes of one key would have no order that its users know of. */
+/** Rejects duplicate keys, because the writes of a batch have no defined order. */
 function decodeWrites(reader: ByteReader): readonly KeyWrite[] {
   const writes: KeyWrite[] = [];
   const count = reader.u32();
@@ -199,7 +192,7 @@ function decodeSplit(reader: ByteReader): SplitCommand {
   return { type: 'split', epoch, parts };
 }
 
-/** True for a command that concerns the replica itself instead of its state machine. */
+/** True for a split, which the replica applies itself instead of its state machine. */
 export function isSplit(bytes: Uint8Array): boolean {
   return bytes[0] === COMMAND_VERSION && bytes[1] === KIND.split;
 }

@@ -1,17 +1,16 @@
-// Writes that wait for the same turn go into the log as one entry. What an entry costs it costs
-// once for all of them: a place in Raft's log, a record on each disk and its removal, a frame to
-// each follower. Each command is applied and answered by itself, in order, as if it had an entry of
-// its own (ADR 0022).
+// Packs the writes that wait for the same turn into one log entry. This amortizes the per-entry
+// costs: a slot in the Raft log, a record to write and delete on each disk, and framing in each
+// append. Every command is still applied in order and gets its own result (ADR 0022).
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import { isSplit } from './commands.ts';
 import { isHashCommand } from './hash-commands.ts';
 
 const COMMAND_VERSION = 1;
-/** A kind that neither the commands of users (commands.ts) nor those of Prophet use. */
+/** Must differ from the kinds of user commands (commands.ts) and of Prophet's commands. */
 const KIND = 0x42;
 
-/** Two or more commands as the data of one entry. */
+/** Encodes two or more commands as the data of one entry. */
 export function encodeEntryBatch(commands: readonly Uint8Array[]): Uint8Array {
   const bytes = commands.reduce((sum, command) => sum + 4 + command.length, 2);
   const writer = new ByteWriter(bytes).u8(COMMAND_VERSION).u8(KIND);
@@ -23,7 +22,7 @@ export function isEntryBatch(data: Uint8Array): boolean {
   return data[0] === COMMAND_VERSION && data[1] === KIND;
 }
 
-/** Views on `data`, which `encodeEntryBatch` made. Throws DecodeError. */
+/** The inverse of `encodeEntryBatch`. Returns views of `data`. Throws DecodeError. */
 export function decodeEntryBatch(data: Uint8Array): readonly Uint8Array[] {
   const reader = new ByteReader(data);
   if (reader.u8() !== COMMAND_VERSION || reader.u8() !== KIND) {
@@ -34,7 +33,7 @@ export function decodeEntryBatch(data: Uint8Array): readonly Uint8Array[] {
   return commands;
 }
 
-/** Whatever cannot be taken apart is one command, which the state machine refuses. */
+/** A malformed batch is returned as a single command, which the state machine rejects. */
 export function commandsOf({ data }: { readonly data: Uint8Array }): readonly Uint8Array[] {
   if (!isEntryBatch(data)) return [data];
   try {
@@ -46,8 +45,8 @@ export function commandsOf({ data }: { readonly data: Uint8Array }): readonly Ui
 }
 
 /**
- * Cuts a queue into what goes into one entry each, in order. Entries hold up to `bytesMax`; a
- * larger command has one for itself.
+ * Groups queued commands into entries of up to `bytesMax`, preserving their order. A larger command
+ * gets its own entry.
  */
 export function splitIntoEntries<Item extends { readonly bytes: Uint8Array }>(
   queue: readonly Item[],
@@ -69,7 +68,7 @@ export function splitIntoEntries<Item extends { readonly bytes: Uint8Array }>(
   return groups;
 }
 
-/** What concerns the replica itself has a place in the log that others know it by. */
+/** Splits and hash commands need their own entry, because they are identified by log index. */
 function mustBeAlone(command: Uint8Array): boolean {
   return isSplit(command) || isHashCommand(command);
 }

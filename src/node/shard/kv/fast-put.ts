@@ -1,5 +1,5 @@
-// A put without a precondition, read where it lies in the log. Most writes are such, and to take
-// each apart as `decodeCommand` does doubles what it costs to apply them.
+// The fast path for decoding an unconditional put, which reads the fields in place. Most writes are
+// such puts, and `decodeCommand` would double the cost of applying them.
 
 import { readU64 } from '../../../kernel/byte-codec.ts';
 import { CLIENT_ID_BYTES } from '../../../kernel/write-session.ts';
@@ -14,7 +14,7 @@ export interface FastPut {
   readonly value: Uint8Array;
 }
 
-/** Where `encodeCommand` puts the parts: version, kind, then these. */
+/** Field offsets in the output of `encodeCommand`, after the version and kind bytes. */
 const GENERATION_AT = 2;
 const CLIENT_AT = GENERATION_AT + 8;
 const SEQUENCE_AT = CLIENT_AT + CLIENT_ID_BYTES;
@@ -23,7 +23,7 @@ const PRECONDITION_AT = ACKNOWLEDGED_AT + 8;
 const KEY_LENGTH_AT = PRECONDITION_AT + 1;
 const KEY_AT = KEY_LENGTH_AT + 4;
 
-/** Undefined for every other command, and for what is none. */
+/** Returns undefined for any other command and for malformed input. */
 export function readFastPut(command: Buffer): FastPut | undefined {
   if (command.length < KEY_AT + 4) return undefined;
   if (command[0] !== COMMAND_VERSION || command[1] !== KIND.put) return undefined;

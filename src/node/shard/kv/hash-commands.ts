@@ -1,7 +1,6 @@
-// Two commands that compare the replicas of a shard (lesson 23), the same for user shards and for
-// Prophet's. `compute-hash`: every replica takes the state as of this very entry, and hashes it in
-// the background. `verify-hash`: a majority got this hash there; whoever got another one is
-// damaged.
+// The two commands of the consistency check (lesson 23), for user shards and Prophet's group alike.
+// On `compute-hash`, every replica hashes its state as of that entry in the background.
+// `verify-hash` carries the hash that a majority computed. A replica with another hash is corrupt.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { LogIndex } from '../../../kernel/ids.ts';
@@ -13,7 +12,7 @@ export type HashCommand =
   | { readonly type: 'verify-hash'; readonly index: LogIndex; readonly hash: Uint8Array };
 
 const COMMAND_VERSION = 1;
-/** Kinds that neither the commands of users (commands.ts) nor those of Prophet use. */
+/** Must differ from the kinds of user commands (commands.ts) and of Prophet's commands. */
 const KIND = { 'compute-hash': 0x40, 'verify-hash': 0x41 } as const;
 
 export function encodeHashCommand(command: HashCommand): Uint8Array {
@@ -22,7 +21,7 @@ export function encodeHashCommand(command: HashCommand): Uint8Array {
   return writer.finish();
 }
 
-/** True for what `encodeHashCommand` made, and for nothing that a state machine takes. */
+/** True for the output of `encodeHashCommand`, and never for a state machine command. */
 export function isHashCommand(bytes: Uint8Array): boolean {
   if (bytes[0] !== COMMAND_VERSION) return false;
   return bytes[1] === KIND['compute-hash'] || bytes[1] === KIND['verify-hash'];
@@ -38,7 +37,7 @@ export function decodeHashCommand(bytes: Uint8Array): HashCommand {
   return command;
 }
 
-/** What the proposer is told: the index of the entry, which names the state that was hashed. */
+/** The result for the proposer: the entry's index, which identifies the hashed state. */
 export function encodeHashResult(index: LogIndex): Uint8Array {
   return new ByteWriter(8).u64(index).finish();
 }

@@ -1,11 +1,10 @@
-// The state machine of user data: puts and deletes with preconditions, alone or in batches, each
-// call applied at most once. A single write is a batch of one.
+// The state machine for user data: conditional puts and deletes, single or batched, with each call
+// applied at most once. A single write is treated as a batch of one.
 //
-// The order of checks is fixed: epoch and range, session, precondition, execution. A refused
-// call is not remembered in its session: it was not applied, and its retry may be. Of a batch the
-// first key says whether it is meant for this shard. Whether the others lie here as well is asked
-// behind the session: a batch that was applied before a split came between its keys still gets its
-// answer.
+// The order is fixed: check epoch and range, then session, then preconditions, then execute. A
+// rejected call is not recorded in its session, because a retry may still apply it. For a batch,
+// the range check uses only the first key. The other keys are checked after the session, so that
+// the retry of an applied batch still gets its result after a split has separated its keys.
 
 import { onlyResult } from '../../../kernel/batches.ts';
 import { ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
@@ -32,11 +31,11 @@ import { SessionTable } from './sessions.ts';
 import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
 import { type ValueMetadata, ValueMetadataCache } from './value-metadata-cache.ts';
 
-/** Replicated counters of a shard. A split gives both halves the version counter. */
+/** The replicated counters of a shard. All parts of a split inherit the version counter. */
 export interface KvCounters {
-  /** The version of the newest write; every write takes the next, and so does every batch. */
+  /** The version of the latest write. Each applied write or batch increments it. */
   readonly lastVersion: number;
-  /** Bytes of keys and values, kept exactly at every apply. */
+  /** Total size of keys and values, updated on every apply. */
   readonly sizeBytes: number;
   readonly keys: number;
 }
@@ -58,7 +57,7 @@ export class KvMachine implements StateMachine {
   readonly #meta: () => ShardMeta;
   readonly #sessions: SessionTable;
   readonly #metadata: ValueMetadataCache;
-  /** By the user's keys. */
+  /** Indexed by user key. */
   readonly #unflushed = new UnflushedValues();
   #lastVersion = 0;
   #sizeBytes = 0;
@@ -67,8 +66,8 @@ export class KvMachine implements StateMachine {
   #isDirty = false;
 
   /**
-   * `meta` gives the shard's range and epoch as of the entry being applied; `heads` are those of
-   * the store.
+   * `meta` returns the shard's range and epoch as of the entry being applied. `metadata` is the
+   * cache that all shards of the store share.
    */
   constructor(shardId: ShardId, meta: () => ShardMeta, metadata = new ValueMetadataCache()) {
     this.#shardId = shardId;
@@ -81,22 +80,22 @@ export class KvMachine implements StateMachine {
     return { lastVersion: this.#lastVersion, sizeBytes: this.#sizeBytes, keys: this.#keys };
   }
 
-  /** What a flush would write of keys and values, or more. */
+  /** An upper bound on the key and value bytes that a flush would write. */
   get unflushedBytes(): number {
     return this.#unflushed.bytes;
   }
 
-  /** What the engine does not have yet. */
+  /** The latest write to this key, if it has not been flushed to the engine yet. */
   unflushed(key: Uint8Array): UnflushedValue | undefined {
     return this.#unflushed.get(key);
   }
 
-  /** The result of a call that was applied, as far as memory has it. */
+  /** The result of an applied call, if its session is in memory. */
   resultOf({ clientId, sequence }: SessionStamp): Uint8Array | undefined {
     return this.#sessions.findLoaded(clientId)?.results.get(sequence);
   }
 
-  /** What was deleted here since this was asked last: a wish to compact, lost by a restart. */
+  /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
   takeDeletedBytes(): number {
     const bytes = this.#deletedBytes;
     this.#deletedBytes = 0;
@@ -122,7 +121,7 @@ export class KvMachine implements StateMachine {
     return (put && this.#applyPut(put, batch)) ?? this.#applyAny(bytes, batch);
   }
 
-  /** The short way of most writes. Undefined where `#applyAny` has to look closer. */
+  /** The fast path for unconditional puts. Returns undefined to fall back to `#applyAny`. */
   #applyPut(put: FastPut, batch: ApplyBatch): Uint8Array | undefined {
     const { generation, clientId, sequence, acknowledgedBelow, key, value } = put;
     const meta = this.#meta();
@@ -160,7 +159,7 @@ export class KvMachine implements StateMachine {
     this.#isDirty = false;
   }
 
-  /** Lets go of what can be read again when somebody writes. */
+  /** Frees the sessions' memory. They are reloaded on the next write. */
   unloadSessions(): void {
     this.#sessions.unload();
   }
@@ -169,26 +168,26 @@ export class KvMachine implements StateMachine {
     return stateRangesOf(this.#meta());
   }
 
-  /** Gives a new shard that is split off this one its counters and a copy of the sessions. */
+  /** Writes the counters and a copy of the sessions for a shard that is split off this one. */
   splitOff(shardId: ShardId, counters: KvCounters, batch: ApplyBatch): void {
     this.#sessions.copyTo(shardId, batch);
     this.#writeState(shardId, counters, batch);
   }
 
-  /** After a split: what is left in this shard. Persisted by the next `flush`. */
+  /** Sets the counters to what remains after a split. The next `flush` persists them. */
   shrinkTo(counters: Pick<KvCounters, 'sizeBytes' | 'keys'>): void {
     this.#sizeBytes = counters.sizeBytes;
     this.#keys = counters.keys;
     this.#isDirty = true;
   }
 
-  /** After a recovery: a version that a lost write may have had is never given again (ADR 0017). */
+  /** Skips the versions that lost writes may have used, after a recovery (ADR 0017). */
   raiseVersion(to: number): void {
     this.#lastVersion = Math.max(this.#lastVersion, to);
     this.#isDirty = true;
   }
 
-  /** The answer that ends the matter without executing anything, if there is one. */
+  /** Returns a rejection or a duplicate's stored result, or undefined if the command must run. */
   #precheck(command: WriteCommand | BatchCommand, batch: ApplyBatch): Uint8Array | undefined {
     const meta = this.#meta();
     const writes = writesOf(command);
@@ -209,7 +208,7 @@ export class KvMachine implements StateMachine {
     return encodeResult(SESSION_REJECTIONS[check.type] ?? { type: 'bad-command' });
   }
 
-  /** All or nothing: every precondition is judged before anything is written. */
+  /** Atomic: evaluates all preconditions before it writes anything. */
   #execute(writes: readonly KeyWrite[], batch: ApplyBatch): BatchResult {
     const found = writes.map((write): FoundKey => {
       const current = this.#metadataOf(write.key, batch);
@@ -252,9 +251,7 @@ export class KvMachine implements StateMachine {
     this.#unflushed.set(key, { version: this.#lastVersion, value });
   }
 
-  /**
-   * Never below zero: after a split the two halves share what was written meanwhile by estimate.
-   */
+  /** Clamps at zero, because a split divides the counters by an estimate. */
   #count(sign: 1 | -1, bytes: number): void {
     this.#keys = Math.max(0, this.#keys + sign);
     this.#sizeBytes = Math.max(0, this.#sizeBytes + sign * bytes);
@@ -274,7 +271,7 @@ function resultOf({ type }: WriteCommand | BatchCommand, result: BatchResult): C
   return { type: 'written', applied, existed, version };
 }
 
-/** Whether a write under this precondition may go ahead. */
+/** Whether the precondition holds for the current value. */
 function holds(
   precondition: Precondition | undefined,
   current: ValueMetadata | undefined,

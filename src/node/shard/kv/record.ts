@@ -1,5 +1,5 @@
-// A user's value as it lies on disk: flags, version, value, sealed with a checksum that covers the
-// key too, so that a damaged or misplaced record is noticed when it is read (lesson 23).
+// The on-disk record of a user value: flags, version and value. Its checksum also covers the key,
+// so a read detects both corrupt and misplaced records (lesson 23).
 
 import type { ByteReader } from '../../../kernel/byte-codec.ts';
 import { finishRecord, readRecord, recordWriter } from '../../storage/checksum.ts';
@@ -10,7 +10,7 @@ export interface StoredValue {
 }
 
 const RECORD_VERSION = 1;
-/** Room for what later releases store beside the value (an expiry, for example). */
+/** The flags byte is reserved for future use, such as an expiry time. */
 const NO_FLAGS = 0;
 const HEADER_BYTES = 9;
 
@@ -19,7 +19,7 @@ export function encodeValue(dataKey: Uint8Array, stored: StoredValue): Uint8Arra
   return finishRecord(dataKey, writer.u8(NO_FLAGS).u64(stored.version).raw(stored.value));
 }
 
-/** Throws CorruptRecordError when the bytes are not what was written under this key. */
+/** Throws CorruptRecordError if the record is corrupt or belongs to another key. */
 export function decodeValue(dataKey: Uint8Array, record: Uint8Array): StoredValue {
   return readRecord(dataKey, record, readValue);
 }

@@ -1,5 +1,5 @@
-// The answer of the state machine to one command, as bytes: what a session remembers, and what the
-// waiting caller gets. Refusals are answers too: they say that the command was NOT applied.
+// The encoded result of a command, which the session stores and the proposer receives. A rejection
+// is also a result, and means that this command was NOT applied.
 
 import { assert } from '../../../kernel/assert.ts';
 import { ByteReader, ByteWriter, writeU64 } from '../../../kernel/byte-codec.ts';
@@ -7,19 +7,19 @@ import type { BatchedResult, BatchResult, WriteResult } from '../../../kernel/kv
 
 export type CommandResult =
   | ({ readonly type: 'written' } & WriteResult)
-  /** The shard was split or the key lies elsewhere now. */
+  /** The generation has changed, or the key is outside the shard's range. */
   | { readonly type: 'epoch-not-match' }
-  /** The session was forgotten; a new one must be later than `floor` (16 bytes). */
+  /** The session may have been evicted. A new client id must be above `floor` (16 bytes). */
   | { readonly type: 'session-expired'; readonly floor: Uint8Array }
-  /** A copy of a call whose answer has already arrived. */
+  /** A duplicate of a call whose result the client has already acknowledged. */
   | { readonly type: 'stale-duplicate' }
   /** Too many unacknowledged calls in one session. */
   | { readonly type: 'session-full' }
-  /** Bytes that this version does not understand. */
+  /** A command that this version cannot decode. */
   | { readonly type: 'bad-command' }
   | { readonly type: 'split-done' }
   | ({ readonly type: 'batch-written' } & BatchResult)
-  /** Not all keys of the batch lie in the shard, and never will again. */
+  /** The keys of the batch span shards. This is permanent, because shards never merge. */
   | { readonly type: 'keys-apart' };
 
 const KINDS = [
@@ -34,13 +34,13 @@ const KINDS = [
   'keys-apart',
 ] as const;
 
-/** Of `written`, which nearly all answers are: a kind, two flags and a version. */
+/** The size of `written`, by far the most common result: a kind, two flags and a version. */
 const WRITTEN_BYTES = 11;
-/** Flags of each write in a batch. */
+/** Per-write flags in the result of a batch. */
 const HELD = 1;
 const EXISTED = 2;
 
-/** What `encodeResult` makes of `written`. */
+/** The fast path of `encodeResult` for `written`. */
 export function encodeWritten({ applied, existed, version }: WriteResult): Uint8Array {
   const bytes = Buffer.allocUnsafe(WRITTEN_BYTES);
   bytes[0] = KINDS.indexOf('written');
@@ -58,7 +58,7 @@ export function encodeResult(result: CommandResult): Uint8Array {
   return writer.finish();
 }
 
-/** Results are made by this process or read from a sealed record: nonsense here is a bug. */
+/** Results come from this process or from a checksummed record, so a malformed one is a bug. */
 export function decodeResult(bytes: Uint8Array): CommandResult {
   const reader = new ByteReader(bytes);
   const kind = KINDS[reader.u8()];
@@ -81,8 +81,8 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
 }
 
 /**
- * In few bytes, as sessions keep it until its client has it: a byte for each write. What was
- * applied has one version; a refusal names the version of every key.
+ * Compact, because the session stores it until the client acknowledges it: one flag byte per write,
+ * then one shared version if the batch was applied, or else the version of every key.
  */
 function writeBatchResult(writer: ByteWriter, { applied, results }: BatchResult): void {
   writer.bool(applied).u32(results.length);

@@ -1,10 +1,10 @@
-// The answers that a session remembers, oldest first: by the number of their call for whoever asks
-// again, and as the bytes that the record of the session has of them. A busy client has hundreds,
-// and the record is written every second: so it takes one copy, and is not put together anew.
+// The stored results of one session, oldest first. They are indexed by sequence number for retries
+// and kept in their on-disk encoding. A busy client has hundreds of results and its record is
+// rewritten every second, so writing the record is a single copy with no re-encoding.
 //
-// Forgetting goes from the front and ends at the first answer that is still wanted: what is behind
-// it stays for as long, or until the session is full. So equal calls in equal order leave equal
-// records, whenever a replica was started.
+// Acknowledged results are dropped from the front, up to the first unacknowledged one. Those after
+// it remain until it is acknowledged or the session is full. The same calls in the same order
+// therefore produce identical records, regardless of when a replica restarted.
 
 import {
   type ByteReader,
@@ -15,26 +15,26 @@ import {
 } from '../../../kernel/byte-codec.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 
-/** Calls of one session that may be unacknowledged at a time. */
+/** Maximum number of unacknowledged calls per session. */
 export const SESSION_WINDOW_MAX = 8192;
 /**
- * The same in bytes of their answers: some answers to batches are a thousand times larger than
- * others.
+ * Maximum total size of a session's results. Needed because the result of a batch can be a thousand
+ * times larger than that of a single write.
  */
 export const SESSION_BYTES_MAX = 256 * 1024;
 
 const FIRST_CAPACITY = 512;
-/** Before each answer: the number of its call, and its length. */
+/** The header of each item: sequence number and result length. */
 const ITEM_HEADER_BYTES = 8 + 4;
-/** Before all of them: what is acknowledged, and how many there are. */
+/** The header of the record: `acknowledgedBelow` and the item count. */
 const RECORD_HEADER_BYTES = 8 + 4;
 
-/** Invariant: `#lines` holds from `#start` to `#end` what `#positions` names, in the same order. */
+/** Invariant: `#buffer` holds the items of `#positions`, in order, in [#start, #end). */
 export class SessionResults {
-  /** Where the line of each call begins, counted from the first line that there ever was. */
+  /** The offset of each call's item, relative to the first item ever added. */
   readonly #positions = new Map<number, number>();
   #buffer = Buffer.allocUnsafeSlow(FIRST_CAPACITY);
-  /** The position of the first byte of `#lines`. */
+  /** The logical offset of the first byte of `#buffer`. */
   #origin = 0;
   #start = 0;
   #end = 0;
@@ -44,7 +44,7 @@ export class SessionResults {
     return this.#acknowledgedBelow;
   }
 
-  /** For a call that is not acknowledged yet. */
+  /** The stored result of an unacknowledged call. */
   get(sequence: number): Uint8Array | undefined {
     const position = this.#positions.get(sequence);
     if (position === undefined) return undefined;
@@ -52,7 +52,7 @@ export class SessionResults {
     return Buffer.from(this.#buffer.subarray(at + ITEM_HEADER_BYTES, this.#endOfItem(at)));
   }
 
-  /** Nobody has the answer to this call, and there is room for it. */
+  /** True if this call is neither stored nor acknowledged, and the session has capacity for it. */
   isNew(sequence: number, acknowledgedBelow: number): boolean {
     const isKnown = sequence < this.#acknowledgedBelow || this.#positions.has(sequence);
     return !isKnown && !this.isFull(acknowledgedBelow);
@@ -81,7 +81,8 @@ export class SessionResults {
   }
 
   /**
-   * What the next call acknowledges itself counts no more: else a full session could never go on.
+   * Ignores the results that the incoming call acknowledges. Otherwise a full session would reject
+   * the very call that frees its capacity.
    */
   isFull(acknowledgedBelow: number): boolean {
     if (!this.#isFull(this.#positions.size, this.#bytes)) return false;
@@ -92,7 +93,7 @@ export class SessionResults {
     );
   }
 
-  /** How much `write` writes. */
+  /** The number of bytes that `write` produces. */
   get recordBytes(): number {
     return RECORD_HEADER_BYTES + this.#end - this.#start;
   }
@@ -102,7 +103,7 @@ export class SessionResults {
     writer.raw(this.#buffer.subarray(this.#start, this.#end));
   }
 
-  /** What `write` wrote. Keeps none of the bytes that are read. Throws DecodeError. */
+  /** The inverse of `write`. Copies the bytes it reads. Throws DecodeError. */
   static read(reader: ByteReader, acknowledgedBelow: number): SessionResults {
     const results = new SessionResults();
     results.#acknowledgedBelow = acknowledgedBelow;
@@ -117,7 +118,7 @@ export class SessionResults {
     return results;
   }
 
-  /** Of all answers. */
+  /** The total size of the results, without item headers. */
   get #bytes(): number {
     return this.#end - this.#start - ITEM_HEADER_BYTES * this.#positions.size;
   }
@@ -127,8 +128,8 @@ export class SessionResults {
   }
 
   /**
-   * Also what lies behind an answer that is still wanted: else one call with a high number would
-   * keep all later ones.
+   * Drops all acknowledged results, including those after an unacknowledged one. Otherwise one call
+   * with a high sequence number would pin all later results.
    */
   #dropAcknowledged(): void {
     const kept = this.#itemsFrom(this.#acknowledgedBelow);

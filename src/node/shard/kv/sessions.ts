@@ -1,12 +1,11 @@
-// Exactly-once writes (lesson 4, Raft thesis 6.3): each client session remembers the answers that
-// its client may still ask for, so that a repeated call gets the first answer instead of a second
-// application. The table is replicated state: it changes only by applied commands.
+// Exactly-once writes (lesson 4, Raft thesis 6.3). Each client session stores the results that its
+// client has not acknowledged, so a retried call returns the original result instead of being
+// applied again. The table is replicated state: only applied commands change it.
 //
-// Forgetting is safe by order: a client id begins with its creation time, and `floor` is the
-// highest id that was ever forgotten here. An unknown id above the floor is new; one at or below it
-// may have been forgotten, and is refused instead of being applied a second time.
-// Therefore the lowest id is forgotten first: an id from the end of all time must not take the
-// floor there (ADR 0005).
+// Eviction is safe because ids are ordered. A client id starts with its creation time, and `floor`
+// is the highest id that this shard has evicted. An unknown id above the floor is new. One at or
+// below it may have been evicted, and is rejected so that it cannot be applied twice. The lowest id
+// is evicted first, so that one id from the far future cannot raise the floor (ADR 0005).
 
 import { assert } from '../../../kernel/assert.ts';
 import type { ByteReader } from '../../../kernel/byte-codec.ts';
@@ -24,7 +23,7 @@ import { sessionKey } from '../../storage/keys.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
 import { SessionResults } from './session-results.ts';
 
-/** Sessions that a shard remembers; the one that was created first is forgotten first. */
+/** Maximum number of sessions per shard. The session with the lowest id is evicted first. */
 export const SESSIONS_MAX = 256;
 
 export type SessionCheck =
@@ -36,7 +35,7 @@ export type SessionCheck =
 
 interface Session {
   readonly clientId: Uint8Array;
-  /** Undefined until somebody asks for one: the record has them. */
+  /** Loaded from the session's record on first use. */
   results: SessionResults | undefined;
 }
 
@@ -47,33 +46,32 @@ export interface LoadedSession {
 
 interface Table {
   readonly sessions: BytesMap<Session>;
-  /** Their records are older than they are. */
+  /** Sessions that have changed since their record was written. */
   readonly dirty: Set<Session>;
-  /** Their records are still there. */
+  /** Ids of evicted sessions whose records have not been deleted yet. */
   readonly evicted: Uint8Array[];
 }
 
-/** Records of version 1 also say when the session was used last. */
+/** Version 1 records have an additional last-used field, which is ignored. */
 const RECORD_VERSION = 2;
 
 /** Lower than any client id. */
 const NO_FLOOR: Uint8Array = new Uint8Array(CLIENT_ID_BYTES);
 
 /**
- * A split gives each part all sessions, and most of them are never asked for there. So an unloaded
- * table knows only who has a session, and the records are read when somebody comes back.
+ * A split copies all sessions to every part, where most are never used. An unloaded table therefore
+ * keeps only the client ids, and reads a session's record when its client returns.
  *
- * Invariants: every forgotten id <= floor; what is in memory is what the records say, but for the
- * dirty sessions.
+ * Invariants: every evicted id <= floor, and memory matches the records except for dirty sessions.
  */
 export class SessionTable {
   readonly #shardId: ShardId;
   /** Undefined while unloaded. */
   #table: Table | undefined;
-  /** While unloaded: all client ids, a character for each byte, which takes the least memory. */
+  /** While unloaded: all client ids, one character per byte, which is the most compact form. */
   #ids = '';
   #floor = NO_FLOOR;
-  /** Whom `atWork` found last: most writes are those of a few clients. */
+  /** Caches the last result of `findLoaded`, because most writes come from a few clients. */
   #latest: Session | undefined;
 
   constructor(shardId: ShardId) {
@@ -88,7 +86,7 @@ export class SessionTable {
     return this.#loaded().sessions.size;
   }
 
-  /** What applying this call would mean. Changes nothing. */
+  /** Classifies a call without changing the replicated state. */
   check(stamp: SessionStamp, records: Records): SessionCheck {
     const session = this.#loaded().sessions.get(stamp.clientId);
     if (session === undefined) {
@@ -101,7 +99,7 @@ export class SessionTable {
     return results.isFull(stamp.acknowledgedBelow) ? { type: 'full' } : { type: 'new' };
   }
 
-  /** The session of a client that is at work here; undefined when somebody has to look closer. */
+  /** The fast path: the client's session if its results are in memory, otherwise undefined. */
   findLoaded(clientId: Uint8Array): LoadedSession | undefined {
     if (this.#latest === undefined || !equalBytes(this.#latest.clientId, clientId)) {
       this.#latest = this.#table?.sessions.get(clientId);
@@ -110,13 +108,13 @@ export class SessionTable {
     return this.#latest && results && { session: this.#latest, results };
   }
 
-  /** Remembers the answer of a call that `check` called new. */
+  /** Stores the result of a call that `check` classified as new. */
   record(stamp: SessionStamp, result: Uint8Array, batch: ApplyBatch): void {
     const session = this.#open(stamp.clientId);
     this.remember({ session, results: this.#resultsOf(session, batch) }, stamp, result);
   }
 
-  /** The same, for a session that is known. */
+  /** Like `record`, for a session that is already loaded. */
   remember(
     { session, results }: LoadedSession,
     { sequence, acknowledgedBelow }: Omit<SessionStamp, 'clientId'>,
@@ -127,9 +125,7 @@ export class SessionTable {
     this.#loaded().dirty.add(session);
   }
 
-  /**
-   * Writes the sessions that changed since the last call, however many calls they had.
-   */
+  /** Writes each session that changed since the last flush, once, and deletes the evicted ones. */
   flush(batch: ApplyBatch): void {
     const { dirty, evicted: forgotten } = this.#loaded();
     for (const clientId of forgotten.splice(0)) batch.delete(sessionKey(this.#shardId, clientId));
@@ -137,23 +133,23 @@ export class SessionTable {
     dirty.clear();
   }
 
-  /** Writes the whole table under another shard's id: both halves of a split remember. */
+  /** Copies all sessions to another shard, so that every part of a split detects duplicates. */
   copyTo(shardId: ShardId, batch: ApplyBatch): void {
     const { sessions } = this.#loaded();
     for (const session of sessions.values()) this.#write(shardId, session, batch);
   }
 
-  /** Nobody has written for a while: the records have all that is to be remembered. */
+  /** Frees the memory of an idle table. Does nothing if it has unflushed changes. */
   unload(): void {
     if (this.#table === undefined || this.#table.dirty.size + this.#table.evicted.length > 0)
       return;
     this.#unloadTo([...this.#table.sessions.values()]);
   }
 
-  /** Replaces the memory by what the disk holds. Records are in key order; so is the table then. */
+  /** Replaces the table with the stored records, which are in key order. */
   load(records: readonly { key: Uint8Array; value: Uint8Array }[], floor: Uint8Array): void {
     this.#floor = equalBytes(floor, NO_FLOOR) ? NO_FLOOR : Uint8Array.from(floor);
-    // Whether a record can be read must show now, and not when somebody asks.
+    // Decode every record now, so that corruption is detected at load instead of on first use.
     this.#unloadTo(records.map(({ key, value }) => decodeSession(key, value)));
   }
 

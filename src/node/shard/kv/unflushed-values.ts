@@ -1,6 +1,6 @@
-// What a shard has written since its state went to the engine last, newest first in every question:
-// the engine, and what is known by heart of it, are older. Keys and values are views on entries of
-// the log, which stay there for as long.
+// The writes that a shard has applied since its last flush. Lookups must check here first, because
+// the engine and the value metadata cache are older. Keys and values are views of log entries,
+// which are not compacted before the flush.
 
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { dataKey } from '../../storage/keys.ts';
@@ -8,7 +8,7 @@ import type { ApplyBatch } from '../model/state-machine.ts';
 import { encodeValue } from './record.ts';
 import type { ValueMetadataCache } from './value-metadata-cache.ts';
 
-/** `value` is undefined once the key was deleted. */
+/** `value` is undefined for a deleted key. */
 export interface UnflushedValue {
   readonly version: number;
   readonly value: Uint8Array | undefined;
@@ -18,14 +18,14 @@ interface Entry extends UnflushedValue {
   readonly key: Uint8Array;
 }
 
-/** What an entry takes beside its bytes, roughly. */
+/** Approximate memory overhead per entry. */
 const ENTRY_BYTES = 150;
 
 export class UnflushedValues {
   readonly #entries = new BytesMap<Entry>();
   #bytes = 0;
 
-  /** What was written, with all that was written over since. */
+  /** The bytes written since the last flush, including overwritten values. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -44,7 +44,7 @@ export class UnflushedValues {
     this.#bytes = 0;
   }
 
-  /** A key that was written many times goes to the batch once. */
+  /** Writes only the latest value of each key to the batch. */
   flush(batch: ApplyBatch, metadata: ValueMetadataCache): void {
     for (const { key, version, value } of this.#entries.values()) {
       const engineKey = dataKey(key);

@@ -1,10 +1,9 @@
-// What a write has to know of the value that it replaces: its version, and how long it was. All
-// replicas of all shards on a store apply a write, and each of them would read a whole record for
-// these two numbers.
+// Caches the version and length of values. A write needs both for the value that it replaces, and
+// without the cache every replica would read the full record to get them.
 //
-// One for the whole store: no two shards have a key in common. Only state machines change what is
-// here, as they write. Whatever else changes the state, such as a snapshot, ends with a machine
-// that is loaded: then all is forgotten.
+// All shards of a store share one cache, because their keys are disjoint. Only state machines
+// update it, when they flush. Any other change of state, such as a snapshot, ends by reloading a
+// state machine, which clears the cache.
 
 import { TwoGenerationLru } from '../../../collections/two-generation-lru.ts';
 import { readU64, writeU64 } from '../../../kernel/byte-codec.ts';
@@ -14,7 +13,7 @@ export interface ValueMetadata {
   readonly valueBytes: number;
 }
 
-/** Of one generation; about 40,000 keys. */
+/** The size of one generation, about 40,000 keys. */
 const BYTES_MAX = 2 * 1024 * 1024;
 const LENGTH_AT = 8;
 
@@ -22,7 +21,7 @@ export class ValueMetadataCache {
   readonly #entries = new TwoGenerationLru(BYTES_MAX);
   readonly #scratch = Buffer.alloc(LENGTH_AT + 4);
 
-  /** Undefined when nothing is known of this key: it may have a value all the same. */
+  /** Returns undefined on a cache miss, which does not imply that the key is absent. */
   get(key: Uint8Array): ValueMetadata | undefined {
     const metadata = this.#entries.get(key);
     return (
@@ -30,19 +29,17 @@ export class ValueMetadataCache {
     );
   }
 
-  /** This value is written now. */
   put(key: Uint8Array, metadata: ValueMetadata): void {
     writeU64(this.#scratch, metadata.version, 0);
     this.#scratch.writeUInt32BE(metadata.valueBytes, LENGTH_AT);
     this.#entries.set(key, this.#scratch);
   }
 
-  /** The key is deleted. */
   delete(key: Uint8Array): void {
     this.#entries.delete(key);
   }
 
-  /** Somebody else has changed the state. */
+  /** Must be called when the state changes other than through a state machine. */
   clear(): void {
     this.#entries.clear();
   }

@@ -1,5 +1,4 @@
-// A shard's meta as bytes: the same in the records of stores, in snapshots and in Prophet's
-// knowledge.
+// The binary encoding of shard metadata, shared by store records, snapshots and Prophet's state.
 
 import type { ByteReader, ByteWriter } from '../../../kernel/byte-codec.ts';
 import type { ReplicaDescriptor, ShardMeta } from './shard-meta.ts';
@@ -16,7 +15,7 @@ export function encodeShardMeta(writer: ByteWriter, meta: ShardMeta): ByteWriter
   return writer;
 }
 
-/** The bytes are copied: a meta outlives the record it came from. */
+/** Copies the keys, because the metadata outlives the buffer it is read from. */
 export function decodeShardMeta(reader: ByteReader): ShardMeta {
   const id = reader.u64();
   const start = Uint8Array.from(reader.bytes());

@@ -1,11 +1,11 @@
-// What a shard is: a range of keys, the replicas that hold it, and the epoch that says how new this
-// knowledge is. ADR 0003 gives the rules of comparison.
+// Shard metadata: a key range, its replicas, and an epoch that versions both. ADR 0003 defines how
+// epochs are compared.
 
 import { EMPTY, equalBytes, type KeyRange } from '../../../kernel/bytes.ts';
 import { NO_ID, type ReplicaId, type ShardId, type StoreId } from '../../../kernel/ids.ts';
 import type { ConfState } from '../../raft/messages.ts';
 
-/** `generation` grows when the range changes (split), `confVersion` when the members change. */
+/** A split increases `generation`. A configuration change increases `confVersion`. */
 export interface Epoch {
   readonly generation: number;
   readonly confVersion: number;
@@ -42,7 +42,7 @@ function sameReplica(a: ReplicaDescriptor, b: ReplicaDescriptor | undefined): bo
   return a.replicaId === b?.replicaId && a.storeId === b.storeId && a.role === b.role;
 }
 
-/** True when `a` describes a later state than `b`: a later range first, then later members. */
+/** True if `a` is newer than `b`. Compares `generation` first, then `confVersion`. */
 export function isNewerEpoch(a: Epoch, b: Epoch): boolean {
   if (a.generation !== b.generation) return a.generation > b.generation;
   return a.confVersion > b.confVersion;
@@ -54,7 +54,7 @@ export function confStateOf(replicas: readonly ReplicaDescriptor[]): ConfState {
   return { voters: idsOf('voter'), learners: idsOf('learner') };
 }
 
-/** The members of Prophet are on no store. */
+/** Never matches a member of Prophet's group, whose store id is NO_ID. */
 export function replicaOn(meta: ShardMeta, storeId: StoreId): ReplicaDescriptor | undefined {
   if (storeId === NO_ID) return undefined;
   return meta.replicas.find((replica) => replica.storeId === storeId);
@@ -64,7 +64,7 @@ export function replicaById(meta: ShardMeta, id: ReplicaId): ReplicaDescriptor |
   return meta.replicas.find((replica) => replica.replicaId === id);
 }
 
-/** Of a replica that knows its id only. */
+/** The metadata of an uninitialised replica, which knows only its ids. */
 export function emptyMeta(id: ShardId): ShardMeta {
   return { id, start: EMPTY, end: EMPTY, epoch: { generation: 0, confVersion: 0 }, replicas: [] };
 }

@@ -1,60 +1,60 @@
-// The port between replication and what is replicated. A shard is a Raft group and a state machine:
-// user data is KvMachine, Prophet's knowledge is ProphetMachine on a group of its own.
+// The interface between replication and the replicated state. A shard is a Raft group plus a state
+// machine: KvMachine for user data, or ProphetMachine for Prophet's own group.
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { EntryId } from '../../../kernel/ids.ts';
 
-/** Reads of durable state. */
+/** Read access to durable state. */
 export interface StateReader {
   get(key: Uint8Array): Uint8Array | undefined;
-  /** All entries of a small range, in key order. Only for opening: never while applying. */
+  /** All entries of a small range, in key order. For use while loading, never while applying. */
   list(range: KeyRange): Promise<readonly { key: Uint8Array; value: Uint8Array }[]>;
 }
 
 /**
- * The batch of one turn. `get` sees what this batch already holds; everything in it becomes durable
- * at once, together with the applied index (lesson 1).
+ * The write batch of one turn. `get` sees the batch's own writes. Its state becomes durable
+ * atomically, together with the applied index (lesson 1).
  */
 export interface ApplyBatch {
   get(key: Uint8Array): Uint8Array | undefined;
-  /** `inLog`: a part of the log, and not of the state that comes of it (`WriteOperation`). */
+  /** `inLog` marks Raft log data, as opposed to applied state (see `WriteOperation`). */
   put(key: Uint8Array, value: Uint8Array, inLog?: boolean): void;
   delete(key: Uint8Array, inLog?: boolean): void;
 }
 
 /**
- * Rules: `apply` is synchronous and deterministic (no clock, no chance, no iteration order that
- * depends on history). A bad command is answered, never thrown: it would kill every replica in
- * turn. Whatever it keeps in memory is a function of what it wrote to the batch.
+ * `apply` must be synchronous and deterministic: no clock, no randomness, and no iteration order
+ * that depends on history. It must return a result for a bad command instead of throwing, which
+ * would crash every replica. In-memory state must be reproducible from what it flushes.
  */
 export interface StateMachine {
-  /** Reads the memory copies from disk: at start, and after a snapshot has replaced the state. */
+  /** Loads the in-memory state from disk, at startup and after a snapshot is installed. */
   load(reader: StateReader): Promise<void>;
-  /** Applies one command and returns the answer for the waiting caller as encoded bytes. */
+  /** Applies one command and returns the encoded result for the proposer. */
   apply(id: EntryId, command: Uint8Array, batch: ApplyBatch): Uint8Array;
   /**
-   * Puts into the batch what is in memory only. The applied index goes with it: between two calls
-   * the engine has an older state, as of the earlier one.
+   * Writes the unflushed state to the batch, which also carries the applied index. Between two
+   * flushes, the engine holds the state as of the earlier one.
    */
   flush(batch: ApplyBatch): void;
-  /** The ranges of engine keys that are the whole state: what a snapshot copies and replaces. */
+  /** The engine key ranges that hold the entire state. A snapshot copies and replaces them. */
   stateRanges(): readonly KeyRange[];
 }
 
 /**
- * A Raft group as its user sees it: Prophet runs on one. Errors: NOT_LEADER (with hint),
- * OVERLOADED, TIMEOUT or OUTCOME_UNKNOWN when a proposal's fate is not known.
+ * The client interface of a Raft group, which Prophet runs on. Errors: NOT_LEADER (with a hint),
+ * OVERLOADED, and TIMEOUT or OUTCOME_UNKNOWN if a proposal may or may not have been committed.
  */
 export interface ReplicatedGroup {
-  /** Resolves with the answer of `apply` once the command is committed and applied here. */
+  /** Resolves with the result of `apply` once the command is committed and applied locally. */
   propose(command: Uint8Array, deadline: number): Promise<Uint8Array>;
-  /** Resolves when everything committed before the call is applied here (ReadIndex). */
+  /** Resolves once all entries committed before the call are applied locally (ReadIndex). */
   barrier(deadline: number): Promise<void>;
   status(): GroupStatus;
 }
 
 export interface GroupStatus {
-  /** Leader, and an entry of its own term is applied: allowed to decide. */
+  /** True on a leader that has applied an entry of its own term, and so has the latest state. */
   readonly isReadyLeader: boolean;
   readonly term: number;
   /** Replica id of the leader, NO_ID when unknown. */

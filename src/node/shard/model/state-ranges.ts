@@ -1,5 +1,5 @@
-// Which engine keys are the whole applied state of a shard: what a snapshot copies, what its
-// installation replaces, and what is garbage once the replica is removed.
+// The engine key ranges that hold a shard's applied state. A snapshot copies and replaces these
+// ranges, and garbage collection deletes them after the replica is removed.
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../kernel/ids.ts';

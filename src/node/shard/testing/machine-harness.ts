@@ -1,5 +1,5 @@
-// The ground of the tests of this room: a state machine of user data over a memory engine, driven
-// in turns as the store loop drives it, and short ways to say commands.
+// Test harness for the key-value state machine: runs it over a memory engine in turns, like the
+// store loop, and provides builders for commands.
 
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import type { KeyWrite, Precondition } from '../../../kernel/kv-types.ts';

@@ -1,5 +1,4 @@
-// The ground of the tests of a replica: one replica over a memory engine, whose turns the test
-// drives itself, and whose peers the test plays.
+// Test harness for one replica over a memory engine. The test drives the turns and plays the peers.
 
 import type { Clock } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';

@@ -1,5 +1,5 @@
-// The store's part in comparing replicas (lesson 23, ADR 0014): asks a shard to hash itself, tells
-// what the replica here came to, and ends a replica that a majority contradicts.
+// The store's part of the consistency check (lesson 23, ADR 0014): proposes hash commands, reports
+// the local hash, and quarantines a replica whose hash differs from the majority's.
 
 import { equalBytes } from '../../../kernel/bytes.ts';
 import { CorruptionError } from '../../../kernel/corruption.ts';
@@ -14,16 +14,16 @@ import type { Effect } from '../../shard/turn.ts';
 import type { StoreContext } from '../store-context.ts';
 import { type HashResult, StateHashes, type StateHashesOptions } from './state-hashes.ts';
 
-/** What the rest of the node may ask about the hashes of the replicas here. */
+/** The consistency check interface that the store offers to the rest of the node. */
 export interface ReplicaHashes {
   /**
-   * Lets every replica of a shard that this store leads hash its state as of one entry. Resolves
-   * with the index of that entry. Errors as of a write.
+   * Makes every replica of a locally led shard hash its state as of one entry, and resolves with
+   * that entry's index. Fails with the same errors as a write.
    */
   compute(shardId: ShardId, deadline: number): Promise<LogIndex>;
-  /** `pending` also while the replica here has not applied the entry yet. */
+  /** The local replica's hash. Also `pending` while the replica has not applied the entry yet. */
   at(request: ReplicaAtIndex): HashResult;
-  /** A majority came to this hash: every replica compares, and whoever differs is taken out. */
+  /** Proposes the majority's hash. Each replica compares it, and is quarantined on a mismatch. */
   verify(claim: HashClaim, deadline: number): Promise<void>;
 }
 
@@ -67,7 +67,7 @@ export class HashChecks implements ReplicaHashes {
     await this.#propose(shardId, { type: 'verify-hash', index, hash }, deadline);
   }
 
-  /** Right behind the turn that holds the state, before any other write. */
+  /** Must run directly after the turn that wrote the state, before any other write. */
   perform(effect: Effect & { readonly type: 'compute-hash' | 'verify-hash' }): void {
     if (effect.type === 'compute-hash') {
       this.#hashes.begin(effect.meta, effect.index);

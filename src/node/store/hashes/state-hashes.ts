@@ -1,10 +1,9 @@
-// The hashes that this store computes for its replicas, in the background and few at a time: of a
-// shard's whole state at one applied index, which is everything that a snapshot would copy, and the
-// range and members. Reading all of it is also a scrub: a record with a wrong checksum is found
-// even if nobody asks for its key (lesson 23).
+// Computes replica hashes in the background, with limited concurrency. A hash covers a shard's
+// state at one applied index: its range, its members and everything that a snapshot would copy. The
+// scan doubles as a scrub, which finds checksum errors in keys that are never read (lesson 23).
 //
-// Only the newest of each shard is kept, in memory: after a restart there is nothing to compare,
-// and the next check begins anew.
+// Only the latest hash of each shard is kept, in memory. After a restart there is nothing to
+// compare until the next check.
 
 import { createHash, type Hash } from 'node:crypto';
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
@@ -18,9 +17,9 @@ import type { Engine, EngineEntry, EngineSnapshot } from '../../storage/engine.t
 import { readPages } from '../../storage/read-pages.ts';
 import type { StoreContext } from '../store-context.ts';
 
-/** What a store answers when it is asked for the hash of a replica at an index. */
+/** The response to a request for a replica's hash at an index. */
 export type HashResult =
-  /** Never asked for, forgotten, or there was no room. */
+  /** The hash was never requested, was discarded, or was skipped at the concurrency limit. */
   | { readonly type: 'unknown' }
   | { readonly type: 'pending' }
   | { readonly type: 'done'; readonly hash: Uint8Array };
@@ -30,11 +29,11 @@ export type StateHashesOptions = Pick<
   'engine' | 'clock' | 'observer' | 'recordCorrupted'
 >;
 
-/** Each holds a snapshot of the engine, and with it files that were deleted meanwhile. */
+/** Limited because each computation holds an engine snapshot, which pins deleted files. */
 const RUNNING_MAX = 2;
 const PAGE_KEYS = 1000;
 const PAGE_BYTES = 256 * 1024;
-/** Between two pages, so that clients notice nothing: at most 12 MiB a second. */
+/** The pause between pages. It limits the scan to about 12 MiB/s to protect client latency. */
 const PAGE_EVERY_MS = 20;
 const UNKNOWN: HashResult = { type: 'unknown' };
 
@@ -53,10 +52,7 @@ export class StateHashes {
     this.#options = options;
   }
 
-  /**
-   * To be called in the moment in which the disk holds the state as of this index, and nothing
-   * later of this shard.
-   */
+  /** Must be called while the engine holds the shard's state as of exactly this index. */
   begin(meta: ShardMeta, index: LogIndex): void {
     const computation: Computation = { index, result: UNKNOWN };
     this.#newest.set(meta.id, computation);
@@ -66,18 +62,18 @@ export class StateHashes {
     this.#running.add(running);
   }
 
-  /** Of the replica here, as of exactly this index. */
+  /** The local replica's hash at exactly this index. */
   at(shardId: ShardId, index: LogIndex): HashResult {
     const computation = this.#newest.get(shardId);
     return computation?.index === index ? computation.result : UNKNOWN;
   }
 
-  /** The replica went away. */
+  /** Discards the hash of a dropped replica. */
   forget(shardId: ShardId): void {
     this.#newest.delete(shardId);
   }
 
-  /** Resolves when nothing holds a snapshot of the engine any more. */
+  /** Resolves once all engine snapshots are released. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#newest.clear();
@@ -106,11 +102,11 @@ interface HashedState {
   readonly clock: Clock;
   readonly meta: ShardMeta;
   readonly snapshot: EngineSnapshot;
-  /** Asked between pages: true gives up. */
+  /** Checked between pages. True aborts the computation. */
   readonly isStopped: () => boolean;
 }
 
-/** Undefined when it was stopped. Throws CorruptRecordError for a damaged record. */
+/** Returns undefined if aborted. Throws CorruptRecordError for a corrupt record. */
 async function hashState(state: HashedState): Promise<Uint8Array | undefined> {
   const { engine, clock, meta, snapshot, isStopped } = state;
   const hash = createHash('sha256');

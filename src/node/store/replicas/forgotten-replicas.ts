@@ -1,7 +1,7 @@
-// A store whose disk has lost synced writes cannot tell what its replicas promised: votes, entries,
-// or that they were here at all. Ids are never used again, so a line can be drawn: every replica
-// with an id below it is damaged, known here or not, and is replaced by its group. Above it
-// everything is as if nothing had been.
+// Fences the replicas of a store whose disk has lost fsynced writes. Such a store cannot know which
+// votes and entries it acknowledged, or even which replicas it hosted. Replica ids are never
+// reused, so a newly allocated id serves as a fence: every replica below it, known locally or not,
+// is treated as corrupt and replaced by its group. Replicas from the fence upward are unaffected.
 
 import { every, type Timer } from '../../../kernel/clock.ts';
 import { CorruptionError } from '../../../kernel/corruption.ts';
@@ -14,16 +14,14 @@ export type FenceOptions = Pick<StoreContext, 'clock' | 'engine' | 'submit' | 'a
 
 const RETRY_MS = 500;
 
-/** Throws CorruptionError when this replica may have been here before the disk lost writes. */
+/** Throws CorruptionError if this replica may have existed here before the disk lost writes. */
 export function requireAboveFence(engine: Pick<Engine, 'get'>, replicaId: ReplicaId): void {
   const loss = readLoss(engine);
   if (loss === undefined || (loss.before !== NO_ID && replicaId >= loss.before)) return;
   throw new CorruptionError(`The disk has lost synced writes: ${loss.reason}`);
 }
 
-/**
- * Draws the line as soon as Prophet gives an id that is new. Until then every replica is below it.
- */
+/** Records the fence as soon as Prophet allocates a new id. Until then, every replica is fenced. */
 export function establishFence({
   clock,
   engine,
@@ -40,7 +38,7 @@ export function establishFence({
       .then((before) => submit([lossRecord({ ...loss, before })]))
       .then(
         () => timer.cancel(),
-        // Prophet cannot be reached, or the node stops: asked again, or at the next start.
+        // Prophet is unreachable or the node is stopping. Retry later, or after the next start.
         () => {
           isPending = false;
         },

@@ -1,5 +1,5 @@
-// Deletes what is left of removed replicas, one after the other, in the background. The marker that
-// says so lies on disk since the removal, so a crash in between only makes it start again.
+// Deletes the data of removed replicas in the background, one replica at a time. The removal writes
+// a durable garbage marker, so the deletion restarts after a crash.
 
 import { CorruptionError } from '../../../kernel/corruption.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
@@ -26,12 +26,12 @@ export interface GarbageCollectorOptions
   readonly quarantine: Pick<Quarantine, 'release'>;
 }
 
-/** Markers read at start; more than this many removed replicas at once are not possible. */
+/** Maximum number of markers read at startup, more than a store can have at one time. */
 const MARKERS_MAX = 100_000;
 
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
-  /** One for each shard, oldest first; the first is being deleted. */
+  /** One item per shard, oldest first. The first is being deleted. */
   readonly #queue = new Map<ShardId, ShardMeta>();
   #isRunning = false;
   #isStopped = false;
@@ -40,7 +40,7 @@ export class GarbageCollector {
     this.#options = options;
   }
 
-  /** Goes on with what a crash has interrupted. */
+  /** Resumes the deletions that a restart interrupted. */
   async resume(): Promise<void> {
     const page = await this.#options.engine.scan({
       ...garbageRange(),
@@ -50,7 +50,7 @@ export class GarbageCollector {
     for (const { key, value } of page.entries) this.collect(this.#markedBy(key, value));
   }
 
-  /** The tombstone says the same as the marker: they were written together. */
+  /** Falls back to the tombstone if the marker is corrupt. Both were written in one batch. */
   #markedBy(key: Uint8Array, value: Uint8Array): ShardMeta {
     try {
       return decodeGarbage(key, value);
@@ -63,8 +63,8 @@ export class GarbageCollector {
   }
 
   /**
-   * The tombstone and the marker of this replica are durable. To be told twice, by the group and by
-   * a proof, is the same as once: a second round could meet the next replica of the shard.
+   * Queues a replica whose tombstone and marker are durable. Both the log and a proof may report
+   * the same removal. A duplicate is ignored, because a second pass could delete the next replica.
    */
   collect(meta: ShardMeta): void {
     if (this.#queue.has(meta.id)) return;
@@ -86,7 +86,7 @@ export class GarbageCollector {
   }
 
   async #run(): Promise<void> {
-    // A map takes in what is added while it is gone through.
+    // Map iteration also visits the items that are added during the loop.
     for (const [shardId, meta] of this.#queue) {
       if (this.#isStopped) return;
       await this.#sweep(meta);
@@ -95,8 +95,7 @@ export class GarbageCollector {
       this.#options.quarantine.release(shardId);
       this.#options.observer.log.info({ shard: meta.id }, 'Removed replica was destroyed');
     }
-    // Here, and not when the promise is settled: whoever came in between would be waited for by
-    // nobody.
+    // Clear the flag synchronously. An item queued before the promise settled would be stranded.
     this.#isRunning = false;
   }
 
@@ -104,7 +103,7 @@ export class GarbageCollector {
     const { submit } = this.#options;
     const log = logRange(meta.id, 0, Number.MAX_SAFE_INTEGER);
     await sweepRanges(this.#options, [...stateRangesOf(meta), log]);
-    // Whoever still takes a snapshot in needs its record to clear what came.
+    // A snapshot that is still being received needs its staging record for its own cleanup.
     if (!this.#options.host.isFilling(meta.id)) {
       await sweepRanges(this.#options, [stagingRange(meta.id)]);
     }

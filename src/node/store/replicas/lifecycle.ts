@@ -1,7 +1,6 @@
-// How replicas come to this store and go from it: made at bootstrap, by a split, by a message or a
-// snapshot; filled anew by a snapshot; dropped when they are damaged, or when their group has
-// removed them. Each change of what is on disk goes through the turn, and ranges are claimed before
-// the first await.
+// The lifecycle of local replicas. A replica is created by bootstrap, a split, a message or a
+// snapshot, is refilled by a snapshot, and is dropped when it is corrupt or removed from its group.
+// Every disk write goes through the store loop, and ranges are claimed before the first await.
 
 import { assert } from '../../../kernel/assert.ts';
 import { CorruptionError } from '../../../kernel/corruption.ts';
@@ -44,14 +43,15 @@ export interface LifecycleOptions extends StoreContext {
 interface Split {
   readonly meta: ShardMeta;
   readonly at: number;
-  /** Stores that may never apply it. */
+  /** Stores that may never apply the split, because they have since received a snapshot. */
   readonly skippedBy: Set<StoreId>;
 }
 
 export class Lifecycle {
   readonly #options: LifecycleOptions;
   /**
-   * Shards that a split has made here, as it made them, and when: those replicas make themselves.
+   * Shards that a local split created, with their initial metadata and creation time. Their initial
+   * replicas need no snapshot, because the other stores apply the same split.
    */
   readonly #splits = new Map<ShardId, Split>();
   readonly #installs = new Map<ShardId, Promise<void>>();
@@ -60,30 +60,30 @@ export class Lifecycle {
     this.#options = options;
   }
 
-  /** When a split here made this shard with this replica in it, on the node's clock. */
+  /** When a local split created this shard with this replica as a member, on the node's clock. */
   splitAt(shardId: ShardId, replicaId: ReplicaId): number | undefined {
     const split = this.#splits.get(shardId);
     const replica = split && replicaById(split.meta, replicaId);
     return replica === undefined || split?.skippedBy.has(replica.storeId) ? undefined : split?.at;
   }
 
-  /** A snapshot took the place of entries there, and a split may have been among them. */
+  /** Records that a store received a snapshot, which may have skipped a split entry. */
   snapshotDelivered(storeId: StoreId): void {
     for (const { skippedBy } of this.#splits.values()) skippedBy.add(storeId);
   }
 
-  /** Resolves when the installation that has begun for this shard is finished. */
+  /** Resolves when the shard's current snapshot installation, if any, has finished. */
   installed(shardId: ShardId): Promise<void> {
     return this.#installs.get(shardId) ?? Promise.resolve();
   }
 
-  /** Makes the first replica of a new group, unless the disk has heard of the shard before. */
+  /** Creates an initial replica of a new group, unless the shard already has a record on disk. */
   async create(meta: ShardMeta, local: ReplicaDescriptor): Promise<void> {
     const { host, engine, observer, submit } = this.#options;
     const existing = host.get(meta.id);
     if (existing?.isInitialised === true || existing?.isInstalling === true) return;
     if (engine.get(metaKey(meta.id)) !== undefined) return;
-    // Others have begun long ago: the snapshot that comes in is newer than any first state.
+    // The group is already running, and the incoming snapshot is newer than the initial state.
     if (host.isFilling(meta.id)) return;
     const conflict = host.conflict(meta.id, meta);
     if (conflict !== undefined) {
@@ -94,8 +94,7 @@ export class Lifecycle {
     this.reserve(meta);
     try {
       requireAboveFence(engine, local.replicaId);
-      // A vote of the uninitialised core that was here may be on its way to the disk: it must be
-      // seen.
+      // Wait for the turn in flight, which may be writing a vote of the uninitialised replica.
       await submit([]);
       const batch = new OverlayBatch(engine);
       writeFirstState(batch, meta, local.replicaId);
@@ -106,7 +105,7 @@ export class Lifecycle {
     }
   }
 
-  /** The replica that a snapshot is for. */
+  /** Finds or creates the replica that a snapshot addresses. */
   forSnapshot(shardId: ShardId, replicaId: ReplicaId): Replica | undefined {
     const { host, factory } = this.#options;
     const existing = host.get(shardId);
@@ -116,10 +115,10 @@ export class Lifecycle {
     return replica;
   }
 
-  /** The first state of this shard is in the batch of the turn: nobody else may take its place. */
+  /** Claims the shard and its range while its initial state is being written. */
   reserve(meta: ShardMeta): void {
     const { host } = this.#options;
-    // Who splits it off holds its range, and a snapshot for that would have been refused.
+    // The parent holds the range, so a snapshot for it would have been rejected.
     assert(!host.isFilling(meta.id), () => `Shard ${meta.id} is being filled`);
     const replica = host.get(meta.id);
     if (replica !== undefined && !replica.isInitialised) {
@@ -128,7 +127,7 @@ export class Lifecycle {
     host.claim(meta.id, 'opening', meta);
   }
 
-  /** The new shard's whole first state became durable with the split. */
+  /** Opens a new shard whose initial state became durable with the split. */
   openSplit(meta: ShardMeta, wasLeader: boolean): void {
     const { storeId, clock, enqueue, shardCreated, failed } = this.#options;
     const local = replicaOn(meta, storeId());
@@ -144,13 +143,13 @@ export class Lifecycle {
       .catch(failed);
   }
 
-  /** The core of this replica has accepted the snapshot that lies staged. */
+  /** Installs the staged snapshot that the replica's Raft instance has accepted. */
   install(shardId: ShardId): void {
     const replica = this.#options.host.get(shardId);
     if (replica !== undefined) this.#installs.set(shardId, this.#install(replica));
   }
 
-  /** The removal of the replica was applied; its tombstone is durable. */
+  /** Drops a replica that has applied its own removal. Its tombstone is already durable. */
   removed(meta: ShardMeta): void {
     const { host, garbage } = this.#options;
     const replica = host.get(meta.id);
@@ -159,9 +158,9 @@ export class Lifecycle {
   }
 
   /**
-   * This replica has met a damaged record, and the shard is what it was `before`: from now on it
-   * votes for nobody and serves nobody. Whoever leads asks its best follower for an election
-   * before, so that clients need not wait for a time-out; that promises nothing.
+   * Quarantines a replica that found a corrupt record, so that it neither votes nor serves.
+   * `found.before` is its last valid metadata. A leader first sends `timeout-now` to its best
+   * follower to avoid an election timeout, which is safe because the message acknowledges nothing.
    */
   quarantine(replica: Replica, found: FoundCorruption): void {
     const { quarantine, send } = this.#options;
@@ -173,8 +172,8 @@ export class Lifecycle {
   }
 
   /**
-   * A record that was read beside the turn is damaged. Meanwhile it may have been written anew, or
-   * belong to another shard.
+   * Handles a corrupt record that a read outside the store loop found. Reads it again first,
+   * because it may have been overwritten or moved to another shard since.
    */
   recordCorrupted(shardId: ShardId, { key }: CorruptRecordError): void {
     const { host, engine } = this.#options;
@@ -213,7 +212,7 @@ export class Lifecycle {
     }
   }
 
-  /** Deletes the replica of Prophet's group, also a corrupt one. Its removal must be committed. */
+  /** Deletes the replica of Prophet's group, even a corrupt one. Its removal must be committed. */
   async leaveProphet(): Promise<void> {
     const { host, quarantine } = this.#options;
     const claim = host.claimOf(PROPHET_SHARD);
@@ -242,7 +241,8 @@ export class Lifecycle {
   }
 
   /**
-   * The list has a replica on this store, which is the damaged one for all that the disk can say.
+   * True if the proof lists a replica on this store that, as far as the disk shows, is the
+   * quarantined one.
    */
   #isNamed(proof: ShardMeta): boolean {
     const { quarantine, storeId } = this.#options;
@@ -255,7 +255,7 @@ export class Lifecycle {
     );
   }
 
-  /** The replica here that a newer list of members may end. */
+  /** The local replica that a newer configuration may remove. */
   #provable(shardId: ShardId): Pick<QuarantinedReplica, 'meta' | 'replicaId'> | undefined {
     const { host, quarantine } = this.#options;
     const replica = host.get(shardId);
@@ -267,7 +267,7 @@ export class Lifecycle {
     return isWaiting ? corrupt : undefined;
   }
 
-  /** What a split or the bootstrap has written here cannot be read back. */
+  /** Quarantines a replica whose initial state, from a split or bootstrap, cannot be read back. */
   #openFailed(meta: ShardMeta, replicaId: ReplicaId, error: unknown): void {
     if (!(error instanceof CorruptionError)) throw error;
     this.#options.quarantine.add({ meta, replicaId, reason: error.message });
@@ -306,12 +306,12 @@ export class Lifecycle {
     }
   }
 
-  /** The old state is gone and the new one is not whole. */
+  /** The old state is deleted and the new state is incomplete. */
   #installFailed(replica: Replica, error: CorruptionError): void {
     const { engine, failed } = this.#options;
     const { meta } = storedReplica(engine, replica.shardId, error.message);
     this.quarantine(replica, { before: meta, error });
-    // A member of Prophet stays until somebody replaces it, so its snapshot is deleted at once.
+    // A Prophet member is replaced only on request, so delete its staged snapshot now.
     if (meta.id === PROPHET_SHARD) clearStaging(this.#options, meta.id).catch(failed);
   }
 
@@ -324,7 +324,7 @@ export class Lifecycle {
   }
 }
 
-/** The voter that is known to have the most of the log. */
+/** The active voter with the highest match index. */
 export function bestFollower(replica: Replica): ReplicaId | undefined {
   const { progress } = replica.status();
   let best: { readonly id: ReplicaId; readonly match: number } | undefined;

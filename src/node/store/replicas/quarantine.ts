@@ -1,8 +1,8 @@
-// The replicas on this store that are out of service because a record of theirs is damaged (lesson
-// 23). Such a replica neither votes nor serves, is not opened again by a restart, and keeps its
-// range and all that is left of it until its group has replaced it and a member proves it.
+// Tracks the local replicas that are out of service because of a corrupt record (lesson 23). A
+// quarantined replica neither votes nor serves, and a restart does not reopen it. It keeps its
+// range and data until its group has replaced it and a member proves the removal.
 //
-// Invariant: every replica in here claims its range, and is recorded on disk or on its way there.
+// Invariant: every quarantined replica claims its range, and its record is durable or queued.
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
@@ -18,11 +18,11 @@ import { readPages } from '../../storage/read-pages.ts';
 import type { StoreContext } from '../store-context.ts';
 
 export interface QuarantinedReplica {
-  /** What it held, and as of when; its range is claimed. */
+  /** The replica's last known metadata. Its range stays claimed. */
   readonly meta: ShardMeta;
-  /** NO_ID when even that is damaged: a message to the replica will tell. */
+  /** NO_ID if the record with the id is corrupt too. A message to the replica then supplies it. */
   readonly replicaId: ReplicaId;
-  /** For people. */
+  /** Human-readable. */
   readonly reason: string;
 }
 
@@ -31,7 +31,7 @@ export type QuarantineOptions = Pick<
   'engine' | 'host' | 'observer' | 'submit' | 'shardChanged' | 'failed'
 >;
 
-/** The range of a replica that holds no user data. */
+/** An empty range, for a replica that holds no user data. */
 export const NO_KEYS: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) };
 
 const RECORD_VERSION = 1;
@@ -54,7 +54,7 @@ export class Quarantine {
     return [...this.#replicas.values()];
   }
 
-  /** Reads who was out of service when the process ended. Before any replica is opened. */
+  /** Loads the quarantine records. Must run before any replica is opened. */
   async load(): Promise<void> {
     const { engine } = this.#options;
     for await (const page of readPages(engine, { ...quarantinesRange(), ...PAGE })) {
@@ -62,7 +62,7 @@ export class Quarantine {
     }
   }
 
-  /** From now on this replica is out of service. Its owner has closed it. */
+  /** Quarantines a replica. The caller must have closed it. */
   add(replica: QuarantinedReplica): void {
     this.#options.observer.metrics.count('matrixkv_store_quarantined_total');
     this.#take(replica);
@@ -70,10 +70,10 @@ export class Quarantine {
   }
 
   /**
-   * The group addresses this replica here. If the disk no longer says who the damaged one is, this
-   * does: the sender counts it as a member of the shard at this epoch. The first message may be an
-   * old one, meant for a replica before it, so the newest that is addressed counts. False if the
-   * disk does say, and it is another.
+   * Identifies a quarantined replica from a message addressed to it, if its id was lost on disk.
+   * The sender considers it a member of the shard at this epoch. An early message may be stale and
+   * address a predecessor, so the highest id wins. Returns false if the disk does have the id and
+   * the message addresses a newer replica.
    */
   identify(shardId: ShardId, as: Omit<QuarantinedReplica, 'reason'>): boolean {
     const known = this.#replicas.get(shardId);
@@ -87,18 +87,19 @@ export class Quarantine {
   }
 
   /**
-   * What is deleted with a replica whose own range is lost. Splits move the start of a shard, and
-   * the sender may have seen more or fewer of them: it is all before the end that nobody else has.
+   * The range to delete with a replica whose own range was lost. Splits move a shard's start, and
+   * the sender may have applied more or fewer of them, so this is the widest range that has the
+   * reported end and overlaps no other shard.
    */
   #mayHold(reported: ShardMeta): KeyRange {
     const { host } = this.#options;
     const free = host.freeBefore(reported.id, reported.end);
     if (free !== undefined) return free;
-    // Another damaged replica may claim all keys, for the same reason.
+    // Another quarantined replica that lost its range may be claiming all keys.
     return host.isHeldByOthers(reported.id, reported) ? NO_KEYS : reported;
   }
 
-  /** Nothing is left of the replica on disk. */
+  /** Ends the quarantine once the replica's data is deleted. */
   release(shardId: ShardId): void {
     this.#options.host.release(shardId, 'quarantine');
     if (!this.#replicas.delete(shardId)) return;
@@ -130,7 +131,7 @@ export class Quarantine {
 }
 
 /**
- * What a replica holds on disk as its record has it: while it is being replaced, the old range too.
+ * The range that a replica occupies on disk. During a snapshot installation, that is its old range.
  */
 function heldBy({ meta, replaced }: MetaRecord): ShardMeta {
   const { start, end } = replaced ?? meta;
@@ -138,8 +139,8 @@ function heldBy({ meta, replaced }: MetaRecord): ShardMeta {
 }
 
 /**
- * A damaged replica as the disk still knows it. If nothing is known but the shard, it may hold any
- * key, and claims them all.
+ * Describes a corrupt replica from what the disk still holds. Without readable metadata the replica
+ * may hold any key, so it claims the entire key space.
  */
 export function storedReplica(
   engine: Pick<Engine, 'get'>,
@@ -164,7 +165,7 @@ function recordOf({ meta, replicaId, reason }: QuarantinedReplica): WriteOperati
   return { type: 'put', key, value: checksummedRecord(RECORD_VERSION, key, writer.finish()) };
 }
 
-/** A record that is damaged itself still says which shard it is about. */
+/** Decodes a quarantine record. If the record is corrupt, its key still identifies the shard. */
 function quarantinedAs(
   engine: Pick<Engine, 'get'>,
   key: Uint8Array,

@@ -1,5 +1,5 @@
-// Deletes ranges of engine keys in pages, through the turn loop: LevelDB has no range deletion, and
-// one huge batch would stall every shard of the node.
+// Deletes ranges of engine keys page by page through the store loop. LevelDB has no range delete,
+// and one huge batch would stall every shard on the node.
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { readPages } from '../../storage/read-pages.ts';
@@ -10,10 +10,10 @@ export interface SweepOptions
     Partial<Pick<StoreContext, 'deleted'>> {}
 
 const PAGE_KEYS = 2000;
-/** Read with their values, only to know what they weigh. */
+/** Values are read only to count the deleted bytes. */
 const PAGE_BYTES = 4 * 1024 * 1024;
 
-/** Resolves when nothing of the ranges is left on disk. Can be repeated after a crash. */
+/** Resolves once the ranges are empty on disk. Idempotent, so it can be rerun after a crash. */
 export async function sweepRanges(
   options: SweepOptions,
   ranges: readonly KeyRange[],

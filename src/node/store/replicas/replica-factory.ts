@@ -1,4 +1,4 @@
-// Makes replicas: from what the disk says, or from nothing but an id that a message named.
+// Creates replicas, either from their stored state or uninitialised from the id in a message.
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../../../kernel/ids.ts';
@@ -39,7 +39,7 @@ export class ReplicaFactory {
     this.#options = options;
   }
 
-  /** A replica as the disk knows it, with its state machine loaded. */
+  /** Creates a replica from its stored state and loads its state machine. */
   async open(record: MetaRecord, log: StoredLog): Promise<Replica> {
     const replica = this.#make({
       shardId: record.meta.id,
@@ -51,14 +51,14 @@ export class ReplicaFactory {
     return replica;
   }
 
-  /** Reads the state machine anew: at start, and after a snapshot. */
+  /** Loads the state machine from the engine, at startup and after a snapshot. */
   load(replica: Replica): Promise<void> {
     return replica.machine.machine.load(stateReader(this.#options.engine));
   }
 
   /**
-   * A core that knows its id only. It may vote, so it starts with whatever vote the disk remembers;
-   * the commit of that record belongs to a state that is no longer there.
+   * Creates a replica that knows only its ids. It may vote, so it starts with the stored term and
+   * vote. The stored commit index is ignored, because it refers to state that no longer exists.
    */
   uninitialised(shardId: ShardId, replicaId: ReplicaId): Replica {
     const hardState = { ...this.#storedHardState(shardId), commit: 0 };
@@ -73,7 +73,7 @@ export class ReplicaFactory {
     log: StoredLog;
   }): Replica {
     const { clock, random, observer, limits } = this.#options;
-    // Prophet's group is the one that notices what goes on while the others sleep.
+    // Prophet's group never hibernates, because it monitors the cluster while the shards do.
     const neverHibernates = replica.shardId === PROPHET_SHARD;
     const timing = {
       ...this.#options.timing,

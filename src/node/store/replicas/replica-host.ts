@@ -1,5 +1,6 @@
-// All replicas on this node and the ranges they claim. No two claims overlap: of initialised
-// replicas, of snapshots on their way in, of ranges still being deleted, of quarantined replicas.
+// The registry of local replicas and of the ranges they claim. Initialised replicas, incoming
+// snapshots, ranges awaiting deletion and quarantined replicas all hold claims, which must not
+// overlap.
 
 import { assert } from '../../../kernel/assert.ts';
 import {
@@ -15,12 +16,12 @@ import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { LocalRoute } from '../local-store.ts';
 
-/** `opening`: the state is on disk or on its way there, the replica is not in memory yet. */
+/** `opening`: the state is on disk or being written, but the replica is not in memory yet. */
 export type ClaimKind = 'opening' | 'snapshot' | 'garbage' | 'quarantine';
 
 interface Filling {
   readonly range: KeyRange;
-  /** Somebody may have deleted a part of what came. */
+  /** Part of the received data may have been deleted. */
   isInvalidated: boolean;
 }
 
@@ -28,9 +29,9 @@ export class ReplicaHost {
   readonly #replicas = new Map<ShardId, Replica>();
   readonly #awake = new Set<Replica>();
   readonly #claims = new Map<ShardId, { readonly kind: ClaimKind; readonly range: KeyRange }>();
-  /** Ranges in which entries lie that are not in service yet. */
+  /** Ranges that hold in-place snapshot data that is not in service yet. */
   readonly #fillings = new Map<ShardId, Filling>();
-  /** Initialised user shards by start key; rebuilt when one comes, goes or changes its range. */
+  /** Initialised user shards by start key. Rebuilt after a replica or a range changes. */
   #ordered: Replica[] = [];
   #isOrdered = true;
 
@@ -42,7 +43,7 @@ export class ReplicaHost {
     return this.#replicas.values();
   }
 
-  /** Those for which time passes: all but those that hibernate. */
+  /** The replicas that receive ticks: all that are not hibernating. */
   awake(): IterableIterator<Replica> {
     return this.#awake.values();
   }
@@ -55,7 +56,7 @@ export class ReplicaHost {
     if (this.#replicas.get(replica.shardId) === replica) this.#awake.add(replica);
   }
 
-  /** The replica of a user shard that knows its range. */
+  /** The local replica of a user shard, if it is initialised. */
   userShard(shardId: ShardId): Replica | undefined {
     const replica = this.#replicas.get(shardId);
     const isUserShard = shardId !== PROPHET_SHARD && replica?.isInitialised === true;
@@ -79,7 +80,7 @@ export class ReplicaHost {
     this.#isOrdered = false;
   }
 
-  /** A range changed, or a replica came to know its own. */
+  /** Must be called when a range changes or a replica becomes initialised. */
   rangesChanged(): void {
     this.#isOrdered = false;
   }
@@ -94,13 +95,13 @@ export class ReplicaHost {
     return this.#ordered;
   }
 
-  /** The shard here whose range holds this key. */
+  /** The local shard whose range contains this key. */
   at(key: Uint8Array): Replica | undefined {
     const candidate = this.ordered()[this.#startingUpTo(key) - 1];
     return candidate !== undefined && rangeContains(candidate.meta, key) ? candidate : undefined;
   }
 
-  /** How many of the ordered shards start at this key or before it. */
+  /** The number of shards that start at or before this key. */
   #startingUpTo(key: Uint8Array): number {
     const ordered = this.ordered();
     let low = 0;
@@ -114,7 +115,7 @@ export class ReplicaHost {
     return low;
   }
 
-  /** The way to that shard, as its replica here knows it. */
+  /** The local replica's route for the shard that contains this key. */
   routeAt(key: Uint8Array): LocalRoute | undefined {
     const replica = this.at(key);
     if (replica === undefined) return undefined;
@@ -122,7 +123,7 @@ export class ReplicaHost {
     return { meta, term, isLeader, leaderReplicaId };
   }
 
-  /** By binary search: it is asked for each message to a shard that is not here yet. */
+  /** Uses binary search, because it runs for every message to a shard without a local replica. */
   overlapping(range: KeyRange): readonly ShardMeta[] {
     const from = Math.max(0, this.#startingUpTo(range.start) - 1);
     const to = range.end.length === 0 ? undefined : this.#startingUpTo(range.end);
@@ -140,7 +141,7 @@ export class ReplicaHost {
     }
   }
 
-  /** Ends a claim of this kind. One that another kind has taken over meanwhile stays. */
+  /** Releases a claim of this kind. Does nothing if another kind has replaced it. */
   release(shardId: ShardId, kind: ClaimKind): void {
     if (this.claimOf(shardId) === kind) this.#claims.delete(shardId);
   }
@@ -150,21 +151,21 @@ export class ReplicaHost {
   }
 
   /**
-   * The entries of a snapshot for this shard are put where they will be served. Whatever becomes of
-   * its claim, the range is nobody else's until `filled`.
+   * Marks a range as receiving an in-place snapshot. The range stays reserved until `filled`, even
+   * if the snapshot's claim is replaced.
    */
   filling(shardId: ShardId, range: KeyRange): void {
     this.#fillings.set(shardId, { range, isInvalidated: false });
   }
 
-  /** They are in service, or nothing is left of them. */
+  /** Ends the reservation, once the data is in service or deleted. */
   filled(shardId: ShardId): void {
     this.#fillings.delete(shardId);
   }
 
   /**
-   * Since it began, somebody else has claimed the shard or a part of the range: it must not go into
-   * service.
+   * True if the shard or part of its range was claimed for another purpose during the transfer. The
+   * snapshot must then not be put into service.
    */
   isInvalidated(shardId: ShardId): boolean {
     return this.#fillings.get(shardId)?.isInvalidated === true;
@@ -174,11 +175,11 @@ export class ReplicaHost {
     return this.#fillings.has(shardId);
   }
 
-  /** Why a new replica with this range cannot live here, or undefined when it can. */
+  /** The reason why the store cannot host a new replica with this range, or undefined if it can. */
   conflict(shardId: ShardId, range: KeyRange): string | undefined {
     const own = this.claimOf(shardId);
     if (own !== undefined && own !== 'snapshot') return `the shard is busy here (${own})`;
-    // What Prophet knows lies apart from all user keys.
+    // Prophet's state is stored apart from all user keys.
     if (shardId === PROPHET_SHARD) return undefined;
     for (const [id, claim] of this.#claims) {
       if (id === shardId || id === PROPHET_SHARD) continue;
@@ -189,12 +190,12 @@ export class ReplicaHost {
     return this.#holder(shardId, range);
   }
 
-  /** A part of the range is served, or about to be, by another shard here. */
+  /** True if another local shard serves part of the range or is being filled there. */
   isHeldByOthers(shardId: ShardId, range: KeyRange): boolean {
     return this.#holder(shardId, range) !== undefined;
   }
 
-  /** The widest range with this end of which no other shard here holds or claims a key. */
+  /** The widest range with this end in which no other local shard holds or claims a key. */
   freeBefore(shardId: ShardId, end: Uint8Array): KeyRange | undefined {
     const claimed = [...this.#claims, ...this.#fillings].map(([id, { range }]) => ({
       ...range,

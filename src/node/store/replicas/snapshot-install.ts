@@ -1,7 +1,7 @@
-// Puts a staged snapshot in the place of a shard's log and state, in pieces, so that the node's
-// other shards go on meanwhile. The meta record says `applying` from before the first piece until
-// the last: a crash in between resumes here at the next start (ADR 0007). Where the entries lie in
-// place already, little is left to do.
+// Replaces a shard's log and state with a staged snapshot, in small batches so that other shards
+// keep running. The metadata record is `applying` from before the first batch until the last, so a
+// restart resumes an interrupted installation (ADR 0007). An in-place snapshot needs only the last
+// batch.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
@@ -23,7 +23,7 @@ export interface InstalledSnapshot {
   readonly last: EntryId;
 }
 
-/** Resolves when the new state is durable and the shard is `normal` again. Can be repeated. */
+/** Resolves once the new state is durable and the shard is `normal` again. Idempotent. */
 export async function installStaged(
   options: SweepOptions,
   replica: { readonly shardId: ShardId; readonly replicaId: ReplicaId },
@@ -39,7 +39,7 @@ export async function installStaged(
   const { meta, last } = staging;
   if (staging.isInPlace !== true) await replaceState(options, staging);
   const batch = new OverlayBatch(engine);
-  // What lies in place is in service from here on: nobody may take it for the rest of a snapshot.
+  // In-place data is live from this batch on, so cleanup must not see it as a partial snapshot.
   batch.delete(stagingHeaderKey(shardId));
   batch.delete(stagingKey(shardId, 0));
   putApplyState(batch, shardId, { applied: last, truncated: last });
@@ -59,9 +59,7 @@ async function replaceState(options: SweepOptions, { meta, chunks }: Staging): P
   }
 }
 
-/**
- * The writes of one staged chunk. Whatever is wrong with it is damage: it was whole when it came.
- */
+/** The writes of one staged chunk. It was verified on receipt, so any error here is corruption. */
 function entriesOf(engine: Engine, key: Uint8Array): readonly WriteOperation[] {
   const bytes = engine.get(key);
   if (bytes === undefined) throw new CorruptRecordError(key, 'it is missing');
@@ -75,7 +73,7 @@ function entriesOf(engine: Engine, key: Uint8Array): readonly WriteOperation[] {
   }
 }
 
-/** Recorded in the turn in which the core accepted the snapshot. */
+/** The old ranges, recorded in the turn in which Raft accepted the snapshot. */
 function replacedRanges({ engine }: SweepOptions, shardId: ShardId): readonly KeyRange[] {
   const replaced = readMeta(engine, shardId)?.replaced;
   return replaced === undefined ? [] : stateRangesOf(replaced);

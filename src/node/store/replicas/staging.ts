@@ -1,6 +1,6 @@
-// What has come of a snapshot and is not in service yet: enough to go on with its installation
-// after a crash, or to delete it. The entries lie in chunks of their own, or, where the replica is
-// new, in the place where they will be served (ADR 0007).
+// The record of a received snapshot that is not in service yet. It holds enough to resume the
+// installation or delete the data after a crash. The data is either staged in chunks or, for a new
+// replica, written in place under its final keys (ADR 0007).
 
 import { ByteWriter } from '../../../kernel/byte-codec.ts';
 import { CorruptionError } from '../../../kernel/corruption.ts';
@@ -17,7 +17,7 @@ export interface Staging {
   readonly meta: ShardMeta;
   readonly last: EntryId;
   readonly chunks: number;
-  /** There are no chunks: the entries are where they belong. */
+  /** The data is stored under its final keys, and there are no chunks. */
   readonly isInPlace?: boolean;
 }
 
@@ -28,15 +28,17 @@ export function putStaging(staging: Staging): WriteOperation {
 }
 
 /**
- * Stands on disk before the first entry in place, and until the last batch puts the replica in
- * service. Nothing else tells these entries from those of a sound replica, so there are two copies.
+ * The record of an in-place snapshot. It is durable before the first entry, and deleted by the
+ * batch that puts the replica in service. It is stored twice, because nothing else distinguishes
+ * this data from that of a live replica.
  */
 export function putFilling({ meta, last }: Pick<Staging, 'meta' | 'last'>): WriteOperation[] {
   return copiesOf(meta.id).map((key) => put(key, { meta, last, chunks: 0, isInPlace: true }));
 }
 
 /**
- * Undefined when nothing is staged. Throws CorruptRecordError, also when only one copy is whole.
+ * Returns undefined if nothing is staged or a copy is missing. Throws CorruptRecordError if either
+ * copy is corrupt.
  */
 export function readStaging(engine: Pick<Engine, 'get'>, shardId: ShardId): Staging | undefined {
   const [header, copy] = copiesOf(shardId);
@@ -45,17 +47,17 @@ export function readStaging(engine: Pick<Engine, 'get'>, shardId: ShardId): Stag
   return isComplete ? staging : undefined;
 }
 
-/** Deletes all of it. Only for what is not accepted, or not wanted any more. Can be repeated. */
+/** Deletes a snapshot that was not accepted or is no longer needed. Idempotent. */
 export async function clearStaging(options: SweepOptions, shardId: ShardId): Promise<void> {
   const filling = fillingOf(options.engine, shardId);
-  // The record that says where entries lie goes last.
+  // Delete the record last, because it locates the data.
   if (filling !== undefined) await sweepRanges(options, stateRangesOf(filling));
   await sweepRanges(options, [stagingRange(shardId)]);
 }
 
 /**
- * The shard whose entries lie in place: one sound copy is enough to know. Without any they stay
- * until a replica comes to hold the range, which is cleared first.
+ * The shard whose data was written in place, from either intact copy of the record. If both are
+ * corrupt, the data remains until a new replica takes the range and clears it.
  */
 function fillingOf(engine: Pick<Engine, 'get'>, shardId: ShardId): ShardMeta | undefined {
   for (const key of copiesOf(shardId)) {

@@ -1,4 +1,4 @@
-// What a state machine may read while it loads.
+// Gives a state machine read access to the engine while it loads.
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { StateReader } from '../../shard/model/state-machine.ts';

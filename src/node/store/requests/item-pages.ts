@@ -1,5 +1,5 @@
-// Pages of user keys with their values, as scans want them: from memory where all of a page is
-// there, else from a snapshot of the moment in which they are asked for.
+// Reads pages of user keys and values for scans: from the scan cache if it has the entire page,
+// otherwise from an engine snapshot taken at the time of the call.
 
 import type { ReadBudget } from '../../../kernel/budget.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
@@ -13,24 +13,26 @@ import { type KnownRange, ScanCache } from './scan-cache.ts';
 export interface WantedPage extends KeyRange {
   readonly limit: number;
   readonly reverse: boolean;
-  /** Asked of a page that had to wait: it is not read for a caller whose time is over. */
+  /** Checked after queueing, to skip the read if the caller's deadline has passed. */
   readonly isLate?: () => boolean;
-  /** Nor is it read for a caller that has no memory for it by then. */
+  /** Checked after queueing, to skip the read if the caller's memory budget is exhausted. */
   readonly budget?: ReadBudget | undefined;
 }
 
 type DecodeRecord = (key: Uint8Array, record: Uint8Array) => StoredValue;
 
-/** Bytes of one page: bounds the memory of an answer. */
+/** Maximum size of a page, which bounds the memory of a response. */
 const PAGE_BYTES_MAX = 1024 * 1024;
-/** One page in so many is kept: where everything is read once, keeping it would only cost. */
+/** Only one page in this many is cached, because caching is pure overhead for a one-time scan. */
 const PAGES_PER_KEPT = 4;
 /**
- * As many as the thread pool reads at once. More would only hold memory, all end late, and keep the
- * writes of the log waiting behind them.
+ * Matches the size of the thread pool. More concurrent scans would hold memory, raise latency, and
+ * delay WAL writes that queue behind them.
  */
 const SCANS_MAX = 4;
-/** Each holds a snapshot; further ones are refused (lesson 18). */
+/**
+ * Maximum number of queued scans, each of which holds a snapshot. More are rejected (lesson 18).
+ */
 const WAITING_MAX = 4096;
 
 export class ItemPages {
@@ -45,14 +47,14 @@ export class ItemPages {
     this.#engine = engine;
   }
 
-  /** These are on disk now. Has to be said before anybody may read them. */
+  /** Reports completed writes. Must be called before any reader can see them. */
   written(operations: readonly WriteOperation[]): void {
     this.#cache.written(operations);
   }
 
-  /** The page as it is in this call. Rejects with what `decode` throws. */
+  /** Reads the page as of the time of the call. Rejects with any error that `decode` throws. */
   async read(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<ScanItem>> {
-    // Few go backwards.
+    // Reverse scans are rare and bypass the cache.
     const known = wanted.reverse
       ? undefined
       : this.#cache.read({ ...wanted, bytesMax: PAGE_BYTES_MAX });
@@ -70,7 +72,7 @@ export class ItemPages {
     try {
       const { entries, hasMore } = await this.#scanQueued(wanted, {
         ...range,
-        // With the first item of the next page the cache can tell that there is one.
+        // Read one extra item, so that the cache knows whether another page follows.
         limit: limit + 1,
         bytesMax: PAGE_BYTES_MAX,
         reverse,

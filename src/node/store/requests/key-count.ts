@@ -1,6 +1,5 @@
-// Counts keys without reading what is under them. One count ends after many keys or a moment of
-// work, whichever comes first: LevelDB passes over the values all the same, and large ones take
-// their time.
+// Counts keys without fetching their values. Each call is limited by both key count and time,
+// because LevelDB still iterates over the values and large ones are slow.
 
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
@@ -16,19 +15,19 @@ export interface KeyCountOptions {
 
 export interface KeyCount {
   readonly count: number;
-  /** The last key that was counted, when there may be more behind it. */
+  /** The last key counted. Set only if more keys may follow. */
   readonly last?: Uint8Array;
 }
 
 const COUNT_KEYS_MAX = 100_000;
-/** A router gives up a first attempt after a second. */
+/** Well below the one second after which a router considers a first attempt overdue. */
 const COUNT_MS = 250;
 const PAGE_BYTES = 1024 * 1024;
 const FIRST_PAGE_KEYS = 256;
 
 /**
- * Pages double: the last one, behind which the clock is looked at, takes no longer than all before
- * it.
+ * The page size doubles, so the last page before the time check takes about as long as all earlier
+ * pages together.
  */
 export async function countKeys(options: KeyCountOptions): Promise<KeyCount> {
   const { engine, snapshot, clock, range } = options;

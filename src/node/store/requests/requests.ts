@@ -1,6 +1,5 @@
-// Requests on keys, carried out on the replica that leads their shard. The address is checked
-// twice: before the request is queued, and again at the moment of execution, because a split or a
-// change of leaders may come in between.
+// Executes key requests on the shard's leader. The address is checked twice, before queueing and
+// again at execution, because a split or a leader change may happen in between.
 
 import { describeKey } from '../../../kernel/batches.ts';
 import { claimPage, claimValue } from '../../../kernel/budget.ts';
@@ -64,13 +63,13 @@ export interface RequestsOptions
 interface Address {
   readonly shardId: ShardId;
   readonly generation: number;
-  /** What the request is about: shards overlapping it are named when the address is wrong. */
+  /** The requested keys. A rejection lists the local shards that overlap them. */
   readonly range: KeyRange;
-  /** True when the range is gone through from its end. */
+  /** True for a reverse scan. */
   readonly isReverse?: boolean;
 }
 
-/** A command is large when a message holds no more than so many: from 1 KiB on. */
+/** A command is large if at most this many fit in a message: 1 KiB or more. */
 const LARGE_PER_MESSAGE = 1024;
 
 export class Requests {
@@ -82,7 +81,7 @@ export class Requests {
     this.#pages = new ItemPages(options.engine);
   }
 
-  /** These are on disk now. Has to be said before anybody may read them. */
+  /** Reports completed writes. Must be called before any reader can see them. */
   written(operations: readonly WriteOperation[]): void {
     this.#pages.written(operations);
   }
@@ -101,13 +100,13 @@ export class Requests {
     });
   }
 
-  /** `read` gives undefined for what says that the command was not applied. */
+  /** `read` returns undefined for a result that is a rejection. */
   #execute<Result>(
     { shardId, command }: ShardWrite<WriteCommand | BatchCommand>,
     deadline: number,
     read: (result: CommandResult) => Result | undefined,
   ): Promise<Result> {
-    // The first key says which shard is meant; the others must lie there too.
+    // The first key selects the shard. All other keys must belong to it too.
     const key = writesOf(command)[0]?.key ?? EMPTY;
     const address = { shardId, generation: command.generation, range: pointRange(key) };
     return new Promise<Result>((resolve, reject) => {
@@ -134,7 +133,9 @@ export class Requests {
     });
   }
 
-  /** A large write is appended once, however often it comes: retries must not feed an overload. */
+  /**
+   * Deduplicates attempts of a large write before the log, so that retries do not add to overload.
+   */
   #propose(
     replica: Replica,
     command: WriteCommand | BatchCommand,
@@ -204,7 +205,7 @@ export class Requests {
     });
   }
 
-  /** The pages are read later, but from the state of the turn in which the replica may be read. */
+  /** Takes the snapshot in the turn in which the read is released, and reads the pages later. */
   async #readPages<Result>(
     address: Address,
     deadline: number,
@@ -222,7 +223,7 @@ export class Requests {
     }
   }
 
-  /** A damaged record is no answer: another replica has a sound one. */
+  /** Fails a read of a corrupt record with an error that makes the caller try another replica. */
   #decode(shardId: ShardId, key: Uint8Array, record: Uint8Array): StoredValue {
     try {
       return decodeValue(key, record);
@@ -234,7 +235,7 @@ export class Requests {
     }
   }
 
-  /** Reads in the turn in which what the replica has applied may be read. */
+  /** Calls `read` in the turn in which the read index is confirmed and applied. */
   #whenReadable<Result>(
     address: Address,
     options: { readonly deadline: number; readonly wantsEngine?: boolean },
@@ -255,7 +256,7 @@ export class Requests {
   #leaderAt(address: Address): Replica {
     const replica = this.#checkAddress(address);
     if (replica.isLeader) return replica;
-    // Whoever asks here may have found no leader elsewhere: one that is alive will say so.
+    // The caller may have found the leader unreachable. Wake up, so that a dead leader times out.
     if (replica.isHibernating) replica.wake(0);
     this.#options.enqueue(replica);
     throw replica.notLeader();
@@ -282,7 +283,7 @@ export class Requests {
     return new MatrixError('EPOCH_NOT_MATCH', text, { hint: { shards } });
   }
 
-  /** The command was not applied, and this is why. */
+  /** Converts a rejection by the state machine into an error. */
   #rejection(result: CommandResult, address: Address): MatrixError {
     switch (result.type) {
       case 'epoch-not-match': {
@@ -308,10 +309,7 @@ export class Requests {
   }
 }
 
-/**
- * For whoever is called in the middle of a turn, which nothing that is wrong with one answer must
- * end.
- */
+/** Settles a promise from inside a turn. An error in one request must not abort the turn. */
 function settleInTurn<Result>(
   {
     resolve,
@@ -334,7 +332,7 @@ function withoutValue({ key, version }: ScanItem): ScanItem {
   return { key, value: EMPTY, version };
 }
 
-/** No batch reaches over the border of a shard: each shard has a log of its own. */
+/** A batch cannot span shards, because each shard has its own log. */
 function keysApart(writes: readonly KeyWrite[], meta: ShardMeta): MatrixError {
   const keyOf = (isInRange: boolean): string => {
     const found = writes.find(({ key }) => rangeContains(meta, key) === isInRange);
@@ -350,13 +348,13 @@ function pointRange(key: Uint8Array): KeyRange {
   return { start: key, end: keyAfter(key) };
 }
 
-/** Of a range it is enough that its first part lies here; without that part it would be skipped. */
+/** The shard must contain the first part of the range in scan order, or that part is skipped. */
 function holdsBeginning(meta: KeyRange, { range, isReverse }: Address): boolean {
   if (isReverse !== true) return rangeContains(meta, range.start);
   return rangesOverlap(meta, range) && equalBytes(earlierEnd(meta.end, range.end), range.end);
 }
 
-/** Where the rest of the range begins (forward) or ends (reverse), if there is a rest. */
+/** The start (forward) or end (reverse) of the remaining range, or undefined if none remains. */
 function nextStart(page: {
   readonly scan: KeyRange & Pick<ScanRequest, 'reverse'>;
   readonly meta: KeyRange;

@@ -1,9 +1,8 @@
-// Ranges of user keys that were scanned lately, with everything that lies in them. A scan that
-// finds all of its page here needs no snapshot, no thread, and no buffer for each key and value,
-// which is most of what it costs.
+// Caches recently scanned ranges of user keys with their complete contents. A hit avoids most of
+// the cost of a scan: the snapshot, the thread pool, and a buffer for each key and value.
 //
-// What is here is what is on disk: each write is told as soon as it is durable, before anybody
-// reads it.
+// The cache always matches the engine, because every write is reported to it on completion, before
+// any reader can see it.
 
 import { RangeList } from '../../../collections/range-list.ts';
 import { entryAt, lowerBound } from '../../../collections/sorted-entries.ts';
@@ -21,7 +20,7 @@ import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { isDataKey, userKeyOf } from '../../storage/keys.ts';
 
-/** A range with all that lies in it, in the order of keys. */
+/** A range and all of its items, in key order. */
 export interface KnownRange extends KeyRange {
   readonly items: readonly ScanItem[];
 }
@@ -29,31 +28,31 @@ export interface KnownRange extends KeyRange {
 interface Span extends KeyRange {
   readonly items: ScanItem[];
   bytes: number;
-  /** So many writes it still follows; a scan that reads it gives it new credit. */
+  /** The number of writes that the span absorbs before it is dropped. A cache hit resets it. */
   credit: number;
 }
 
 type WantedRange = KeyRange & Pick<ScanOptions, 'limit' | 'bytesMax'>;
 
-/** Keys that were written since a page began to be read: what the page says of them may be old. */
+/** The keys written since a page read began. The page may be stale for these keys. */
 export type Changes = Uint8Array[];
 
 const BYTES_MAX = 16 * 1024 * 1024;
-/** What an item takes beside its bytes, roughly. */
+/** Approximate memory overhead per item. */
 const ITEM_BYTES = 400;
-/** The same for a stretch: many have nothing in them. */
+/** Approximate memory overhead per span, which matters because many spans are empty. */
 const SPAN_BYTES = 400;
-/** Larger pages are read by those who go through everything, once. */
+/** Larger pages are not cached, because they usually belong to a one-time full scan. */
 const PAGE_BYTES_MAX = 256 * 1024;
 const SPAN_ITEMS_MAX = 2048;
 const CREDIT_WHEN_NEW = 128;
 const CREDIT_WHEN_READ = 256;
-/** A page that was overtaken by more writes than that is not kept. */
+/** A page is not cached if more writes than this happened while it was read. */
 const CHANGES_MAX = 4096;
 
 /**
- * Invariants: stretches do not overlap; each holds all that lies in it; `#bytes` is the sum of
- * theirs.
+ * Invariants: spans do not overlap, each span holds all items in its range, and `#bytes` is the sum
+ * of their sizes.
  */
 export class ScanCache {
   readonly #bytesMax: number;
@@ -65,10 +64,7 @@ export class ScanCache {
     this.#bytesMax = bytesMax;
   }
 
-  /**
-   * The page in the order of keys, if all of it is here and there is no doubt that it has room for
-   * it.
-   */
+  /** Returns the page in key order if it is fully cached and certain to fit in `bytesMax`. */
   read({ start, end, limit, bytesMax }: WantedRange): ScanPage<ScanItem> | undefined {
     const entries: ScanItem[] = [];
     let bytes = 0;
@@ -91,16 +87,14 @@ export class ScanCache {
     }
   }
 
-  /**
-   * Collects what is written from now on, for a page that is read from a snapshot of this moment.
-   */
+  /** Starts recording written keys, for a page that is read from a snapshot taken now. */
   watch(): Changes {
     const changes: Changes = [];
     this.#watched.add(changes);
     return changes;
   }
 
-  /** Ends that, and keeps the page unless it is old by now. */
+  /** Stops recording, and caches the page unless a write has made it stale. */
   keep(page: KnownRange | undefined, changes: Changes): void {
     if (!this.#watched.delete(changes) || page === undefined) return;
     if (bytesOf(page.items) > PAGE_BYTES_MAX) return;
@@ -109,7 +103,7 @@ export class ScanCache {
     this.#evict();
   }
 
-  /** These are on disk now. */
+  /** Applies completed writes to the cache. */
   written(operations: readonly WriteOperation[]): void {
     if (this.#watched.size === 0 && this.#spans.size === 0) return;
     for (const operation of operations) {
@@ -124,7 +118,7 @@ export class ScanCache {
     this.#evict();
   }
 
-  /** What is written more often than it is read is not worth following. */
+  /** Updates the span, or drops it if it is written much more often than it is read. */
   #changed(span: Span, operation: WriteOperation): void {
     span.credit -= 1;
     try {
@@ -132,7 +126,7 @@ export class ScanCache {
       else this.#update(span, operation);
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
-      // Whoever reads the record from the disk will say that it is damaged.
+      // The next read from disk reports the corruption.
       this.#drop(span);
     }
   }
@@ -154,7 +148,7 @@ export class ScanCache {
     this.#bytes -= span.bytes;
   }
 
-  /** The parts of a range that are not here yet. */
+  /** The parts of a range that are not cached yet. */
   #gapsIn(range: KeyRange): readonly KeyRange[] {
     const gaps: KeyRange[] = [];
     let { start } = range;
@@ -171,13 +165,13 @@ export class ScanCache {
     const last = gap.end.length === 0 ? known.length : lowerBound(known, gap.end);
     const items = known.slice(lowerBound(known, gap.start), last).map(withOwnValue);
     const bytes = SPAN_BYTES + gap.start.length + gap.end.length + bytesOf(items);
-    // The bounds may be views of a large message.
+    // Copy the bounds, which may be views of a large message.
     const range = { start: copyOf(gap.start), end: copyOf(gap.end) };
     this.#spans.replace(gap, [{ ...range, items, bytes, credit: CREDIT_WHEN_NEW }]);
     this.#bytes += bytes;
   }
 
-  /** What was read since the last time stays, unless that is too much by itself. */
+  /** Evicts down to half the limit. Spans read since the last eviction go last. */
   #evict(): void {
     if (this.#bytes <= this.#bytesMax) return;
     const bytesWanted = this.#bytesMax / 2;
@@ -192,13 +186,15 @@ export class ScanCache {
   }
 }
 
-/** Copies: what is written lies in buffers that it shares with much else. */
+/** Copies the key and value, which would otherwise pin a large shared buffer. */
 function itemOf(key: Uint8Array, record: Uint8Array): ScanItem {
   const { value, version } = decodeValue(key, record);
   return { key: copyOf(userKeyOf(key)), value: copyOf(value), version };
 }
 
-/** The large values of a page share their memory: one of them would keep it all. */
+/**
+ * Copies a value that shares its buffer with the rest of the page, which it would otherwise pin.
+ */
 function withOwnValue(item: ScanItem): ScanItem {
   const { key, value, version } = item;
   const isShared = value.buffer.byteLength > value.length + ITEM_BYTES;

@@ -1,7 +1,6 @@
-// Which writes a leader takes at all, before they are queued. On a full disk new data is refused,
-// so that there is room left for what makes room: deletes, compactions, replicas that move away
-// (lesson 16). In a shard that is far too large it has to wait (growth-throttle.ts). A refusal here
-// means that nothing has happened.
+// Admission control for writes on the leader, before they are queued. A full disk rejects new data
+// to keep space for the operations that free it: deletes, compactions and replica moves (lesson
+// 16). A far oversized shard delays new data (growth-throttle.ts). A rejected write has no effect.
 
 import { bytesOf } from '../../../kernel/batches.ts';
 import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../../kernel/disk-level.ts';
@@ -18,20 +17,19 @@ export interface WriteAdmissionOptions
   extends Pick<StoreContext, 'clock' | 'observer' | 'storeId'> {
   readonly splitter: Pick<Splitter, 'rejection'>;
   readonly space: SpaceAccount;
-  /** How the other members respond to this leader. */
+  /** The health of the leader's followers. */
   readonly health: (leader: Replica) => readonly ReplicaHealth[];
 }
 
 /**
- * Prophet names the full stores with every heartbeat. When it is away its last word counts for so
- * long: a follower that is really full stands aside by itself, one that has room must not be waited
- * for.
+ * How long Prophet's list of full stores stays valid if heartbeats stop refreshing it. Expiry is
+ * safe because a full follower protects itself, while a stale entry could block writes needlessly.
  */
 const FULL_STORES_TTL_MS = 10_000;
 const RETRY_AFTER_MS = 1000;
 /** Admitted data reaches the disk within a few turns. */
 const RESERVED_RETRY_AFTER_MS = 50;
-/** Session, lengths and checksums: about what a write takes on disk beside its key and value. */
+/** Approximate on-disk overhead of a write: session, lengths and checksums. */
 const WRITE_OVERHEAD_BYTES = 48;
 
 export class WriteAdmission {
@@ -49,23 +47,23 @@ export class WriteAdmission {
     this.#ownDisk = level;
   }
 
-  /** Whether the disk of this store lacks the space even for deletes. */
+  /** Sets whether the local disk lacks the space even for deletes. */
   outOfSpace(isOut: boolean): void {
     this.#isOutOfSpace = isOut;
   }
 
-  /** The disk of this store takes no new data. */
+  /** True if the local disk accepts no new data. */
   get isDiskFull(): boolean {
     return rejectsWrites(this.#ownDisk);
   }
 
-  /** All stores of the cluster that take no new data. */
+  /** Sets the stores of the cluster that accept no new data. */
   fullStores(storeIds: readonly StoreId[]): void {
     this.#fullStores = new Set(storeIds);
     this.#fullStoresAt = this.#options.clock.now();
   }
 
-  /** Throws DISK_FULL or OVERLOADED for what must not be taken now. */
+  /** Throws DISK_FULL or OVERLOADED if the write cannot be admitted now. */
   check(replica: Replica, command: WriteCommand | BatchCommand): void {
     const writes = writesOf(command);
     if (writes.every(({ type }) => type === 'delete')) {
@@ -92,7 +90,7 @@ export class WriteAdmission {
     const able = voters.filter(
       (one) => !full.includes(one) && !unreachable.includes(one.replicaId),
     );
-    // A minority that is full can stand aside; the shard goes on without it until it is moved away.
+    // The shard can commit without a full minority until those replicas are moved.
     const hasMajority = able.length * 2 > voters.length;
     if (own === undefined && hasMajority) return;
     throw this.#diskFull(replica, own === undefined ? full : [own]);
@@ -104,7 +102,7 @@ export class WriteAdmission {
     return this.#fullStores.has(storeId) && clock.now() - this.#fullStoresAt < FULL_STORES_TTL_MS;
   }
 
-  /** The node is about to stand aside, or does already: nothing is begun any more. */
+  /** The store loop is suspended or about to be, so not even a delete can start. */
   #exhausted(replica: Replica): MatrixError {
     return this.#rejection(
       `Shard ${replica.shardId} cannot be written as the disk of store ${this.#options.storeId()} ` +

@@ -1,10 +1,9 @@
-// Takes a snapshot in: admits it by tokens and by range, writes what comes durably, and gives it to
-// the replica's core, which decides whether it is wanted. Installing is in snapshot-install.ts,
-// and the stream is read by the `SnapshotDownload` of the transport.
+// Receives snapshots: checks the concurrency limit and the range, writes the data durably, and
+// offers the snapshot to Raft, which decides whether to install it. The transport's
+// `SnapshotDownload` reads the stream, and snapshot-install.ts does the installation.
 //
-// A new replica has nothing that must be kept until then: its entries go where they will be served,
-// which spares writing, reading and deleting them once more (ADR 0007). For any other they are
-// staged.
+// A new replica has no state to preserve, so its data is written in place, which saves an extra
+// write, read and delete (ADR 0007). For any other replica the data is staged.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
@@ -37,19 +36,19 @@ interface ReceivedPart {
   readonly entries: readonly EngineEntry[];
 }
 
-/** Incoming snapshots of one store at a time (lesson 20). */
+/** Maximum number of concurrent incoming snapshots per store (lesson 20). */
 const RECEIVING_MAX = 2;
-/** So many more wait for a token: a refused one leaves the store idle until it comes again. */
+/** Snapshots that may queue for a token. A rejection would leave the store idle until the retry. */
 const WAITING_MAX = 2;
-/** Meanwhile the sender keeps a token of its own, which another store may have use for. */
+/** Short, because the waiting sender holds its own token, which it could use for another store. */
 const WAIT_MS = 1000;
 const NO_TOKEN = 'two others are being received';
-/** Chunks of one snapshot on their way to the disk. */
+/** Maximum number of in-flight chunk writes per snapshot. */
 const WRITES_MAX = 8;
 
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
-  /** Each has the staging place of its shard for itself until the last trace of it is gone. */
+  /** Shards with an incoming snapshot. Each owns its staging area until cleanup has finished. */
   readonly #incoming = new Set<ShardId>();
   readonly #tokens: Semaphore;
   #isStopped = false;
@@ -63,10 +62,12 @@ export class SnapshotReceiver {
     return this.#incoming.size;
   }
 
-  /** Resolves when the snapshot is installed, or was not needed. Rejects when it is refused. */
+  /**
+   * Resolves once the snapshot is installed or found unnecessary. Rejects if it is not admitted.
+   */
   async receive(headerBytes: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const header = decodeHeader(headerBytes);
-    // Asked again with the token. What is refused anyway must not take a place in the queue.
+    // Check before queueing, so that a doomed snapshot takes no slot. `#receive` checks again.
     this.#admit(header);
     const waiting = this.#acquireToken(header);
     if (waiting !== undefined) await waiting;
@@ -81,7 +82,7 @@ export class SnapshotReceiver {
     this.#isStopped = true;
   }
 
-  /** Undefined when one is free at once. */
+  /** Returns undefined if a token is available immediately. */
   #acquireToken(header: SnapshotHeader): Promise<void> | undefined {
     if (this.#tokens.waiting >= WAITING_MAX) throw rejection(header, NO_TOKEN);
     return this.#tokens.acquire(this.#options.clock.now() + WAIT_MS)?.catch(() => {
@@ -120,7 +121,7 @@ export class SnapshotReceiver {
     this.#checkWanted(header);
   }
 
-  /** Asked before the first chunk and after the last: much may happen in between. */
+  /** Called before the first chunk and after the last, because the state may change in between. */
   #checkWanted(header: SnapshotHeader): void {
     const objection = this.#objection(header);
     if (objection !== undefined) throw rejection(header, objection);
@@ -133,7 +134,7 @@ export class SnapshotReceiver {
     const replica = host.get(meta.id);
     if (replica?.isInstalling === true) return 'another one is being installed';
     if (meta.id === PROPHET_SHARD) {
-      // A member of Prophet starts when it knows that it may vote, never because of a snapshot.
+      // A Prophet member starts only once it knows that it may vote, never because of a snapshot.
       return replica?.replicaId === to ? undefined : `member ${to} of Prophet does not run here`;
     }
     if (replicaOn(meta, storeId())?.replicaId !== to) {
@@ -168,8 +169,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * To disk as it comes, so that memory stays small however large the shard. While some chunks are
-   * on their way there, the next are looked at: each turn finds as much to write as it may take.
+   * Writes chunks as they arrive, so memory use does not depend on the shard's size. Verifying the
+   * next chunks overlaps with writing the previous ones, which keeps every turn's batch full.
    */
   async #writeAll(
     header: SnapshotHeader,
@@ -182,7 +183,7 @@ export class SnapshotReceiver {
     try {
       for await (const part of verifiedParts(header, chunks)) {
         if (writes.length >= WRITES_MAX) await writes.shift();
-        // A removal takes the claim over.
+        // A removal replaces the claim.
         if (host.claimOf(header.meta.id) !== 'snapshot') {
           throw rejection(header, 'the shard has moved on');
         }
@@ -191,12 +192,12 @@ export class SnapshotReceiver {
           throw rejection(header, 'the disk has no space for it');
         }
         const write = submit(operationsOf(part));
-        write.catch(() => {}); // It is waited for when its turn comes, and in the end.
+        write.catch(() => {}); // Avoids an unhandled rejection. It is awaited later.
         writes.push(write);
       }
       await Promise.all(writes);
     } finally {
-      // Whoever clears up must find all that was written.
+      // Cleanup must not start until all writes have finished.
       await Promise.allSettled(writes);
     }
   }
@@ -222,20 +223,20 @@ export class SnapshotReceiver {
     else await clearStaging(this.#options, meta.id);
   }
 
-  /** What came of a refused snapshot must not fill the disk. An installation needs its chunks. */
+  /** Deletes the data of a rejected snapshot, unless an installation is using it. */
   async #clear(shardId: ShardId): Promise<void> {
     if (this.#options.host.get(shardId)?.isInstalling === true) return;
     try {
       await clearStaging(this.#options, shardId);
     } catch {
-      // The store is stopping: the next start clears it.
+      // The store is stopping. The next startup deletes the data.
     }
   }
 }
 
 /**
- * Ends only with the last one. Throws DecodeError or CorruptRecordError for what cannot be the
- * snapshot.
+ * Yields verified chunks, and returns only after the trailer. Throws DecodeError or
+ * CorruptRecordError if the stream is malformed or corrupt.
  */
 async function* verifiedParts(
   { meta }: SnapshotHeader,
@@ -262,8 +263,8 @@ async function* verifiedParts(
 }
 
 /**
- * A chunk of a peer that is wrong, or worse, must not write over anything else on this disk, and
- * what the peer's disk has damaged must not come here.
+ * A faulty or malicious peer must not overwrite keys outside the shard, and corruption on the
+ * peer's disk must not spread to this one.
  */
 function checkEntries(entries: readonly EngineEntry[], ranges: readonly KeyRange[]): void {
   for (const { key, value } of entries) {

@@ -1,6 +1,6 @@
-// Streams the state of a shard to a replica that the log no longer reaches (ADR 0007). The state is
-// an engine snapshot taken in the turn in which the flushed index was read, so the two belong
-// together. The stream is the transport's, whose `SnapshotUpload` knows nothing of shards.
+// Streams a shard's state to a replica that needs compacted entries (ADR 0007). The engine snapshot
+// and the flushed index are taken at the same point between turns, so they match. The transport's
+// `SnapshotUpload` carries the stream and knows nothing about shards.
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { ReplicaId, ShardId } from '../../../kernel/ids.ts';
@@ -14,7 +14,7 @@ import { readPages } from '../../storage/read-pages.ts';
 import type { Lifecycle } from '../replicas/lifecycle.ts';
 import type { StoreContext } from '../store-context.ts';
 
-/** Hands a stream to the transport; resolves when the receiver has all of it safely on disk. */
+/** Passes a stream to the transport. Resolves once all of it is durable on the receiver. */
 export type SnapshotStream = (
   to: { readonly shardId: ShardId; readonly replica: ReplicaDescriptor },
   snapshot: {
@@ -30,26 +30,26 @@ export interface SnapshotSenderOptions
   readonly lifecycle: Pick<Lifecycle, 'splitAt' | 'snapshotDelivered'>;
 }
 
-/** Outgoing snapshots of one store at a time (lesson 20). */
+/** Maximum number of concurrent outgoing snapshots per store (lesson 20). */
 const SENDING_MAX = 2;
-/** Replicas that will make the new shard themselves, by applying the same split, get this long. */
+/** How long other replicas get to create a new shard by applying the split themselves. */
 const SPLIT_GRACE_MS = 10_000;
-/** Before a declined snapshot is asked for again. */
+/** The delay before a declined snapshot is requested again. */
 const RETRY_MS = 300;
-/** The same for one that only lacks a token: asking is cheap, and a free token is an idle line. */
+/** A shorter delay if only a token was missing: the retry is cheap, and keeps the link busy. */
 const TOKEN_RETRY_MS = 50;
 /**
- * Each page is a visit to the thread pool and back, and holds several chunks. They are made without
- * a pause between them, which takes a few milliseconds.
+ * Each page costs one round trip to the thread pool and holds several chunks. They are encoded
+ * without yielding, which takes a few milliseconds.
  */
 const PAGE_BYTES = 2 * 1024 * 1024;
 const PAGE_ENTRIES = 4000;
-/** So that the receiver writes one without a stall. */
+/** Small enough that the receiver writes a chunk without stalling. */
 const CHUNK_ENTRIES_MAX = 1000;
 
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
-  /** By shard and receiver: a leader that comes back must not send what is on its way already. */
+  /** Keyed by shard and receiver, so that a re-elected leader does not send a duplicate. */
   readonly #sending = new Map<string, AbortController>();
 
   constructor(options: SnapshotSenderOptions) {
@@ -60,7 +60,7 @@ export class SnapshotSender {
     return this.#sending.size;
   }
 
-  /** Called between turns, when the engine has the state as of `flushed`. */
+  /** Must be called between turns, when the engine holds the state as of `flushed`. */
   send(replica: Replica, to: ReplicaId): void {
     const receiver = replicaById(replica.meta, to);
     const key = `${replica.shardId}/${to}`;
@@ -166,7 +166,7 @@ export class SnapshotSender {
     yield encodePart({ type: 'end', entries: count });
   }
 
-  /** What is damaged here must not become sound elsewhere. */
+  /** Local corruption must not spread to the receiver under a valid chunk checksum. */
   #verifyChecksums(shardId: ShardId, entries: readonly EngineEntry[]): void {
     try {
       for (const { key, value } of entries) openRecord(key, value);
@@ -177,7 +177,7 @@ export class SnapshotSender {
   }
 }
 
-/** The entries in their order, cut behind the one with which a chunk is full. */
+/** Splits a page into chunks, in order. Each chunk ends with the entry that fills it. */
 function* chunksOf(page: readonly EngineEntry[]): Generator<readonly EngineEntry[]> {
   let start = 0;
   let bytes = 0;

@@ -1,9 +1,9 @@
-// Decides which appends a follower accepts when its disk is nearly full (ADR 0012). A leader hears
-// of a full follower too late, and ignores a full minority, so the follower has to protect itself.
-// It only drops messages, which Raft tolerates.
+// Decides which appends a follower accepts when its disk is nearly full (ADR 0012). A leader learns
+// of a full follower too late, and ignores a full minority, so the follower must protect itself. It
+// only drops messages, which Raft tolerates.
 //
-// A follower that rejects new data also ignores that leader for a while. If a majority does so,
-// it elects a leader without the rejected entries, which would otherwise block all deletes.
+// A follower that rejects new data also ignores that leader for a while. If a majority does so, it
+// elects a leader without the rejected entries, which would otherwise block all deletes.
 
 import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { SpaceAccount, SpaceUse } from '../../../kernel/disk-level.ts';
@@ -31,7 +31,7 @@ const IGNORE_MS = 3000;
 
 export class AppendAdmission {
   readonly #options: AppendAdmissionOptions;
-  /** The last one of each shard. */
+  /** The latest rejection of each shard. */
   readonly #rejections = new Map<ShardId, Rejection>();
 
   constructor(options: AppendAdmissionOptions) {
@@ -83,7 +83,7 @@ export class AppendAdmission {
     const replica = host.get(shardId);
     if (replica === undefined) return;
     this.#rejections.set(shardId, { at: clock.now(), term, commit });
-    // The election timer of a hibernating follower stands still.
+    // A hibernating follower's election timer is suspended.
     if (replica.isHibernating) replica.wake(0);
     enqueue(replica);
   }

@@ -1,4 +1,4 @@
-// The numbers that bound the replicas and their logs. Relations between them are asserted at start.
+// The limits for replicas and their logs. Their constraints are asserted at startup.
 
 import { assert } from '../../../kernel/assert.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
@@ -7,9 +7,11 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export interface StoreLimits extends LogLimits {
-  /** All logs of the store together: beyond, they are cut further than their own windows. */
+  /**
+   * The budget for all logs of the store. Beyond it, logs are compacted below their own windows.
+   */
   readonly allLogsBytesMax: number;
-  /** A turn with this much to write leaves the remaining replicas to the next turn. */
+  /** Once a turn's batch reaches this size, the remaining replicas wait for the next turn. */
   readonly turnBytesMax: number;
 }
 
@@ -35,7 +37,7 @@ const LOGS_PER_VOLUME = 64;
 /** Smaller volumes get the limits of this size, as their WAL does. */
 const VOLUME_BYTES_MIN = 1024 * MIB;
 
-/** The limits for a volume of this size, 0 when unknown. From 8 GiB on they are the defaults. */
+/** The limits for a volume of this size (0 if unknown). From 8 GiB up, they are the defaults. */
 export function storeLimitsFor(capacityBytes: number): StoreLimits {
   if (capacityBytes === 0) return STORE_LIMITS;
   const share = (parts: number, max: number): number =>
@@ -44,7 +46,7 @@ export function storeLimitsFor(capacityBytes: number): StoreLimits {
   return {
     ...STORE_LIMITS,
     turnBytesMax,
-    // These three bound the part of one replica in a turn, as leader and as follower.
+    // These three bound one replica's share of a turn, as leader and as follower.
     proposeBytesMax: Math.min(STORE_LIMITS.proposeBytesMax, turnBytesMax),
     applyBytesMax: Math.min(STORE_LIMITS.applyBytesMax, turnBytesMax),
     inflightBytesMax: Math.min(STORE_LIMITS.inflightBytesMax, turnBytesMax),
@@ -53,7 +55,7 @@ export function storeLimitsFor(capacityBytes: number): StoreLimits {
   };
 }
 
-/** A follower may lag by what is in flight without needing a snapshot. */
+/** The log window must cover the in-flight data, or normal lag would require a snapshot. */
 export function checkLimits(limits: LogLimits): void {
   assert(
     limits.inflightBytesMax <= limits.logBytesMax,

@@ -1,7 +1,7 @@
-// Keeps the memory of all logs of a store within one budget (lesson 18, ADR 0004). Each log is
-// bounded by a window of its own, but a thousand windows fill any memory. When all logs together
-// are over the budget, the quiet ones give first, as nobody needs what they hold; then all get the
-// same, smaller window.
+// Keeps all Raft logs of a store within one memory budget (lesson 18, ADR 0004). Each log has its
+// own window, but a thousand full windows would exhaust memory. Over budget, idle logs are
+// compacted first, because no follower needs their entries. Then all logs get the same smaller
+// window.
 
 import { every, type Timer } from '../../../kernel/clock.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
@@ -21,35 +21,32 @@ interface CountedLog {
   readonly grownAt: number;
 }
 
-/** Between two looks at the sum. */
+/** How often the budget is enforced. */
 const INTERVAL_MS = 250;
-/** After so long without a new entry, followers that are there have caught up. */
+/** After this long without a new entry, all live followers have caught up. */
 const QUIET_MS = 10_000;
-/**
- * Into so many tails the budget is divided: each log may keep one, for followers that are just
- * behind.
- */
+/** Each log may keep 1/TAILS of the budget, for followers that lag slightly. */
 const TAILS = 8192;
 
 export class LogBudget {
   readonly #options: LogBudgetOptions;
-  /** Those written to last come last. */
+  /** Ordered by the time of the last growth, oldest first. */
   readonly #logs = new Map<ShardId, CountedLog>();
-  /** The sum over all of them, without what is about to go. */
+  /** The total size of all logs, excluding entries that are scheduled for removal. */
   #bytes = 0;
 
   constructor(options: LogBudgetOptions) {
     this.#options = options;
   }
 
-  /** Logs that are over the budget at the start are truncated in the first turn. */
+  /** Logs that are over budget at startup are compacted in the first turn. */
   start(): Timer {
     for (const replica of this.#options.host.all()) this.count(replica);
     this.#enforce();
     return every(this.#options.clock, INTERVAL_MS, () => this.#enforce());
   }
 
-  /** This replica took part in a turn: its log may have grown. */
+  /** Updates the total after a replica's turn, in which its log may have grown. */
   count(replica: Replica): void {
     const { shardId, logBytes } = replica;
     const before = this.#logs.get(shardId);
@@ -80,7 +77,7 @@ export class LogBudget {
     return this.#bytes > this.#options.limits.allLogsBytesMax;
   }
 
-  /** Those that have been quiet for longest come first. */
+  /** Starts with the logs that have been idle longest. */
   #shortenQuiet(windowBytes: number): void {
     const { host, clock } = this.#options;
     const quietSince = clock.now() - QUIET_MS;
@@ -103,7 +100,7 @@ export class LogBudget {
   #shorten(replica: Replica, windowBytes: number): void {
     replica.compactLog(windowBytes);
     this.count(replica);
-    // Only the loop is told: nothing has happened in the group, which goes on hibernating.
+    // Enqueue directly in the loop, so that the group keeps hibernating.
     this.#options.loop.enqueue(replica);
   }
 }

@@ -1,6 +1,7 @@
 // Decides which snapshots a store accepts when its disk is nearly full (ADR 0012). A full disk
-// accepts only those that shrink a replica, because a follower that fell behind learns of deletes
-// in no other way. The size in the header is an estimate, so the received bytes decide what fits.
+// accepts only snapshots that shrink a replica, because that is the only way for a lagging follower
+// to receive deletes. The size in the header is an estimate, so the received bytes decide what
+// fits.
 
 import type { SpaceAccount } from '../../../kernel/disk-level.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
@@ -13,7 +14,7 @@ export interface SnapshotAdmissionOptions extends Pick<StoreContext, 'host' | 'c
   readonly space: SpaceAccount;
 }
 
-/** The pause after a snapshot that did not fit doubles each time, because attempts are costly. */
+/** Exponential backoff after a snapshot that did not fit, because each attempt is expensive. */
 const PAUSE_MS_MIN = 3000;
 const PAUSE_MS_MAX = 60_000;
 

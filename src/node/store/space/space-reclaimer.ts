@@ -1,8 +1,8 @@
-// Gives the space of what was deleted back. LevelDB only marks it, and it stays in the files until
-// a compaction happens to meet it (google/leveldb#603). Compactions follow what is written, so
-// where much is deleted and little written they come late or never. So a range is compacted by hand
-// once enough of it was deleted; one at a time, as each run first flushes what LevelDB holds in
-// memory and occupies one of the few threads of the pool.
+// Reclaims the disk space of deleted keys. LevelDB only writes a deletion marker, and the data
+// stays until a compaction reaches it (google/leveldb#603). Writes drive compactions, so a range
+// with many deletes and few writes may never be compacted. This class triggers a manual compaction
+// once enough of a range is deleted. It runs one at a time, because each flushes LevelDB's memtable
+// and occupies one of the few pool threads.
 
 import { EMPTY, type KeyRange } from '../../../kernel/bytes.ts';
 import type { SpaceAccount } from '../../../kernel/disk-level.ts';
@@ -14,7 +14,7 @@ export interface SpaceReclaimerOptions {
   readonly observer: Observer;
   /** Without it a sweep assumes that a compaction has the space it needs. */
   readonly space?: Pick<SpaceAccount, 'check'>;
-  /** Deleted bytes of one range that are worth a compaction. */
+  /** The number of deleted bytes in a range that triggers a compaction. */
   readonly worthBytes?: number;
 }
 
@@ -24,18 +24,18 @@ interface Deleted {
 }
 
 const WORTH_BYTES = 64 * 1024 * 1024;
-/** On a full disk less is worth it: so many times less. */
+/** On a full disk, the threshold is divided by this factor. */
 const SHORT_FACTOR = 64;
-/** Ranges whose deleted bytes are counted; beyond, the count starts anew. */
+/** Maximum number of tracked ranges. Beyond it, all counts are reset. */
 const RANGES_MAX = 200_000;
 
 export class SpaceReclaimer {
   readonly #options: SpaceReclaimerOptions;
-  /** By the beginning of the range, in hexadecimal. */
+  /** Keyed by the start of the range, in hexadecimal. */
   readonly #deleted = new Map<string, Deleted>();
   readonly #waiting = new Map<string, KeyRange>();
   #isSpaceShort = false;
-  /** What `sweep` has still to compact, last range first; undefined before the first sweep. */
+  /** The ranges that `sweep` has yet to compact, in reverse. Undefined before the first sweep. */
   #unswept: KeyRange[] | undefined;
   #isRunning = false;
   #isStopped = false;
@@ -44,7 +44,7 @@ export class SpaceReclaimer {
     this.#options = options;
   }
 
-  /** So many bytes of keys and values in the range were deleted, durably. */
+  /** Records that this many bytes of keys and values were deleted from the range. */
   deleted(range: KeyRange, bytes: number): void {
     const name = Buffer.from(range.start).toString('hex');
     if (this.#deleted.size >= RANGES_MAX && !this.#deleted.has(name)) this.#deleted.clear();
@@ -53,7 +53,7 @@ export class SpaceReclaimer {
     else this.#deleted.set(name, { range, bytes: total });
   }
 
-  /** Whether space is short: then ranges are compacted of which much less was deleted. */
+  /** Sets whether disk space is short, which lowers the compaction threshold. */
   spaceIsShort(isShort: boolean): void {
     this.#isSpaceShort = isShort;
     for (const [name, { range, bytes }] of this.#deleted) {
@@ -62,8 +62,9 @@ export class SpaceReclaimer {
   }
 
   /**
-   * Compacts all keys, range by range between these ascending borders, while space is short and
-   * nothing else waits. Once per process, because what earlier ones deleted is not counted here.
+   * Compacts the entire key space, range by range between these ascending boundaries, while space
+   * is short and no other compaction is queued. Runs once per process, to cover deletes from before
+   * the restart, which are not counted.
    */
   sweep(boundaries: () => readonly Uint8Array[]): void {
     if (!this.#isSpaceShort) return;
@@ -88,7 +89,7 @@ export class SpaceReclaimer {
     if (!this.#isRunning) void this.#run();
   }
 
-  /** Never rejects: space that is not given back now is given back another time. */
+  /** Never rejects, because a later compaction can still reclaim the space. */
   async #run(): Promise<void> {
     this.#isRunning = true;
     for (let range = this.#next(); range !== undefined; range = this.#next()) {
@@ -110,7 +111,7 @@ export class SpaceReclaimer {
       this.#waiting.delete(name);
       return range;
     }
-    // A compaction that fails for lack of space would end the process after every start.
+    // A compaction that runs out of space would crash the process, again after every restart.
     if (!this.#isSpaceShort || this.#options.space?.check('reclaim') === 'used') return undefined;
     return this.#unswept?.pop();
   }

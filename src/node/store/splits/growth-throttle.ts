@@ -1,9 +1,10 @@
-// Who loads data faster than a shard is split waits at twice its capacity (lesson 22): a shard that
-// grows without bound takes minutes to look through, to copy and to compare. Routers repeat what is
-// refused here within the deadline of their caller, so that a loader sees calls that take longer.
+// Applies backpressure to a shard that reaches twice its capacity because writes outpace splitting
+// (lesson 22). An unbounded shard would take minutes to scan, copy or hash. Routers retry rejected
+// writes until the caller's deadline, so a bulk load only sees higher latency.
 //
-// Only a split that is at work holds anybody up. What cannot be cut, as it is one key, may grow,
-// and so may what has to wait for Prophet: writes go on without it (lesson 21).
+// Only a running split delays writes. A shard that consists of one key cannot be split and may
+// grow. So may a shard whose split is waiting for Prophet: writes never depend on Prophet (lesson
+// 21).
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -11,7 +12,7 @@ import type { ShardId } from '../../../kernel/ids.ts';
 
 export interface GrowthThrottleOptions {
   readonly clock: Pick<Clock, 'now'>;
-  /** Bytes of keys and values at which a shard is split. */
+  /** The size of keys and values at which a shard is split. */
   readonly capacityBytes: number;
 }
 
@@ -22,11 +23,11 @@ export interface GrowingShard {
 }
 
 const CAPACITIES_MAX = 2;
-/** A split that takes longer than this, with all its attempts, holds nobody up any more. */
+/** The longest time that one split, including its retries, may delay writes. */
 const HOLD_MS_MAX = 5000;
 const RETRY_AFTER_MS = 50;
 
-/** Since when a shard is held up, and before which split. */
+/** When throttling began, and at which generation of the shard. */
 interface Hold {
   readonly generation: number;
   readonly sinceMs: number;
@@ -40,10 +41,7 @@ export class GrowthThrottle {
     this.#options = options;
   }
 
-  /**
-   * Why new data must wait, if it must. `isSplitting` is asked only about a shard that is too
-   * large.
-   */
+  /** Returns an error if new data must wait. Calls `isSplitting` only for an oversized shard. */
   rejection(shard: GrowingShard, isSplitting: () => boolean): MatrixError | undefined {
     const { shardId, sizeBytes } = shard;
     const { clock, capacityBytes } = this.#options;

@@ -1,5 +1,5 @@
-// When a shard has outgrown its capacity : the leader looks for keys to cut at, asks Prophet
-// for ids, and proposes the split. Everything is checked again when the split is applied.
+// Splits shards that outgrow their capacity. The leader scans for split keys, allocates ids from
+// Prophet, and proposes the split. Applying the split validates it again.
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
@@ -19,36 +19,33 @@ import { GrowthThrottle } from './growth-throttle.ts';
 export interface SplitterOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'allocateIds'>,
     Pick<StoreContext, 'enqueue' | 'nextTurn' | 'recordCorrupted'> {
-  /** Bytes of keys and values at which a shard is split. */
+  /** The size of keys and values at which a shard is split. */
   readonly capacityBytes: number;
 }
 
 const PAGE_ENTRIES = 1000;
 const PAGE_BYTES = 1024 * 1024;
 const PROPOSAL_TIMEOUT_MS = 10_000;
-/** After a failure: Prophet may be away for a while. */
+/** The delay after a failure, for example while Prophet is unavailable. */
 const RETRY_MS = 1000;
-/**
- * More at a time would read their shards in each other's way, and flood Prophet when all ask it for
- * ids.
- */
+/** More concurrent splits would compete for disk reads and flood Prophet with id requests. */
 const SPLITS_MAX = 16;
 
-/** Looking through a shard again is for nothing before it holds other keys or has grown so far. */
+/** Why a shard could not be split. Another scan is useless until its key count or size changes. */
 type Unsplittable =
   | { readonly type: 'single-key'; readonly keys: number }
   | { readonly type: 'overestimated'; readonly untilBytes: number };
 
-/** `waiting`: for ids, or for the next attempt after a failure. */
+/** `waiting`: for ids from Prophet, or for a retry after a failure. */
 type Phase = 'running' | 'waiting';
 
 export class Splitter {
   readonly #options: SplitterOptions;
   readonly #busy = new Map<ShardId, Phase>();
-  /** Too large, but others come first: they are considered again with each tick. */
+  /** Oversized shards deferred by the concurrency limit. Every tick reconsiders them. */
   readonly #queued = new Set<ShardId>();
   readonly #throttle: GrowthThrottle;
-  /** Shards that had no place to cut when they were last looked through. */
+  /** Shards whose last scan found no split key. */
   readonly #unsplittable = new Map<ShardId, Unsplittable>();
 
   constructor(options: SplitterOptions) {
@@ -56,7 +53,7 @@ export class Splitter {
     this.#throttle = new GrowthThrottle(options);
   }
 
-  /** Cheap: called for every leader now and then. */
+  /** Starts a split if the shard is oversized. Cheap, because it is called on every tick. */
   consider(replica: Replica): void {
     this.#queued.delete(replica.shardId);
     if (!replica.isLeader || replica.machine.type !== 'data' || this.#busy.has(replica.shardId))
@@ -74,7 +71,7 @@ export class Splitter {
     this.#run(replica, () => this.#splitBySize(replica, machine));
   }
 
-  /** Why new data must wait until this shard is split, if it must. */
+  /** Returns an error if new data must wait until this shard is split. */
   rejection(replica: Replica): MatrixError | undefined {
     if (replica.machine.type !== 'data') return undefined;
     const { shardId, meta, machine } = replica;
@@ -88,7 +85,7 @@ export class Splitter {
     );
   }
 
-  /** Splits at given keys, at Prophet's wish. */
+  /** Splits at the given keys, on Prophet's request. */
   splitAt(replica: Replica, keys: readonly Uint8Array[]): void {
     if (this.#busy.has(replica.shardId)) return;
     const { epoch } = replica.meta;
@@ -98,7 +95,7 @@ export class Splitter {
     });
   }
 
-  /** True while a split is on its way, or put off for a moment. */
+  /** True while a split is running, queued or waiting for a retry. */
   isBusy(shardId: ShardId): boolean {
     return this.#busy.has(shardId) || this.#queued.has(shardId);
   }
@@ -147,7 +144,7 @@ export class Splitter {
 
   async #measure(replica: Replica, planner: Planner): Promise<readonly PlannedPart[]> {
     const { engine, enqueue, nextTurn } = this.#options;
-    // The counters run ahead of the engine; what they count must be seen there.
+    // Flush first, because the counters include writes that the engine does not have yet.
     replica.requestFlush();
     enqueue(replica);
     await nextTurn();
