@@ -167,7 +167,7 @@ describe('Client', () => {
     await assert.rejects(cluster.settle(apart), (error: unknown) => {
       assert.ok(error instanceof MatrixError);
       assert.equal(error.code, 'INVALID_ARGUMENT');
-      assert.match(error.text, /"a" lies in shard \d+, "\w+" does not/);
+      assert.match(error.text, /"a" is in shard \d+, "\w+" is not/);
       return true;
     });
     assert.equal((await cluster.settle(kv.get('a')))?.text, value);

@@ -72,7 +72,7 @@ describe('damaged disks', () => {
     // Ready all the same: it carries requests to the others.
     await cluster.untilReady([VICTIM], PATIENCE_MS);
     assert.match(cluster.output(VICTIM), /Disk has lost synced writes/);
-    assert.match(cluster.output(VICTIM), /Replica is damaged and out of service/);
+    assert.match(cluster.output(VICTIM), /Replica is corrupt and was quarantined/);
     assert.match(cluster.output(VICTIM), /Member of Prophet is damaged and stays out of its group/);
     await served(clients);
     await clients.stop();

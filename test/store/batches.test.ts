@@ -67,6 +67,6 @@ test('a batch over the border of a shard is refused in words, and writes nothing
     [error.code, error.outcome, error.retry],
     ['INVALID_ARGUMENT', 'not-applied', 'no'],
   );
-  assert.match(error.text, /one shard: "x" lies in shard 1, "a" does not; write them one by one/);
+  assert.match(error.text, /one shard: "x" is in shard 1, "a" is not; write them individually/);
   assert.deepEqual([await cluster.get('x'), await cluster.get('a')], [undefined, undefined]);
 });

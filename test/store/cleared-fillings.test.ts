@@ -49,7 +49,7 @@ test('lesson 9: a removed shard that a late split makes again takes no other one
   disk.release();
   await cluster.run(1000);
   held.pass(late.chunks.length);
-  assert.match(await cluster.settle(end), /its range was cleared meanwhile/);
+  assert.match(await cluster.settle(end), /its range was cleared during the transfer/);
   assert.equal(store.shard(3), undefined);
 });
 

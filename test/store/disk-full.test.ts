@@ -49,7 +49,9 @@ test('lesson 16: a leader on a full disk refuses new data, takes deletes, and re
   node.store.diskIsAt('full');
   assertDiskFull(
     await write(cluster, 'c', '1'),
-    new RegExp(`^Shard 1 takes no new data as the disk of store ${node.storeId} is nearly full`),
+    new RegExp(
+      `^Shard 1 rejects new data because the disk of store ${node.storeId} is nearly full`,
+    ),
   );
   assert.equal(await write(cluster, 'b', undefined), 'done');
   assert.equal(await cluster.get('a'), '1');

@@ -200,7 +200,10 @@ test('a third and a fourth snapshot wait for a token, and a fifth is refused at 
 test('a snapshot that would be refused anyway does not wait', async () => {
   const { cluster, node } = await loneStore();
   for (const id of [1, 2]) heldSnapshot(node, id);
-  await assert.rejects(cluster.settle(heldSnapshot(node, 1).received), /the shard is busy here/);
+  await assert.rejects(
+    cluster.settle(heldSnapshot(node, 1).received),
+    /the shard is busy on this store/,
+  );
 });
 
 test('a snapshot that has waited is judged by what holds then', async () => {
@@ -208,7 +211,7 @@ test('a snapshot that has waited is judged by what holds then', async () => {
   const [first, second] = [heldSnapshot(node, 1), heldSnapshot(node, 2)];
   const [third, twin] = [heldSnapshot(node, 3), heldSnapshot(node, 3)];
   for (const { held } of [first, second]) held.pass(1);
-  await assert.rejects(cluster.settle(twin.received), /the shard is busy here/);
+  await assert.rejects(cluster.settle(twin.received), /the shard is busy on this store/);
   const next = heldSnapshot(node, 4);
   assert.equal(node.store.snapshots.receiving, 2, 'the refused one has given its token back');
   for (const { held } of [third, next]) held.pass(1);
@@ -222,7 +225,7 @@ test('a snapshot that waits does not begin on a store that has stopped', async (
   await cluster.run(10);
   await cluster.settle(node.store.stop());
   for (const { held } of two) held.pass(1);
-  await assert.rejects(cluster.settle(third.received), /is refused as the store is stopping/);
+  await assert.rejects(cluster.settle(third.received), /was rejected: the store is stopping/);
 });
 
 test('lesson 20: two snapshots come in at a time, and a third is told to wait', async () => {
@@ -361,9 +364,9 @@ test('lesson 23: a replica that is damaged while it is filled leaves its range c
   // Split off elsewhere meanwhile: its range is free once nothing is left of the other's entries.
   const next = snapshotOf(shardMeta(2, ['30@1', '31@4'], { end: 'c' }), 31, ['a']);
   const early = node.store.receiveSnapshot(next.header, passing(next.chunks));
-  await assert.rejects(cluster.settle(early), /being filled/);
+  await assert.rejects(cluster.settle(early), /is receiving a snapshot/);
   held.pass(chunks.length);
-  await assert.rejects(cluster.settle(received), /busy|moved on/);
+  await assert.rejects(cluster.settle(received), /busy|changed state during the transfer/);
   assert.equal(await cluster.stateOf(4, META), '');
   await cluster.settle(node.store.receiveSnapshot(next.header, passing(next.chunks)));
   cluster.kill(4);

@@ -131,7 +131,7 @@ export class Core {
   voteFor(id: ReplicaId): void {
     assert(
       this.#vote === NO_ID || this.#vote === id,
-      () => `Cannot vote for ${id} in term ${this.#term} as the vote went to ${this.#vote}`,
+      () => `Cannot vote for ${id} in term ${this.#term}: already voted for ${this.#vote}`,
     );
     this.#vote = id;
   }

@@ -30,7 +30,7 @@ export function checkDurableState(state: RaftState): void {
   const numbers = [term, vote, commit, applied, truncated.term, truncated.index];
   const members = [...conf.voters, ...conf.learners];
   const isNatural = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
-  rejectIf(!numbers.every(isNatural), 'A number of the stored state is not a whole number');
+  rejectIf(!numbers.every(isNatural), 'The stored Raft state has a negative or non-integer number');
   rejectIf(last.term > term, `Last term ${last.term} is above term ${term}`);
   rejectIf(
     applied < truncated.index,
@@ -38,7 +38,7 @@ export function checkDurableState(state: RaftState): void {
   );
   rejectIf(applied > commit, `Applied index ${applied} is above commit index ${commit}`);
   rejectIf(commit > last.index, `Commit index ${commit} is above last index ${last.index}`);
-  rejectIf(new Set(members).size < members.length, `Members ${members.join()} repeat themselves`);
+  rejectIf(new Set(members).size < members.length, `Duplicate member ids in ${members.join()}`);
 }
 
 /** Returns the id of the last entry. Throws if the entries have a gap or a term decreases. */

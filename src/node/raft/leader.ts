@@ -108,7 +108,7 @@ export class Leader {
     // Accept an oversized proposal when nothing is uncommitted. Otherwise it could never succeed.
     if (isFull && this.#uncommittedBytes > 0) return undefined;
     this.#append(entries);
-    const first = must(entries[0], 'A proposal has at least one entry');
+    const first = must(entries[0], 'A proposal must have at least one entry');
     if (kind === 'conf') {
       this.#pendingConf = first.index;
       this.broadcastCommitOf(first.index);

@@ -157,7 +157,7 @@ export class Log {
     if (index <= this.#commit) return false;
     assert(
       index <= this.last.index,
-      () => `Cannot commit ${index} as the log ends at ${this.last.index}`,
+      () => `Cannot commit index ${index}: the log ends at ${this.last.index}`,
     );
     this.#commit = index;
     return true;
@@ -166,7 +166,7 @@ export class Log {
   appliedTo(index: LogIndex): void {
     assert(
       index <= this.#applying,
-      () => `Entry ${index} was applied but only ${this.#applying} handed out`,
+      () => `Applied index ${index} is above the last delivered index ${this.#applying}`,
     );
     this.#applied = Math.max(this.#applied, index);
   }
@@ -206,7 +206,7 @@ export class Log {
     assert(
       this.#applied <= index && index <= this.#applying,
       () =>
-        `Cannot redeliver behind ${index}: ${this.#applied} is applied, ${this.#applying} handed out`,
+        `Cannot redeliver after index ${index}: applied ${this.#applied}, delivered ${this.#applying}`,
     );
     this.#applying = index;
   }
@@ -221,7 +221,7 @@ export class Log {
     if (to <= this.#truncated.index) return;
     assert(
       to <= this.#applied,
-      () => `Cannot compact to ${to} as only ${this.#applied} is applied`,
+      () => `Cannot compact to index ${to}: the applied index is ${this.#applied}`,
     );
     const term = must(this.term(to), () => `Entry ${to} is not in the window`);
     const removed = this.#entries.splice(0, to - this.#truncated.index);
@@ -233,7 +233,7 @@ export class Log {
   reset(last: EntryId): void {
     assert(
       last.index > this.#commit,
-      () => `Cannot restore ${last.index} as ${this.#commit} is committed`,
+      () => `Cannot restore a snapshot at index ${last.index}: the commit index is ${this.#commit}`,
     );
     this.#truncated = last;
     this.#entries = [];

@@ -470,7 +470,7 @@ export class Raft {
   }
 
   #propose(kind: 'normal' | 'conf', data: readonly Uint8Array[]): ProposeResult {
-    assert(data.length > 0, 'A proposal has at least one entry');
+    assert(data.length > 0, 'A proposal must have at least one entry');
     if (this.#role.role !== 'leader') return { type: 'not-leader', leader: this.#role.leader };
     const first = this.#role.propose(kind, data);
     return first === undefined ? { type: 'busy' } : { type: 'accepted', first };

@@ -117,7 +117,10 @@ export class Replication {
 
   flush(): void {
     for (const id of this.#core.peers()) {
-      const progress = must(this.#followers.get(id), () => `No progress is kept for member ${id}`);
+      const progress = must(
+        this.#followers.get(id),
+        () => `No progress is tracked for member ${id}`,
+      );
       while (this.#wants(progress)) this.#sendAppend(id, progress);
     }
   }
@@ -127,7 +130,7 @@ export class Replication {
   }
 
   #statusOf(id: ReplicaId): ProgressStatus {
-    return must(this.#followers.get(id), () => `No progress is kept for member ${id}`).status();
+    return must(this.#followers.get(id), () => `No progress is tracked for member ${id}`).status();
   }
 
   #stored(id: ReplicaId): LogIndex {

@@ -68,17 +68,17 @@ export function changedMeta(
   | { readonly type: 'rejected'; readonly reason: string } {
   if (change.epoch.confVersion !== meta.epoch.confVersion) {
     return rejected(
-      `members are at version ${meta.epoch.confVersion}, not ${change.epoch.confVersion}`,
+      `the configuration version is ${meta.epoch.confVersion}, not ${change.epoch.confVersion}`,
     );
   }
   const existing = replicaById(meta, change.replicaId);
   switch (change.type) {
     case 'add-learner': {
       if (existing !== undefined)
-        return rejected(`replica ${change.replicaId} is a member already`);
+        return rejected(`replica ${change.replicaId} is already a member`);
       const other = replicaOn(meta, change.storeId);
       if (other !== undefined)
-        return rejected(`store ${change.storeId} holds replica ${other.replicaId}`);
+        return rejected(`store ${change.storeId} already has replica ${other.replicaId}`);
       const learner = {
         replicaId: change.replicaId,
         storeId: change.storeId,
@@ -88,14 +88,14 @@ export function changedMeta(
     }
     case 'promote':
       if (existing?.role !== 'learner')
-        return rejected(`replica ${change.replicaId} is no learner`);
+        return rejected(`replica ${change.replicaId} is not a learner`);
       return changed(meta, [
         ...meta.replicas.filter((replica) => replica !== existing),
         { ...existing, role: 'voter' },
       ]);
     case 'remove':
-      if (existing === undefined) return rejected(`replica ${change.replicaId} is no member`);
-      if (isOnlyVoter(meta, change.replicaId)) return rejected('it is the last voter');
+      if (existing === undefined) return rejected(`replica ${change.replicaId} is not a member`);
+      if (isOnlyVoter(meta, change.replicaId)) return rejected('the last voter cannot be removed');
       return changed(
         meta,
         meta.replicas.filter((replica) => replica !== existing),

@@ -138,7 +138,7 @@ function checkLog(log: StoredLog): void {
   const atApplied = entries[applied.index - truncated.index - 1];
   if (atApplied !== undefined && atApplied.term !== applied.term) {
     throw new CorruptReplicaError(
-      `Entry ${atApplied.index} is of term ${atApplied.term}, but was applied in term ${applied.term}`,
+      `Entry ${atApplied.index} has term ${atApplied.term}, but the apply state has term ${applied.term}`,
     );
   }
 }

@@ -91,7 +91,7 @@ export class Proposals {
       this.#queuedBytes = bytes;
       return;
     }
-    const text = `Shard ${shardId} has too many writes waiting`;
+    const text = `Shard ${shardId} has too many pending writes`;
     proposal.waiter.reject(new MatrixError('OVERLOADED', text));
   }
 
@@ -120,7 +120,7 @@ export class Proposals {
     if (entry === undefined) return;
     for (const { waiter, position } of entry.writers) {
       if (entry.term !== id.term) waiter.reject(overwritten(id.index));
-      else waiter.resolve(must(results[position], 'Every command of an entry has its answer'));
+      else waiter.resolve(must(results[position], 'Every command of an entry must have a result'));
     }
   }
 
@@ -164,7 +164,7 @@ export class Proposals {
   /** Times out queued writes as not applied, even while a stalled disk blocks the turn. */
   #expireQueue(now: number): void {
     if (this.#queue.every(({ waiter }) => waiter.deadline > now)) return;
-    const text = 'Write was not begun before its deadline';
+    const text = 'Write was not started before its deadline';
     for (const proposal of this.#takeQueue()) {
       if (proposal.waiter.deadline > now) this.add(proposal);
       else proposal.waiter.reject(new MatrixError('TIMEOUT', text, { outcome: 'not-applied' }));
@@ -225,7 +225,7 @@ export class Proposals {
   #rejection(result: Exclude<ProposeResult, { type: 'accepted' }>): MatrixError {
     const { shardId, notLeader } = this.#options;
     if (result.type === 'not-leader') return notLeader();
-    return new MatrixError('OVERLOADED', `Shard ${shardId} takes no writes at the moment`);
+    return new MatrixError('OVERLOADED', `Shard ${shardId} is temporarily not accepting writes`);
   }
 }
 

@@ -167,7 +167,7 @@ export class Replica {
     }
     if (this.#reads.size >= this.#limits.readsMax) {
       waiter.reject(
-        new MatrixError('OVERLOADED', `Shard ${this.shardId} has too many reads waiting`),
+        new MatrixError('OVERLOADED', `Shard ${this.shardId} has too many pending reads`),
       );
       return;
     }
@@ -393,7 +393,7 @@ export class Replica {
   }
 
   #beginInstall(last: EntryId, turn: Turn): void {
-    const meta = must(this.#incoming, 'An accepted snapshot came with its meta');
+    const meta = must(this.#incoming, 'An accepted snapshot must have metadata');
     this.#isInstalling = true;
     turn.checkpoint();
     putMeta(turn.batch, {
@@ -412,9 +412,9 @@ export class Replica {
    * has been reloaded. Completes the turn that began the installation.
    */
   installed(last: EntryId, send: (shardId: ShardId, message: SentMessage) => void): void {
-    assert(this.#isInstalling, () => `Shard ${this.shardId} has no snapshot to finish`);
+    assert(this.#isInstalling, () => `Shard ${this.shardId} is not installing a snapshot`);
     this.#isInstalling = false;
-    const meta = must(this.#incoming, 'An installed snapshot came with its meta');
+    const meta = must(this.#incoming, 'An installed snapshot must have metadata');
     this.#incoming = undefined;
     this.#applier.restart(meta, last);
     this.#flushing = last;
@@ -504,7 +504,7 @@ export class Replica {
 
   /** A NOT_LEADER error, with a hint if the leader is known. */
   notLeader(): MatrixError {
-    const text = `Replica ${this.replicaId} does not lead shard ${this.shardId}`;
+    const text = `Replica ${this.replicaId} is not the leader of shard ${this.shardId}`;
     return new MatrixError('NOT_LEADER', text, { hint: this.#leaderHint() });
   }
 

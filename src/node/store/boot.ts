@@ -57,7 +57,7 @@ async function openOne(options: BootOptions, shardId: ShardId): Promise<void> {
   if (shardId === PROPHET_SHARD && !options.runsProphet) {
     options.observer.log.warn(
       {},
-      'The node holds a replica of Prophet, but lacks the role prophet',
+      'Not opening the stored Prophet replica: the node does not have the prophet role',
     );
     return;
   }
@@ -79,7 +79,7 @@ async function repairedMeta(
   const corruption = metaCorruption(engine, shardId);
   if (record === undefined || corruption === undefined) return record;
   const fields = { shard: shardId, reason: corruption.message };
-  observer.log.error(fields, 'Record of a replica was damaged and is written anew from its copy');
+  observer.log.error(fields, 'Replica metadata is corrupt; restoring it from its second copy');
   const batch = new OverlayBatch(engine);
   putMeta(batch, record);
   await submit(batch.operations());

@@ -125,7 +125,7 @@ export class ProphetGroup implements ReplicatedGroup {
     const replica = this.#store.replica(PROPHET_SHARD);
     if (replica === undefined) {
       return Promise.reject(
-        new MatrixError('UNAVAILABLE', 'Prophet does not run on this node yet'),
+        new MatrixError('UNAVAILABLE', 'Prophet is not running on this node yet'),
       );
     }
     return new Promise((resolve, reject) => {

@@ -134,7 +134,7 @@ export class RaftMessages {
       maybeStale(shardId);
       return undefined;
     }
-    replica.close(new MatrixError('SHARD_NOT_FOUND', 'A newer replica takes its place'));
+    replica.close(new MatrixError('SHARD_NOT_FOUND', 'The replica was replaced by a newer one'));
     host.remove(shardId);
     return this.#createFor(envelope);
   }
@@ -193,7 +193,7 @@ export class RaftMessages {
       this.#uninitialised.delete(replica);
       const isWaiting = host.get(replica.shardId) === replica && !replica.isInitialised;
       if (isWaiting) {
-        const text = 'Too many replicas wait to hear of their group';
+        const text = 'Too many uninitialised replicas on this store';
         replica.close(new MatrixError('SHARD_NOT_FOUND', text));
         host.remove(replica.shardId);
       }

@@ -32,7 +32,7 @@ export function takeStep(step: StoreStep, { host, splitter, enqueue }: StepOptio
   if (!sameEpoch(epoch, replica.meta.epoch)) {
     return rejected(
       'EPOCH_NOT_MATCH',
-      `Shard ${step.shardId} has moved on since the step was made`,
+      `Shard ${step.shardId} has changed since the step was planned`,
     );
   }
   const result = begin(step, replica, splitter);
@@ -45,7 +45,10 @@ function begin(step: StoreStep, replica: Replica, splitter: Splitter): StepResul
     case 'transfer-leader':
       return replica.transferLeader(step.to)
         ? TAKEN
-        : rejected('UNAVAILABLE', `Replica ${step.to} cannot take over shard ${step.shardId}`);
+        : rejected(
+            'UNAVAILABLE',
+            `Replica ${step.to} cannot become the leader of shard ${step.shardId}`,
+          );
     case 'split':
       splitter.splitAt(replica, step.keys);
       return TAKEN;
@@ -60,7 +63,7 @@ export function changeMembers(replica: Replica, change: ConfChange): StepResult 
   const result = replica.proposeConf(change);
   if (result.type === 'accepted') return TAKEN;
   if (result.type === 'not-leader') return { type: 'rejected', error: replica.notLeader() };
-  return rejected('OVERLOADED', `Another change of shard ${replica.shardId} is not finished`);
+  return rejected('OVERLOADED', `Another change of shard ${replica.shardId} is in progress`);
 }
 
 /** The reason why the change is unsafe now, or undefined if it may proceed. */
@@ -71,17 +74,18 @@ function objectionTo(replica: Replica, change: ConfChange): string | undefined {
     const other = replicaOn(replica.meta, change.storeId);
     return other === undefined
       ? undefined
-      : `store ${change.storeId} holds replica ${other.replicaId}`;
+      : `store ${change.storeId} already has replica ${other.replicaId}`;
   }
   const member = replicaById(replica.meta, change.replicaId);
-  if (member === undefined) return `replica ${change.replicaId} is no member`;
+  if (member === undefined) return `replica ${change.replicaId} is not a member`;
   if (change.type === 'promote') {
     const progress = status.progress?.get(change.replicaId);
     const isCaughtUp =
       progress?.state === 'replicate' && progress.match + PROMOTE_LAG_MAX >= status.commit;
     return isCaughtUp ? undefined : `replica ${change.replicaId} has not caught up yet`;
   }
-  if (change.replicaId === replica.replicaId) return 'a leader hands over before it is removed';
+  if (change.replicaId === replica.replicaId)
+    return 'the leader must transfer leadership before it is removed';
   return member.role === 'voter' ? quorumObjection(replica, change.replicaId) : undefined;
 }
 
@@ -96,7 +100,7 @@ function quorumObjection(replica: Replica, removed: ReplicaId): string | undefin
       replicaId === replica.replicaId || progress?.get(replicaId)?.isRecentlyActive === true,
   );
   if (active.length * 2 > voters.length) return undefined;
-  return `only ${active.length} of the ${voters.length} voters left would be answering`;
+  return `only ${active.length} of the ${voters.length} remaining voters are reachable`;
 }
 
 function rejected(

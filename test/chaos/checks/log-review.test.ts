@@ -25,10 +25,10 @@ describe('the review of logs', () => {
   }
 
   test('finds errors, each kind once', async () => {
-    const damaged = entry('error', 'Replica is damaged and out of service');
+    const damaged = entry('error', 'Replica is corrupt and was quarantined');
     const found = await review(entry('info', 'x'), damaged, damaged, entry('warn', 'y'));
     assert.deepEqual(found, [
-      `node0 logged: Replica is damaged and out of service (2 times)\n    ${damaged}`,
+      `node0 logged: Replica is corrupt and was quarantined (2 times)\n    ${damaged}`,
     ]);
   });
 

@@ -116,12 +116,12 @@ test('decodeCommand() refuses a batch that writes a key twice, or does to one wh
     const deletes = keys.map((one) => ({ type: 'delete', key: one }) as const);
     return encodeCommand({ type: 'batch', generation: 1, session, writes: deletes });
   };
-  assert.throws(() => decodeCommand(batchOf(key, utf8('other'), key)), /"key" stands twice/);
-  assert.throws(() => decodeCommand(batchOf()), /writes nothing/);
+  assert.throws(() => decodeCommand(batchOf(key, utf8('other'), key)), /"key" appears twice/);
+  assert.throws(() => decodeCommand(batchOf()), /must have at least one write/);
   const bytes = Uint8Array.from(batchOf(key));
   const kindAt = 2 + 8 + 16 + 8 + 8 + 4;
   bytes[kindAt] = 3;
-  assert.throws(() => decodeCommand(bytes), /Unknown kind 3 of a write/);
+  assert.throws(() => decodeCommand(bytes), /Unknown write kind 3 in a batch/);
 });
 
 test('isSplit() takes a split of an unknown version for no split', () => {

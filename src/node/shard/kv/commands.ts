@@ -127,7 +127,7 @@ function decodeWrite(reader: ByteReader, kind: number): KeyWrite {
   const condition = precondition && { precondition };
   if (kind === KIND.put) return { type: 'put', key, value: reader.bytes(), ...condition };
   if (kind === KIND.delete) return { type: 'delete', key, ...condition };
-  throw new DecodeError(`Unknown kind ${kind} of a write in a batch`);
+  throw new DecodeError(`Unknown write kind ${kind} in a batch`);
 }
 
 function encodeWrites(writer: ByteWriter, writes: readonly KeyWrite[]): void {
@@ -140,10 +140,10 @@ function decodeWrites(reader: ByteReader): readonly KeyWrite[] {
   const writes: KeyWrite[] = [];
   const count = reader.u32();
   for (let read = 0; read < count; read += 1) writes.push(decodeWrite(reader, reader.u8()));
-  if (count === 0) throw new DecodeError('A batch writes nothing');
+  if (count === 0) throw new DecodeError('A batch must have at least one write');
   const repeated = repeatedKey(writes);
   if (repeated === undefined) return writes;
-  throw new DecodeError(`Key ${describeKey(repeated)} stands twice in a batch`);
+  throw new DecodeError(`Key ${describeKey(repeated)} appears twice in a batch`);
 }
 
 function encodePrecondition(writer: ByteWriter, precondition: Precondition | undefined): void {

@@ -111,7 +111,7 @@ export class SessionResults {
     for (let read = 0; read < count; read += 1) {
       const sequence = reader.u64();
       if (results.#positions.has(sequence)) {
-        throw new DecodeError(`Session has two answers to call ${sequence}`);
+        throw new DecodeError(`Session has two results for call ${sequence}`);
       }
       results.add(sequence, reader.bytes());
     }

@@ -188,7 +188,7 @@ export class SessionTable {
   #evictLowest(): void {
     const { sessions, dirty, evicted: forgotten } = this.#loaded();
     const [first, ...others] = sessions.values();
-    assert(first !== undefined, 'A full session table has a first session');
+    assert(first !== undefined, 'A full session table cannot be empty');
     const lowest = others.reduce(
       (low, other) => (compareBytes(other.clientId, low.clientId) < 0 ? other : low),
       first,

@@ -77,7 +77,7 @@ export class HashChecks implements ReplicaHashes {
     const own = this.#hashes.at(shardId, index);
     const replica = this.#options.host.get(shardId);
     if (own.type !== 'done' || equalBytes(own.hash, hash) || replica === undefined) return;
-    const text = `State at index ${index} differs from that of a majority of the replicas`;
+    const text = `State at index ${index} differs from the state of a majority of the replicas`;
     this.#options.replicaCorrupted(replica, {
       before: replica.meta,
       error: new CorruptionError(text),

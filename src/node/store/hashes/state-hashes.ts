@@ -90,7 +90,7 @@ export class StateHashes {
     } catch (error) {
       computation.result = UNKNOWN;
       if (error instanceof CorruptRecordError) recordCorrupted(meta.id, error);
-      else observer.log.warn({ shard: meta.id, error }, 'State of a shard could not be hashed');
+      else observer.log.warn({ shard: meta.id, error }, 'Failed to hash the state of a shard');
     } finally {
       await snapshot.close();
     }

@@ -93,7 +93,7 @@ export class GarbageCollector {
       this.#queue.delete(shardId);
       this.#options.host.release(shardId, 'garbage');
       this.#options.quarantine.release(shardId);
-      this.#options.observer.log.info({ shard: meta.id }, 'Removed replica was destroyed');
+      this.#options.observer.log.info({ shard: meta.id }, 'Deleted the data of a removed replica');
     }
     // Clear the flag synchronously. An item queued before the promise settled would be stranded.
     this.#isRunning = false;

@@ -88,7 +88,7 @@ export class Lifecycle {
     const conflict = host.conflict(meta.id, meta);
     if (conflict !== undefined) {
       const fields = { shard: meta.id, conflict };
-      observer.log.warn(fields, 'First replica of a shard cannot be made yet');
+      observer.log.warn(fields, 'Cannot create the initial replica of a shard yet');
       return;
     }
     this.reserve(meta);
@@ -119,10 +119,10 @@ export class Lifecycle {
   reserve(meta: ShardMeta): void {
     const { host } = this.#options;
     // The parent holds the range, so a snapshot for it would have been rejected.
-    assert(!host.isFilling(meta.id), () => `Shard ${meta.id} is being filled`);
+    assert(!host.isFilling(meta.id), () => `Shard ${meta.id} is receiving a snapshot`);
     const replica = host.get(meta.id);
     if (replica !== undefined && !replica.isInitialised) {
-      this.#drop(replica, 'gives way to the one that a split makes here');
+      this.#drop(replica, 'was replaced by the replica that a split created');
     }
     host.claim(meta.id, 'opening', meta);
   }
@@ -167,7 +167,7 @@ export class Lifecycle {
     const { shardId, replicaId, term } = replica;
     const to = replica.isLeader ? bestFollower(replica) : undefined;
     if (to !== undefined) send(shardId, { type: 'timeout-now', from: replicaId, to, term });
-    this.#drop(replica, 'is damaged and out of service');
+    this.#drop(replica, 'is corrupt and was quarantined');
     quarantine.add({ meta: found.before, replicaId, reason: found.error.message });
   }
 
@@ -230,7 +230,7 @@ export class Lifecycle {
     const replica = host.get(meta.id);
     observer.log.info(
       { shard: meta.id, replica: replicaId },
-      'Replica was removed from its group while it took no part',
+      'Replica was removed from its group without applying the removal; deleting it',
     );
     if (replica !== undefined) this.#drop(replica, 'was removed from its group');
     host.claim(meta.id, 'garbage', meta);

@@ -114,7 +114,7 @@ export class Quarantine {
     host.claim(meta.id, 'quarantine', meta);
     observer.log.error(
       { shard: meta.id, replica: replicaId, reason },
-      'Replica is damaged and out of service',
+      'Replica is corrupt and was quarantined',
     );
     this.#gauge();
     shardChanged(meta.id);

@@ -61,7 +61,7 @@ test('a range that is being filled is kept until that ends, whoever takes the cl
   host.filling(1, range('f', 'm'));
   host.claim(1, 'quarantine', range('', ''));
   host.release(1, 'quarantine');
-  assert.match(host.conflict(2, range('a', 'g')) ?? '', /shard 1 is being filled/);
+  assert.match(host.conflict(2, range('a', 'g')) ?? '', /shard 1 is receiving a snapshot/);
   assert.equal(host.conflict(2, range('m', 'z')), undefined);
   host.filled(1);
   assert.equal(host.conflict(2, range('a', 'g')), undefined);

@@ -66,7 +66,7 @@ export class ReplicaHost {
   add(replica: Replica): void {
     assert(
       !this.#replicas.has(replica.shardId),
-      () => `Shard ${replica.shardId} has a replica here already`,
+      () => `Shard ${replica.shardId} already has a replica on this store`,
     );
     this.#replicas.set(replica.shardId, replica);
     this.#awake.add(replica);
@@ -178,7 +178,7 @@ export class ReplicaHost {
   /** The reason why the store cannot host a new replica with this range, or undefined if it can. */
   conflict(shardId: ShardId, range: KeyRange): string | undefined {
     const own = this.claimOf(shardId);
-    if (own !== undefined && own !== 'snapshot') return `the shard is busy here (${own})`;
+    if (own !== undefined && own !== 'snapshot') return `the shard is busy on this store (${own})`;
     // Prophet's state is stored apart from all user keys.
     if (shardId === PROPHET_SHARD) return undefined;
     for (const [id, claim] of this.#claims) {
@@ -190,7 +190,7 @@ export class ReplicaHost {
     return this.#holder(shardId, range);
   }
 
-  /** True if another local shard serves part of the range or is being filled there. */
+  /** True if another local shard serves, or is receiving a snapshot for, part of the range. */
   isHeldByOthers(shardId: ShardId, range: KeyRange): boolean {
     return this.#holder(shardId, range) !== undefined;
   }
@@ -214,9 +214,9 @@ export class ReplicaHost {
   #holder(shardId: ShardId, range: KeyRange): string | undefined {
     for (const [id, filling] of this.#fillings) {
       if (id !== shardId && rangesOverlap(filling.range, range))
-        return `shard ${id} is being filled there`;
+        return `shard ${id} is receiving a snapshot for the range`;
     }
     const other = this.overlapping(range).find((meta) => meta.id !== shardId);
-    return other === undefined ? undefined : `shard ${other.id} holds a part of the range`;
+    return other === undefined ? undefined : `shard ${other.id} holds part of the range`;
   }
 }

@@ -32,9 +32,7 @@ export async function installStaged(
   const { shardId, replicaId } = replica;
   const staging = readStaging(engine, shardId);
   if (staging === undefined) {
-    throw new CorruptReplicaError(
-      `The snapshot that shard ${shardId} is to be filled from is gone`,
-    );
+    throw new CorruptReplicaError(`The staged snapshot of shard ${shardId} is missing`);
   }
   const { meta, last } = staging;
   if (staging.isInPlace !== true) await replaceState(options, staging);
@@ -65,7 +63,7 @@ function entriesOf(engine: Engine, key: Uint8Array): readonly WriteOperation[] {
   if (bytes === undefined) throw new CorruptRecordError(key, 'it is missing');
   try {
     const part = decodePart(bytes);
-    if (part.type !== 'entries') throw new DecodeError('it is the end of a snapshot');
+    if (part.type !== 'entries') throw new DecodeError('it is a snapshot trailer, not a chunk');
     return part.entries.map(({ key, value }) => ({ type: 'put', key, value }));
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;

@@ -95,14 +95,17 @@ export class ItemPages {
 
   async #scanQueued({ isLate, budget }: WantedPage, options: ScanOptions): Promise<ScanPage> {
     if (this.#waiting.length >= WAITING_MAX) {
-      throw new MatrixError('OVERLOADED', `${WAITING_MAX} scans wait for the disk`);
+      throw new MatrixError(
+        'OVERLOADED',
+        `Too many scans are waiting for the disk (limit ${WAITING_MAX})`,
+      );
     }
     const mustWait = this.#scans >= SCANS_MAX;
     if (mustWait) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     else this.#scans += 1;
     try {
       if (mustWait && isLate?.() === true) {
-        const text = 'Scan was not begun before its deadline';
+        const text = 'Scan was not started before its deadline';
         throw new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
       }
       if (mustWait) budget?.check();

@@ -230,7 +230,7 @@ export class Requests {
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
       this.#options.recordCorrupted(shardId, error);
-      const text = `Shard ${shardId} is damaged on this store`;
+      const text = `Shard ${shardId} is corrupt on this store`;
       throw new MatrixError('SHARD_NOT_FOUND', text, { cause: error });
     }
   }
@@ -288,21 +288,22 @@ export class Requests {
     switch (result.type) {
       case 'epoch-not-match': {
         const shards = this.#options.host.overlapping(address.range);
-        const text = `Shard ${address.shardId} changed while the write was on its way`;
+        const text = `Shard ${address.shardId} changed while the write was in flight`;
         return new MatrixError('EPOCH_NOT_MATCH', text, { hint: { shards } });
       }
       case 'session-expired': {
-        const text = 'The shard has forgotten sessions as old as this';
+        const text = 'The session has expired on this shard';
         return new MatrixError('SESSION_EXPIRED', text, { hint: { sessionFloor: result.floor } });
       }
       case 'session-full':
         return new MatrixError('OVERLOADED', 'The session has too many unacknowledged writes');
       case 'stale-duplicate': {
-        const text = 'The write repeats a call that was answered long ago';
+        const text =
+          'The write duplicates a call whose response the client has already acknowledged';
         return new MatrixError('INVALID_ARGUMENT', text);
       }
       default: {
-        const text = 'The shard does not understand the command';
+        const text = 'The shard does not support the command';
         return new MatrixError('UNSUPPORTED', text, { outcome: 'not-applied' });
       }
     }
@@ -339,8 +340,8 @@ function keysApart(writes: readonly KeyWrite[], meta: ShardMeta): MatrixError {
     return describeKey(found?.key ?? EMPTY);
   };
   const text =
-    `Keys of a batch must lie in one shard: ${keyOf(true)} lies in shard ${meta.id}, ` +
-    `${keyOf(false)} does not; write them one by one, or in one batch for each shard`;
+    `All keys of a batch must be in one shard: ${keyOf(true)} is in shard ${meta.id}, ` +
+    `${keyOf(false)} is not; write them individually, or use one batch per shard`;
   return new MatrixError('INVALID_ARGUMENT', text);
 }
 

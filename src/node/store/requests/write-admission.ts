@@ -105,8 +105,8 @@ export class WriteAdmission {
   /** The store loop is suspended or about to be, so not even a delete can start. */
   #exhausted(replica: Replica): MatrixError {
     return this.#rejection(
-      `Shard ${replica.shardId} cannot be written as the disk of store ${this.#options.storeId()} ` +
-        'is exhausted: enlarge the volume, or remove from it what is not of this node',
+      `Shard ${replica.shardId} rejects all writes because the disk of store ${this.#options.storeId()} ` +
+        'is exhausted: enlarge the volume, or remove files that do not belong to this node',
     );
   }
 
@@ -124,7 +124,7 @@ export class WriteAdmission {
     const owners =
       full.length === 1 ? `disk of store ${stores} is` : `disks of stores ${stores} are`;
     return this.#rejection(
-      `Shard ${replica.shardId} takes no new data as the ${owners} nearly full: ` +
+      `Shard ${replica.shardId} rejects new data because the ${owners} nearly full: ` +
         'delete keys, add stores or enlarge the volumes',
     );
   }

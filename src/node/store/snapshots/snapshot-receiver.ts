@@ -42,7 +42,7 @@ const RECEIVING_MAX = 2;
 const WAITING_MAX = 2;
 /** Short, because the waiting sender holds its own token, which it could use for another store. */
 const WAIT_MS = 1000;
-const NO_TOKEN = 'two others are being received';
+const NO_TOKEN = 'two other snapshots are being received';
 /** Maximum number of in-flight chunk writes per snapshot. */
 const WRITES_MAX = 8;
 
@@ -116,7 +116,7 @@ export class SnapshotReceiver {
     const { id } = header.meta;
     if (this.#isStopped) throw rejection(header, 'the store is stopping');
     if (this.#incoming.has(id) || host.claimOf(id) !== undefined) {
-      throw rejection(header, 'the shard is busy here');
+      throw rejection(header, 'the shard is busy on this store');
     }
     this.#checkWanted(header);
   }
@@ -132,16 +132,18 @@ export class SnapshotReceiver {
     const { host, engine, storeId, admission } = this.#options;
     if (!admission.admits(header)) return `the disk of store ${storeId()} is nearly full`;
     const replica = host.get(meta.id);
-    if (replica?.isInstalling === true) return 'another one is being installed';
+    if (replica?.isInstalling === true) return 'another snapshot is being installed';
     if (meta.id === PROPHET_SHARD) {
       // A Prophet member starts only once it knows that it may vote, never because of a snapshot.
-      return replica?.replicaId === to ? undefined : `member ${to} of Prophet does not run here`;
+      return replica?.replicaId === to
+        ? undefined
+        : `Prophet member ${to} is not running on this node`;
     }
     if (replicaOn(meta, storeId())?.replicaId !== to) {
       return `replica ${to} is not on store ${storeId()}`;
     }
     if (replica !== undefined && replica.replicaId !== to) {
-      return `replica ${replica.replicaId} is here`;
+      return `this store has replica ${replica.replicaId} instead`;
     }
     if (to < minReplicaId(engine, meta.id)) return `replica ${to} was removed from this store`;
     if (replica === undefined) requireAboveFence(engine, to);
@@ -185,7 +187,7 @@ export class SnapshotReceiver {
         if (writes.length >= WRITES_MAX) await writes.shift();
         // A removal replaces the claim.
         if (host.claimOf(header.meta.id) !== 'snapshot') {
-          throw rejection(header, 'the shard has moved on');
+          throw rejection(header, 'the replica changed state during the transfer');
         }
         receivedBytes += part.chunk.length;
         if (!admission.admitsChunk(header, { chunkBytes: part.chunk.length, receivedBytes })) {
@@ -206,9 +208,11 @@ export class SnapshotReceiver {
     const { host, lifecycle, enqueue, nextTurn } = this.#options;
     const { meta } = header;
     this.#checkWanted(header);
-    if (host.isInvalidated(meta.id)) throw rejection(header, 'its range was cleared meanwhile');
+    if (host.isInvalidated(meta.id))
+      throw rejection(header, 'its range was cleared during the transfer');
     const replica = lifecycle.forSnapshot(meta.id, header.to);
-    if (replica === undefined) throw rejection(header, 'its replica is not wanted here');
+    if (replica === undefined)
+      throw rejection(header, 'this store has another replica of the shard');
     const message = {
       type: 'snapshot',
       from: header.from,
@@ -246,11 +250,11 @@ async function* verifiedParts(
   let count = 0;
   let isComplete = false;
   for await (const chunk of chunks) {
-    if (isComplete) throw new DecodeError('Snapshot goes on behind its end');
+    if (isComplete) throw new DecodeError('Snapshot has data after its trailer');
     const part = decodePart(chunk);
     if (part.type === 'end') {
       if (part.entries !== count) {
-        throw new DecodeError(`Snapshot has ${count} entries, ${part.entries} were sent`);
+        throw new DecodeError(`Snapshot has ${count} entries, expected ${part.entries}`);
       }
       isComplete = true;
     } else {
@@ -269,7 +273,7 @@ async function* verifiedParts(
 function checkEntries(entries: readonly EngineEntry[], ranges: readonly KeyRange[]): void {
   for (const { key, value } of entries) {
     if (!ranges.some((range) => rangeContains(range, key))) {
-      throw new DecodeError('Snapshot has a key that is not of its shard');
+      throw new DecodeError('Snapshot has a key outside its shard');
     }
     openRecord(key, value);
   }
@@ -278,6 +282,6 @@ function checkEntries(entries: readonly EngineEntry[], ranges: readonly KeyRange
 function rejection(header: SnapshotHeader, reason: string): MatrixError {
   return new MatrixError(
     'UNAVAILABLE',
-    `Snapshot of shard ${header.meta.id} is refused as ${reason}`,
+    `Snapshot of shard ${header.meta.id} was rejected: ${reason}`,
   );
 }

@@ -89,7 +89,7 @@ export class SnapshotSender {
         const reason = error instanceof Error ? error.message : String(error);
         this.#options.observer.log.warn(
           { shard: replica.shardId, to, reason },
-          'Snapshot was not delivered',
+          'Failed to send a snapshot',
         );
         this.#options.clock.after(RETRY_MS, () => ended(false));
       },
@@ -127,7 +127,7 @@ export class SnapshotSender {
     });
     observer.log.info(
       { shard: shardId, to: receiver.replicaId, index: flushed.index },
-      'Snapshot is being sent',
+      'Sending a snapshot',
     );
     try {
       const chunks = this.#readChunks(shardId, snapshot, ranges);

@@ -59,7 +59,10 @@ export function storeLimitsFor(capacityBytes: number): StoreLimits {
 export function checkLimits(limits: LogLimits): void {
   assert(
     limits.inflightBytesMax <= limits.logBytesMax,
-    () => `Window of ${limits.logBytesMax} bytes is smaller than what is in flight`,
+    () => `Log window of ${limits.logBytesMax} bytes is smaller than the in-flight limit`,
   );
-  assert(limits.messageBytesMax <= limits.inflightBytesMax, 'One message fits what is in flight');
+  assert(
+    limits.messageBytesMax <= limits.inflightBytesMax,
+    'The in-flight limit must fit one message',
+  );
 }

@@ -99,7 +99,10 @@ export class SpaceReclaimer {
         );
       } catch (error) {
         const from = Buffer.from(range.start).toString('hex');
-        this.#options.observer.log.warn({ from, error }, 'Deleted space was not given back');
+        this.#options.observer.log.warn(
+          { from, error },
+          'Failed to reclaim the space of deleted keys',
+        );
       }
     }
     this.#isRunning = false;

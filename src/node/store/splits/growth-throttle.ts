@@ -51,7 +51,7 @@ export class GrowthThrottle {
     }
     if (!isSplitting() || clock.now() - this.#heldSince(shard) >= HOLD_MS_MAX) return undefined;
     const text =
-      `Shard ${shardId} takes no new data until it is split: ` +
+      `Shard ${shardId} rejects new data until it is split: ` +
       `it holds ${sizeBytes} bytes, and its capacity is ${capacityBytes}`;
     return new MatrixError('OVERLOADED', text, { retryAfterMs: RETRY_AFTER_MS });
   }

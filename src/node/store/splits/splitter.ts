@@ -116,7 +116,7 @@ export class Splitter {
       const { shardId } = replica;
       if (error instanceof CorruptRecordError) this.#options.recordCorrupted(shardId, error);
       const reason = error instanceof Error ? error.message : String(error);
-      observer.log.warn({ shard: shardId, reason }, 'Split was put off');
+      observer.log.warn({ shard: shardId, reason }, 'Split failed and will be retried');
       this.#busy.set(shardId, 'waiting');
       clock.after(RETRY_MS, end);
     });
@@ -189,7 +189,10 @@ export class Splitter {
       enqueue(replica);
     });
     if (decodeResult(result).type !== 'split-done') {
-      throw new MatrixError('EPOCH_NOT_MATCH', 'The shard has changed, or the keys do not fit it');
+      throw new MatrixError(
+        'EPOCH_NOT_MATCH',
+        'The shard has changed, or the split keys are invalid',
+      );
     }
     observer.log.info(
       { shard: replica.shardId, created: parts.map((part) => part.shardId) },
