@@ -17,7 +17,7 @@ const REQUIRE =
 function run(program: string, args: readonly string[], directory = SOURCE): void {
   const { status, error } = spawnSync(program, args, { cwd: directory, stdio: 'inherit' });
   if (error !== undefined) throw new Error(`Cannot start ${program}: ${error.message}`);
-  if (status !== 0) throw new Error(`${program} ${args[0]} ended with exit code ${status}`);
+  if (status !== 0) throw new Error(`${program} ${args[0]} exited with code ${status}`);
 }
 
 async function compile(target: string): Promise<void> {
@@ -65,7 +65,8 @@ function isEqual(file: string, other: string): boolean {
 }
 
 const [target] = process.argv.slice(2);
-if (target === undefined) throw new Error('Name the folder to write: build-image-app.ts DIRECTORY');
+if (target === undefined)
+  throw new Error('Missing the target directory: build-image-app.ts DIRECTORY');
 mkdirSync(target, { recursive: true });
 for (const name of COPIED) cpSync(join(SOURCE, name), join(target, name), { recursive: true });
 await compile(target);

@@ -36,7 +36,7 @@ export function run(
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   if (error !== undefined) throw new Error(`Cannot start ${program}: ${error.message}`);
-  if (status !== 0) throw new Error(`${program} ${args.join(' ')} ended with exit code ${status}`);
+  if (status !== 0) throw new Error(`${program} ${args.join(' ')} exited with code ${status}`);
   return stdout;
 }
 

@@ -45,7 +45,7 @@ function baseImage(): string {
   const tag = `localhost/matrixkv-base:${manifest.devDependencies.node}-${hash}`;
   const isThere = spawnSync(builder, ['inspect', '--type', 'image', tag], { stdio: 'ignore' });
   if (isThere.status === 0) return tag;
-  say(`Making the base ${tag}`);
+  say(`Building the base image ${tag}`);
   const context = join(KEPT, 'base');
   makeBase(join(context, 'root'), { nodeProgram: NODE_PROGRAM });
   writeFileSync(join(context, 'Dockerfile'), 'FROM scratch\nCOPY root /\n');

@@ -30,15 +30,17 @@ export function addGlobalOptions(program: Command): void {
     .addOption(
       new Option(
         '-e, --endpoint <url,...>',
-        'nodes to talk to, tried in turn; or MKV_ENDPOINT (default: the cluster that runs in ' +
+        'nodes to contact, tried in order (env: MKV_ENDPOINT; default: the cluster running in ' +
           `${DEFAULT_DIRECTORY}, else http://127.0.0.1:8080 to :8083)`,
       ),
     )
     .addOption(
-      new Option('-o, --output <form>', 'how to print').choices(['table', 'json']).default('table'),
+      new Option('-o, --output <format>', 'output format')
+        .choices(['table', 'json'])
+        .default('table'),
     )
     .addOption(
-      new Option('--timeout <time>', 'give up after this: 500ms, 10s, 1m')
+      new Option('--timeout <time>', 'request timeout, such as 500ms, 10s or 1m')
         .argParser(parseTimeout)
         .default(10_000, '10s'),
     );
@@ -75,7 +77,7 @@ export function parseInteger(range: { readonly min: number; readonly max: number
   return (text: string): number => {
     const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= range.min && value <= range.max) return value;
-    throw new InvalidArgumentError(`Use a whole number from ${range.min} to ${range.max}.`);
+    throw new InvalidArgumentError(`Use an integer from ${range.min} to ${range.max}.`);
   };
 }
 

@@ -16,14 +16,14 @@ export const EXIT_CODES = {
 export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 
 export const EXIT_CODE_HELP = `Exit codes:
-  0  done
-  1  the key, store, shard or member is not there, or a precondition did not hold
-  2  wrong usage, or a key or value that the cluster refuses
-  3  the cluster or a node cannot be reached, or is not healthy; nothing was changed
-  4  outcome unknown: the write may have happened, or may yet; read before you repeat it
-  5  anything else that failed: a port in use, a directory or output that cannot be written, ...
-  6  verify: the answers contradict each other, the store is not linearizable
-  7  verify: undecided, the search for an explanation was given up`;
+  0  success
+  1  the key, store, shard or member does not exist, or a precondition failed
+  2  invalid usage, or the cluster rejected the key or value
+  3  the cluster or a node is unreachable or unhealthy; nothing was changed
+  4  outcome unknown: the write may have been applied, or may be later; read before you retry
+  5  any other failure, such as a port in use or an unwritable directory or output
+  6  verify: the history is not linearizable
+  7  verify: undecided, because the checker reached its search limit`;
 
 /** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {
@@ -55,7 +55,7 @@ export class ProgramEnded extends Error {
 
   /** `code` is null if a signal killed the process. */
   constructor(code: number | null) {
-    super(`The program ended with exit code ${code}`);
+    super(`The program exited with code ${code}`);
     this.exitCode = Object.values(EXIT_CODES).find((known) => known === code) ?? EXIT_CODES.failed;
   }
 }

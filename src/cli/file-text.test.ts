@@ -22,7 +22,7 @@ test('a file is the same text however it was saved', () => {
 });
 
 test('what could be read in several ways is refused, with the cause', () => {
-  assert.throws(() => textOf(Buffer.from(TEXT, 'latin1')), /no UTF-8 text: save it as UTF-8/);
+  assert.throws(() => textOf(Buffer.from(TEXT, 'latin1')), /not valid UTF-8: save it as UTF-8/);
   for (const bytes of [Buffer.from(TEXT, 'utf16le'), bigEndian(TEXT)]) {
     assert.throws(() => textOf(bytes), /UTF-16 without a byte-order mark/);
   }

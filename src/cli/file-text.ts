@@ -27,7 +27,7 @@ export class FileText {
       return bytes === undefined ? decoder.decode() : decoder.decode(bytes, { stream: true });
     } catch (cause) {
       const encoding = decoder.encoding.toUpperCase();
-      throw new Error(`it is no ${encoding} text: save it as UTF-8`, { cause });
+      throw new Error(`it is not valid ${encoding}: save it as UTF-8`, { cause });
     }
   }
 }

@@ -26,6 +26,6 @@ export async function withClient<Value>(
 /** Adds advice to the error when no node is reachable. */
 function withRemedy(error: unknown): unknown {
   if (!(error instanceof MatrixError) || error.code !== 'UNAVAILABLE') return error;
-  const remedy = 'start a local cluster with `npm start`, or name a node with --endpoint';
+  const remedy = 'start a local cluster with `npm start`, or specify a node with --endpoint';
   return new MatrixError('UNAVAILABLE', `${error.text}: ${remedy}`, { cause: error });
 }

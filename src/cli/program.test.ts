@@ -35,7 +35,7 @@ function mkv(args: readonly string[]): Promise<Result> {
   return runMkv(args, { environment: { MKV_ENDPOINT: endpoint } });
 }
 
-function response(status: number, body: unknown): void {
+function respond(status: number, body: unknown): void {
   handler = (_request, response) => {
     response.writeHead(status).end(JSON.stringify(body));
   };
@@ -103,9 +103,9 @@ test('status counts no store as up that fell silent a moment ago', async () => {
   const members = [{ name: 'node3', address: 'h:1', isUp: false }];
   const prophet = { ...CLUSTER.prophet, members };
   serveCluster({ ...CLUSTER, prophet }, { ...STORE, lastHeartbeatMs: 1800 });
-  assert.match((await mkv(['status'])).out, /^Stores: +3 of 4 up; node3 is silent$/m);
+  assert.match((await mkv(['status'])).out, /^Stores: +3 of 4 up; node3 is unreachable$/m);
   serveCluster(CLUSTER, { ...STORE, lastHeartbeatMs: 5000 });
-  assert.match((await mkv(['status'])).out, /^Stores: +3 of 4 up; node3 is silent$/m);
+  assert.match((await mkv(['status'])).out, /^Stores: +3 of 4 up; node3 is unreachable$/m);
   // Its member of Prophet is out of service, and its data is served.
   serveCluster({ ...CLUSTER, prophet }, { ...STORE, lastHeartbeatMs: 900 });
   assert.match((await mkv(['status'])).out, /^Stores: +4 of 4 up$/m);
@@ -119,13 +119,10 @@ test('status and stores say how full the disks are', async () => {
   serveCluster(CLUSTER, { ...STORE, ...disk });
   const full = await mkv(['status']);
   assert.equal(full.code, 3);
-  assert.match(full.out, /- the disk of store 4 \(node3\) is 91 % full: it takes no new data/);
+  assert.match(full.out, /- the disk of store 4 \(node3\) is 91 % full: it accepts only deletes/);
   assert.match((await mkv(['stores'])).out, / 2 KiB +91 % full +1.2 s ago$/m);
   serveCluster(CLUSTER, { ...STORE, ...disk, diskLevel: 'exhausted' });
-  assert.match(
-    (await mkv(['status'])).out,
-    /is 91 % exhausted: it takes no new data, only deletes/,
-  );
+  assert.match((await mkv(['status'])).out, /is 91 % exhausted: it accepts only deletes/);
   for (const calm of [
     { ...disk, diskLevel: 'crowded' },
     { ...disk, state: 'removed' },
@@ -143,13 +140,10 @@ test('status and stores tell which replicas are damaged, and what becomes of the
   serveCluster({ ...CLUSTER, damagedReplicas }, { ...STORE, damagedReplicas: 3 });
   const { code, out } = await mkv(['status']);
   assert.equal(code, 3);
-  assert.match(out, /- shard 5: replica on store 4 \(node3\) is damaged and being replaced$/m);
-  assert.match(
-    out,
-    /- the member of Prophet on store 4 .* cannot be replaced: it has no majority$/m,
-  );
-  assert.match(out, /- 1 more damaged replica$/m);
-  assert.match((await mkv(['stores'])).notes, /node3 has 3 damaged replicas out of service/);
+  assert.match(out, /- shard 5: replica on store 4 \(node3\) is corrupt and being replaced$/m);
+  assert.match(out, /- the Prophet member on store 4 .* cannot be replaced: it has no majority$/m);
+  assert.match(out, /- 1 more corrupt replica$/m);
+  assert.match((await mkv(['stores'])).notes, /node3 has 3 corrupt replicas out of service/);
   // Nodes of older releases say nothing about it.
   serveCluster(
     { ...CLUSTER, damagedReplicas: undefined },
@@ -163,7 +157,7 @@ test('status counts one replica as one', async () => {
   serveCluster({ ...CLUSTER, maxReplicas: 1, bootstrapped: false, stores: 0 }, STORE);
   const { out } = await mkv(['status']);
   assert.match(out, /^Shards: +1, 1 replica each$/m);
-  assert.match(out, /- it waits for 1 store to begin with, 0 there$/m);
+  assert.match(out, /- waiting for 1 store to bootstrap, 0 registered$/m);
   serveCluster(CLUSTER, STORE);
   assert.match((await mkv(['status'])).out, /^Shards: +1, 3 replicas each$/m);
 });
@@ -191,7 +185,7 @@ test('stores and shards are tables; a store is drained by its name', async () =>
     sizeBytes: 100,
     keys: 7,
   };
-  response(200, { shards: [shard] });
+  respond(200, { shards: [shard] });
   const shards = await mkv(['shards', '--local']);
   assert.match(shards.out, /^1 +\(first key\) +0x00ff +1 +1,4 \(learner\) +7 +100 B +2\.3$/m);
   assert.equal(seen.at(-1), 'GET /v1/shards?local=true');
@@ -204,10 +198,10 @@ test('nobody has just seen a store that was removed', async () => {
 
 test('a name means the store that is there, not a removed one of the same name', async () => {
   const stores = [{ ...STORE, id: 3, state: 'removed' }, STORE, { ...STORE, id: 5, name: '3' }];
-  response(200, { stores });
+  respond(200, { stores });
   const drained = await mkv(['stores', 'drain', 'node3']);
   assert.equal(seen.at(-1), 'POST /v1/stores/4/drain');
-  assert.match(drained.out, /store 4 is draining: .* removed for good\n$/);
+  assert.match(drained.out, /store 4 is draining: .* removed permanently\n$/);
   await mkv(['stores', 'drain', '3']);
   assert.equal(seen.at(-1), 'POST /v1/stores/3/drain');
 });
@@ -244,7 +238,7 @@ test('status shows the cluster version, and members that do not vote', async () 
   serveCluster(clusterWith([VOTER, SUCCESSOR]), STORE);
   const { code, out } = await mkv(['status']);
   assert.equal(code, 3);
-  assert.match(out, /- member node1 of Prophet waits for its node$/m);
+  assert.match(out, /- Prophet member node1 is waiting for its node$/m);
   assert.match(out, /^Prophet: +node0, node1 \(pending\); leader node0\nVersion: .* 2$/m);
 });
 
@@ -313,7 +307,7 @@ test('prophet remove succeeds only when the member is gone', async () => {
 
 test('help of draining says that it is for good', async () => {
   for (const args of [['stores'], ['stores', 'drain']]) {
-    assert.match((await mkv([...args, '--help'])).out, /A drained store is gone for good/);
+    assert.match((await mkv([...args, '--help'])).out, /A completed drain is permanent/);
   }
 });
 
@@ -333,12 +327,12 @@ test('the next node is tried when one is away, and a refusal that may pass is tr
   assert.equal(seen.length, 2);
   const nobody = await mkv(['-e', '127.0.0.1:2', 'stores']);
   assert.equal(nobody.code, 3);
-  assert.match(nobody.notes, /^mkv: No node answers at .*connection refused.*npm start/);
+  assert.match(nobody.notes, /^mkv: No node is reachable at .*connection refused.*npm start/);
 });
 
 test('only a command that changes something says that it may have happened', async () => {
   const late = { error: 'Nobody answered in time', retry: 'no', outcome: 'unknown' };
-  response(504, { ...late, code: 'TIMEOUT' });
+  respond(504, { ...late, code: 'TIMEOUT' });
   for (const command of ['status', 'stores', 'shards']) {
     const { code, notes } = await mkv([command]);
     assert.equal(code, 3, command);
@@ -351,13 +345,13 @@ test('only a command that changes something says that it may have happened', asy
   };
   const drain = await mkv(['-e', `${endpoint},${endpoint}`, 'stores', 'drain', 'node3']);
   assert.equal(drain.code, 4);
-  assert.match(drain.notes, /may have happened/);
+  assert.match(drain.notes, /may have taken effect/);
   assert.deepEqual(seen, ['GET /v1/stores', 'POST /v1/stores/4/drain']);
 });
 
 test('when every node that is there names another one, that is the last word', async () => {
   const refusal = { error: 'Prophet has no majority', code: 'UNAVAILABLE', outcome: 'not-applied' };
-  response(503, { ...refusal, retry: 'elsewhere' });
+  respond(503, { ...refusal, retry: 'elsewhere' });
   const { code, notes } = await mkv(['-e', `${endpoint},${endpoint}`, 'stores']);
   assert.equal(code, 3);
   assert.match(notes, /Prophet has no majority/);
@@ -365,7 +359,7 @@ test('when every node that is there names another one, that is the last word', a
 });
 
 test('wrong usage has exit code 2 and asks nothing of the cluster', async () => {
-  response(200, {});
+  respond(200, {});
   for (const args of [
     [],
     ['fly'],
@@ -389,12 +383,18 @@ test('wrong usage has exit code 2 and asks nothing of the cluster', async () => 
 test('who names what stands alone is told how it is written', async () => {
   const { code, notes } = await mkv(['scan', '--prefix', 'x']);
   assert.equal(code, 2);
-  assert.match(notes, /unknown option '--prefix'\n\(The prefix stands alone: mkv scan user:\)/);
+  assert.match(
+    notes,
+    /unknown option '--prefix'\n\(The prefix is a positional argument: mkv scan user:\)/,
+  );
   for (const args of [
     ['set', '--key=a', '--value=b'],
     ['get', '--key', 'a'],
   ]) {
-    assert.match((await mkv(args)).notes, /\(The key stands alone: mkv get greeting, mkv set/);
+    assert.match(
+      (await mkv(args)).notes,
+      /\(The key is a positional argument: mkv get greeting, mkv set/,
+    );
   }
 });
 

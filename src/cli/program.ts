@@ -23,17 +23,18 @@ import { addVerifyCommand } from './verify/verify-command.ts';
 
 const EXAMPLES = `
 Examples:
-  mkv local                              a cluster on this machine (the same: npm start)
+  mkv local                              run a cluster on this machine (same as npm start)
   mkv set greeting hello
   mkv get greeting
   mkv scan user: --limit 20
   mkv status
-  mkv stores drain node3                 move everything off a store and remove it for good
+  mkv stores drain node3                 drain a store and decommission it
   mkv prophet replace node1              let a Prophet member that lost its disk join again
-  mkv verify --duration 60s              is every answer of this cluster linearizable?
+  mkv verify --duration 60s              check that the cluster is linearizable
 
-Options may stand before or behind the command. \`mkv <command> --help\` tells more about each. Nodes take
-HTTP and gRPC at one address: what --endpoint takes, curl and the client library take, too.
+Global options can precede or follow any command except \`server\`. Run \`mkv <command> --help\` for
+details. A node serves HTTP and gRPC on one port, so --endpoint, curl and the client library all use
+the same address.
 
 ${EXIT_CODE_HELP}`;
 
@@ -116,7 +117,7 @@ const POSITIONAL_EXAMPLES: ReadonlyMap<string, string> = new Map([
 function hintFor(error: string): string {
   const name = /^error: unknown option '--(\w+)/.exec(error)?.[1] ?? '';
   const example = POSITIONAL_EXAMPLES.get(name);
-  return example === undefined ? '' : `(The ${name} stands alone: ${example})\n`;
+  return example === undefined ? '' : `(The ${name} is a positional argument: ${example})\n`;
 }
 
 function report(error: CliError, { program, options }: Invocation): ExitCode {

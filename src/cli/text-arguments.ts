@@ -16,9 +16,9 @@ export function requireText(argv: readonly string[], isOriginal: () => boolean):
   if (unreadable === undefined || isOriginal()) return;
   throw new CliError(
     'usage',
-    `The argument ${JSON.stringify(unreadable)} holds U+FFFD, which stands for bytes that are no UTF-8 text. ` +
-      'Values of any bytes go through standard input (mkv set KEY - < FILE), keys of any bytes through the HTTP API, ' +
-      'with %XX for a byte (curl -T FILE http://127.0.0.1:8080/v1/kv/%E9)',
+    `The argument ${JSON.stringify(unreadable)} contains U+FFFD, which replaces bytes that are not valid UTF-8. ` +
+      'Pass a binary value on standard input (mkv set KEY - < FILE). For a binary key, use the HTTP API ' +
+      'with percent-encoding (curl -T FILE http://127.0.0.1:8080/v1/kv/%E9)',
   );
 }
 

@@ -86,7 +86,7 @@ export class Calls {
     const outcome = isWrite && !signal.aborted ? 'unknown' : 'not-applied';
     return unlessAborted(response, signal, () => {
       const { reason: cause } = signal;
-      return new MatrixError('CANCELLED', 'Call was ended by its signal', { outcome, cause });
+      return new MatrixError('CANCELLED', 'The call was aborted by its signal', { outcome, cause });
     });
   }
 
@@ -186,6 +186,6 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   timeout(options: MatrixErrorOptions): MatrixError {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.failureReason;
-    return new MatrixError('TIMEOUT', `No node carried out the call in time: ${reason}`, options);
+    return new MatrixError('TIMEOUT', `No node completed the call in time: ${reason}`, options);
   }
 }

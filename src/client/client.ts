@@ -100,7 +100,7 @@ export class Client implements AsyncDisposable {
     const { endpoints, timeoutMs = CLIENT_LIMITS.timeoutMs } = options;
     const { discover = true, waitForReady = true } = options;
     if (endpoints.length === 0) {
-      throw new MatrixError('INVALID_ARGUMENT', 'No endpoints, at least one host:port is needed');
+      throw new MatrixError('INVALID_ARGUMENT', 'No endpoints: specify at least one host:port');
     }
     const known = discover ? {} : { nodes: endpoints.length, places: 0 };
     const limits = { ...CLIENT_LIMITS, timeoutMs, ...given, ...known };

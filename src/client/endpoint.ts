@@ -11,7 +11,7 @@ export function toAddresses(endpoints: readonly string[]): string[] {
   if (Array.isArray(endpoints) && endpoints.every((text) => typeof text === 'string')) {
     return endpoints.map(toAddress);
   }
-  const text = "Endpoints are no list of addresses: use { endpoints: ['127.0.0.1:8080'] }";
+  const text = "The endpoints must be an array of addresses: use { endpoints: ['127.0.0.1:8080'] }";
   throw new MatrixError('INVALID_ARGUMENT', text);
 }
 
@@ -22,10 +22,10 @@ export function toAddress(text: string): string {
   if (/^[^/\s]+:\d+$/.test(endpoint)) return endpoint;
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   if (url?.protocol === 'https:') {
-    throw invalid(endpoint, `asks for TLS, which nodes do not speak yet: ${REMEDY}`);
+    throw invalid(endpoint, `requires TLS, which nodes do not support yet: ${REMEDY}`);
   }
   const isBareUrl = url?.protocol === 'http:' && url.href === `http://${url.host}/`;
-  if (!isBareUrl) throw invalid(endpoint, `is no address: ${REMEDY}`);
+  if (!isBareUrl) throw invalid(endpoint, `is not an address: ${REMEDY}`);
   return `${url.hostname}:${url.port === '' ? 80 : url.port}`;
 }
 

@@ -74,7 +74,7 @@ export function toBytes(bytes: Bytes): Uint8Array {
   if (typeof bytes === 'string') return utf8(bytes);
   // `instanceof` fails under test runners whose global Uint8Array comes from another realm.
   if (types.isUint8Array(bytes)) return new Uint8Array(bytes);
-  throw invalid(`${describe(bytes)} is no key and no value: use a string or a Uint8Array`);
+  throw invalid(`${describe(bytes)} is not a valid key or value: use a string or a Uint8Array`);
 }
 
 /** Like `toBytes`, for bytes that are never returned. A pooled Buffer is cheaper to allocate. */
@@ -85,7 +85,7 @@ function toValue(bytes: Bytes): Uint8Array {
 /** Throws INVALID_ARGUMENT for NaN and other types, because comparisons with them fail silently. */
 export function toNumber(name: string, value: number): number {
   if (typeof value === 'number' && !Number.isNaN(value)) return value;
-  throw invalid(`${name} is ${describe(value)}, and must be a number`);
+  throw invalid(`${name} is ${describe(value)}, but must be a number`);
 }
 
 /** Throws INVALID_ARGUMENT for an invalid write. */
@@ -93,7 +93,7 @@ export function toKeyWrite(write: Write): KeyWrite {
   const type = write?.type;
   if (type !== 'put' && type !== 'delete') {
     const remedy = "use { type: 'put', key, value } or { type: 'delete', key }";
-    throw invalid(`${describe(write)} is no write: ${remedy}`);
+    throw invalid(`${describe(write)} is not a valid write: ${remedy}`);
   }
   rejectMisnamedCondition(write);
   const { key, onlyIf } = write;
@@ -114,13 +114,13 @@ function toPrecondition(condition: Precondition): Precondition {
     return condition;
   }
   const remedy = "use { type: 'absent' }, { type: 'present' } or { type: 'version', version }";
-  throw invalid(`${describe(condition)} is no condition: ${remedy}`);
+  throw invalid(`${describe(condition)} is not a valid condition: ${remedy}`);
 }
 
 /** Throws INVALID_ARGUMENT for an invalid range, which must not select all keys. */
 export function toKeyRange(range: Range): KeyRange {
   if (typeof range !== 'object' || range === null || types.isUint8Array(range)) {
-    throw invalid(`${describe(range)} is no range: use { prefix } or { start, end }`);
+    throw invalid(`${describe(range)} is not a valid range: use { prefix } or { start, end }`);
   }
   const { prefix, start, end } = range;
   if (prefix === undefined) {
@@ -128,7 +128,7 @@ export function toKeyRange(range: Range): KeyRange {
     return { start: toBytes(start ?? EMPTY), end: toBytes(end ?? EMPTY) };
   }
   if (start !== undefined || end !== undefined) {
-    throw invalid('A range has either a prefix or start and end');
+    throw invalid('A range takes either a prefix or start and end, but not both');
   }
   const bytes = toBytes(prefix);
   return { start: bytes, end: prefixEnd(bytes) };
@@ -138,12 +138,12 @@ export function toKeyRange(range: Range): KeyRange {
 export function toDeletedRange(range: DeletedRange): KeyRange {
   const remedy = "use { prefix: 'user:' }, { start, end }, or { all: true } for every key";
   if (typeof range !== 'object' || range === null) {
-    throw invalid(`${describe(range)} is no range to delete: ${remedy}`);
+    throw invalid(`${describe(range)} is not a valid range to delete: ${remedy}`);
   }
   const bounds = (['prefix', 'start', 'end'] as const).filter((name) => name in range);
   const empty = bounds.find((name) => !range[name]?.length);
   if (empty !== undefined) {
-    throw invalid(`The ${empty} of the range to delete is empty: leave it out, or ${remedy}`);
+    throw invalid(`The ${empty} of the range to delete is empty: omit it, or ${remedy}`);
   }
   if ((range.all === true) === bounds.length > 0) {
     const text = range.all === true ? 'both bounds and all keys' : 'no bounds';

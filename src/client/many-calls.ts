@@ -8,20 +8,20 @@ import type { Item } from './item.ts';
 export async function settleAll<Value>(
   calls: readonly Promise<Value>[],
 ): Promise<readonly Value[]> {
-  const { values: answers, errors } = await settle(calls);
+  const { values, errors } = await settle(calls);
   if (errors[0] !== undefined) throw errors[0];
-  return answers;
+  return values;
 }
 
 /** Like `settleAll`, but reports the outcome `not-applied` only if that is true of every write. */
 export async function settleWrites<Value>(
   writes: readonly Promise<Value>[],
 ): Promise<readonly Value[]> {
-  const { values: answers, errors } = await settle(writes);
+  const { values, errors } = await settle(writes);
   const [first] = errors;
-  if (first === undefined) return answers;
+  if (first === undefined) return values;
   const isNothingWritten =
-    answers.length === 0 && errors.every(({ outcome }) => outcome === 'not-applied');
+    values.length === 0 && errors.every(({ outcome }) => outcome === 'not-applied');
   throw isNothingWritten ? first : inPart(first);
 }
 

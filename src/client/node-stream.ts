@@ -77,7 +77,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
       write: (waiting) => this.#send(waiting),
     });
     this.#link = dial(address, this);
-    this.#handshakeTimer = this.#expect('greeting');
+    this.#handshakeTimer = this.#expect('handshake');
     this.#link.write({ clusterId });
   }
 
@@ -112,7 +112,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     const { id, response: answer } = this.#calls.open(options.attempt.deadline, options.attempt);
     const waiting = { id, request, session: options.session };
     if (!this.#queue.push(waiting, OPERATION_BYTES + options.bytes)) {
-      const text = `${this.#queue.bytes} bytes wait for ${address}`;
+      const text = `${this.#queue.bytes} bytes are already queued for ${address}`;
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
       return answer;
     }
@@ -151,7 +151,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   close(): void {
     if (this.#hasHandshake && !this.#isUnresponsive) {
       this.#link.end();
-      this.#handshakeTimer = this.#expect('end');
+      this.#handshakeTimer = this.#expect('end of stream');
     } else {
       this.destroy();
     }
@@ -189,7 +189,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     this.#handshakeTimer.cancel();
     this.#endPing();
     this.#queue.clear();
-    const text = `Cannot reach ${address}: ${error?.text ?? 'the node ended the connection'}`;
+    const text = `Cannot reach ${address}: ${error?.text ?? 'the node closed the connection'}`;
     const loss = new MatrixError('UNAVAILABLE', text, { cause: error });
     // Report the close first: failed calls retry immediately and must not choose this stream.
     onClose(loss);
@@ -202,7 +202,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     this.#isUnresponsive = false;
   }
 
-  #expect(what: 'greeting' | 'end'): Timer {
+  #expect(what: 'handshake' | 'end of stream'): Timer {
     const { clock, limits, address } = this.#options;
     return clock.after(limits.handshakeTimeoutMs, () => {
       this.#link.destroy(new MatrixError('UNAVAILABLE', `No ${what} from ${address}`));

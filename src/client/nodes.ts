@@ -100,12 +100,12 @@ export class Nodes {
   get unreachableMessage(): string {
     const reasons = new Set([...this.#absences.values()].map(({ reason }) => reason));
     const named = this.#options.endpoints.slice(0, NAMED_MAX).join(', ');
-    return `No node answers at ${named} (${[...reasons].slice(0, NAMED_MAX).join(', ')})`;
+    return `No node is reachable at ${named} (${[...reasons].slice(0, NAMED_MAX).join(', ')})`;
   }
 
   /** Why no node is connected. */
   get failureReason(): string {
-    return this.#lastLoss?.text ?? `No greeting from ${[...this.#streams.keys()][0]}`;
+    return this.#lastLoss?.text ?? `No handshake from ${[...this.#streams.keys()][0]}`;
   }
 
   /**

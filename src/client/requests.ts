@@ -99,7 +99,11 @@ export function placesRequest(range: KeyRange, limit: number): TypedRequest<read
 }
 
 function unexpected({ case: kind }: Result): never {
-  throw new MatrixError('UNSUPPORTED', `The node gave an answer of kind ${kind ?? 'unknown'}`, {
-    outcome: 'unknown',
-  });
+  throw new MatrixError(
+    'UNSUPPORTED',
+    `The node sent an unexpected response of kind ${kind ?? 'unknown'}`,
+    {
+      outcome: 'unknown',
+    },
+  );
 }

@@ -16,113 +16,113 @@ function doubling(first: number, count: number): readonly number[] {
 export const METRICS: MetricTable = {
   matrixkv_raft_leader_changes_total: {
     type: 'counter',
-    help: 'How often a replica on this node learned of another leader of its shard.',
+    help: 'Leader changes seen by the replicas on this node.',
   },
   matrixkv_raft_has_leader: {
     type: 'gauge',
-    help: 'Share of the replicas on this node that know a leader, 1 when all do.',
+    help: 'Fraction of the replicas on this node that know a leader; 1 if all do.',
   },
   matrixkv_store_turn_seconds: {
     type: 'histogram',
-    help: 'How long one turn of the store loop took; the event loop stands still meanwhile.',
+    help: 'Duration of the synchronous part of a store loop turn, which blocks the event loop.',
     buckets: SECONDS,
   },
   matrixkv_store_write_seconds: {
     type: 'histogram',
-    help: 'How long one synced write to the disk took.',
+    help: 'Latency of a write by the store loop, including the fsync.',
     buckets: SECONDS,
   },
   matrixkv_store_write_operations: {
     type: 'histogram',
-    help: 'How many operations one synced write carried.',
+    help: 'Number of operations in a write by the store loop.',
     buckets: COUNTS,
   },
-  matrixkv_store_shards: { type: 'gauge', help: 'How many replicas this node holds.' },
+  matrixkv_store_shards: { type: 'gauge', help: 'Number of replicas on this node.' },
   matrixkv_store_shards_asleep: {
     type: 'gauge',
-    help: 'How many replicas here sleep, as nothing happens in their shards.',
+    help: 'Number of replicas on this node that hibernate because their shards are idle.',
   },
-  matrixkv_store_leaders: { type: 'gauge', help: 'How many shards this node leads.' },
+  matrixkv_store_leaders: { type: 'gauge', help: 'Number of shards that this node leads.' },
   matrixkv_store_writes_refused_total: {
     type: 'counter',
-    help: 'Writes that a leader here refused before they were begun, by reason.',
+    help: 'Writes that a leader on this node rejected before proposing them, by reason.',
     labels: ['reason'],
   },
   matrixkv_store_messages_refused_total: {
     type: 'counter',
-    help: 'Raft messages for a replica that cannot live here, as another shard claims its range.',
+    help: 'Raft messages rejected because their replica would overlap another shard on this node.',
   },
   matrixkv_store_appends_dropped_total: {
     type: 'counter',
-    help: 'Appends with new data that a follower here dropped because its disk is nearly full.',
+    help: 'Appends with new data that a follower on this node dropped because its disk is nearly full.',
   },
   matrixkv_store_quarantined_total: {
     type: 'counter',
-    help: 'Replicas found damaged since the start of the node.',
+    help: 'Replicas found corrupt and quarantined since the node started.',
   },
   matrixkv_store_quarantined: {
     type: 'gauge',
-    help: 'Damaged replicas on this node, out of service until their shards have replaced them.',
+    help: 'Number of corrupt replicas on this node, which are quarantined until they are replaced.',
   },
   matrixkv_prophet_brake: {
     type: 'gauge',
-    help: '1 while a mass failure of stores holds back re-replication.',
+    help: '1 while re-replication is paused because too many stores are down (circuit breaker).',
   },
   matrixkv_prophet_operators: {
     type: 'gauge',
-    help: 'Changes of placement that the Prophet leader has under way.',
+    help: 'Number of placement operations in progress on the Prophet leader.',
   },
   matrixkv_prophet_damaged_replicas: {
     type: 'gauge',
-    help: 'Damaged replicas that the Prophet leader knows of and that are not replaced yet.',
+    help: 'Number of corrupt replicas that await replacement, as seen by the Prophet leader.',
   },
   matrixkv_prophet_stores: {
     type: 'gauge',
-    help: 'Stores by state, as the Prophet leader sees them; 0 on all other nodes.',
+    help: 'Number of stores by state, as seen by the Prophet leader; 0 on all other nodes.',
     labels: ['state'],
   },
   matrixkv_prophet_shards: {
     type: 'gauge',
-    help: 'Shards that the Prophet leader knows of; 0 on all other nodes.',
+    help: 'Number of shards, as seen by the Prophet leader; 0 on all other nodes.',
   },
   matrixkv_prophet_shards_under_replicated: {
     type: 'gauge',
-    help: 'Shards with fewer live voters than wanted, as the Prophet leader sees them.',
+    help: 'Number of shards with fewer live voters than configured, as seen by the Prophet leader.',
   },
   matrixkv_prophet_shards_without_leader: {
     type: 'gauge',
-    help: 'Shards of which the Prophet leader knows no leader that lives.',
+    help: 'Number of shards without a live leader, as seen by the Prophet leader.',
   },
   matrixkv_prophet_reports_dropped_total: {
     type: 'counter',
-    help: 'Reports on shards that were older than what Prophet knew already.',
+    help: 'Shard reports that Prophet dropped because they were stale.',
   },
   matrixkv_transport_handshakes_refused_total: {
     type: 'counter',
-    help: 'Connections refused for a wrong cluster, store, incarnation or protocol.',
+    help: 'Peer connections rejected because of a wrong cluster, store, incarnation or protocol.',
   },
   matrixkv_shard_proposals_total: {
     type: 'counter',
-    help: 'Writes proposed to a shard by how they ended.',
+    help: 'Writes proposed to a shard, by result.',
     labels: ['result'],
   },
   matrixkv_shard_hash_checks_total: {
     type: 'counter',
-    help: 'Comparisons of the replicas of a shard by whether they were equal.',
+    help: 'Consistency checks that compared the replicas of a shard, by result.',
     labels: ['result'],
   },
   matrixkv_shard_splits_total: {
     type: 'counter',
-    help: 'How often a shard was split on this node.',
+    help: 'Shard splits on this node.',
   },
   matrixkv_shard_snapshots_total: {
     type: 'counter',
-    help: 'Snapshots of shards, sent or received, by how they ended.',
+    help: 'Shard snapshots sent or received, by direction and result.',
     labels: ['direction', 'result'],
   },
   matrixkv_transport_dropped_total: {
     type: 'counter',
-    help: 'Messages to peers that were dropped, by reason; Raft repeats what matters.',
+    help: 'Dropped messages to peers, by reason. Raft retransmits them as needed.',
     labels: ['reason'],
   },
   matrixkv_http_requests_total: {
@@ -132,7 +132,7 @@ export const METRICS: MetricTable = {
   },
   matrixkv_http_request_seconds: {
     type: 'histogram',
-    help: 'How long an HTTP request took, by route pattern.',
+    help: 'HTTP request latency, by route pattern.',
     labels: ['route'],
     buckets: SECONDS,
   },
@@ -150,35 +150,35 @@ export const METRICS: MetricTable = {
   },
   matrixkv_node_event_loop_delay_seconds: {
     type: 'gauge',
-    help: 'How late the event loop was since the last scrape: median, 99th percentile and maximum.',
+    help: 'Event loop delay since the last scrape: median, 99th percentile and maximum.',
     labels: ['quantile'],
   },
   matrixkv_node_disk_level: {
     type: 'gauge',
-    help: 'How full the disk is: 0 roomy, 1 crowded, 2 full (no new data), 3 exhausted (no ballast left).',
+    help: 'Disk usage level: 0 roomy, 1 crowded (no new replicas), 2 full (only deletes), 3 exhausted (ballast released).',
   },
   matrixkv_node_disk_capacity_bytes: {
     type: 'gauge',
-    help: 'Size of the volume under the data directory, as far as this node may use it.',
+    help: 'Capacity of the data volume that is available to this node.',
   },
   matrixkv_node_disk_free_bytes: {
     type: 'gauge',
-    help: 'Bytes that are free on the volume under the data directory.',
+    help: 'Free space on the data volume.',
   },
   matrixkv_node_ballast_bytes: {
     type: 'gauge',
-    help: 'Bytes kept to be given up on an exhausted disk; 0 when they are given up.',
+    help: 'Size of the ballast file, which is released when the disk is exhausted; 0 after that.',
   },
   matrixkv_storage_files_level0: {
     type: 'gauge',
-    help: 'LevelDB files at level 0: 8 slow writes down, 12 stop them.',
+    help: 'Number of LevelDB files at level 0. Writes slow down at 8 and stall at 12.',
   },
   matrixkv_storage_bytes: {
     type: 'gauge',
-    help: 'Bytes that the database of this node takes, approximately.',
+    help: 'Approximate size of the database on this node.',
   },
   matrixkv_raft_log_bytes: {
     type: 'gauge',
-    help: 'Memory that the logs of all replicas here take together.',
+    help: 'Memory used by the Raft logs of all replicas on this node.',
   },
 };

@@ -65,7 +65,7 @@ test('lesson 21: a Prophet without a leader is a warning, and keeps nobody away'
   health.member('voter');
   assert.deepEqual(problemsOf(health), []);
   const member = health.report().checks.find(({ name }) => name === 'prophet');
-  assert.match(member?.warning ?? '', /^Prophet has no leader: data is served on/);
+  assert.match(member?.warning ?? '', /^Prophet has no leader: reads and writes continue/);
 });
 
 test('a store that is being emptied is not ready, until it is removed', () => {
@@ -88,16 +88,16 @@ test('a disk that fills up warns, and only an exhausted one makes the node not r
     {
       name: 'disk',
       problem: '',
-      warning: '91 % of the disk is used: it gets no further replicas',
+      warning: '91 % of the disk is used: the store receives no new replicas',
     },
     {
       name: 'disk',
       problem: '',
-      warning: '91 % of the disk is used: it takes no new data, only deletes',
+      warning: '91 % of the disk is used: the store accepts only deletes',
     },
     {
       name: 'disk',
-      problem: '91 % of the disk is used: the node writes nothing until there is space',
+      problem: '91 % of the disk is used: the node has stopped writing until space is freed',
     },
   ]);
 });
@@ -109,8 +109,8 @@ test('lesson 23: damaged replicas and a damaged member of Prophet warn, and keep
   assert.deepEqual(problemsOf(health), []);
   const warnings = health.report().checks.flatMap(({ warning }) => warning ?? []);
   assert.deepEqual(warnings, [
-    'damaged and out of service until they are replaced: ' +
+    'corrupt and out of service until they are replaced: ' +
       'shard 5 (page 5), shard 6 (page 6), shard 7 (page 7) and 1 more',
-    'the member of Prophet here is damaged and stays out of its group until `mkv prophet replace`: page 0',
+    "this node's Prophet member is corrupt and stays out of its group until you run `mkv prophet replace`: page 0",
   ]);
 });

@@ -33,7 +33,7 @@ export interface NodeHealthOptions {
 const CORRUPT_LISTED_MAX = 3;
 
 const LEADERLESS =
-  'Prophet has no leader: data is served on, but no replica is replaced or moved until most members are there';
+  'Prophet has no leader: reads and writes continue, but no replica is replaced or moved until a majority of the members is up';
 
 const NOT_VOTING = {
   joining: 'this node is joining Prophet and does not vote yet',
@@ -51,10 +51,10 @@ export class NodeHealth {
   #isStopping = false;
   #isDraining = false;
 
-  constructor({ roles, disk, corrupt: damaged, hasProphetLeader }: NodeHealthOptions) {
+  constructor({ roles, disk, corrupt, hasProphetLeader }: NodeHealthOptions) {
     this.#roles = roles;
     this.#disk = disk;
-    this.#corrupt = damaged;
+    this.#corrupt = corrupt;
     this.#hasProphetLeader = hasProphetLeader;
   }
 
@@ -97,7 +97,7 @@ export class NodeHealth {
     ];
     if (this.#roles.isData) {
       checks.push(check('store', this.#isRegistered, 'Prophet has not registered the store yet'));
-      checks.push(check('draining', !this.#isDraining, 'the store is being emptied'));
+      checks.push(check('draining', !this.#isDraining, 'the store is draining'));
       checks.push(replicasCheck(corrupt.filter(({ meta }) => meta.id !== PROPHET_SHARD)));
     }
     if (this.#roles.isProphet) {
@@ -135,13 +135,13 @@ function replicasCheck(corrupt: readonly QuarantinedShard[]): HealthCheck {
     .slice(0, CORRUPT_LISTED_MAX)
     .map(({ meta, reason }) => `shard ${meta.id} (${reason})`);
   const more = corrupt.length > listed.length ? ` and ${corrupt.length - listed.length} more` : '';
-  const warning = `damaged and out of service until they are replaced: ${listed.join(', ')}${more}`;
+  const warning = `corrupt and out of service until they are replaced: ${listed.join(', ')}${more}`;
   return { name: 'replicas', problem: '', warning };
 }
 
 /** Its group continues without it, and the store on this node is not affected. */
 function describeMember({ reason }: QuarantinedShard): string {
-  return `the member of Prophet here is damaged and stays out of its group until \`mkv prophet replace\`: ${reason}`;
+  return `this node's Prophet member is corrupt and stays out of its group until you run \`mkv prophet replace\`: ${reason}`;
 }
 
 /**
@@ -151,15 +151,15 @@ function describeMember({ reason }: QuarantinedShard): string {
 function diskCheck({ level, space }: DiskState): HealthCheck {
   const used = `${describeUsed(space)} of the disk is used`;
   if (isOutOfSpace(level, space)) {
-    return { name: 'disk', problem: `${used}: the node writes nothing until there is space` };
+    return { name: 'disk', problem: `${used}: the node has stopped writing until space is freed` };
   }
   switch (level) {
     case 'roomy':
       return { name: 'disk', problem: '' };
     case 'crowded':
-      return { name: 'disk', problem: '', warning: `${used}: it gets no further replicas` };
+      return { name: 'disk', problem: '', warning: `${used}: the store receives no new replicas` };
     case 'full':
     case 'exhausted':
-      return { name: 'disk', problem: '', warning: `${used}: it takes no new data, only deletes` };
+      return { name: 'disk', problem: '', warning: `${used}: the store accepts only deletes` };
   }
 }

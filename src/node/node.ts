@@ -252,7 +252,7 @@ export class Node {
     if (this.#isStopped) return;
     if (this.#identity.storeId !== storeId) {
       await this.#identity.become(storeId);
-      this.#ports.observer.log.info({ store: storeId }, 'Store has its id');
+      this.#ports.observer.log.info({ store: storeId }, 'Store id assigned');
     }
     this.#store.identify(storeId);
     for (const meta of initialShards) await this.#store.createInitial(meta);
@@ -328,7 +328,7 @@ export class Node {
     }
     this.#ports.observer.log.warn(
       { store: this.#identity.storeId },
-      'Store was removed, Prophet goes on',
+      'Store was removed; the Prophet member keeps running',
     );
     this.#link.close();
     this.#stale.close();

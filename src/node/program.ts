@@ -49,7 +49,7 @@ export async function runNode(
   const random = new SystemRandom();
   const { observer } = observed;
   const onFatal = (error: unknown): void => {
-    observer.log.error({ error }, 'The node cannot go on');
+    observer.log.error({ error }, 'Fatal error; the node is exiting');
     host.die(error);
   };
   const opening = { clock, random, observer, v8Version: host.v8Version, onFailure: onFatal };

@@ -34,7 +34,7 @@ describe('connect()', () => {
     await assert.rejects(connect({ endpoints, timeoutMs, waitForReady: false }), {
       code: 'UNAVAILABLE',
       outcome: 'not-applied',
-      text: `No node answers at ${endpoints.join(', ')} (connection refused)`,
+      text: `No node is reachable at ${endpoints.join(', ')} (connection refused)`,
     });
   });
 
@@ -54,7 +54,7 @@ describe('connect()', () => {
   test('refuses what is no list of addresses', async () => {
     for (const options of [undefined, {}, { endpoints: '127.0.0.1:8080' }, { endpoints: [8080] }]) {
       const answer: Promise<unknown> = Reflect.apply(connect, undefined, [options]);
-      await assert.rejects(answer, { code: 'INVALID_ARGUMENT', text: /list of addresses/ });
+      await assert.rejects(answer, { code: 'INVALID_ARGUMENT', text: /array of addresses/ });
     }
   });
 

@@ -57,7 +57,7 @@ for (const nodes of [3, 4]) {
       const [damage] = (await cluster.view('n1')).damagedReplicas;
       assert.deepEqual([damage?.storeId, damage?.blockedBy], [storeId, '']);
       const told = victim.node.admin.health().checks.find(({ name }) => name === 'replicas');
-      assert.match(told?.warning ?? '', /^damaged and out of service .*: shard \d+ \(.*checksum/);
+      assert.match(told?.warning ?? '', /^corrupt and out of service .*: shard \d+ \(.*checksum/);
       await untilHealed(cluster);
       const after = await replicasOf(cluster);
       assert.equal(after.filter((id) => before.includes(id)).length, 2, 'One is new');

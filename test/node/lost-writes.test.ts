@@ -10,7 +10,7 @@ test('lesson 24: a node that forgot that it is a member of Prophet does not vote
   const member = checks.find(({ name }) => name === 'prophet');
   assert.match(
     member?.warning ?? '',
-    /stays out of its group until `mkv prophet replace`: .*the log was cut/,
+    /stays out of its group until you run `mkv prophet replace`: .*the log was cut/,
   );
   for (const name of ['n1', 'n2', 'n3']) {
     assert.equal(await cluster.write(name, 'a', name), 'done');

@@ -68,7 +68,7 @@ describe('full disks', { timeout: 300_000, skip }, () => {
     assert.deepEqual({ code, outcome, retry }, answer('DISK_FULL'));
     const { code: exitCode, output } = await mkv('status', '-e', nodes.url(2).slice(7));
     assert.equal(exitCode, 3, output);
-    assert.match(output, /the disk of store \d \(node0\) is \d\d % full: it takes no new data/);
+    assert.match(output, /the disk of store \d \(node0\) is \d\d % full: it accepts only deletes/);
     const read = await call(`${nodes.url(2)}/v1/kv/${written[0]}`);
     assert.equal(read.status, 200);
     for (const key of written) {
@@ -208,7 +208,7 @@ async function writeUntilRefused(nodes: PlainNodes, written: string[]): Promise<
 async function isWarned(nodes: PlainNodes, index: number): Promise<boolean> {
   const { status, body } = await call(`${nodes.url(index)}/readyz`);
   assert.equal(status, 200, body);
-  return /\[!\] disk: \d+ % of the disk is used: it takes no new data/.test(body);
+  return /\[!\] disk: \d+ % of the disk is used: the store accepts only deletes/.test(body);
 }
 
 /** A look at the disk may come before the next write, so that the ballast goes: then again. */

@@ -34,7 +34,7 @@ test('arguments that are no text are refused, with the way that takes bytes', ()
   ]) {
     const { status, stderr } = mkv(command);
     assert.equal(status, 2, `${command}: ${stderr}`);
-    assert.match(stderr, /no UTF-8 text.*mkv set KEY - < FILE.*\/v1\/kv\/%E9/, command);
+    assert.match(stderr, /not valid UTF-8.*mkv set KEY - < FILE.*\/v1\/kv\/%E9/, command);
   }
 });
 

@@ -91,7 +91,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     const path = await temporary();
     await writeFile(join(path, 'thesis.txt'), 'mine');
     for (const reset of [[], ['--reset']]) {
-      assertRefused(await mkv('local', '--dir', path, ...reset), /has files in it/);
+      assertRefused(await mkv('local', '--dir', path, ...reset), /contains files/);
     }
     assert.deepEqual(await readdir(path), ['thesis.txt']);
   });
@@ -103,7 +103,7 @@ describe('refusals', { timeout: 300_000 }, () => {
     const other = await prepare();
     for (const more of [[], ['--reset']]) {
       const args = ['--dir', cluster.directory, '--port', String(other.port), ...more];
-      assertRefused(await mkv('local', ...args), /runs in .* already/);
+      assertRefused(await mkv('local', ...args), /is already running in /);
     }
     await write(cluster, 'after');
     assert.equal((await call(`${cluster.url(2)}/v1/kv/k`)).body, 'after');

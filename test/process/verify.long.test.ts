@@ -106,7 +106,7 @@ describe('mkv verify', { timeout: 110_000 }, () => {
     program.signal('SIGINT');
     const { code } = await program.ended;
     assert.equal(code, 0, program.output());
-    assert.match(program.output(), /Stopping: the keys are removed first[\s\S]*^Linearizable: /m);
+    assert.match(program.output(), /Stopping and deleting the keys[\s\S]*^Linearizable: /m);
     assert.equal(await keysThere(), 0);
   });
 });

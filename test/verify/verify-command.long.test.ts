@@ -158,7 +158,7 @@ describe('a store that is wrong is convicted of', () => {
       assert.match(out, /^NOT LINEARIZABLE\n\n.*key "mkv-verify/);
       assert.match(
         notes,
-        /^mkv: Not linearizable: the answers on key .* contradict each other\.$/m,
+        /^mkv: Not linearizable: the responses for key .* contradict each other\.$/m,
       );
       assert.equal(kv.size, 0);
       const page = await readFile(report, 'utf8');
@@ -193,7 +193,7 @@ describe('what cannot be verified', () => {
   test('nobody there: exit code 3', async () => {
     const { code, notes } = await verify('-e', '127.0.0.1:1', '--timeout', '1s');
     assert.equal(code, 3);
-    assert.match(notes, /No node answers at http:\/\/127\.0\.0\.1:1/);
+    assert.match(notes, /No node is reachable at http:\/\/127\.0\.0\.1:1/);
   });
 
   test('a cluster that refuses everything: exit code 3, as nothing was judged', async () => {
@@ -204,8 +204,8 @@ describe('what cannot be verified', () => {
     try {
       const { code, notes } = await verify('-e', url, '--duration', '1s', '--timeout', '500ms');
       assert.equal(code, 3);
-      assert.match(notes, /Keys may be left under .*: remove them with `mkv verify --clean /);
-      assert.match(notes, /not a single answer/);
+      assert.match(notes, /Keys may remain under .*: delete them with `mkv verify --clean /);
+      assert.match(notes, /no call completed/);
     } finally {
       clearInterval(failing);
     }
@@ -216,7 +216,10 @@ describe('what cannot be verified', () => {
     const two = await startNode({ admin: new OtherCluster() });
     const { code, notes } = await verify('-e', `${one.url},${two.url}`);
     assert.equal(code, 2);
-    assert.match(notes, /is of cluster c-2, another one of c-1: name nodes of one cluster/);
+    assert.match(
+      notes,
+      /belongs to cluster c-2, but another endpoint belongs to c-1: specify nodes of one cluster/,
+    );
     assert.deepEqual(one.kv.calls, []);
   });
 
@@ -264,6 +267,6 @@ test('--clean removes what a run has left, and nothing else', async () => {
   }
   const { code, out } = await verify('-e', url, '--clean', '0123456789ab');
   assert.equal(code, 0);
-  assert.equal(out, 'OK, nothing is left of run 0123456789ab\n');
+  assert.equal(out, 'OK, no keys remain from run 0123456789ab\n');
   assert.equal(kv.size, 2);
 });

@@ -20,27 +20,27 @@ import { corruptReplicasOn, describeDisk, findProblems, formatStatus } from './c
 export function addClusterCommands(program: Command, context: CommandContext): void {
   program
     .command('shards')
-    .description('list the shards: their ranges, leaders, replicas and sizes')
-    .option('--local', 'only the replicas on the node that answers (see --endpoint)')
+    .description('list the shards with their ranges, leaders, replicas and sizes')
+    .option('--local', 'list only the replicas on the node that responds (see --endpoint)')
     .action((_options: unknown, command: Command) =>
       runShards(command.optsWithGlobals<GlobalOptions & { local?: boolean }>(), context),
     );
 
   const stores = program
     .command('stores')
-    .description('list the stores, one for each data node; drain one')
+    .description('list the stores (one per data node), or drain one')
     .action((_options: unknown, command: Command) =>
       runStores(command.optsWithGlobals<GlobalOptions>(), context),
     );
   stores.addHelpText('after', STORES_HELP);
   for (const [name, description, isDraining] of [
-    ['drain', 'move every replica off a store and then remove it for good', true],
-    ['cancel-drain', 'let a store serve again that drains and is not removed yet', false],
+    ['drain', 'move all replicas off a store, then decommission it', true],
+    ['cancel-drain', 'return a draining store to service', false],
   ] as const) {
     stores
       .command(name)
       .description(description)
-      .argument('<store>', 'its id or name, as `mkv stores` lists them')
+      .argument('<store>', 'the store id or node name, as listed by `mkv stores`')
       .addHelpText('after', STORES_HELP)
       .action((store: string, _options: unknown, command: Command) =>
         runDrain({ store, isDraining }, command.optsWithGlobals<GlobalOptions>(), context),
@@ -49,21 +49,21 @@ export function addClusterCommands(program: Command, context: CommandContext): v
 
   program
     .command('status')
-    .description('summarize the cluster: healthy, or why not (then exit code 3)')
+    .description('show the health of the cluster (exit code 3 if it is unhealthy)')
     .action((_options: unknown, command: Command) =>
       runStatus(command.optsWithGlobals<GlobalOptions>(), context),
     );
 }
 
 const STORES_HELP = `
-A drained store is gone for good: when its last replica has moved, the cluster removes it and its node
-ends, unless it is a member of Prophet. With an empty data directory the node joins as a new store
-(local cluster: mkv local start NODE --fresh).
+A completed drain is permanent: after the last replica has moved, the cluster removes the store, and
+its node exits unless it is a Prophet member. With an empty data directory, the node can rejoin as a
+new store (local cluster: mkv local start NODE --fresh).
 
 Examples:
-  mkv stores drain node3                 by the name of its node
-  mkv stores drain 4                     by its id
-  mkv stores cancel-drain node3          as long as \`mkv stores\` shows it as draining`;
+  mkv stores drain node3                 by node name
+  mkv stores drain 4                     by store id
+  mkv stores cancel-drain node3          possible while \`mkv stores\` shows it as draining`;
 
 async function runShards(
   options: GlobalOptions & { readonly local?: boolean },
@@ -133,7 +133,7 @@ async function runStores(options: GlobalOptions, context: CommandContext): Promi
     if (blockedBy !== '') terminal.note(`${String(store['name'])} cannot be drained: ${blockedBy}`);
     const corrupt = decode(() => corruptReplicasOn(store));
     if (corrupt > 0) {
-      const text = `has ${corrupt} damaged replicas out of service: \`mkv status\` tells which`;
+      const text = `has ${corrupt} corrupt replicas out of service: \`mkv status\` lists them`;
       terminal.note(`${String(store['name'])} ${text}`);
     }
   }
@@ -175,8 +175,8 @@ async function runDrain(
   terminal.out(
     order.isDraining
       ? `OK, store ${storeId} is draining: \`mkv stores\` shows how many shards are left. ` +
-          'With none left it is removed for good\n'
-      : `OK, store ${storeId} serves again\n`,
+          'When none are left, it is removed permanently\n'
+      : `OK, store ${storeId} is back in service\n`,
   );
 }
 

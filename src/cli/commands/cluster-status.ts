@@ -34,12 +34,12 @@ export function findProblems(
   const prophet = objectIn(cluster, 'prophet');
   if (stringIn(prophet, 'leader') === '') problems.push('Prophet has no leader');
   for (const { name, state, isUp } of membersOf(cluster)) {
-    if (isUp === false) problems.push(`member ${name} of Prophet is silent`);
-    else if (state === 'pending') problems.push(`member ${name} of Prophet waits for its node`);
+    if (isUp === false) problems.push(`Prophet member ${name} is unreachable`);
+    else if (state === 'pending') problems.push(`Prophet member ${name} is waiting for its node`);
   }
   if (!booleanIn(cluster, 'bootstrapped')) {
     const needed = counted(numberIn(cluster, 'maxReplicas'), 'store');
-    problems.push(`it waits for ${needed} to begin with, ${numberIn(cluster, 'stores')} there`);
+    problems.push(`waiting for ${needed} to bootstrap, ${numberIn(cluster, 'stores')} registered`);
   }
   const leaderless = numberIn(cluster, 'shardsWithoutLeader');
   if (leaderless > 0) problems.push(`${counted(leaderless, 'shard')} without a leader`);
@@ -80,13 +80,13 @@ function describeCorruption(cluster: JsonObject, stores: readonly JsonObject[]):
     const where = `on store ${storeId} (${stringIn(store, 'name')})`;
     const shardId = numberIn(replica, 'shardId');
     const who =
-      shardId === 0 ? `the member of Prophet ${where}` : `shard ${shardId}: replica ${where}`;
+      shardId === 0 ? `the Prophet member ${where}` : `shard ${shardId}: replica ${where}`;
     const blockedBy = stringIn(replica, 'blockedBy');
     const fate = blockedBy === '' ? 'being replaced' : `cannot be replaced: ${blockedBy}`;
-    return `${who} is damaged and ${fate}`;
+    return `${who} is corrupt and ${fate}`;
   });
   const more = stores.reduce((sum, store) => sum + corruptReplicasOn(store), 0) - listed.length;
-  return more > 0 ? [...texts, `${counted(more, 'more damaged replica')}`] : texts;
+  return more > 0 ? [...texts, `${counted(more, 'more corrupt replica')}`] : texts;
 }
 
 /** For example `91 % full`. Older releases do not report disk usage. */
@@ -102,7 +102,7 @@ function describeFullDisk(store: JsonObject): string {
   switch (store['diskLevel']) {
     case 'full':
     case 'exhausted':
-      return `${describeDisk(store)}: it takes no new data, only deletes`;
+      return `${describeDisk(store)}: it accepts only deletes`;
     default:
       return '';
   }
@@ -125,7 +125,7 @@ function describeStores(cluster: JsonObject, stores: readonly JsonObject[]): str
     .slice(0, UNREACHABLE_LISTED_MAX)
     .map((store) => stringIn(store, 'name'));
   const more = unreachable.length > names.length ? ', ...' : '';
-  return `${text}; ${names.join(', ')}${more} ${unreachable.length === 1 ? 'is' : 'are'} silent`;
+  return `${text}; ${names.join(', ')}${more} ${unreachable.length === 1 ? 'is' : 'are'} unreachable`;
 }
 
 /** Older releases report no cluster version, and run only in clusters of the first version. */

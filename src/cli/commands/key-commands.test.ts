@@ -77,7 +77,7 @@ test('set sends the value, from the argument or from standard input, with its co
     [['set', 'k', 'w', '--if-absent'], 'the version is 4'],
     [['set', 'new', 'w', '--if-present'], 'the key is absent'],
   ] as const) {
-    const notes = `mkv: Nothing was written as ${reason}.`;
+    const notes = `mkv: Nothing was written because ${reason}.`;
     assert.deepEqual(await mkv(args), { code: 1, out: '', notes });
   }
   assert.equal((await mkv(['get', 'k'])).out, 'v');
@@ -108,7 +108,7 @@ test('scan stops at the limit and says if there is more; its JSON is one list', 
   await put('user:1', 'Ada');
   await put('user:2', '\u00ff');
   const limited = await mkv(['scan', '--limit', '1']);
-  assert.equal(limited.notes, 'The first key; there are more: --limit 0 lists all');
+  assert.equal(limited.notes, 'Showing the first key; there are more: use --limit 0 to list all');
   assert.equal((await mkv(['scan', '--limit', '2'])).notes, '');
   const all = await mkv(['scan', '--limit', '0', '-o', 'json']);
   assert.deepEqual(JSON.parse(all.out), [
@@ -159,7 +159,7 @@ test('errors become one sentence and an exit code, or JSON', async () => {
   node.kv.failure = undefined;
   const result = await mkv(['get', 'k', '-o', 'json']);
   assert.equal(result.code, 1);
-  assert.deepEqual(JSON.parse(result.notes), { error: 'Key is not there', code: 'NOT_FOUND' });
+  assert.deepEqual(JSON.parse(result.notes), { error: 'Key not found', code: 'NOT_FOUND' });
 });
 
 test('the next node is tried when one is away, and when all are that is said at once', async () => {
@@ -171,8 +171,8 @@ test('the next node is tried when one is away, and when all are that is said at 
     assert.equal(nobody.code, 3);
     assert.equal(
       nobody.notes,
-      `mkv: No node answers at ${gone} (connection refused): ` +
-        'start a local cluster with `npm start`, or name a node with --endpoint.',
+      `mkv: No node is reachable at ${gone} (connection refused): ` +
+        'start a local cluster with `npm start`, or specify a node with --endpoint.',
     );
   }
 });
@@ -200,7 +200,7 @@ test('addresses that speak HTTP/1 alone, or ask for TLS, are refused in words', 
   assert.match(notes, /Protocol error, as of a port for HTTP\/1 alone/);
   const secure = await mkv(['-e', 'https://127.0.0.1:1', 'get', 'k']);
   assert.equal(secure.code, 2);
-  assert.match(secure.notes, /https:\/\/127.0.0.1:1 asks for TLS, .* use HOST:PORT/);
+  assert.match(secure.notes, /https:\/\/127.0.0.1:1 requires TLS, .* use HOST:PORT/);
 });
 
 test('without an endpoint the local cluster that runs here is asked, whatever its ports', async () => {
@@ -222,7 +222,7 @@ test('without an endpoint the local cluster that runs here is asked, whatever it
     const named = await mkv(['get', 'greeting', '-e', '127.0.0.1:1'], '', none);
     await control.close();
     assert.deepEqual(found, { code: 0, out: 'hello', notes: '' });
-    assert.match(named.notes, /No node answers at 127\.0\.0\.1:1 /);
+    assert.match(named.notes, /No node is reachable at 127\.0\.0\.1:1 /);
     assert.equal(await endpointsIn(DEFAULT_DIRECTORY), undefined);
   } finally {
     process.chdir(home);

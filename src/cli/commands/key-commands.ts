@@ -24,9 +24,9 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .command('set')
     .description('write a value')
     .argument('<key>', 'at most 4096 bytes')
-    .argument('<value>', 'the value, or - to read it from standard input, byte for byte');
+    .argument('<value>', 'the value, or - to read raw bytes from standard input');
   addConditions(set)
-    .addOption(new Option('--if-absent', 'only if the key is not there').conflicts(['ifVersion']))
+    .addOption(new Option('--if-absent', 'only if the key does not exist').conflicts(['ifVersion']))
     .addHelpText('after', SET_EXAMPLES)
     .action((key: string, value: string, _options: unknown, command: Command) =>
       runSet({ key, value }, command.optsWithGlobals<WriteOptions>(), context),
@@ -34,7 +34,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
 
   program
     .command('get')
-    .description('print the value of a key, byte for byte')
+    .description('print the raw value of a key')
     .argument('<key>')
     .addHelpText('after', GET_EXAMPLES)
     .action((key: string, _options: unknown, command: Command) =>
@@ -43,7 +43,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
 
   const remove = program
     .command('delete')
-    .description('remove a key; that it was not there is no error')
+    .description('delete a key; a missing key is not an error')
     .argument('<key>');
   addConditions(remove).action((key: string, _options: unknown, command: Command) =>
     runDelete(key, command.optsWithGlobals<WriteOptions>(), context),
@@ -54,25 +54,25 @@ const SET_EXAMPLES = `
 Examples:
   mkv set greeting hello
   mkv set photo - < cat.jpg
-  mkv set lock me --if-absent            exit code 1 if someone else was first
-  mkv set counter 2 --if-version 17      compare and set: \`mkv get counter -o json\` tells the version
+  mkv set lock me --if-absent            exit code 1 if the key exists
+  mkv set counter 2 --if-version 17      compare-and-set; \`mkv get counter -o json\` shows the version
   mkv set -- degrees -5                  a value that begins with a dash`;
 
 const GET_EXAMPLES = `
 Examples:
   mkv get greeting
   mkv get photo > cat.jpg
-  mkv get greeting -o json               with its version`;
+  mkv get greeting -o json               include the version`;
 
 function addConditions(command: Command): Command {
   return command
     .addOption(
-      new Option('--if-version <version>', 'only if this is the version now').argParser(
+      new Option('--if-version <version>', 'only if the key has this version').argParser(
         parseInteger({ min: 1, max: Number.MAX_SAFE_INTEGER }),
       ),
     )
     .addOption(
-      new Option('--if-present', 'only if the key is there').conflicts(['ifVersion', 'ifAbsent']),
+      new Option('--if-present', 'only if the key exists').conflicts(['ifVersion', 'ifAbsent']),
     );
 }
 
@@ -101,7 +101,7 @@ async function runSet(
 async function runGet(key: string, options: GlobalOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
   const item = await withClient(options, context, (kv, call) => kv.get(key, call));
-  if (item === undefined) throw new MatrixError('NOT_FOUND', 'Key is not there');
+  if (item === undefined) throw new MatrixError('NOT_FOUND', 'Key not found');
   const { value, version } = item;
   if (options.output === 'json') {
     printJson(terminal, { ...bytesToJson({ key: item.key, value }), version });
@@ -129,6 +129,6 @@ async function runDelete(
 /** Turns a failed precondition into an error, so that scripts see it in the exit code. */
 function applied(result: WriteResult): WriteResult {
   if (result.applied) return result;
-  const text = `Nothing was written as ${describeVersion(result.version)}`;
+  const text = `Nothing was written because ${describeVersion(result.version)}`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }

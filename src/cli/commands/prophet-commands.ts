@@ -13,18 +13,22 @@ import { formatTable } from '../output/table.ts';
 const POLL_MS = 100;
 
 const HELP = `
-The cluster keeps serving, but a majority of the members must be up. Use 1, 3 or 5 members.
-Before the first add or remove, give --join to the founders: the nodes in the first --initial-prophet.
-add and replace print how to start the node; the member votes once \`mkv prophet list\` shows it as
-voter. remove and replace wait until the old member is gone, and exit with 4 if that exceeds --timeout.
+The cluster keeps serving during a change, but a majority of the members must be up. Use 1, 3 or 5
+members. add and replace print how to start the node; the member votes once \`mkv prophet list\` shows
+it as a voter. remove and replace wait until the old member has left, and exit with code 4 if that
+takes longer than --timeout.
+
+Before the first add or remove, restart the founders (the nodes in the first --initial-prophet) with
+--join. For a cluster run by \`mkv local\`, stop it, set "join": true at the top level of its
+cluster.json, and start it again.
 
 Examples:
   mkv prophet list
   mkv prophet add node3 10.0.0.4:9080    then start node3 with the role prophet and --join
-  mkv prophet remove node3               its node keeps running, and so does a store on it
+  mkv prophet remove node3               the node and its store keep running
   mkv prophet replace node1              node1 lost its disk and exits with code 6`;
 
-const FORCE = 'confirm that all founders have --join in their configuration, without a restart';
+const FORCE = 'skip restarting the founders; confirms that --join is in their configuration';
 
 interface ChangeOptions extends GlobalOptions {
   readonly force?: boolean;
@@ -42,9 +46,9 @@ export function addProphetCommands(program: Command, context: CommandContext): v
     .action((_options: unknown, command: Command) => runList(command.optsWithGlobals(), context));
   prophet
     .command('add')
-    .description('add a member; its node is started afterwards')
+    .description('add a member; start its node afterwards')
     .argument('<name>', 'the --name of its node')
-    .argument('<host:port>', 'where other nodes reach it (its --advertise)')
+    .argument('<host:port>', 'the peer address of its node (--advertise)')
     .option('--force', FORCE)
     .action((name: string, address: string, _options: unknown, command: Command) =>
       runAdd({ name, address }, command.optsWithGlobals(), context),
@@ -52,15 +56,15 @@ export function addProphetCommands(program: Command, context: CommandContext): v
   prophet
     .command('remove')
     .description('remove a member, whether it is up or down')
-    .argument('<name>', 'as `mkv prophet list` shows it')
+    .argument('<name>', 'the member, as listed by `mkv prophet list`')
     .option('--force', FORCE)
     .action((name: string, _options: unknown, command: Command) =>
       runRetire({ action: 'remove', name }, command.optsWithGlobals(), context),
     );
   prophet
     .command('replace')
-    .description('let a member that lost its disk, or is damaged, join again')
-    .argument('<name>', 'as `mkv prophet list` shows it')
+    .description('let a member that lost its disk or is corrupt join again')
+    .argument('<name>', 'the member, as listed by `mkv prophet list`')
     .action((name: string, _options: unknown, command: Command) =>
       runRetire({ action: 'replace', name }, command.optsWithGlobals(), context),
     );
@@ -110,7 +114,7 @@ async function runAdd(
   }
   if (state !== 'pending') return terminal.out(`OK, ${name} is already a ${state}\n`);
   terminal.out(
-    `OK, ${name} is added and waits for its node. Start or restart that node with\n` +
+    `OK, ${name} was added and is waiting for its node. Start or restart that node with\n` +
       `  ${nodeOptions.join(' ')}\n` +
       'and its own --data-dir, --listen and --http (--roles prophet if it holds no data).\n' +
       'A node that already runs with that role joins by itself.\n' +

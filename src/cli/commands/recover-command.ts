@@ -9,7 +9,7 @@ import { PROGRAM_FLAGS, RECOVER_PROGRAM } from '../programs.ts';
 export function addRecoverCommand(program: Command): void {
   program
     .command('recover')
-    .description('bring a cluster back whose majority is lost, from the disks that are left')
+    .description('recover a cluster that has lost quorum from the remaining disks')
     .argument('[arguments...]')
     // The program prints its own help.
     .helpOption(false)

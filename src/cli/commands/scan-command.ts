@@ -26,17 +26,17 @@ interface ScanOptions extends GlobalOptions {
 export function addScanCommand(program: Command, context: CommandContext): void {
   program
     .command('scan')
-    .description('list keys in order, of all shards')
-    .argument('[prefix]', 'only keys that begin with this', '')
-    .addOption(new Option('--start <key>', 'the first key, inclusive').default('', 'none'))
-    .addOption(new Option('--end <key>', 'the end, exclusive').default('', 'none'))
+    .description('list keys in order, across all shards')
+    .argument('[prefix]', 'list only keys with this prefix', '')
+    .addOption(new Option('--start <key>', 'start of the range, inclusive').default('', 'none'))
+    .addOption(new Option('--end <key>', 'end of the range, exclusive').default('', 'none'))
     .addOption(
-      new Option('--limit <n>', 'at most so many keys; 0: all')
+      new Option('--limit <n>', 'maximum number of keys; 0 for no limit')
         .argParser(parseInteger({ min: 0, max: Number.MAX_SAFE_INTEGER }))
         .default(100),
     )
-    .option('--reverse', 'from the last key to the first')
-    .option('--keys-only', 'leave the values out')
+    .option('--reverse', 'list in descending order')
+    .option('--keys-only', 'omit the values')
     .addHelpText('after', EXAMPLES)
     .action((prefix: string, _options: unknown, command: Command) =>
       runScan(prefix, command.optsWithGlobals<ScanOptions>(), context),
@@ -44,8 +44,8 @@ export function addScanCommand(program: Command, context: CommandContext): void 
 }
 
 const EXAMPLES = `
-Keys are ordered as bytes. Values and keys that are no text are shown as 0x...; -o json has them in
-full. Each page of 1000 keys is consistent in itself, a longer scan is not one snapshot.
+Keys are sorted bytewise. The table shows binary data as 0x... and truncates long values; -o json
+prints them in full. Each page of up to 1000 keys is consistent, but a longer scan is not a snapshot.
 
 Examples:
   mkv scan user:                          all keys that begin with user:
@@ -69,8 +69,9 @@ async function runScan(
   );
   printer.finish();
   if (hasMore) {
-    const shown = options.limit === 1 ? 'The first key' : `The first ${options.limit} keys`;
-    terminal.note(`${shown}; there are more: --limit 0 lists all`);
+    const shown =
+      options.limit === 1 ? 'Showing the first key' : `Showing the first ${options.limit} keys`;
+    terminal.note(`${shown}; there are more: use --limit 0 to list all`);
   }
 }
 

@@ -74,6 +74,6 @@ export function decode<T>(read: () => T): T {
     return read();
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new CliError('failed', `The answer is not what a MatrixKV node says: ${reason}`);
+    throw new CliError('failed', `The response is not a valid MatrixKV response: ${reason}`);
   }
 }

@@ -12,7 +12,7 @@ const ENDPOINTS_MAX = 64;
 export function parseEndpoints(text: string): readonly string[] {
   const endpoints = text.split(',').map((part) => parseEndpoint(part.trim()));
   if (endpoints.length <= ENDPOINTS_MAX) return endpoints;
-  throw new CliError('usage', `--endpoint has ${endpoints.length} addresses: at most 64 are tried`);
+  throw new CliError('usage', `--endpoint has ${endpoints.length} addresses: use at most 64`);
 }
 
 function parseEndpoint(text: string): string {

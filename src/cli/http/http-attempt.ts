@@ -87,14 +87,14 @@ function translateFailure(
     return { error: refused, isSent: false, mayRetry: true };
   }
   const what = isTimeout
-    ? `${endpoint} gave no answer within ${timeoutMs} ms`
+    ? `${endpoint} did not respond within ${timeoutMs} ms`
     : `The connection to ${endpoint} broke (${code})`;
   if (isRead) {
     const options = { cause: error, outcome: 'not-applied' } as const;
     const lost = new MatrixError(isTimeout ? 'TIMEOUT' : 'UNAVAILABLE', what, options);
     return { error: lost, isSent: true, mayRetry: true };
   }
-  const text = `${what}: what was asked for may have happened, or may yet`;
+  const text = `${what}: the request may have taken effect, or may do so later`;
   const unknown = new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
   return { error: unknown, isSent: true, mayRetry: false };
 }
@@ -132,7 +132,7 @@ function errorOf(
   const details = isRead ? { ...body, outcome: 'not-applied' } : body;
   const { code } = details;
   if (typeof code === 'string' && isErrorCode(code)) return rejectionOf(code, details);
-  const text = `${endpoint} answered with HTTP status ${response.status}, not as a MatrixKV node does`;
+  const text = `${endpoint} returned HTTP status ${response.status} without a MatrixKV error body`;
   const outcome = isRead ? 'not-applied' : 'unknown';
   return new MatrixError('UNAVAILABLE', text, { outcome, retry: 'later' });
 }

@@ -53,8 +53,8 @@ export class HttpCaller {
     const tried = this.#endpoints.slice(0, 4).join(', ');
     return new MatrixError(
       'UNAVAILABLE',
-      `No node answers at ${tried} (${reasons.join(', ')}): start a local cluster with \`npm start\`, ` +
-        'or name a node with --endpoint',
+      `No node is reachable at ${tried} (${reasons.join(', ')}): start a local cluster with \`npm start\`, ` +
+        'or specify a node with --endpoint',
     );
   }
 }

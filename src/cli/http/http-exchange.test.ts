@@ -36,5 +36,5 @@ test('where nobody listens at such a port, mkv says so', async () => {
   const environment = { MKV_ENDPOINT: '127.0.0.1:1' };
   const { code, notes } = await runMkv(['stores'], { environment });
   assert.equal(code, 3);
-  assert.match(notes, /No node answers at http:\/\/127.0.0.1:1 \(connection refused\)/);
+  assert.match(notes, /No node is reachable at http:\/\/127.0.0.1:1 \(connection refused\)/);
 });

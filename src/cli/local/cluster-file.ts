@@ -63,15 +63,15 @@ export function planCluster(
   if (count < known.length) {
     throw new CliError(
       'usage',
-      `This cluster has ${known.length} nodes and --nodes ${count} would leave some of its data out: ` +
-        'leave --nodes away, choose another --dir, or start anew with --reset',
+      `This cluster has ${known.length} nodes and --nodes ${count} would drop some of its data: ` +
+        'omit --nodes, choose another --dir, or start over with --reset',
     );
   }
   const port = request.port ?? known[0]?.httpPort ?? CLUSTER_DEFAULTS.port;
   if (port + PEER_PORT_OFFSET + count > 65_536) {
     throw new CliError(
       'usage',
-      `--port ${port} is too high: each node also uses the port ${PEER_PORT_OFFSET} above`,
+      `--port ${port} is too high: each node also uses a peer port that is ${PEER_PORT_OFFSET} higher`,
     );
   }
   // Only the nodes of a new cluster found Prophet. Nodes added later only hold data.
@@ -157,18 +157,19 @@ async function readClusterFile<Content>(
   } catch (error) {
     throw new CliError(
       'failed',
-      `${path} is not the description of a local cluster (${reasonOf(error)}): correct it, or choose another --dir`,
+      `${path} is not a valid cluster file (${reasonOf(error)}): correct it, or choose another --dir`,
     );
   }
 }
 
 function decodeCluster(json: JsonObject): LocalCluster {
   const format = numberIn(json, 'format');
-  if (format !== FORMAT) throw new Error(`its format is ${format}, this program knows ${FORMAT}`);
+  if (format !== FORMAT)
+    throw new Error(`its format is ${format}, but this release supports ${FORMAT}`);
   const nodes = objectsIn(json, 'nodes').map((node, index) => {
     const name = stringIn(node, 'name');
     // Names become paths, so only the generated names are accepted.
-    if (name !== `node${index}`) throw new Error(`node ${index} is called ${name}`);
+    if (name !== `node${index}`) throw new Error(`node ${index} is named ${name}`);
     return {
       name,
       httpPort: portIn(node, 'httpPort'),

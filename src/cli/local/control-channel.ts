@@ -62,8 +62,8 @@ export async function openControl(
 export function alreadyRunning(directory: string): CliError {
   return new CliError(
     'failed',
-    `A local cluster runs in ${directory} already: \`mkv local start\` brings back its nodes ` +
-      'that are down. Or stop it with Ctrl-C where it was started, ' +
+    `A local cluster is already running in ${directory}: use \`mkv local start\` to restart its ` +
+      'stopped nodes, stop it with Ctrl-C in its terminal, ' +
       'or choose another --dir (and --port)',
   );
 }
@@ -150,7 +150,7 @@ async function exchange(socket: Socket, request: JsonObject): Promise<JsonObject
     throw new CliError(code === 'INVALID_ARGUMENT' ? 'usage' : 'failed', error);
   } catch (error) {
     if (error instanceof CliError) throw error;
-    throw new CliError('failed', `The running \`mkv local\` gave no answer: ${reasonOf(error)}`);
+    throw new CliError('failed', `The running \`mkv local\` did not respond: ${reasonOf(error)}`);
   } finally {
     clearTimeout(timer);
     socket.destroy();
@@ -169,7 +169,7 @@ function readLine(socket: Socket): Promise<string> {
       else if (text.length > LINE_BYTES_MAX) socket.destroy(new Error('The line is too long'));
     });
     socket.once('error', reject);
-    socket.once('close', () => reject(new Error('The connection ended early')));
+    socket.once('close', () => reject(new Error('The connection closed early')));
   });
 }
 

@@ -23,7 +23,7 @@ export async function handleControl(
   { supervisor, shutDown }: ControlOptions,
 ): Promise<JsonObject> {
   const command = COMMANDS.find((candidate) => candidate === request['command']);
-  if (command === undefined) throw new CliError('usage', 'The command is not known');
+  if (command === undefined) throw new CliError('usage', 'Unknown command');
   const names = namesIn(request);
   const graceMs = request['force'] === true ? 0 : STOP_GRACE_MS;
   switch (command) {
@@ -72,6 +72,6 @@ function describeNodes(supervisor: Supervisor): Promise<readonly NodeDescription
 /** An empty list means all nodes. */
 function namesIn(request: JsonObject): readonly string[] {
   const names: unknown = request['nodes'] ?? [];
-  if (!Array.isArray(names)) throw new CliError('usage', 'The nodes are no list of names');
+  if (!Array.isArray(names)) throw new CliError('usage', 'The nodes must be a list of names');
   return [...new Set(names.map(String))];
 }

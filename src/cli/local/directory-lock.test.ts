@@ -48,7 +48,7 @@ function startLocker(): { readonly child: ChildProcess; readonly nextLine: () =>
   return { child, nextLine };
 }
 
-const TAKEN = /^A local cluster runs in .* already/;
+const TAKEN = /^A local cluster is already running in /;
 
 test('of many processes that try at the same instant one gets the lock, also after a killed one', async () => {
   // What a supervisor that was killed leaves behind.
@@ -61,7 +61,7 @@ test('of many processes that try at the same instant one gets the lock, also aft
     const lines = await Promise.all(results);
     assert.equal(lines.filter((line) => line === 'held').length, 1, lines.join('\n'));
     assert.equal(lines.filter((line) => TAKEN.test(line)).length, 3, lines.join('\n'));
-    await assert.rejects(lockDirectory(directory), /A local cluster runs in/);
+    await assert.rejects(lockDirectory(directory), /A local cluster is already running in/);
     const gone = lockers.map(({ child }) => new Promise((resolve) => child.once('exit', resolve)));
     for (const { child } of lockers) child.kill('SIGKILL');
     await Promise.all(gone);
@@ -73,7 +73,10 @@ test('of many processes that try at the same instant one gets the lock, also aft
 
 test('lockDirectory() refuses a second time within the process, until it is given back', async () => {
   const lock = await lockDirectory(directory);
-  await assert.rejects(lockDirectory(directory), /^CliError: A local cluster runs in .* already/);
+  await assert.rejects(
+    lockDirectory(directory),
+    /^CliError: A local cluster is already running in /,
+  );
   await assert.rejects(lockDirectory(directory), /already/);
   await lock.release();
   await (await lockDirectory(directory)).release();

@@ -105,7 +105,7 @@ async function readExisting(directory: string): Promise<LocalCluster | undefined
   if (foreign === undefined) return undefined;
   throw new CliError(
     'failed',
-    `The directory ${directory} has files in it (such as ${foreign}) but no cluster.json, so it is no MatrixKV directory: ` +
+    `The directory ${directory} contains files (such as ${foreign}) but no cluster.json, so it is not a MatrixKV directory: ` +
       'choose another with --dir',
   );
 }

@@ -33,29 +33,29 @@ interface LocalOptions extends GlobalOptions {
 export function addLocalCommand(program: Command, context: CommandContext): void {
   const local = program
     .command('local')
-    .description('run a whole cluster on this machine, in the foreground')
+    .description('run a complete cluster on this machine, in the foreground')
     .addOption(
-      new Option('-d, --dir <dir>', 'where its data and logs are kept').default(DEFAULT_DIRECTORY),
+      new Option('-d, --dir <dir>', 'directory for data and logs').default(DEFAULT_DIRECTORY),
     )
     .addOption(
       new Option(
         '--nodes <n>',
-        'how many nodes; the first three are also Prophet (default: 4)',
+        'number of nodes; the first three also run Prophet (default: 4)',
       ).argParser(parseInteger({ min: 1, max: NODES_MAX })),
     )
     .addOption(
       new Option(
         '--port <port>',
-        'HTTP port of node0, the others count up; peers use the ports 1000 above (default: 8080)',
+        'client port of node0; the other nodes use the following ports, and peer ports are 1000 higher (default: 8080)',
       ).argParser(parseInteger({ min: 1, max: 64_000 })),
     )
     .addOption(
       new Option(
         '--shard-capacity <size>',
-        'split shards above this: bytes or a unit, such as 1KiB (default: 64MiB)',
+        'size above which a shard is split, such as 1KiB (default: 64MiB)',
       ).argParser(parseCapacity),
     )
-    .option('--reset', 'delete all data of this directory first; the options are kept')
+    .option('--reset', 'delete all data first, but keep the stored options')
     .addHelpText('after', LOCAL_HELP)
     .configureHelp(LOCAL_HELP_STYLE)
     .action((_options: unknown, command: Command) =>
@@ -84,28 +84,27 @@ const LOCAL_HELP_STYLE: HelpConfiguration = {
         ),
 };
 
-const STOP =
-  'stop nodes, or the whole local cluster, and wait until they are gone; --force ends them like kill -9';
-const START = 'start nodes that were stopped or killed, or all of them';
-const RESTART = 'stop nodes and start them again; without a name all at once';
-const FRESH = 'delete the data of the one node named, which was drained: it joins as a new store';
+const STOP = 'stop nodes, or the entire cluster, and wait until they have exited';
+const START = 'start stopped or killed nodes';
+const RESTART = 'stop nodes and start them again';
+const FRESH = 'delete the data of one drained node, so that it joins as a new store';
 
 const LOCAL_HELP = `
-What it was started with is kept: later starts need no options, and find all data. --port and
---shard-capacity can change at any start, --nodes can only grow (new nodes hold data only), except
-with --reset, which deletes all data and keeps what is not named anew.
+The directory keeps the data and the options, so later starts need no options. --port and
+--shard-capacity can change at any start. --nodes can only increase, and the added nodes only hold
+data. --reset deletes all data, allows any --nodes, and keeps the options that you do not specify.
 
 Examples:
   mkv local                              four nodes, HTTP on 8080 to 8083
-  mkv local --shard-capacity 1KiB        see shards split
-  mkv local --dir /tmp/a --port 9180     a second cluster beside the first
-  mkv local stop node3 --force           in another terminal: lose a node
+  mkv local --shard-capacity 1KiB        watch shards split
+  mkv local --dir /tmp/a --port 9180     run a second cluster
+  mkv local stop node3 --force           in another terminal: simulate a crash
   mkv local start node3
-  mkv local start                        all nodes that are stopped
-  mkv local start node3 --fresh          after a drain: node3 joins again as a new, empty store
+  mkv local start                        start all stopped nodes
+  mkv local start node3 --fresh          after a drain: rejoin as a new, empty store
 
-A node that has to wait for others (for most of the Prophet members) is started as well: \`start\` says
-for whom it waits, and its exit code is 0.`;
+If a node cannot become ready because most Prophet members are stopped, \`start\` still starts it,
+lists the missing members, and exits with code 0.`;
 
 interface NodeCommand {
   readonly name: 'start' | 'stop' | 'restart';
@@ -115,9 +114,9 @@ interface NodeCommand {
 
 function addNodeCommand(local: Command, { name, description, context }: NodeCommand): void {
   const command = local.command(name).description(description).configureHelp(LOCAL_HELP_STYLE);
-  command.argument('[nodes...]', 'node0, node1, ...; all when none is named');
+  command.argument('[nodes...]', 'node0, node1, ... (default: all nodes)');
   if (name === 'start') command.option('--fresh', FRESH);
-  else command.option('--force', 'end them at once, as a crash would');
+  else command.option('--force', 'kill the nodes with SIGKILL instead of a graceful shutdown');
   command.action((nodes: readonly string[], _options: unknown, self: Command) =>
     orderNodes({ name, nodes }, self.optsWithGlobals<LocalOptions>(), context),
   );
@@ -188,10 +187,10 @@ async function notRunning(directory: string): Promise<CliError> {
   const what =
     cluster === undefined
       ? `There is no local cluster in ${directory}`
-      : `No local cluster runs in ${directory}`;
+      : `No local cluster is running in ${directory}`;
   return new CliError(
     'unavailable',
-    `${what}: start it with \`${command}\`, or name another with --dir`,
+    `${what}: start it with \`${command}\`, or specify another with --dir`,
   );
 }
 

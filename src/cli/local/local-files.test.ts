@@ -92,7 +92,7 @@ test('cluster.json is read as it was written, and refused when it is something e
   assert.deepEqual(await readCluster(directory), cluster);
   for (const text of ['', '[]', '{"format":2}', '{"format":1,"nodes":[{"name":"../x"}]}']) {
     await writeFile(join(directory, 'cluster.json'), text);
-    await assert.rejects(readCluster(directory), refusedWith(5, /not the description/), text);
+    await assert.rejects(readCluster(directory), refusedWith(5, /not a valid cluster file/), text);
   }
 });
 
@@ -143,7 +143,7 @@ test('claimDirectory() makes a missing directory with its parents and leaves not
 
 test('claimDirectory() refuses what is no directory of ours and what cannot be written', async () => {
   await writeFile(join(directory, 'thesis.txt'), 'mine');
-  await assert.rejects(claimDirectory(directory), refusedWith(5, /is no MatrixKV directory/));
+  await assert.rejects(claimDirectory(directory), refusedWith(5, /is not a MatrixKV directory/));
   const file = join(directory, 'thesis.txt');
   await assert.rejects(claimDirectory(file), refusedWith(5, /Cannot use .* as a directory/));
   const below = join('/proc', 'matrixkv');
@@ -170,7 +170,7 @@ test('resetDirectory() deletes the cluster and keeps everything that is not its 
   await writeFile(join(directory, 'thesis.txt'), 'mine');
   await resetDirectory(directory);
   assert.deepEqual(await readdir(directory), ['thesis.txt']);
-  await assert.rejects(resetDirectory(directory), refusedWith(5, /is no MatrixKV directory/));
+  await assert.rejects(resetDirectory(directory), refusedWith(5, /is not a MatrixKV directory/));
   assert.equal(await readFile(join(directory, 'thesis.txt'), 'utf8'), 'mine');
 });
 
@@ -208,7 +208,9 @@ test('checkPorts() names the port that is taken and for what it was meant', asyn
   await free.close();
   const node = { name: 'node0', httpPort: port, peerPort: free.port, isProphet: true };
   const cluster = { clusterId: 'c', shardCapacityBytes: 1024, nodes: [node] };
-  const expected = new RegExp(`^Port ${port} \\(HTTP of node0\\) is in use by another program`);
+  const expected = new RegExp(
+    `^Port ${port} \\(client port of node0\\) is in use by another program`,
+  );
   await assert.rejects(checkPorts(cluster), refusedWith(5, expected));
   await taken.close();
   await checkPorts(cluster);
@@ -226,7 +228,7 @@ test('the control channel carries requests, answers and refusals, and excludes a
     refusedWith(2, /^No such node$/),
   );
   const second = openControl(directory, async () => ({}));
-  await assert.rejects(second, refusedWith(5, /runs in .* already/));
+  await assert.rejects(second, refusedWith(5, /is already running in /));
   assert.equal(await isRunning(directory), true);
   await control.close();
   assert.equal(await isRunning(directory), false);

@@ -174,7 +174,7 @@ test('nodes are stopped, started, restarted and listed from outside', async () =
       ['ready', 'stopped'],
     );
     assert.match(await ask('start', 'node1'), /^node1 \(pid \d+\) is ready after /);
-    assert.match(await ask('start', 'node1'), /^node1 \(pid \d+\) was running$/);
+    assert.match(await ask('start', 'node1'), /^node1 \(pid \d+\) is already running$/);
     assert.match(await ask('restart', 'node0'), /^node0 \(pid \d+\) is ready after /);
     await assert.rejects(
       ask('start', 'node1', 'node7'),
@@ -196,15 +196,15 @@ test('many nodes are ordered at once, and without a name all of them', async () 
   };
   const both = (how: string): RegExp => new RegExp(`^node0 ${how}.*\nnode1 ${how}.*$`);
   try {
-    assert.deepEqual(await ask('start'), ['All nodes were running']);
+    assert.deepEqual(await ask('start'), ['All nodes are already running']);
     const stopped = await ask('stop', 'node0', 'node1', 'node0');
     assert.match(stopped.join('\n'), both('\\(pid \\d+\\) is stopped'));
     assert.match((await ask('start')).join('\n'), both('\\(pid \\d+\\) is ready'));
     assert.match((await ask('restart')).join('\n'), both('\\(pid \\d+\\) is ready'));
-    assert.deepEqual(await ask('start'), ['All nodes were running']);
+    assert.deepEqual(await ask('start'), ['All nodes are already running']);
     await ask('stop', 'node1');
     const [first, second] = await ask('start', 'node0', 'node1');
-    assert.match(first ?? '', /^node0 .* was running$/);
+    assert.match(first ?? '', /^node0 .* is already running$/);
     assert.match(second ?? '', /^node1 .* is ready/);
   } finally {
     await askControl(path, { command: 'shutdown', force: true });
@@ -221,7 +221,7 @@ test('a node without a majority of Prophet runs, and says for whom it waits', as
     const alone = await askControl(path, { command: 'start', nodes: ['node1'] });
     assert.match(
       String(alone?.['message']),
-      /^node1 \(pid \d+\) runs and waits for a majority of node0, node1, as node0 is stopped\. Start all: npx mkv local start --dir /,
+      /^node1 \(pid \d+\) is running and waiting for a majority of node0, node1, because node0 is stopped\. Start all: npx mkv local start --dir /,
     );
     assert.match(JSON.stringify(alone?.['nodes']), /"name":"node1","pid":\d+,"state":"not ready"/);
     await rm(join(directory, 'unready'));
@@ -297,7 +297,9 @@ test('a node that is killed is reported and does not end the others', async () =
   }
   await askControl(path, { command: 'shutdown' });
   await ended;
-  assert.ok(notes.some((note) => note.startsWith('node1 was ended by SIGKILL. Start it again: ')));
+  assert.ok(
+    notes.some((note) => note.startsWith('node1 was terminated by SIGKILL. Start it again: ')),
+  );
 });
 
 test('a node that refuses to start ends the start, with its own sentence', async () => {
@@ -325,7 +327,7 @@ test('a drained node keeps no other from starting, and the way back is told', as
   const { notes, ready, ended, interrupt } = await run();
   try {
     assert.match(await ready, /node1 .* data +drained\n/);
-    const line = notes.find((note) => note.startsWith('node1 was drained and removed for good'));
+    const line = notes.find((note) => note.startsWith('node1 was drained and permanently removed'));
     assert.match(
       line ?? '',
       /as a new, empty store with `npx mkv local start node1 --fresh --dir \S+`$/,
@@ -333,9 +335,9 @@ test('a drained node keeps no other from starting, and the way back is told', as
     const listed = JSON.stringify(await askControl(path, { command: 'status' }));
     assert.match(listed, /"name":"node1","state":"drained"/);
     const all = await askControl(path, { command: 'start' });
-    assert.equal(all?.['message'], 'All nodes were running');
+    assert.equal(all?.['message'], 'All nodes are already running');
     const named = askControl(path, { command: 'start', nodes: ['node1'] });
-    await assert.rejects(named, /^CliError: node1 was drained and removed for good/);
+    await assert.rejects(named, /^CliError: node1 was drained and permanently removed/);
   } finally {
     interrupt();
     await ended;
@@ -368,8 +370,8 @@ test('start --fresh empties a drained node, and no other', async () => {
   const fresh = async (...nodes: readonly string[]): Promise<string> =>
     String((await askControl(path, { command: 'start', nodes, fresh: true }))?.['message']);
   try {
-    await assert.rejects(fresh(), /name the one node/);
-    await assert.rejects(fresh('node0', 'node1'), /name the one node/);
+    await assert.rejects(fresh(), /requires exactly one node name/);
+    await assert.rejects(fresh('node0', 'node1'), /requires exactly one node name/);
     await assert.rejects(fresh('node0'), /node0 has the role prophet, and --fresh is for/);
     assert.match(await fresh('node1'), /^node1 \(pid \d+\) is ready/);
     assert.deepEqual(
@@ -413,7 +415,7 @@ test('a second start in the same directory is refused and leaves the first alone
   const first = await run();
   await first.ready;
   const second = await run();
-  await assert.rejects(second.ended, /A local cluster runs in .* already/);
+  await assert.rejects(second.ended, /A local cluster is already running in /);
   const response = await askControl(first.path, { command: 'status' });
   assert.ok(response !== undefined);
   first.interrupt();
@@ -427,7 +429,7 @@ test('of two starts at the same instant one runs and the other is refused', asyn
   assert.deepEqual(states, ['fulfilled', 'rejected']);
   const winner = both[first?.status === 'fulfilled' ? 0 : 1];
   const loser = both[first?.status === 'fulfilled' ? 1 : 0];
-  await assert.rejects(loser?.ended ?? Promise.resolve(), /A local cluster runs in .* already/);
+  await assert.rejects(loser?.ended ?? Promise.resolve(), /A local cluster is already running in /);
   const response = await askControl(join(directory, 'local'), { command: 'status' });
   assert.equal(response?.['supervisorPid'], process.pid);
   winner?.interrupt();

@@ -89,7 +89,7 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
     failed.abort();
   };
   const onStart = (node: LocalNode, pid: number): void => {
-    if (progress.isReady) ports.terminal.note(`${node.name} is started (pid ${pid})`);
+    if (progress.isReady) ports.terminal.note(`${node.name} has started (pid ${pid})`);
   };
   const { cluster, directory } = run;
   const { program } = ports;
@@ -109,7 +109,9 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
   }
   if (progress.failure !== undefined) throw progress.failure;
   const again = `npx mkv local${directoryFlag(directory)}`;
-  ports.terminal.note(`Stopped. The data stays in ${directory}: \`${again}\` brings it back`);
+  ports.terminal.note(
+    `Stopped. The data stays in ${directory}: run \`${again}\` to start the cluster again`,
+  );
 }
 
 /** Runs every check that is possible before a node starts. Rejected settings are not stored. */
@@ -117,11 +119,11 @@ async function prepare(request: LocalRequest, terminal: Terminal): Promise<Local
   const { directory } = request;
   if (await isRunning(directory)) throw alreadyRunning(directory);
   const left = await waitForLeftovers(directory, (names) => {
-    terminal.note(`Waiting for ${names.join(', ')} of the last run to end ...`);
+    terminal.note(`Waiting for ${names.join(', ')} of the previous run to exit ...`);
   });
   if (left.length > 0) {
     terminal.note(
-      `${left.join(', ')} of the last run may still be there: see ${directory}/run.json`,
+      `${left.join(', ')} of the previous run may still be running: see ${directory}/run.json`,
     );
   }
   const existing = await claimDirectory(directory);
@@ -206,7 +208,7 @@ async function stopAll(
   { ports, isQuiet }: { readonly ports: LocalPorts; readonly isQuiet: boolean },
 ): Promise<void> {
   const { force } = ports.interrupts;
-  if (!isQuiet) ports.terminal.note('\nStopping ... (Ctrl-C again ends the nodes at once)');
+  if (!isQuiet) ports.terminal.note('\nStopping ... (press Ctrl-C again to kill the nodes)');
   const closed = supervisor.close(force.aborted ? 0 : STOP_GRACE_MS);
   const onForce = (): void => {
     // `closed` resolves when the killed nodes have exited.

@@ -16,8 +16,9 @@ test('exitLine() advises another start only where it can help', () => {
   const advice = /It says why\. Start it again: npx mkv local start node0/;
   assert.match(lineFor(NODE_EXIT_CODES.failed), advice);
   for (const fault of ['foreign', 'damaged'] as const) {
-    assert.match(lineFor(NODE_EXIT_CODES[fault]), /node0 ended with exit code \d: It says why$/);
+    assert.match(lineFor(NODE_EXIT_CODES[fault]), /node0 exited with code \d: It says why$/);
   }
-  const remedy = /Restore that, or run `npx mkv .* prophet replace node0`\. Then: .* start node0/;
+  const remedy =
+    /Restore the directory, or run `npx mkv .* prophet replace node0`\. Then: .* start node0/;
   assert.match(lineFor(NODE_EXIT_CODES.forgottenMember), remedy);
 });

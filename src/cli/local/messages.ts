@@ -51,7 +51,7 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
     '',
     formatTable(['NODE', 'HTTP', 'ROLES', 'PID'], rows).trimEnd(),
     '',
-    `Shards are split above ${capacity}. Data and logs: ${directory}/node*`,
+    `Shards split above ${capacity}. Data and logs: ${directory}/node*`,
     '',
     'Try in another terminal:',
     formatTable([], commandsToTry(run, pidOf)).trimEnd(),
@@ -71,9 +71,9 @@ function commandsToTry(
   return [
     [`${mkv} set greeting hello`, 'write a key'],
     [`${mkv} get greeting`, 'read it, from any node'],
-    [`  curl ${httpAddress(cluster)}/v1/kv/greeting`, 'the same over plain HTTP'],
-    [`${mkv} status`, 'how the cluster is; also: stores, shards, scan'],
-    [stop, 'take a node away; start brings it back'],
+    [`  curl ${httpAddress(cluster)}/v1/kv/greeting`, 'read it over HTTP'],
+    [`${mkv} status`, 'show cluster health; see also stores, shards, scan'],
+    [stop, 'stop a node; start restarts it'],
   ];
 }
 
@@ -84,7 +84,7 @@ export function exitLine(run: LocalRun, node: LocalNode, exit: NodeExit): string
   if (needsReplacement(exit)) {
     const replace = `npx mkv${endpointFlag(run.cluster, run.directory)} prophet replace ${node.name}`;
     return (
-      `${node.name} is a member of Prophet and has lost its data directory. Restore that, or run ` +
+      `${node.name} is a Prophet member and has lost its data directory. Restore the directory, or run ` +
       `\`${replace}\`. Then: ${startCommand(run.directory, node.name)}`
     );
   }
@@ -102,14 +102,14 @@ export function finalText(
   if (isLeftBehind(exit)) return leftBehindText(directory, name);
   if (!isDrained(node, exit)) return undefined;
   const fresh = startCommand(directory, name, '--fresh');
-  return `${name} was drained and removed for good. Bring it back as a new, empty store with \`${fresh}\``;
+  return `${name} was drained and permanently removed. Add it again as a new, empty store with \`${fresh}\``;
 }
 
 export function leftBehindText(directory: string, name: string): string {
   const data = dataDirectoryOf(directory, name);
   return (
-    `${name} was left behind: the cluster, or its store, has gone on without its data, as after a recovery or on a copy. ` +
-    `What is in ${data} is kept, as it may be the last copy: see docs/operate/recovery.md, or move it away`
+    `${name} was left behind: the cluster, or its store, has continued without this data directory, for example after a recovery or because the directory is a copy. ` +
+    `${data} is kept because it may hold the last copy of some data: see docs/operate/recovery.md, or move it away`
   );
 }
 

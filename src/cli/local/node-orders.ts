@@ -38,7 +38,7 @@ export async function startNodes(
       : supervisor.cluster.nodes.filter(
           ({ name }) => !supervisor.isRunning(name) && !supervisor.isDrained(name),
         );
-  if (nodes.length === 0) return { message: 'All nodes were running', nodes: [] };
+  if (nodes.length === 0) return { message: 'All nodes are already running', nodes: [] };
   const startedAt = performance.now();
   const stopped = nodes.filter(({ name }) => !supervisor.isRunning(name));
   // Start all nodes before waiting for any, because they may need each other to become ready.
@@ -47,7 +47,7 @@ export async function startNodes(
     nodes.map((node) =>
       stopped.includes(node)
         ? awaitStart(supervisor, { node, startedAt })
-        : outcomeOf(supervisor, { node, state: 'running', how: 'was running' }),
+        : outcomeOf(supervisor, { node, state: 'running', how: 'is already running' }),
     ),
   );
   const ended = outcomes.filter(({ state }) => state === 'ended');
@@ -62,7 +62,7 @@ export async function startFresh(
 ): Promise<JsonObject> {
   const [name] = names;
   if (name === undefined || names.length > 1) {
-    throw new CliError('usage', 'With --fresh, name the one node whose data is to be deleted');
+    throw new CliError('usage', '--fresh deletes data and requires exactly one node name');
   }
   await supervisor.empty(name);
   return await startNodes(supervisor, [name]);
@@ -109,8 +109,8 @@ async function awaitStart(
   const missingQuorum = describeMissingQuorum(supervisor);
   const how =
     missingQuorum === ''
-      ? `runs, but still waits after ${took} for ${missing}`
-      : `runs ${missingQuorum}`;
+      ? `is running, but after ${took} is still waiting for ${missing}`
+      : `is running ${missingQuorum}`;
   return outcomeOf(supervisor, { node, state: 'not ready', how });
 }
 
@@ -122,7 +122,7 @@ function describeMissingQuorum(supervisor: Supervisor): string {
   if (members.length - stopped.length > members.length / 2) return '';
   const needed = `a majority of ${members.join(', ')}`;
   const missing = `${stopped.join(', ')} ${stopped.length === 1 ? 'is' : 'are'} stopped`;
-  return `and waits for ${needed}, as ${missing}. Start all: ${startCommand(supervisor.directory)}`;
+  return `and waiting for ${needed}, because ${missing}. Start all: ${startCommand(supervisor.directory)}`;
 }
 
 interface Running {
@@ -142,7 +142,7 @@ function endedOutcome(supervisor: Supervisor, node: LocalNode): Outcome {
   const { name } = node;
   const exit = supervisor.lastExitOf(name);
   const final = exit === undefined ? undefined : finalText(supervisor.directory, { node, exit });
-  const how = exit === undefined ? 'ended at once' : describeExit(exit);
+  const how = exit === undefined ? 'exited immediately' : describeExit(exit);
   const message = final ?? `${name} ${how}`;
   return { name, pid: undefined, state: 'ended', message };
 }

@@ -101,7 +101,10 @@ export class NodeProcess {
       });
       this.#child.once('error', (error) => {
         if (this.#child.pid !== undefined) return;
-        finish({ code: undefined, signal: undefined }, `Cannot start it: ${error.message}`);
+        finish(
+          { code: undefined, signal: undefined },
+          `Cannot start the process: ${error.message}`,
+        );
       });
     });
   }
@@ -159,8 +162,8 @@ export function hasUnusableDisk(exit: NodeExit): boolean {
 export function describeExit(exit: NodeExit): string {
   const how =
     exit.signal === undefined
-      ? `ended with exit code ${exit.code ?? 'unknown'}`
-      : `was ended by ${exit.signal}`;
+      ? `exited with code ${exit.code ?? 'unknown'}`
+      : `was terminated by ${exit.signal}`;
   return exit.reason === '' || exit.code === 0 ? how : `${how}: ${exit.reason}`;
 }
 

@@ -9,8 +9,8 @@ export const LOCAL_HOST = '127.0.0.1';
 
 export async function checkPorts(cluster: LocalCluster): Promise<void> {
   const uses = cluster.nodes.flatMap(({ name, httpPort, peerPort }) => [
-    { port: httpPort, use: `HTTP of ${name}` },
-    { port: peerPort, use: `peers of ${name}` },
+    { port: httpPort, use: `client port of ${name}` },
+    { port: peerPort, use: `peer port of ${name}` },
   ]);
   const problems = await Promise.all(uses.map(({ port }) => tryPort(port)));
   const at = problems.findIndex((problem) => problem !== undefined);

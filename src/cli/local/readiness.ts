@@ -88,7 +88,7 @@ function describeWaiting(waiting: readonly WaitingNode[]): string {
 /** Returns why the node is not ready, or an empty string if it is. */
 async function problemOf(node: LocalNode, signal: AbortSignal): Promise<string> {
   const response = await ask(`${httpAddressOf(node)}/readyz`, signal);
-  if (response === undefined) return 'no answer yet';
+  if (response === undefined) return 'no response yet';
   if (response.status === 200) return '';
   // Report the first failed check, because the others usually depend on it.
   const message = /^\[-\] \w+: (.*)$/m.exec(response.text)?.[1] ?? '';
@@ -99,12 +99,12 @@ async function clusterProblem(nodes: readonly LocalNode[], signal: AbortSignal):
   const [node] = nodes;
   if (node === undefined) return '';
   const response = await ask(`${httpAddressOf(node)}/v1/cluster`, signal);
-  if (response?.status !== 200) return 'a leader of Prophet';
+  if (response?.status !== 200) return 'a Prophet leader';
   try {
     const json: unknown = JSON.parse(response.text);
     return isObject(json) && json['bootstrapped'] === true ? '' : 'the first shard';
   } catch {
-    return `${node.name} (its answer is no JSON)`;
+    return `${node.name} (its response is not JSON)`;
   }
 }
 

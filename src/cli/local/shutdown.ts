@@ -53,6 +53,6 @@ function stillThere(directory: string, who: string): CliError {
   return new CliError(
     'failed',
     `The local cluster in ${directory} is still stopping (${who}): do not copy its data yet, and run ` +
-      `\`npx mkv local stop --force${directoryFlag(directory)}\` to end it at once`,
+      `\`npx mkv local stop --force${directoryFlag(directory)}\` to kill it`,
   );
 }

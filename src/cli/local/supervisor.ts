@@ -122,7 +122,8 @@ export class Supervisor {
     const node = this.nodeNamed(name);
     if (this.#isClosing) throw new CliError('failed', 'The local cluster is stopping');
     if (this.#running.has(name)) return;
-    if (this.#emptying.has(name)) throw new CliError('failed', `${name} is being emptied`);
+    if (this.#emptying.has(name))
+      throw new CliError('failed', `The data of ${name} is being deleted`);
     const { cluster, directory, program } = this.#options;
     const child = new NodeProcess({ cluster, node, directory, program });
     this.#running.set(name, child);
@@ -160,17 +161,17 @@ export class Supervisor {
   /** Returns why the node's data must be kept, or an empty string if it may be deleted. */
   #whyKeep(name: string): string {
     if (this.nodeNamed(name).isProphet) {
-      return `${name} has the role prophet, and --fresh is for nodes with data alone: if its disk is lost, see \`mkv prophet replace --help\``;
+      return `${name} has the role prophet, and --fresh is only for data nodes: if its disk is lost, see \`mkv prophet replace --help\``;
     }
     if (this.isRunning(name)) {
-      return `${name} runs: --fresh is for a node that was drained and has ended`;
+      return `${name} is running: --fresh is for a node that was drained and has exited`;
     }
-    if (this.#emptying.has(name)) return `${name} is being emptied already`;
+    if (this.#emptying.has(name)) return `The data of ${name} is already being deleted`;
     if (this.isDrained(name)) return '';
     if (this.isLeftBehind(name)) return leftBehindText(this.directory, name);
     return (
       `${name} is not known to be drained, so its data is kept: start it without --fresh, ` +
-      'and it ends by itself when its store was removed for good'
+      'and it will exit if its store was permanently removed'
     );
   }
 

@@ -16,5 +16,5 @@ export async function cleanRun(options: FindNodes & { readonly runId: string }):
   await Promise.all([kv.close(), nodes.close()]);
   if (left === 0) return;
   const reason = removal.lastError === '' ? '' : `: ${removal.lastError}`;
-  throw new CliError('unavailable', `Keys are left under ${prefixOf(options.runId)}${reason}`);
+  throw new CliError('unavailable', `Keys remain under ${prefixOf(options.runId)}${reason}`);
 }

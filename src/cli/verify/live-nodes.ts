@@ -65,7 +65,7 @@ export class LiveNodes implements NodeSource {
       if (isExplicit && other !== undefined && other !== clusterId) {
         throw new CliError(
           'usage',
-          `${endpoint} is of cluster ${other}, another one of ${clusterId}: name nodes of one cluster`,
+          `${endpoint} belongs to cluster ${other}, but another endpoint belongs to ${clusterId}: specify nodes of one cluster`,
         );
       }
       // A specified node may be down now and return later. A default address is only a guess.
@@ -152,7 +152,7 @@ export class LiveNodes implements NodeSource {
       failed,
       lastError:
         node === undefined && lastError === ''
-          ? 'it never said that it belongs to this cluster'
+          ? 'it never confirmed that it belongs to this cluster'
           : lastError,
     }));
   }
@@ -172,7 +172,7 @@ export class LiveNodes implements NodeSource {
 }
 
 function allGone(clusterId: string): MatrixError {
-  return new MatrixError('UNAVAILABLE', `No node of cluster ${clusterId} answers any more`);
+  return new MatrixError('UNAVAILABLE', `No node of cluster ${clusterId} is reachable any more`);
 }
 
 /** Returns the cluster id that an address reports, or undefined if it reports none. */

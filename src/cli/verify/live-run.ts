@@ -86,14 +86,14 @@ class LiveRun {
   }
 
   async run(): Promise<VerifyOutcome> {
-    const { request: wish, ports, nodes, runId } = this.#options;
+    const { request, ports, nodes, runId } = this.#options;
     ports.terminal.note(
-      `Verifying cluster ${nodes.clusterId} for ${wish.durationMs / 1_000} s with ${loadOf(wish)} ` +
+      `Verifying cluster ${nodes.clusterId} for ${request.durationMs / 1_000} s with ${loadOf(request)} ` +
         `under ${prefixOf(runId)} (seed ${this.#seed})`,
     );
     const ticking = setInterval(() => this.#tick(), PROGRESS_MS);
     const onStop = (): void =>
-      ports.terminal.note('Stopping: the keys are removed first (Ctrl-C again leaves them) ...');
+      ports.terminal.note('Stopping and deleting the keys (press Ctrl-C again to skip that) ...');
     ports.interrupts.stop.addEventListener('abort', onStop);
     try {
       return this.#outcome(await this.#check());
@@ -104,17 +104,17 @@ class LiveRun {
   }
 
   async #check(): Promise<CheckRunResult> {
-    const { request: wish, ports, nodes, runId, history } = this.#options;
+    const { request, ports, nodes, runId, history } = this.#options;
     const { clock, interrupts } = ports;
     try {
       return await checkRun({
         ...{ clock, nodes, availability: this.#availability, counters: new Counters() },
         random: new SeededRandom(this.#seed),
         prefix: prefixOf(runId),
-        ...{ keys: wish.keys, clients: wish.clients, durationMs: wish.durationMs },
+        ...{ keys: request.keys, clients: request.clients, durationMs: request.durationMs },
         pauseMsMax: PAUSE_MS_MAX,
-        timeoutMsMin: Math.min(CALL_MS_MIN, wish.timeoutMs),
-        timeoutMsMax: Math.min(CALL_MS_MAX, wish.timeoutMs),
+        timeoutMsMin: Math.min(CALL_MS_MIN, request.timeoutMs),
+        timeoutMsMax: Math.min(CALL_MS_MAX, request.timeoutMs),
         startedMs: this.#startedMs,
         isStopped: () => interrupts.stop.aborted || history?.failure !== undefined,
         record: async (operations) => await history?.write(operations),
@@ -126,13 +126,13 @@ class LiveRun {
   }
 
   async #sweep(): Promise<void> {
-    const { ports, runId, request: wish } = this.#options;
-    const withinMs = SWEEP_TIMEOUTS * wish.timeoutMs;
+    const { ports, runId, request } = this.#options;
+    const withinMs = SWEEP_TIMEOUTS * request.timeoutMs;
     this.#keysLeft = await this.#removal.sweep(prefixOf(runId), withinMs);
     if (this.#keysLeft === 0) return;
     const reason = this.#removal.lastError === '' ? '' : ` (${this.#removal.lastError})`;
     ports.terminal.note(
-      `Keys may be left under ${prefixOf(runId)}${reason}: remove them with \`mkv verify --clean ${runId}\``,
+      `Keys may remain under ${prefixOf(runId)}${reason}: delete them with \`mkv verify --clean ${runId}\``,
     );
   }
 
@@ -141,8 +141,8 @@ class LiveRun {
     const now = this.#now();
     const { ok, fail, unknown, longestSilence } = this.#availability.summary(now);
     ports.terminal.note(
-      `${Math.round(now / 1_000)} s: ${ok} answered, ${fail} refused, ${unknown} of unknown outcome; ` +
-        `longest silence ${formatDuration(longestSilence.tookMs)}`,
+      `${Math.round(now / 1_000)} s: ${ok} completed, ${fail} rejected, ${unknown} with unknown outcome; ` +
+        `longest stall ${formatDuration(longestSilence.tookMs)}`,
     );
     if (this.#isRefreshing) return;
     this.#isRefreshing = true;
@@ -152,7 +152,7 @@ class LiveRun {
   }
 
   #outcome({ verdict, operations, rounds }: CheckRunResult): VerifyOutcome {
-    const { request: wish, nodes, runId } = this.#options;
+    const { request, nodes, runId } = this.#options;
     const counts = nodes.counts();
     return {
       verdict,
@@ -160,7 +160,7 @@ class LiveRun {
       availability: this.#availability.summary(this.#now()),
       facts: [
         ['Run', `${runId}, seed ${this.#seed}, cluster ${nodes.clusterId}`],
-        ['Load', `${loadOf(wish)}${roundsText(rounds)}`],
+        ['Load', `${loadOf(request)}${roundsText(rounds)}`],
         ...counts.map((one): [string, string] => [`Node ${one.node}`, countsText(one)]),
       ],
       details: {
@@ -184,10 +184,10 @@ function loadOf({ clients, keys }: Pick<LiveRequest, 'clients' | 'keys'>): strin
 }
 
 function roundsText(rounds: number): string {
-  return rounds === 1 ? '' : `, changed ${counted(rounds - 1, 'time')}`;
+  return rounds === 1 ? '' : `, keys rotated ${counted(rounds - 1, 'time')}`;
 }
 
 function countsText({ answered, failed, lastError }: NodeCounts): string {
-  const counts = `${answered} answered, ${failed} failed`;
-  return lastError === '' ? counts : `${counts}; the last one: ${lastError}`;
+  const counts = `${answered} completed, ${failed} failed`;
+  return lastError === '' ? counts : `${counts}; last error: ${lastError}`;
 }

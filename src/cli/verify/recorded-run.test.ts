@@ -39,7 +39,7 @@ test('a history is judged alike however it was saved', async () => {
 
 test('a history of a code page that nobody knows is refused, with the cause', async () => {
   await writeFile(path, TEXT.replaceAll('ключ', 'key'), 'latin1');
-  await assert.rejects(checkFile(path), /^CliError: Cannot read .*no UTF-8 text/);
+  await assert.rejects(checkFile(path), /^CliError: Cannot read .*not valid UTF-8/);
   await writeFile(path, TEXT, 'utf16le');
   await assert.rejects(checkFile(path), /^CliError: Cannot read .*without a byte-order mark/);
 });

@@ -39,7 +39,7 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
   if (options.clean !== undefined) {
     await cleanRun({ runId: options.clean, ...(await nodesOf(options, context)) });
     if (options.output === 'json') printJson(terminal, { run: options.clean, keysLeft: 0 });
-    else terminal.out(`OK, nothing is left of run ${options.clean}\n`);
+    else terminal.out(`OK, no keys remain from run ${options.clean}\n`);
     return;
   }
   const outcome =
@@ -89,7 +89,7 @@ async function keepEvidence(
       terminal.note(`Written: ${path}`);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      failures.push(`The evidence cannot be written: ${reason}`);
+      failures.push(`Cannot write the evidence: ${reason}`);
     }
   };
   if (recorded !== undefined) terminal.note(`Written: ${recorded}`);

@@ -13,37 +13,37 @@ const WORKLOAD_OPTIONS = ['duration', 'clients', 'keys', 'seed', 'history'];
 export function addVerifyCommand(program: Command, context: CommandContext): void {
   program
     .command('verify')
-    .description('prove a live cluster wrong, or fail to: is every answer linearizable?')
+    .description('run a workload against a live cluster and check it for linearizability')
     .addOption(
-      new Option('--duration <time>', 'how long: 30s, 10m, 2h')
+      new Option('--duration <time>', 'length of the run, such as 30s, 10m or 2h')
         .argParser(parseRunTime)
         .default(60_000, '60s'),
     )
     .addOption(
-      new Option('--clients <n>', 'that ask at the same time')
+      new Option('--clients <n>', 'number of concurrent clients')
         .argParser(parseInteger({ min: 1, max: 256 }))
         .default(8),
     )
     .addOption(
-      new Option('--keys <n>', 'that they share: fewer means more conflicts on each')
+      new Option('--keys <n>', 'number of shared keys; fewer keys cause more contention')
         .argParser(parseInteger({ min: 1, max: 1_000 }))
         .default(16),
     )
     .addOption(
-      new Option('--seed <n>', 'of what the clients do (default: drawn, and printed)').argParser(
+      new Option('--seed <n>', 'seed of the workload (default: random)').argParser(
         parseInteger({ min: 0, max: 2 ** 32 - 1 }),
       ),
     )
-    .option('--history <file>', 'record every operation, as lines of JSON')
-    .option('--report <file.html>', 'draw what happened; without it only a violation is drawn')
+    .option('--history <file>', 'record every operation as JSON Lines')
+    .option('--report <file.html>', 'write an HTML report (default: only for a violation)')
     .addOption(
-      new Option('--check <file>', 'judge a recorded history; asks no cluster').conflicts([
+      new Option('--check <file>', 'check a recorded history, without a cluster').conflicts([
         ...WORKLOAD_OPTIONS,
         'clean',
       ]),
     )
     .addOption(
-      new Option('--clean <run>', 'remove the keys that an ended run had to leave')
+      new Option('--clean <run>', 'delete the keys that an earlier run left behind')
         .argParser(parseRunId)
         .conflicts([...WORKLOAD_OPTIONS, 'report']),
     )
@@ -55,27 +55,28 @@ export function addVerifyCommand(program: Command, context: CommandContext): voi
 }
 
 const HELP = `
-Clients read, write, delete, compare-and-set and scan a few keys through all nodes at once, those of
---endpoint and those that the cluster names. Then each key is judged: is there one order of all
-operations that explains every answer and respects which operation ended before another began? What was
-refused has not happened; what nobody knows (a time-out, a lost connection) may happen at any later time.
-Kill nodes, cut networks, fill disks meanwhile: that is what it is for. A call waits for 0.3 to 3 seconds,
-drawn each time, and never longer than --timeout. What the client library repeats meanwhile is one call.
+Concurrent clients read, write, delete, compare-and-set and scan a few keys through all nodes: those
+in --endpoint and those that the cluster lists. The checker then searches, for each key, for an order
+of the operations that explains every response and respects real-time order. A rejected operation
+must have no effect. One with an unknown outcome (a timeout or a lost connection) may take effect at
+any later time. Inject faults during the run: kill nodes, partition the network or fill disks.
 
-The keys begin with mkv-verify/RUN/, where RUN is drawn for each run: several runs do not disturb each
-other, and no key of yours is touched. They are removed at the end, also after Ctrl-C. A run exercises
-the shards that hold these keys.
+Each call has a random timeout of 0.3 to 3 seconds, capped by --timeout. A call counts as one
+operation, including the client library's retries.
 
-When it is not linearizable, a picture of the operations in question (HTML, to be opened in a browser)
-and the history are written, to the current directory unless --report and --history name other places.
-No verdict says that a store is right: it says that no contradiction was seen.
+The keys start with mkv-verify/RUN/, where RUN is a random id, so a run touches neither your keys nor
+those of another run. It exercises only the shards that hold its keys, and deletes the keys at the
+end, also after Ctrl-C.
 
-Exit codes: 0 linearizable, 6 not linearizable, 7 undecided, 3 no node answers.
+After a violation, the history and an HTML report of the conflicting operations are written to the
+current directory, or to --history and --report. A passing run shows only that no violation was seen.
+
+Exit codes: 0 linearizable, 6 not linearizable, 7 undecided, 3 no node is reachable.
 
 Examples:
   mkv verify
-  mkv verify --duration 10m --clients 32 --keys 4        few keys: more conflicts
-  mkv verify -e node0:8080 --report run.html             other nodes are found by themselves
+  mkv verify --duration 10m --clients 32 --keys 4        more contention
+  mkv verify -e node0:8080 --report run.html             discovers the other nodes
   mkv verify --duration 1h --history run.jsonl -o json
   mkv verify --check run.jsonl --report run.html`;
 
@@ -84,10 +85,10 @@ function parseRunTime(text: string): number {
   if (milliseconds !== undefined && milliseconds >= 1_000 && milliseconds <= 7 * DAY_MS) {
     return milliseconds;
   }
-  throw new InvalidArgumentError('Use a time from 1s to 168h, such as 60s, 10m or 2h.');
+  throw new InvalidArgumentError('Use a duration from 1s to 168h, such as 60s, 10m or 2h.');
 }
 
 function parseRunId(text: string): string {
   if (RUN_ID_PATTERN.test(text)) return text;
-  throw new InvalidArgumentError('Use the twelve characters behind mkv-verify/ in the keys.');
+  throw new InvalidArgumentError('Use the 12 characters that follow mkv-verify/ in the keys.');
 }

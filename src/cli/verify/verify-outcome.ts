@@ -63,36 +63,36 @@ export function outcomeError({ verdict, availability }: VerifyOutcome): CliError
   if (verdict.type === 'violation') {
     return new CliError(
       'notLinearizable',
-      `Not linearizable: the answers on key ${JSON.stringify(verdict.key)} contradict each other`,
+      `Not linearizable: the responses for key ${JSON.stringify(verdict.key)} contradict each other`,
     );
   }
   if (verdict.type === 'undecided') {
     return new CliError(
       'undecided',
-      `Undecided: the search on key ${JSON.stringify(verdict.key)} was given up after ${verdict.steps} steps`,
+      `Undecided: the search on key ${JSON.stringify(verdict.key)} was abandoned after ${verdict.steps} steps`,
     );
   }
   if (availability.ok > 0) return undefined;
-  return new CliError('unavailable', 'Nothing was judged as there was not a single answer');
+  return new CliError('unavailable', 'Nothing was checked because no call completed');
 }
 
 function headline(verdict: Verdict): string {
   if (verdict.type === 'linearizable') {
-    return 'Linearizable: for each key one order of events explains every answer';
+    return 'Linearizable: for each key, one order of operations explains every response';
   }
   if (verdict.type === 'undecided') {
-    return 'Undecided: this says neither that the answers are good nor that they are bad';
+    return 'Undecided: the checker could neither confirm nor refute linearizability';
   }
   return 'NOT LINEARIZABLE';
 }
 
 function factsOf({ availability, facts }: VerifyOutcome): readonly (readonly [string, string])[] {
   const { ok, fail, unknown, askedMs, longestSilence } = availability;
-  const from = `from ${round(longestSilence.fromMs)} s on`;
+  const from = `starting at ${round(longestSilence.fromMs)} s`;
   return [
-    ['Calls', `${ok} answered, ${fail} refused, ${unknown} of unknown outcome`],
+    ['Calls', `${ok} completed, ${fail} rejected, ${unknown} with unknown outcome`],
     ['Time', `${(askedMs / 1_000).toFixed(1)} s`],
-    ['Silence', `at most ${formatDuration(longestSilence.tookMs)} without an answer, ${from}`],
+    ['Silence', `at most ${formatDuration(longestSilence.tookMs)} without a response, ${from}`],
     ...facts,
   ];
 }

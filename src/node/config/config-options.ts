@@ -1,111 +1,128 @@
-// Every option of the node program in one table: its default, its help, and how it looks in use.
-// config.ts reads and checks them, the help text below prints them.
+// The table of all node options. config.ts reads and validates them. The `--help` text below and
+// docs/reference/node-options.md (`npm run gen`) are generated from it.
 
 import { NODE_EXIT_CODES } from '../../kernel/node-exit-codes.ts';
 
 export interface Option {
   readonly help: string;
-  /** What stands behind the flag in the help. */
+  /** The placeholder for the value in the help. */
   readonly value?: string;
+  /** An option with neither `default` nor `derivedDefault` is required. */
   readonly default?: string;
+  /** Describes a default that config.ts computes from other options. */
+  readonly derivedDefault?: string;
   /** A flag without a value. */
   readonly isSwitch?: true;
 }
 
 export const OPTIONS = {
-  name: { value: 'NAME', help: 'this node within its cluster; keep it across restarts' },
-  'data-dir': { value: 'DIR', help: 'where this node, and no other, keeps its data' },
+  name: { value: 'NAME', help: 'name of this node; unique in the cluster, stable across restarts' },
+  'data-dir': { value: 'DIR', help: 'data directory; each node needs its own' },
   'cluster-id': {
     value: 'ID',
-    help: 'the same on all nodes of a cluster; data of another is refused',
+    help: 'cluster id, the same on all nodes; peers and data of another cluster are rejected',
   },
-  roles: { value: 'ROLES', default: 'data', help: 'prophet, data or prophet,data' },
+  roles: {
+    value: 'ROLES',
+    default: 'data',
+    help: 'data (holds shards), prophet (member of the placement service), or prophet,data',
+  },
   listen: {
     value: 'HOST:PORT',
     default: '127.0.0.1:9080',
-    help: 'gRPC, for other nodes; users may come here, too',
+    help: 'listen address of the peer port, where nodes speak the native protocol; it also accepts the client library and gRPC',
   },
   advertise: {
     value: 'HOST:PORT',
-    help: 'where peers reach it; default: its own entry in --initial-prophet, or --listen',
+    derivedDefault: "this node's entry in --initial-prophet, else --listen",
+    help: 'address at which other nodes reach the peer port; must not be a wildcard address',
   },
   http: {
     value: 'HOST:PORT',
     default: '127.0.0.1:8080',
-    help: 'for users: gRPC, and HTTP with /v1, health and metrics',
+    help: 'listen address of the client port: HTTP API, gRPC, the client library, health checks and metrics',
   },
-  'http-advertise': { value: 'HOST:PORT', help: 'where users reach it; default: --http' },
+  'http-advertise': {
+    value: 'HOST:PORT',
+    derivedDefault: '--http',
+    help: 'address at which clients reach the client port; must not be a wildcard address',
+  },
   'http-names': {
     value: 'NAME,...',
     default: '',
-    help: 'what proxies call it, and sites whose pages may use it, such as kv.example.com',
+    help: 'additional host names to accept in the Host and Origin headers, for proxies and web pages, such as kv.example.com',
   },
   'initial-prophet': {
     value: 'NAME=HOST:PORT,...',
-    help: "Prophet's members and their peer addresses, the same on all nodes of a new cluster",
+    help: "Prophet's members and their peer addresses; the same on all nodes of a new cluster",
   },
   join: {
     default: 'false',
     isSwitch: true,
-    help: 'the cluster exists: with an empty data directory, never start a new one',
+    help: 'join an existing cluster; never bootstrap a new one, even with an empty data directory',
   },
-  'max-replicas': { value: 'N', default: '3', help: 'replicas of each shard' },
+  'max-replicas': { value: 'N', default: '3', help: 'replication factor: replicas per shard' },
   'bootstrap-expect': {
     value: 'N',
-    help: 'stores that must register before the first shard is made; default: --max-replicas',
+    derivedDefault: '--max-replicas',
+    help: 'number of stores that must register before the first shard is created',
   },
-  'shard-capacity': { value: 'SIZE', default: '64MiB', help: 'a shard larger than this is split' },
+  'shard-capacity': { value: 'SIZE', default: '64MiB', help: 'size above which a shard is split' },
   'log-entries-max': {
     value: 'N',
     default: '10000',
-    help: 'the log of a shard is cut when it is longer; who lags further behind gets a snapshot',
+    help: "number of entries above which a shard's Raft log is truncated; a follower that lags further behind receives a snapshot",
   },
   'disk-crowded-percent': {
     value: 'N',
     default: '80',
-    help: 'a disk used so far gets no further replicas',
+    help: 'disk usage (%) at which the store receives no new replicas',
   },
   'disk-full-percent': {
     value: 'N',
     default: '90',
-    help: 'a disk used so far takes no new data, only deletes: DISK_FULL',
+    help: 'disk usage (%) at which the store rejects new data with DISK_FULL; deletes still work',
   },
   'disk-exhausted-percent': {
     value: 'N',
     default: '97',
-    help: 'disk usage (%) at which the node releases its ballast and hands over its leaderships',
+    help: 'disk usage (%) at which the node releases its ballast and transfers its leaderships',
   },
   ballast: {
     value: 'SIZE',
     default: 'auto',
-    help: 'space kept to be given up on an exhausted disk: auto is 2 % of it, at most 1GiB; 0: none',
+    help: 'size of a file that reserves disk space and is released when the disk is exhausted; auto: 2% of the disk, at most 1GiB; 0 disables it',
   },
   'store-down-after': {
     value: 'TIME',
     default: '5m',
-    help: 'silence after which the replicas of a store are made anew elsewhere',
+    help: 'time without heartbeats after which a store is down and its replicas are re-replicated',
   },
   'prepare-after': {
     value: 'TIME',
     default: '5m',
-    help: 'a new Prophet leader waits for heartbeats of most shards, at most so long',
+    help: 'longest time that a new Prophet leader waits for most shards to report before it moves replicas',
   },
   'copy-rate': {
     value: 'SIZE',
     default: '128MiB',
-    help: 'of new replicas a store is given so much a second, on average over a minute',
+    help: 'rate limit for new replicas per store, in bytes per second, averaged over a minute',
   },
   'hash-check-interval': {
     value: 'TIME',
     default: '24h',
-    help: 'how often the replicas of each shard are compared byte by byte; 0s for never',
+    help: "interval of the consistency check, which compares each shard's replicas; 0s disables it",
   },
-  labels: { value: 'KEY=VALUE,...', default: '', help: 'where the node stands: zone=a,rack=r1' },
-  'value-bytes-max': { value: 'SIZE', default: '1MiB', help: 'largest value, at most 8MiB' },
+  labels: {
+    value: 'KEY=VALUE,...',
+    default: '',
+    help: 'topology labels, such as zone=a,host=h1; Prophet spreads replicas by zone and host',
+  },
+  'value-bytes-max': { value: 'SIZE', default: '1MiB', help: 'maximum value size, up to 8MiB' },
   'max-requests': {
     value: 'N',
     default: '8192',
-    help: 'requests in flight before the node answers OVERLOADED',
+    help: 'limit on in-flight requests, above which the node returns OVERLOADED',
   },
   memory: {
     value: 'SIZE',
@@ -116,12 +133,12 @@ export const OPTIONS = {
   'log-format': {
     value: 'FORMAT',
     default: 'auto',
-    help: 'json, pretty, or auto: pretty on a terminal',
+    help: 'json, pretty or auto (pretty on a terminal, otherwise json)',
   },
   'exit-with-parent': {
     isSwitch: true,
     default: 'false',
-    help: 'stop when standard input ends',
+    help: 'shut down gracefully when standard input is closed',
   },
 } as const satisfies Readonly<Record<string, Option>>;
 
@@ -129,43 +146,54 @@ export type OptionName = keyof typeof OPTIONS;
 
 type ExitCode = (typeof NODE_EXIT_CODES)[keyof typeof NODE_EXIT_CODES];
 
-const EXITS: Readonly<Record<ExitCode, string>> = {
-  [NODE_EXIT_CODES.stopped]: 'it was told to stop',
-  [NODE_EXIT_CODES.failed]: 'it failed: start it again',
-  [NODE_EXIT_CODES.usage]: 'an option is wrong',
+export const EXITS: Readonly<Record<ExitCode, string>> = {
+  [NODE_EXIT_CODES.stopped]: 'graceful shutdown',
+  [NODE_EXIT_CODES.failed]: 'failure; restart the node',
+  [NODE_EXIT_CODES.usage]: 'invalid option',
   [NODE_EXIT_CODES.storeRemoved]:
-    'its store was drained and removed for good: only an empty data directory helps',
+    'the store was decommissioned; the node can rejoin only with an empty data directory',
   [NODE_EXIT_CODES.leftBehind]:
-    'the cluster, or its store, has gone on without this data directory (docs/operate/recovery.md)',
+    'the cluster or the store has continued without this data directory (docs/operate/recovery.md)',
   [NODE_EXIT_CODES.foreign]: 'the data directory belongs to another cluster or node',
   [NODE_EXIT_CODES.forgottenMember]:
-    'a member of Prophet that took part before has lost its data directory',
-  [NODE_EXIT_CODES.damaged]: 'the data directory is damaged',
+    'this Prophet member has lost its data directory; see `mkv prophet replace`',
+  [NODE_EXIT_CODES.damaged]: 'the data directory is corrupt',
 };
 
-/** What `--help` prints. */
+/** Matches up to 92 characters that end at a word boundary. */
+const HELP_LINE = /\S.{0,91}(?= |$)/g;
+
+/** For example `--data-dir DIR`. */
+export function usageOf(name: string, { value }: Option): string {
+  return value === undefined ? `--${name}` : `--${name} ${value}`;
+}
+
+function describeDefault(option: Option): string {
+  const fallback = option.default ?? option.derivedDefault;
+  if (fallback === undefined) return ' (required)';
+  return fallback === '' || option.isSwitch ? '' : ` (default ${fallback})`;
+}
+
+/** The output of `--help`. */
 export function helpText(): string {
-  const lines = Object.entries<Option>(OPTIONS).map(([name, option]) => {
-    const flag = `--${name}${option.value === undefined ? '' : ` ${option.value}`}`;
-    const isDefaultShown =
-      option.default !== undefined && option.default !== '' && !option.isSwitch;
-    const fallback = isDefaultShown ? ` (default ${option.default})` : '';
-    return `  ${flag.padEnd(38)} ${option.help}${fallback}`;
-  });
+  const lines = Object.entries<Option>(OPTIONS).flatMap(([name, option]) => [
+    `  ${usageOf(name, option)}${describeDefault(option)}`,
+    ...Array.from(option.help.matchAll(HELP_LINE), ([line]) => `        ${line}`),
+  ]);
   return [
-    'One node of a MatrixKV cluster.',
-    '',
     'Usage: mkv server --name NAME --data-dir DIR --cluster-id ID \\',
     '         --initial-prophet NAME=HOST:PORT,... [options]',
+    '',
+    'Runs one MatrixKV node in the foreground. SIGTERM or SIGINT starts a graceful shutdown.',
+    'To run a complete cluster on this machine, use `mkv local`.',
     '',
     'Options:',
     ...lines,
     '',
-    'Sizes are bytes or carry a unit (KiB, MiB, GiB), times carry one (ms, s, m, h).',
-    'Every option can also be set by the environment: --data-dir as MATRIXKV_DATA_DIR.',
-    'A whole cluster on this machine: npm start',
+    'A SIZE is a number of bytes or has a unit (KiB, MiB, GiB). A TIME needs a unit (ms, s, m, h).',
+    'Every option has an environment variable, such as MATRIXKV_DATA_DIR. Flags take precedence.',
     '',
-    'Exit codes, each with a last sentence on standard error:',
+    'Exit codes (the last line on standard error gives the reason for a failure):',
     ...Object.entries(EXITS).map(([code, help]) => `  ${code}  ${help}`),
     '',
   ].join('\n');

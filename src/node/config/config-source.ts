@@ -38,7 +38,7 @@ export class OptionSource {
     const value = this.required(name);
     if (pattern.test(value)) return value;
     return reject(
-      `--${name} ${value} is not a name: use at most 63 letters, digits, dots and dashes, ` +
+      `--${name} ${value} is not a valid name: use at most 63 letters, digits, dots and dashes, ` +
         `such as ${example}`,
     );
   }
@@ -46,7 +46,7 @@ export class OptionSource {
   oneOf<T extends string>(name: OptionName, allowed: readonly T[]): T {
     const value = this.required(name);
     const found = allowed.find((candidate) => candidate === value);
-    return found ?? reject(`--${name} ${value} is not known: use one of ${allowed.join(', ')}`);
+    return found ?? reject(`--${name} ${value} is not valid: use one of ${allowed.join(', ')}`);
   }
 
   integer(name: OptionName, range: { min: number; max: number }): number {
@@ -54,7 +54,7 @@ export class OptionSource {
     const number = /^\d{1,15}$/.test(value) ? Number(value) : Number.NaN;
     if (number >= range.min && number <= range.max) return number;
     return reject(
-      `--${name} ${value} is out of range: use a whole number from ${range.min} to ${range.max}`,
+      `--${name} ${value} is out of range: use an integer from ${range.min} to ${range.max}`,
     );
   }
 
@@ -130,7 +130,7 @@ function optionNames(): OptionName[] {
   return Object.keys(OPTIONS) as OptionName[];
 }
 
-function environmentName(name: string): string {
+export function environmentName(name: string): string {
   return `MATRIXKV_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 

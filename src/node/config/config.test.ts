@@ -120,16 +120,16 @@ test('parseConfig() advertises what --initial-prophet says when it listens every
 test('parseConfig() refuses each bad value with the value and a remedy', () => {
   const cases: readonly [Record<string, string | undefined>, RegExp][] = [
     [{ name: undefined }, /^--name is missing: /],
-    [{ name: 'a b' }, /^--name a b is not a name: use .* such as node0$/],
+    [{ name: 'a b' }, /^--name a b is not a valid name: use .* such as node0$/],
     [{ 'data-dir': '' }, /^--data-dir is missing: /],
-    [{ 'cluster-id': '..' }, /^--cluster-id \.\. is not a name/],
-    [{ roles: 'boss' }, /^--roles boss is not known: use prophet, data or prophet,data$/],
-    [{ roles: 'data' }, /^--initial-prophet names node0, but --roles does not/],
+    [{ 'cluster-id': '..' }, /^--cluster-id \.\. is not a valid name/],
+    [{ roles: 'boss' }, /^--roles boss is not valid: use prophet, data or prophet,data$/],
+    [{ roles: 'data' }, /^--initial-prophet lists node0, but --roles does not/],
     [{ name: 'node7' }, /has no member node7: add node7=HOST:PORT/],
     [{ listen: 'here' }, /^--listen here is not an address: use HOST:PORT/],
     [{ http: '127.0.0.1:99999' }, /^--http 127\.0\.0\.1:99999 is not an address/],
     [{ http: '127.0.0.1:9080' }, /^--http and --listen are both 127\.0\.0\.1:9080/],
-    [{ http: '0.0.0.0:80' }, /^0\.0\.0\.0:80 reaches no particular node: give --http-advertise/],
+    [{ http: '0.0.0.0:80' }, /^0\.0\.0\.0:80 is a wildcard address: set --http-advertise/],
     [{ advertise: '[::]:80' }, /give --advertise HOST:PORT/],
     [{ 'initial-prophet': 'node0' }, /^--initial-prophet node0 is not a list of members/],
     [{ 'initial-prophet': 'node0=a:1,node0=a:2' }, /has the same name twice/],
@@ -146,8 +146,11 @@ test('parseConfig() refuses each bad value with the value and a remedy', () => {
     [{ 'store-down-after': '10' }, /^--store-down-after 10 is not a duration .* such as 5m$/],
     [{ 'store-down-after': '1000h' }, /^--store-down-after 1000h is not a duration/],
     [{ 'disk-full-percent': '101' }, /^--disk-full-percent 101 is out of range/],
-    [{ 'disk-full-percent': '80' }, /percent 80 and --disk-exhausted-percent 97 do not rise: give/],
-    [{ 'disk-exhausted-percent': '90' }, /do not rise/],
+    [
+      { 'disk-full-percent': '80' },
+      /percent 80 and --disk-exhausted-percent 97 are not in ascending order: make/,
+    ],
+    [{ 'disk-exhausted-percent': '90' }, /are not in ascending order/],
     [{ 'copy-rate': '1KiB' }, /^--copy-rate 1KiB is not a size from 1 MiB to 1 TiB/],
     [{ ballast: 'much' }, /^--ballast much is not a size from 0 B to /],
     [{ memory: '512' }, /^--memory 512 is not a size from 1 MiB to 1024 TiB: use bytes or a unit/],
@@ -158,7 +161,7 @@ test('parseConfig() refuses each bad value with the value and a remedy', () => {
     [{ 'http-advertise': 'node0..:80' }, /^--http-advertise node0\.\.:80 is not an address/],
     [{ 'http-names': 'https://kv.example.com' }, /is not a list of names: use NAME,NAME without/],
     [{ 'http-names': 'kv.example.com:80' }, /^--http-names kv\.example\.com:80 is not a list/],
-    [{ 'log-level': 'loud' }, /^--log-level loud is not known: use one of debug, /],
+    [{ 'log-level': 'loud' }, /^--log-level loud is not valid: use one of debug, /],
     [{ surprise: 'x' }, /^Unknown option '--surprise': see --help/],
   ];
   for (const [changes, pattern] of cases) {
@@ -178,7 +181,7 @@ test('helpText() says what each exit code means', () => {
 test('helpText() names every option and its default', () => {
   for (const name of Object.keys(OPTIONS)) assert.ok(helpText().includes(`--${name}`), name);
   assert.match(helpText(), /--shard-capacity SIZE .*default 64MiB/);
-  assert.match(helpText(), /--memory SIZE .*capped at 4GiB/);
+  assert.match(helpText(), /--memory SIZE .*\n.*capped at 4GiB/);
 });
 
 test('parseConfig() takes variables from a file that was saved on Windows', () => {
@@ -190,7 +193,7 @@ test('parseConfig() takes variables from a file that was saved on Windows', () =
 test('a member of Prophet that is not listed needs --join', () => {
   assert.match(
     refusal(() => parse({ name: 'node7' })),
-    /or --join for a member that is added/,
+    /or use --join if the member is added/,
   );
   assert.equal(parse({ name: 'node7' }, { MATRIXKV_JOIN: 'true' }).isJoining, true);
 });

@@ -81,13 +81,13 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
   const isJoining = source.isSet('join');
   if (roles.isProphet && ownMember === undefined && !isJoining) {
     reject(
-      `--roles names prophet, but --initial-prophet has no member ${name}: ` +
+      `--roles includes prophet, but --initial-prophet has no member ${name}: ` +
         `add ${name}=HOST:PORT to it on every node, or use --roles data, ` +
-        'or --join for a member that is added to a running cluster',
+        'or use --join if the member is added to a running cluster',
     );
   }
   if (!roles.isProphet && ownMember !== undefined) {
-    reject(`--initial-prophet names ${name}, but --roles does not: add prophet to its roles`);
+    reject(`--initial-prophet lists ${name}, but --roles does not include prophet: add it`);
   }
   const maxReplicas = source.integer('max-replicas', { min: 1, max: 7 });
   const addresses = readAddresses(source, ownMember?.address);
@@ -139,7 +139,7 @@ function readRoles(source: OptionSource): Config['roles'] {
   const value = source.required('roles');
   const roles = value.split(',').map((role) => role.trim());
   if (roles.some((role) => role !== 'prophet' && role !== 'data')) {
-    reject(`--roles ${value} is not known: use prophet, data or prophet,data`);
+    reject(`--roles ${value} is not valid: use prophet, data or prophet,data`);
   }
   return { isProphet: roles.includes('prophet'), isData: roles.includes('data') };
 }
@@ -159,7 +159,9 @@ function readAddresses(source: OptionSource, memberAddress: string | undefined):
   const httpAdvertise = given('http-advertise') ?? formatHostPort(http);
   for (const [name, address] of Object.entries({ advertise, 'http-advertise': httpAdvertise })) {
     if (!/^(?:0\.0\.0\.0|\[::\]):/.test(address)) continue;
-    reject(`${address} reaches no particular node: give --${name} HOST:PORT that others can call`);
+    reject(
+      `${address} is a wildcard address: set --${name} to a HOST:PORT that other hosts can reach`,
+    );
   }
   return { listen, advertise, http, httpAdvertise };
 }
@@ -171,7 +173,7 @@ function readHttpNames(source: OptionSource): Pick<Config, 'httpNames'> {
   if (httpNames.every((name) => HOST_NAME.test(name))) return { httpNames };
   return reject(
     `--http-names ${value} is not a list of names: ` +
-      'use NAME,NAME without http:// and port, such as kv.example.com',
+      'use NAME,NAME without a scheme or port, such as kv.example.com',
   );
 }
 
@@ -206,7 +208,7 @@ function readDiskThresholds(source: OptionSource): DiskThresholds {
   }
   return reject(
     `--disk-crowded-percent ${crowdedPercent}, --disk-full-percent ${fullPercent} and ` +
-      `--disk-exhausted-percent ${exhaustedPercent} do not rise: give each more than the one before`,
+      `--disk-exhausted-percent ${exhaustedPercent} are not in ascending order: make each greater than the previous one`,
   );
 }
 
@@ -227,7 +229,7 @@ function readLabels(source: OptionSource): Readonly<Record<string, string>> {
   if (pairs.length > 32) reject(`--labels has ${pairs.length} labels: use at most 32`);
   const labels = Object.fromEntries(pairs.filter(([, label]) => label !== ''));
   if (new Set(pairs.map(([key]) => key)).size < pairs.length) {
-    reject(`--labels ${value} has the same key twice: give each key once`);
+    reject(`--labels ${value} has the same key twice: use each key once`);
   }
   return labels;
 }

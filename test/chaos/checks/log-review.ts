@@ -15,7 +15,7 @@ const EXPECTED = [
   'Too many stores are down',
   'Disk is ',
   // Its process ends: the keeper of the nodes knows whether it may.
-  'The node cannot go on',
+  'Fatal error; the node is exiting',
 ];
 /** The last words of a node that may end, which are no JSON. */
 const LAST_WORDS = /^(?:Cannot (?:open|write)|\[?[A-Z_]+\] )/;
