@@ -276,6 +276,31 @@ test('prophet replace repeats a lost request with the id that it read first', as
   assert.deepEqual(seen, [read, read]);
 });
 
+test('prophet explains --join in terms of cluster.json for a local cluster only', async () => {
+  const serve = (clusterId: string, status: number, body: object): void => {
+    handler = (request, response) => {
+      const cluster = { ...clusterWith([VOTER, LOST]), clusterId };
+      if (request.method === 'GET') response.end(JSON.stringify(cluster));
+      else response.writeHead(status).end(JSON.stringify(body));
+    };
+  };
+  const [local, add] = ['local-0123456789ab', ['prophet', 'add', 'node3', 'h:4']];
+  const rejection = { error: 'Add --join to node0', code: 'PRECONDITION_FAILED' };
+  for (const args of [add, ['prophet', 'remove', 'node1']]) {
+    serve('c1', 412, rejection);
+    const plain = await mkv(args);
+    assert.equal(plain.notes.trim(), 'mkv: Add --join to node0.');
+    serve(local, 412, rejection);
+    const { code, notes } = await mkv(args);
+    assert.equal(code, plain.code);
+    assert.match(notes, /set "join": true at the top level of its cluster\.json/);
+  }
+  serve('c1', 202, { address: 'h:4' });
+  assert.match((await mkv(add)).out, /--roles prophet,data --join --advertise h:4/);
+  serve(local, 202, { address: 'h:4' });
+  assert.match((await mkv(add)).out, /cluster\.json\ngives it "roles": "prophet,data"/);
+});
+
 test('prophet remove succeeds only when the member is gone', async () => {
   const remove = (timeout = '1m'): Promise<Result> =>
     mkv(['prophet', 'remove', 'node1', '--timeout', timeout]);

@@ -3,11 +3,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
 import { MatrixError } from '../../kernel/errors.ts';
-import { stringIn } from '../../kernel/json-reader.ts';
+import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { type Api, decode } from '../http/api.ts';
 import { type ListedMember, membersOf } from '../http/listed-members.ts';
+import { isLocalClusterId } from '../local/cluster-file.ts';
 import { formatTable } from '../output/table.ts';
 
 const POLL_MS = 100;
@@ -100,7 +101,9 @@ async function runAdd(
   const cluster = await api.cluster();
   const members = decode(() => membersOf(cluster));
   if (members.some(({ id }) => id === undefined)) throw olderRelease();
-  const address = await api.addMember({ name, address: given, force: options.force === true });
+  const address = await api
+    .addMember({ name, address: given, force: options.force === true })
+    .catch((error: unknown) => rethrowWithLocalRemedy(error, cluster));
   const staying = members.filter(({ state }) => state !== 'leaving');
   const state = staying.find((member) => member.name === name)?.state ?? 'pending';
   const listed = [...staying.filter((member) => member.name !== name), { name, address }];
@@ -113,11 +116,18 @@ async function runAdd(
     return printJson(terminal, { action: 'add', name, address, state, nodeOptions });
   }
   if (state !== 'pending') return terminal.out(`OK, ${name} is already a ${state}\n`);
+  if (isLocal(cluster)) {
+    return terminal.out(
+      `OK, ${name} was added and is waiting for its node. It joins automatically if cluster.json\n` +
+        'gives it "roles": "prophet,data" and "join": true. If not, stop the local cluster, edit the\n' +
+        'file and start the cluster again. `mkv prophet list` shows when it is a voter\n',
+    );
+  }
   terminal.out(
     `OK, ${name} was added and is waiting for its node. Start or restart that node with\n` +
       `  ${nodeOptions.join(' ')}\n` +
       'and its own --data-dir, --listen and --http (--roles prophet if it holds no data).\n' +
-      'A node that already runs with that role joins by itself.\n' +
+      'A node that already runs with that role joins automatically.\n' +
       '`mkv prophet list` shows when it is a voter\n',
   );
 }
@@ -129,14 +139,18 @@ async function runRetire(
 ): Promise<void> {
   const { terminal } = context;
   const api = await apiOf(options, context);
-  const { id, state } = findMember(await readMembers(api), name);
+  const cluster = await api.cluster();
+  const before = decode(() => membersOf(cluster));
+  const { id, state } = findMember(before, name);
   if (id === undefined) throw olderRelease();
   if (action === 'replace' && state === 'leaving') {
     throw new CliError('notFound', `${name} is being removed: add it again afterwards`);
   }
   // A pending member already waits for an empty disk, as after an earlier `replace`.
   if (action === 'remove' || state !== 'pending') {
-    await api.retireMember({ action, name, id, force: options.force === true });
+    await api
+      .retireMember({ action, name, id, force: options.force === true })
+      .catch((error: unknown) => rethrowWithLocalRemedy(error, cluster));
   }
   const members = await waitUntilLeft(api, { name, timeoutMs: options.timeout });
   const isListed = members.some((member) => member.name === name);
@@ -145,11 +159,12 @@ async function runRetire(
     throw new CliError('notFound', text, 'PRECONDITION_FAILED');
   }
   if (options.output === 'json') return printJson(terminal, { action, name });
+  const start = isLocal(cluster) ? `\`mkv local start ${name}\`` : 'its usual options and --join';
   terminal.out(
     action === 'remove'
       ? `OK, ${name} is no longer a member of Prophet. Stop its node, unless it holds a store\n`
-      : `OK, ${name} can join again. Start its node with its usual options and --join (local ` +
-          `cluster: mkv local start ${name}).\nA node that is running joins by itself. ` +
+      : `OK, ${name} can join again. Start its node with ${start}.\n` +
+          'A running node joins automatically. ' +
           '`mkv prophet list` shows when it is a voter\n',
   );
 }
@@ -187,6 +202,23 @@ async function waitUntilLeft(
 async function readMembers(api: Api): Promise<readonly ListedMember[]> {
   const cluster = await api.cluster();
   return decode(() => membersOf(cluster));
+}
+
+function isLocal(cluster: JsonObject): boolean {
+  return isLocalClusterId(decode(() => stringIn(cluster, 'clusterId')));
+}
+
+/** Prophet asks for `--join` on the founders, but `mkv local` sets the flags of its nodes itself. */
+function rethrowWithLocalRemedy(error: unknown, cluster: JsonObject): never {
+  if (!(error instanceof MatrixError) || !error.text.includes('--join') || !isLocal(cluster)) {
+    throw error;
+  }
+  const { code, retry, outcome } = error;
+  const text =
+    'The nodes need --join before this change, because nodes that lose their disks could otherwise ' +
+    'start a second cluster. Stop the local cluster, set "join": true at the top level of its ' +
+    'cluster.json, start it again and retry';
+  throw new MatrixError(code, text, { retry, outcome, cause: error });
 }
 
 function olderRelease(): CliError {

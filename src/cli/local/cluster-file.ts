@@ -123,6 +123,11 @@ function newClusterId(): string {
   return `local-${createHash('sha256').update(moment).digest('hex').slice(0, 12)}`;
 }
 
+/** Whether `mkv local` generated this id. A recovery appends a suffix to it. */
+export function isLocalClusterId(clusterId: string): boolean {
+  return /^local-[0-9a-f]{12}(?:-|$)/.test(clusterId);
+}
+
 export function clusterFileOf(directory: string): string {
   return join(directory, 'cluster.json');
 }
