@@ -33,8 +33,8 @@ ${options.join('\n')}
 
 ## Exit codes
 
-After a failure, the last line on standard error gives the reason. Codes 2 to 7 call for a fix, because
-the node would exit the same way after a restart.
+After a failure, the last line on standard error gives the reason. Codes 2 to 7 need an administrator:
+a restart alone does not usually help.
 
 | Code | Meaning |
 |---|---|

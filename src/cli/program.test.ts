@@ -441,7 +441,7 @@ test('help of every command is there, with the exit codes on the first page', as
     assert.match(main.out, new RegExp(`^  ${name} `, 'm'));
     assert.match((await mkv([name, '--help'])).out, new RegExp(`^Usage: mkv ${name}`));
   }
-  assert.match(main.out, /Exit codes:\n {2}0 {2}done/);
+  assert.match(main.out, /Exit codes:\n {2}0 {2}success/);
 });
 
 test('formatTable() keeps cells on their line and the terminal safe', () => {

@@ -64,7 +64,7 @@ describe('mkv verify', { timeout: 110_000 }, () => {
     for (const url of cluster.urls()) {
       // The killed one may not have had the time to answer.
       const least = url === cluster.urlOf(leader) ? '0' : '1';
-      const line = new RegExp(`^Node ${url.slice(7)}: +[${least}-9]\\d* answered`, 'm');
+      const line = new RegExp(`^Node ${url.slice(7)}: +[${least}-9]\\d* completed`, 'm');
       assert.match(program.output(), line);
     }
     assert.equal(await keysThere(), 0);

@@ -106,7 +106,7 @@ describe('a store that is right', () => {
     const args = ['--keys', '4', '--history', history, '--report', report];
     const { code, out, notes } = await verifyCalls(kv, '-e', url, ...args);
     assert.equal(code, 0, notes);
-    assert.match(out, /^Linearizable: .*\n\nCalls: +[1-9]\d* answered/);
+    assert.match(out, /^Linearizable: .*\n\nCalls: +[1-9]\d* completed/);
     assert.match(notes, /keys under mkv-verify\/[0-9a-f]{12}\/ \(seed \d+\)/);
     assert.equal(kv.size, 1);
     for (const call of ['get', 'put', 'delete', 'scan']) assert.ok(kv.calls.includes(call), call);

@@ -372,14 +372,14 @@ test('start --fresh empties a drained node, and no other', async () => {
   try {
     await assert.rejects(fresh(), /requires exactly one node name/);
     await assert.rejects(fresh('node0', 'node1'), /requires exactly one node name/);
-    await assert.rejects(fresh('node0'), /node0 has the role prophet, and --fresh is for/);
+    await assert.rejects(fresh('node0'), /node0 has the role prophet, and --fresh is only for/);
     assert.match(await fresh('node1'), /^node1 \(pid \d+\) is ready/);
     assert.deepEqual(
       (await readdir(path)).filter((name) => name.startsWith('node1')),
       ['node1.log'],
     );
     await mkdir(join(path, 'node1'));
-    await assert.rejects(fresh('node1'), /node1 runs: /);
+    await assert.rejects(fresh('node1'), /node1 is running: /);
     await askControl(path, { command: 'stop', nodes: ['node1'] });
     await assert.rejects(fresh('node1'), /node1 is not known to be drained, so its data is kept/);
     assert.ok((await readdir(path)).includes('node1'));

@@ -130,7 +130,7 @@ test('parseConfig() refuses each bad value with the value and a remedy', () => {
     [{ http: '127.0.0.1:99999' }, /^--http 127\.0\.0\.1:99999 is not an address/],
     [{ http: '127.0.0.1:9080' }, /^--http and --listen are both 127\.0\.0\.1:9080/],
     [{ http: '0.0.0.0:80' }, /^0\.0\.0\.0:80 is a wildcard address: set --http-advertise/],
-    [{ advertise: '[::]:80' }, /give --advertise HOST:PORT/],
+    [{ advertise: '[::]:80' }, /set --advertise to a HOST:PORT/],
     [{ 'initial-prophet': 'node0' }, /^--initial-prophet node0 is not a list of members/],
     [{ 'initial-prophet': 'node0=a:1,node0=a:2' }, /has the same name twice/],
     [{ 'initial-prophet': 'node0=a:1,node1=a:1' }, /has the same address twice/],
