@@ -109,17 +109,17 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   ): Promise<Result> {
     const { address } = this.#options;
     assert(this.isConnected, () => `${address} is called while it is not connected`);
-    const { id, response: answer } = this.#calls.open(options.attempt.deadline, options.attempt);
+    const { id, response } = this.#calls.open(options.attempt.deadline, options.attempt);
     const waiting = { id, request, session: options.session };
     if (!this.#queue.push(waiting, OPERATION_BYTES + options.bytes)) {
       const text = `${this.#queue.bytes} bytes are already queued for ${address}`;
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
-      return answer;
+      return response;
     }
     this.#readsInRow = options.session === undefined ? this.#readsInRow + 1 : 0;
     const isReading = this.#readsInRow >= READS_IN_ROW_MIN;
     if (isReading && this.#queue.size >= READS_PER_FRAME) this.#queue.flush();
-    return answer;
+    return response;
   }
 
   /** Calls `onTimeout` unless something arrives in time. */

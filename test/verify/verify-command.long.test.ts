@@ -116,7 +116,7 @@ describe('a store that is right', () => {
     assert.equal(again.code, 0, again.notes);
     const { verdict, answered } = parse(again.out);
     assert.equal(verdict, 'linearizable');
-    assert.match(out, new RegExp(`^Calls: +${answered} answered`, 'm'));
+    assert.match(out, new RegExp(`^Calls: +${answered} completed`, 'm'));
   });
 
   test('tells scripts how it went', async () => {

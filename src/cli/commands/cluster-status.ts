@@ -79,11 +79,11 @@ function describeCorruption(cluster: JsonObject, stores: readonly JsonObject[]):
     const store = stores.find(({ id }) => id === storeId) ?? { name: '' };
     const where = `on store ${storeId} (${stringIn(store, 'name')})`;
     const shardId = numberIn(replica, 'shardId');
-    const who =
+    const subject =
       shardId === 0 ? `the Prophet member ${where}` : `shard ${shardId}: replica ${where}`;
     const blockedBy = stringIn(replica, 'blockedBy');
     const fate = blockedBy === '' ? 'being replaced' : `cannot be replaced: ${blockedBy}`;
-    return `${who} is corrupt and ${fate}`;
+    return `${subject} is corrupt and ${fate}`;
   });
   const more = stores.reduce((sum, store) => sum + corruptReplicasOn(store), 0) - listed.length;
   return more > 0 ? [...texts, `${counted(more, 'more corrupt replica')}`] : texts;

@@ -208,7 +208,7 @@ function isLocal(cluster: JsonObject): boolean {
   return isLocalClusterId(decode(() => stringIn(cluster, 'clusterId')));
 }
 
-/** Prophet asks for `--join` on the founders, but `mkv local` sets the flags of its nodes itself. */
+/** Prophet asks for `--join` on the founders, but `mkv local` controls their flags. */
 function rethrowWithLocalRemedy(error: unknown, cluster: JsonObject): never {
   if (!(error instanceof MatrixError) || !error.text.includes('--join') || !isLocal(cluster)) {
     throw error;
