@@ -25,7 +25,7 @@ test('every function that decodes is fuzzed', async () => {
   const known = new Set([...REACHED_THROUGH_OTHERS, ...(await usedIn('test/fuzz/targets/*.ts'))]);
   const forgotten: string[] = [];
   for await (const path of glob('src/**/*.ts', { exclude: ['src/wire/gen/**'] })) {
-    if (/(?:\.test|-suite)\.ts$/.test(path)) continue;
+    if (/\.test\.ts$|\/testing\//.test(path)) continue;
     for (const [, name = ''] of (await readFile(path, 'utf8')).matchAll(DECODER)) {
       if (!known.has(`${path} ${name}`)) forgotten.push(`${path} ${name}`);
     }

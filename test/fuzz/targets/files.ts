@@ -1,4 +1,4 @@
-// The files of a local cluster, as somebody's editor or a full disk may have left them.
+// The files of a local cluster and of `mkv recover`, as an editor or a full disk may leave them.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -13,6 +13,8 @@ import {
 } from '../../../src/cli/local/cluster-file.ts';
 import { runFileOf } from '../../../src/cli/local/directory.ts';
 import { readRunState } from '../../../src/cli/local/run-file.ts';
+import { decodeFile, encodeFile } from '../../../src/recover/checksummed-file.ts';
+import { refusesWith, textDecoder } from '../decoder.ts';
 import { mutatedText } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
 
@@ -26,6 +28,11 @@ const CLUSTER = JSON.stringify({
   ],
 });
 const RUN = JSON.stringify({ supervisorPid: 17, nodes: { node0: 18, node1: 19 } });
+const REPORT = encodeFile('report', {
+  ...{ clusterId: 'demo', node: 'node0', storeId: 1, nonce: Uint8Array.of(7), incarnation: 3 },
+  replicas: [],
+  damaged: [],
+});
 const PORT_MAX = 65_535;
 
 export const FILES: readonly Target[] = [
@@ -43,6 +50,12 @@ export const FILES: readonly Target[] = [
   inDirectory('run-file', RUN, async (directory, text) => {
     await writeFile(runFileOf(directory), text);
     await readRunState(directory);
+  }),
+  textDecoder('recovery-report', {
+    samples: [REPORT],
+    decode: (text) => decodeFile('report', { name: 'node0.report', text }),
+    encode: (report) => encodeFile('report', report),
+    isRejection: refusesWith('INVALID_ARGUMENT'),
   }),
 ];
 

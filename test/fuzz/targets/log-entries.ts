@@ -3,6 +3,7 @@
 
 import { AssertionError } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
+import { MatrixError } from '../../../src/kernel/errors.ts';
 import type { Command as ProphetCommand } from '../../../src/node/prophet/state/commands.ts';
 import * as prophet from '../../../src/node/prophet/state/commands.ts';
 import { ProphetMachine } from '../../../src/node/prophet/state/prophet-machine.ts';
@@ -135,6 +136,12 @@ export const LOG_ENTRIES: readonly Target[] = [
     decode: prophet.decodeCommand,
     encode: prophet.encodeCommand,
     isRejection: isDecodeError,
+  }),
+  bytesDecoder('prophet-result', {
+    samples: [prophet.encodeResult({ type: 'done', value: 7 })],
+    decode: prophet.decodeResult,
+    // A rejected command decodes to its error.
+    isRejection: (error) => isDecodeError(error) || error instanceof MatrixError,
   }),
   bytesDecoder('applied-command', {
     samples: WRITES.map(encodeCommand),
