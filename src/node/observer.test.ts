@@ -99,7 +99,7 @@ test('every metric that the rooms of a node report is in the table, with its kin
   };
   const home = fileURLToPath(new URL('.', import.meta.url));
   const files = globSync('**/*.ts', { cwd: home }).filter(
-    (path) => !/(?:\.test|-suite)\.ts$/.test(path),
+    (path) => !/\.test\.ts$|(?:^|\/)testing\//.test(path),
   );
   let found = 0;
   for (const path of files) {

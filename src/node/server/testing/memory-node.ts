@@ -67,6 +67,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
+  admin.httpAddress = `127.0.0.1:${http.port}`;
   return {
     ...{ port: http.port, kv, admin, admission, http },
     close: async () => {

@@ -194,11 +194,10 @@ const SHARD: ShardView = {
   keys: 12,
 };
 
-const STORE: StoreView = {
+const STORE: Omit<StoreView, 'httpAddress'> = {
   id: 1,
   name: 'node0',
   address: '127.0.0.1:8081',
-  httpAddress: '127.0.0.1:8080',
   state: 'up',
   shards: 1,
   leaders: 0,
@@ -248,6 +247,8 @@ const CLUSTER: ClusterView = {
 /** One shard on stores 1 and 7; this node is store 1. */
 export class MemoryAdmin implements AdminService {
   readonly storeId = 1;
+  /** `mkv verify` connects to it, so it must be a port that the test owns. */
+  httpAddress = '';
   shardViews: readonly ShardView[] = [SHARD];
   /** Orders that were carried out, as words. */
   readonly orders: string[] = [];
@@ -268,7 +269,8 @@ export class MemoryAdmin implements AdminService {
   }
 
   async stores(): Promise<readonly StoreView[]> {
-    return [STORE, { ...STORE, id: 7, name: 'node1' }];
+    const store = { ...STORE, httpAddress: this.httpAddress };
+    return [store, { ...store, id: 7, name: 'node1' }];
   }
 
   async cluster(): Promise<ClusterView> {
