@@ -1,4 +1,4 @@
-// The answers on a connection, one behind the other, as a strict client would read them.
+// Parses the consecutive responses on a connection, as a strict client would.
 
 import assert from 'node:assert/strict';
 
@@ -10,9 +10,7 @@ export interface HttpResponse {
 
 const NO_BODY = [204, 304];
 
-/**
- * One that was cut off at the end is left out: the server may reset a client that sends nonsense.
- */
+/** Omits a truncated last response, because the server may reset a client that sends garbage. */
 export function readResponses(bytes: Buffer): readonly HttpResponse[] {
   const responses: HttpResponse[] = [];
   let text = bytes.toString('latin1');

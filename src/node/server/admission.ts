@@ -16,24 +16,30 @@ import { ResponsePool, Share } from './budget/response-pool.ts';
 import { Transfer } from './budget/transfer.ts';
 
 const RETRY_AFTER_MS = 1000;
-/** Bounded by the number of requests alone, so that large writes do not lock out small requests. */
+/**
+ * Requests up to this size are limited only by their number, so that large writes cannot lock them
+ * out.
+ */
 const SMALL_REQUEST_BYTES = 1024;
 /**
  * Forwarded requests may exceed the request budget by half. Otherwise two nodes that are full of
  * requests for each other would both wait.
  */
 const PEER_FACTOR = 1.5;
-/** The other request slots remain for requests that can run. */
+/**
+ * The fraction of request slots that waiting reads may hold. The rest are for requests that can
+ * run.
+ */
 const WAITING_SHARE = 0.75;
 const SAMPLE_INTERVAL_MS = 1000;
 const STALLED_SAMPLES_MAX = 5;
-/** Sampling continues this long after a shortage, because a rejected client retries later. */
+/** Sampling continues this long after a shortage, because rejected clients retry later. */
 const CALM_SAMPLES_MAX = 30;
 
 export interface AdmissionLimits {
   readonly requestsInFlightMax: number;
   readonly bodyBytesInFlightMax: number;
-  /** Half of the above when left out. */
+  /** Defaults to half of `bodyBytesInFlightMax`. */
   readonly responseBytesInFlightMax?: number;
 }
 
@@ -47,12 +53,12 @@ export class Admission {
   readonly #observer: Observer;
   readonly #limits: AdmissionLimits;
   readonly #responses: ResponsePool;
-  /** Separate, because a client's read holds its memory while it waits for another node. */
+  /** A separate pool, because a client's read holds its memory while it waits for another node. */
   readonly #peerResponses: ResponsePool;
   readonly #accounts = new Set<Account>();
   #requests = 0;
   #bytes = 0;
-  /** Since the last sample. */
+  /** Whether a request was rejected since the last sample. */
   #wasExhausted = false;
   #calmSamples = 0;
   #sampler: Timer | undefined;
@@ -81,12 +87,14 @@ export class Admission {
     return this.#responses.bytes + this.#peerResponses.bytes;
   }
 
-  /** For a client's connection. `disconnect` closes it at once, without flushing. */
+  /**
+   * Opens the account of a client connection. `disconnect` closes the connection without flushing.
+   */
   openClient(disconnect: () => void): Account {
     return this.#open(new Share(this.#responses), disconnect);
   }
 
-  /** For another node's connection. The transport limits its calls and detects when it stalls. */
+  /** Opens the account of a peer connection. The transport limits its calls and detects stalls. */
   openPeer(): Account {
     return this.#open(new Share(this.#peerResponses), undefined);
   }
@@ -107,21 +115,24 @@ export class Admission {
     if (bytes > SMALL_REQUEST_BYTES) this.#check(bytes, 1);
   }
 
-  /** For a ticket that grows to `total`. */
+  /** Called by a ticket that grows to `total` bytes. Throws OVERLOADED if they do not fit. */
   takeBytes(bytes: number, { total, account }: { total: number; account: Account | undefined }) {
     const isExempt = account !== undefined && total <= SMALL_REQUEST_BYTES;
     if (!isExempt) this.#check(bytes, account?.isPeer === true ? PEER_FACTOR : 1);
     this.#bytes += bytes;
   }
 
-  /** For a ticket that nobody holds any more. */
+  /** Called by a ticket when its last holder releases it. */
   leave(bytes: number, account: Account | undefined): void {
     if (account?.isPeer !== true) this.#requests -= 1;
     this.#bytes -= bytes;
     assert(this.#requests >= 0 && this.#bytes >= 0, 'More requests left than entered');
   }
 
-  /** For an account with a read that has to wait. It may take half of the remaining places. */
+  /**
+   * Called before a read waits. Throws OVERLOADED if its connection has half of the remaining
+   * slots.
+   */
   admitWaiter(share: Share): void {
     const { waiters } = share.pool;
     if (share.waiters >= this.#limits.requestsInFlightMax * WAITING_SHARE - waiters) {
@@ -130,12 +141,12 @@ export class Admission {
     this.#keepSampling();
   }
 
-  /** For an account that has queued a response. */
+  /** Called by an account that has queued a response. */
   noteResponse(): void {
     if (this.#responses.isExhausted) this.#keepSampling();
   }
 
-  /** For an account that is closed. */
+  /** Called by an account when it closes. */
   forget(account: Account): void {
     this.#accounts.delete(account);
     if (this.#accounts.size > 0) return;
@@ -180,7 +191,7 @@ export class Admission {
       this.#observer.log.warn({ connections: stalled.length }, text);
       for (const account of stalled) account.disconnect();
     }
-    // Memory that others have released does not wake a share that holds some itself.
+    // A share that holds memory is not woken when other shares release theirs.
     for (const { share } of this.#accounts) share.grantAll();
     const waiters = this.#responses.waiters + this.#peerResponses.waiters;
     this.#calmSamples = isExhausted || waiters > 0 ? 0 : this.#calmSamples + 1;
@@ -188,7 +199,7 @@ export class Admission {
   }
 }
 
-/** What one connection holds of the budget. */
+/** The part of the budget that one connection holds. */
 export class Account implements ConnectionBudget, ReservationHost {
   readonly clock: Clock;
   readonly share: Share;
@@ -257,8 +268,8 @@ export class Account implements ConnectionBudget, ReservationHost {
 }
 
 /**
- * The memory of one request, counted by reference: its connection and its work both hold it, so
- * that a client that disconnects does not free the memory of unfinished work.
+ * The memory of one request. It is reference-counted: the connection and the running operation both
+ * hold it, so a client that disconnects does not free the memory of unfinished work.
  */
 export class Ticket implements Admitted {
   /** Undefined for a request without an account. */
@@ -293,7 +304,7 @@ export class Ticket implements Admitted {
     this.#bytes += bytes;
   }
 
-  /** The client has made progress, and has yet to send the rest of the request. */
+  /** Records that the client has made progress and that the request is still incomplete. */
   expectMore(): void {
     const receiving = this.#account?.receiving;
     if (receiving === undefined) return;

@@ -1,5 +1,4 @@
-// How a request ends when the service has no answer for it: the service threw, or it said nothing
-// in time.
+// Ends a request that has no result, because the service threw an error or missed the deadline.
 
 import { AssertionError } from '../../kernel/assert.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -7,23 +6,23 @@ import type { Outcome } from '../../kernel/errors.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 
-/** What the service gets beyond the deadline to say how it went. */
+/** Extra time after the deadline for the service to report the outcome. */
 const GRACE_MS = 500;
 
 export interface FailureOptions {
   readonly clock: Clock;
   readonly observer: Observer;
-  /** Which route or call failed. */
+  /** The name of the route or call that failed. */
   readonly route: string;
 }
 
 /**
- * What a handler threw, made fit for an answer. Failures are passed on; the unexpected is written
- * down; and a bug ends the process although a promise has caught it.
+ * Converts a thrown value into an error for the client, and logs unexpected errors. A failed
+ * assertion still crashes the process, even though a promise caught it.
  */
 export function toFailure(error: unknown, { clock, observer, route }: FailureOptions): MatrixError {
   if (error instanceof AssertionError) {
-    // Thrown where nobody catches it, after the answer had its chance to leave.
+    // Rethrow outside any handler, after the response has had a chance to be sent.
     clock.soon(() => {
       throw error;
     });
@@ -36,16 +35,16 @@ export function toFailure(error: unknown, { clock, observer, route }: FailureOpt
 export interface DeadlineOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** What is true of a call that never came back. */
+  /** The outcome to report if the call never returns. */
   readonly outcome: Outcome;
-  /** Called when waiting ends without an answer, so that the work may stop too. */
+  /** Called on timeout, so that the work can be cancelled. */
   readonly giveUp: () => void;
 }
 
 /**
- * The service keeps the deadline itself and knows best what became of a write. The server only
- * stops waiting a little later, so that a service that never answers cannot hold a client and its
- * ticket for ever.
+ * A safety net: the service enforces the deadline itself, because it knows the outcome of a write.
+ * The server waits slightly longer, so that a hung service cannot hold a client and its ticket
+ * indefinitely.
  */
 export function withinDeadline<T>(work: Promise<T>, options: DeadlineOptions): Promise<T> {
   const { clock, timeoutMs, outcome, giveUp } = options;

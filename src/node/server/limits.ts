@@ -1,5 +1,5 @@
-// How much one client may ask for and how much all of them together may hold. Both APIs, HTTP and
-// gRPC, check keys, values and page sizes here, so that a request means the same through either.
+// The limits on a single request and on all requests together. The HTTP and gRPC APIs both validate
+// keys, values and page sizes here, so they accept the same requests.
 
 import { assert } from '../../kernel/assert.ts';
 import { BATCH_WRITES_MAX, bytesOf, describeKey, repeatedKey } from '../../kernel/batches.ts';
@@ -12,21 +12,21 @@ const KEY_BYTES_MAX = 4096;
 export const SCAN_LIMIT_DEFAULT = 100;
 const SCAN_LIMIT_MAX = 1000;
 
-/** The largest value that may be configured: a value travels as one Raft entry. */
+/** The highest configurable value limit, because a value is replicated as one Raft entry. */
 const VALUE_BYTES_CEILING = 8 * MIB;
 
 /** One byte of text takes at most six in JSON: a control character is written as \u00XX. */
 export const JSON_BYTES_PER_BYTE = 6;
 const JSON_FRAME_BYTES = 1024;
 
-/** The heap that a write of a batch takes while it is in flight. Its encoding can have 7 bytes. */
+/** The heap size of one write of a batch in flight. Its encoded form can be as small as 7 bytes. */
 export const BATCH_WRITE_BYTES = 256;
 
-/** The budget of a process without a memory limit is that of one with this limit. */
+/** The memory size that is assumed for a process without a memory limit. */
 const MEMORY_BYTES_DEFAULT = 1024 * MIB;
 /** A larger budget would only lengthen queues. */
 const MEMORY_BYTES_MAX = 4096 * MIB;
-/** The rest is for the runtime, the storage, copies and garbage. */
+/** The remaining memory is for the runtime, storage, copies and garbage. */
 const MEMORY_PER_BODY_BYTE = 8;
 const MEMORY_PER_RESPONSE_BYTE = 32;
 
@@ -39,11 +39,13 @@ export interface ServerLimits {
   /** Responses that have not left their sockets; beyond this, reads wait. */
   readonly responseBytesInFlightMax: number;
   /**
-   * Open connections at the port for users; more are closed as soon as they come, and one that is
-   * idle for long.
+   * Open connections on the client port. A further connection is closed at once, and an idle one is
+   * evicted.
    */
   readonly connectionsMax: number;
-  /** What a request gets that names no deadline, and the most that one can get. */
+  /**
+   * The timeout of a request that sets none. `timeoutMaxMs` is the highest that a request can set.
+   */
   readonly timeoutDefaultMs: number;
   readonly timeoutMaxMs: number;
   /** How long `close` waits for requests in flight. */
@@ -86,7 +88,7 @@ export function serverLimits(config: LimitsConfig): ServerLimits {
   };
 }
 
-/** Limits come from the configuration's gate; what reaches this point wrong is a bug. */
+/** The configuration was validated earlier, so an invalid limit here is a bug. */
 export function assertLimits(limits: ServerLimits): void {
   const { valueBytesMax, bodyBytesInFlightMax, timeoutDefaultMs, timeoutMaxMs } = limits;
   assert(
@@ -109,7 +111,7 @@ export function setBodyBytesMax(limits: ServerLimits): number {
   return JSON_BYTES_PER_BYTE * (limits.valueBytesMax + KEY_BYTES_MAX) + JSON_FRAME_BYTES;
 }
 
-/** The same for a batch: what stands around each write is about 90 bytes. */
+/** The largest JSON body of a legal batch. The syntax around each write takes about 90 bytes. */
 export function batchBodyBytesMax(limits: ServerLimits): number {
   return setBodyBytesMax(limits) + BATCH_WRITES_MAX * 128;
 }
@@ -119,7 +121,7 @@ export function messageBytesMax(limits: ServerLimits): number {
   return limits.valueBytesMax + KEY_BYTES_MAX + BATCH_WRITES_MAX * 64;
 }
 
-/** For a message that is rejected by its length alone. */
+/** The error for a message that is rejected by its length alone. */
 export function messageTooLarge(limits: ServerLimits): MatrixError {
   const text = `Request is too large, a value or a batch may have at most ${limits.valueBytesMax} bytes`;
   return new MatrixError('TOO_LARGE', text);
@@ -136,7 +138,7 @@ export function checkKey(key: Uint8Array): void {
 }
 
 /**
- * The end of a range: it may be empty, and one byte longer than a key, to stand right behind one.
+ * A range bound may be empty, or one byte longer than a key so that it can follow any key directly.
  */
 export function checkBound(bound: Uint8Array): void {
   if (bound.length > KEY_BYTES_MAX + 1) throw tooLarge('Bound', bound.length, KEY_BYTES_MAX + 1);
@@ -149,8 +151,7 @@ export function checkValue(value: Uint8Array, limits: ServerLimits): void {
 }
 
 /**
- * Together the writes of a batch may be as large as the largest single one: they travel as one
- * entry.
+ * A batch has the same total size limit as a single write, because it is replicated as one entry.
  */
 export function checkBatch(writes: readonly KeyWrite[], limits: ServerLimits): void {
   if (writes.length === 0 || writes.length > BATCH_WRITES_MAX) {

@@ -1,12 +1,12 @@
 // Collects the chunks of a request body in memory that is proportional to their bytes.
 
-/** So many pieces of any size are kept as they came. Most bodies have one. */
+/** This many chunks of any size are kept without copying. Most bodies have one. */
 const PIECES_MIN = 16;
-/** Smaller ones are joined then: each costs more than it holds. */
+/** Further chunks below this size are coalesced, because each costs more memory than it holds. */
 const PIECE_BYTES_MIN = 1024;
 const JOINED_BYTES = 16 * 1024;
 
-/** Bytes in the order of coming, put together once, in the end. */
+/** Keeps the chunks in arrival order, and concatenates them once at the end. */
 export class Pieces {
   readonly #pieces: Buffer[] = [];
   #joined = Buffer.alloc(0);
@@ -28,7 +28,7 @@ export class Pieces {
     this.#joinedLength += chunk.length;
   }
 
-  /** Always a copy: what came is a view of all that the socket has read. */
+  /** Always copies, because a chunk is a view that retains the socket's whole read buffer. */
   join(): Buffer {
     this.#closeJoined();
     return Buffer.concat(this.#pieces, this.length);

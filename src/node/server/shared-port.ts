@@ -1,5 +1,6 @@
-// One port for users, whatever they speak (ADR 0023): who begins as HTTP/2 or as our own frames do
-// goes to the wire of the node, everybody else is a matter of HTTP/1.
+// Serves all client protocols on one port (ADR 0023). A connection that starts with the preface of
+// HTTP/2 or of the native protocol goes to the node's wire, and any other goes to the HTTP/1
+// server.
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -10,25 +11,24 @@ export interface SharedPortOptions {
   readonly server: Server;
   readonly clock: Clock;
   /**
-   * Takes a connection that speaks HTTP/2 or frames, as it is told, and whose first bytes are still
-   * to be read. Its end is the taker's affair.
+   * Takes ownership of an HTTP/2 or native-protocol connection. Its first bytes are still unread.
    */
   readonly acceptHttp2: (connection: Socket, protocol: Protocol) => void;
 }
 
-/** Clients of both send at once. Who has not by then is left to HTTP/1, whose time-outs end it. */
+/** Clients send either preface at once. After this time, HTTP/1 and its timeouts take over. */
 const PREFACE_TIMEOUT_MS = 5_000;
 
 export class SharedPort {
   readonly #options: SharedPortOptions;
-  /** What the server does with a connection by itself. */
+  /** The original `connection` listeners of the server. */
   readonly #http1: ReturnType<Server['listeners']>;
   readonly #undecided = new Set<Socket>();
   #http1Connections = 0;
   #isClosed = false;
   readonly #closed = Promise.withResolvers<void>();
 
-  /** Stands between the server and its connections from now on. */
+  /** Takes over the server's new connections. */
   constructor(options: SharedPortOptions) {
     const { server } = options;
     this.#options = options;
@@ -37,7 +37,10 @@ export class SharedPort {
     server.on('connection', (socket) => this.#take(socket));
   }
 
-  /** Takes no connection any more. Resolves when those of HTTP/1 have ended, whoever ends them. */
+  /**
+   * Stops accepting connections. Resolves when all HTTP/1 connections have closed, but does not
+   * close them.
+   */
   close(): Promise<void> {
     this.#isClosed = true;
     for (const socket of this.#undecided) socket.destroy();
@@ -71,8 +74,8 @@ export class SharedPort {
   }
 
   #giveToWire(socket: Socket, protocol: Protocol): void {
-    // Of a client that has ended its side HTTP/1 answers the requests; the others would wait for it
-    // in vain.
+    // Only HTTP/1 serves a client that has half-closed. The other protocols would wait
+    // indefinitely.
     socket.allowHalfOpen = false;
     this.#options.acceptHttp2(socket, protocol);
   }

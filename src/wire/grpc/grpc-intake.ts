@@ -36,7 +36,7 @@ export function limitMessages(stream: ServerHttp2Stream, intake?: Intake): void 
   });
 }
 
-/** Drops what the stream has not sent. */
+/** Resets the stream and drops its unsent data. */
 export function resetStream(stream: ServerHttp2Stream): void {
   // The stream emits an error for its own reset.
   stream.on('error', () => {});

@@ -1,7 +1,6 @@
-// Streams of frames over gRPC, one function for each end of each kind. Every stream that is dialled
-// has a channel of its own, which is to say a TCP connection, a fresh look at DNS, and no
-// reconnecting behind our back: a broken stream is reported at once, and its owner decides when to
-// try again.
+// Adapts gRPC streams to `Link`, with one function for each end of each kind of stream. Every
+// dialled stream has its own channel, so it has its own TCP connection and DNS lookup, and grpc-js
+// never reconnects it. A broken stream is reported at once, and its owner decides when to retry.
 
 import type {
   ChannelOptions,
@@ -26,18 +25,18 @@ const MIB = 1024 * 1024;
 const MESSAGE_BYTES_MAX = 64 * MIB;
 const KEEPALIVE_TIMEOUT_MS = 5000;
 
-/** An accepted stream asks its writer to wait from here on, as a socket does. */
+/** An accepted stream signals backpressure at this many unsent bytes, as a socket does. */
 const UNSENT_BYTES_MAX = 64 * 1024;
 
-/** Of both ends. */
+/** The options of both clients and servers. */
 export const STREAM_OPTIONS: ChannelOptions = {
   'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
-  // A host that died without a word is noticed after 5 to 10 seconds.
+  // Keepalive detects a dead host after 5 to 10 seconds.
   'grpc.keepalive_time_ms': 5000,
   'grpc.keepalive_timeout_ms': KEEPALIVE_TIMEOUT_MS,
   'grpc.keepalive_permit_without_calls': 1,
-  // Clients heed it; for servers see there.
+  // grpc-js applies this to clients only. For servers, see `server-windows.ts`.
   'grpc-node.flow_control_window': WINDOW_BYTES,
 };
 
@@ -51,8 +50,7 @@ const DIAL_OPTIONS: ChannelOptions = {
 
 export interface DialTarget<Sent, Received> {
   /**
-   * `host:port`. What is no address closes the stream with UNAVAILABLE, as one does that is not
-   * there.
+   * `host:port`. An invalid address closes the stream with UNAVAILABLE, like an unreachable one.
    */
   readonly address: string;
   readonly method: MethodDefinition<Sent, Received>;
@@ -60,7 +58,7 @@ export interface DialTarget<Sent, Received> {
   readonly keepaliveTimeoutMs?: number;
 }
 
-/** Frames both ways. */
+/** Opens a bidirectional stream. */
 export function dialDuplex<Sent, Received>(
   target: DialTarget<Sent, Received>,
   events: LinkEvents<Received>,
@@ -92,7 +90,7 @@ export function dialDuplex<Sent, Received>(
   return { ...handle, pause: () => call.pause(), resume: () => call.resume() };
 }
 
-/** Frames there, one back at the end. */
+/** Opens a client-streaming call: many messages out, and one response at the end. */
 export function dialUpload<Sent, Received>(
   target: DialTarget<Sent, Received>,
   events: LinkEvents<Received>,
@@ -115,11 +113,11 @@ export function dialUpload<Sent, Received>(
     },
   );
   const { close, handle } = dialled({ client, call }, events);
-  // One small answer is all that comes in: there is nothing to pause.
+  // Only one small response arrives, so there is nothing to pause.
   return { ...handle, pause: () => {}, resume: () => {} };
 }
 
-/** `accept` gets the accepting end of the stream and says what its events do. */
+/** `accept` receives the server end of the stream, and returns its event handlers. */
 export function acceptDuplex<Received, Sent>(
   call: ServerDuplexStream<Received, Sent>,
   accept: (link: Link<Sent>) => LinkEvents<Received>,
@@ -191,18 +189,21 @@ export function acceptUpload<Received, Sent>(
   call.on('error', () => close.now(lost()));
 }
 
-/** Undefined for what is no address: peers say theirs themselves, and may say anything. */
+/**
+ * Returns undefined for an invalid address. Peers report their own addresses, so any text is
+ * possible.
+ */
 function openClient<Sent, Received>(target: DialTarget<Sent, Received>): Client | undefined {
   const { address, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = target;
   const options = { ...DIAL_OPTIONS, 'grpc.keepalive_timeout_ms': keepaliveTimeoutMs };
   try {
     return new Client(address, credentials.createInsecure(), options);
   } catch {
-    return undefined; // gRPC cannot make anything of it, and has no code to tell that by.
+    return undefined; // grpc-js cannot parse the address, and has no error code for that.
   }
 }
 
-/** The part of a dialled stream that sends. */
+/** The sending side of a dialled stream. */
 interface DialledCall<Sent> {
   readonly writableEnded: boolean;
   write(frame: Sent): boolean;
@@ -212,7 +213,7 @@ interface DialledCall<Sent> {
   on(event: 'error', listener: (error: Error) => void): unknown;
 }
 
-/** What both kinds of dialled stream have in common. */
+/** The logic that both kinds of dialled stream share. */
 function dialled<Sent>(
   { client, call }: { client: Client; call: DialledCall<Sent> },
   events: Pick<LinkEvents<never>, 'onDrain' | 'onClose'>,
@@ -237,7 +238,7 @@ function dialled<Sent>(
   };
 }
 
-/** A stream that was closed before it was opened. */
+/** A link that reports an invalid address and closes. */
 function nowhere<Sent>(address: string, events: Pick<LinkEvents<never>, 'onClose'>): Link<Sent> {
   const text = `${JSON.stringify(address)} is no address that can be reached`;
   new OneClose((error) => events.onClose(error)).soon(new MatrixError('UNAVAILABLE', text));
@@ -249,17 +250,18 @@ function lost(): MatrixError {
 }
 
 /**
- * The peer's own word when there is one; whatever else gRPC says means that the connection is gone.
+ * Returns the peer's own error if it sent one. Any other gRPC error means that the connection is
+ * lost.
  */
 function toLinkError(error: Error & Partial<ServiceError>): MatrixError {
   if (error.metadata?.get(ERROR_TRAILER)[0] !== undefined) return fromServiceError(error);
   return new MatrixError('UNAVAILABLE', reasonIn(error.details ?? error.message), { cause: error });
 }
 
-/** How grpc-js tells why there is no connection: only what is in the middle is of use. */
+/** Extracts the cause from the connection error message of grpc-js. */
 const NO_CONNECTION = /Last error: (?:Error: )?(.*?)(?: \([^()]*Z\))?\.? Resolution note:/;
 
-/** What a server says to a node that came to its port for users. */
+/** The error that a node gets when it dials a client port instead of a peer port. */
 const NO_PEER_HERE = /does not implement the method \/matrixkv\.v1\.Peer\//;
 
 function reasonIn(details: string): string {

@@ -1,5 +1,5 @@
-// Joins the services of src/wire/gen to grpc-js: a service is described once, in proto/, and both a
-// server and a client come from that description.
+// Adapts the generated services in src/wire/gen to grpc-js. Each service is defined once, in
+// proto/, and both its server and its client derive from that definition.
 
 import type {
   MethodDefinition,
@@ -14,8 +14,8 @@ import type { Method, Service } from '../protobuf/service.ts';
 import { ERROR_TRAILER, fromStatus, toStatus } from '../protobuf/status.ts';
 
 /**
- * The service as grpc-js wants it, for `server.addService`. A request that is no such message fails
- * the call before a handler sees it, with INTERNAL: gRPC has no other word for it.
+ * The definition for `server.addService`. If a request cannot be decoded, grpc-js fails the call
+ * with INTERNAL before a handler sees it.
  */
 export function toServiceDefinition(service: Service): ServiceDefinition {
   const methods = Object.entries(service.methods);
@@ -25,8 +25,8 @@ export function toServiceDefinition(service: Service): ServiceDefinition {
 }
 
 /**
- * The same for handlers that are given the bytes of a request, as a Buffer. Who reads them himself
- * can tell a client what is wrong with them.
+ * Like `toServiceDefinition`, but handlers receive the encoded request as a Buffer. A handler that
+ * decodes it can report a precise error to the client.
  */
 export function toServiceOfBytes(service: Service): ServiceDefinition {
   const methods = Object.entries(toServiceDefinition(service));
@@ -38,7 +38,7 @@ export function toServiceOfBytes(service: Service): ServiceDefinition {
   );
 }
 
-/** One method alone, for who calls it. */
+/** The definition of a single method, for a client. */
 export function toMethodDefinition<Request, Response>(
   { typeName }: Pick<Service, 'typeName'>,
   { name, request, response, isRequestStream, isResponseStream }: Method<Request, Response>,
@@ -55,14 +55,14 @@ export function toMethodDefinition<Request, Response>(
 }
 
 /**
- * A client class for the service; `new` it with an address and credentials. Closing is the owner's
- * duty.
+ * A client class for the service. Construct it with an address and credentials. The caller must
+ * close the client.
  */
 export function toClientConstructor(service: Service): ServiceClientConstructor {
   return makeClientConstructor(toServiceDefinition(service), service.typeName);
 }
 
-/** What a handler hands to grpc-js in order to fail a call. */
+/** The error that a handler passes to grpc-js to fail a call. */
 export function toServiceError(error: MatrixError): ServiceError {
   const { code, details, trailer } = toStatus(error);
   const metadata = new Metadata();
@@ -71,7 +71,7 @@ export function toServiceError(error: MatrixError): ServiceError {
 }
 
 /**
- * What a failed call means to its caller, whoever failed it: the peer, a proxy or grpc-js itself.
+ * Converts the error of a failed call, whether it came from the peer, a proxy or grpc-js itself.
  */
 export function fromServiceError(error: Error & Partial<ServiceError>): MatrixError {
   if (error.code === undefined) return MatrixError.from(error);

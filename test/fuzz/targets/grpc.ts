@@ -1,5 +1,5 @@
-// Damaged and hostile messages for every method of a real gRPC server, the public ones and those of
-// peers. Each call ends with an answer or an error that blames the request, and the server goes on.
+// Sends corrupt and hostile messages to every public and peer method of a real gRPC server. Each
+// call must end with a response or a client error, and the server must keep running.
 
 import assert from 'node:assert/strict';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
@@ -28,16 +28,16 @@ import { type Target, target } from '../target.ts';
 
 interface Call {
   readonly path: string;
-  /** One for the public methods, several on a stream of a peer. */
+  /** One message for a public method, several for a peer stream. */
   readonly messages: readonly Uint8Array[];
   readonly isAborted: boolean;
 }
 
 const PATIENCE_MS = 10_000;
-/** The same in each round: a server is gone before the next one comes. */
+/** Every round uses this address, because each server stops before the next one starts. */
 const address = `127.0.0.1:${await findFreePorts(1)}`;
 const HELLO = { clusterId: 'test', fromAddress: '127.0.0.1:1', protocolVersion: 1 };
-/** A fault of the server, or no answer at all. */
+/** Codes that indicate a server fault or a missing response. */
 const WRONG: readonly ErrorCode[] = ['INTERNAL', 'OUTCOME_UNKNOWN', 'TIMEOUT'];
 
 const unary = fc.oneof(
@@ -118,7 +118,7 @@ function publicCalls<Init, Message extends Init & object>(
   }));
 }
 
-/** Some begin with a sound hello, some with what else comes. */
+/** Some streams start with a valid hello, and the others with a mutated message. */
 function peerStreams(
   method: string,
   message: fc.Arbitrary<Uint8Array>,
@@ -132,7 +132,7 @@ function peerStreams(
     }));
 }
 
-/** Resolves with what closes it. */
+/** Resolves with a function that stops the server. */
 async function startServer(): Promise<() => Promise<void>> {
   const clock = new SystemClock();
   const observer = NOOP_OBSERVER;
@@ -181,7 +181,7 @@ async function take(client: Client, { path, messages, isAborted }: Call): Promis
     else stream.end();
   });
   if (error === undefined) return;
-  // What is no message gRPC itself refuses, and calls it INTERNAL.
+  // grpc-js itself rejects a message that cannot be decoded, with INTERNAL.
   if (error.details === 'Error deserializing request') return;
   assert.ok(!WRONG.includes(fromServiceError(error).code), error.message);
 }

@@ -1,6 +1,6 @@
-// Raw bytes on a socket of the port for users. Whatever comes, each answer is a success or an
-// error of the documented shape, the connection ends when the client has ended it, and the server
-// goes on.
+// Sends mutated bytes to the client port, which covers the fast path and the fallback path. Every
+// response must be a success or an error of the documented form, the connection must close after
+// the client half-closes it, and the server must keep running.
 
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
@@ -14,7 +14,7 @@ import { type HttpResponse, readResponses } from '../http-responses.ts';
 import { mutatedText } from '../mutations.ts';
 import { type Target, target } from '../target.ts';
 
-/** Far beyond what an answer takes: only a connection that is forgotten stays open for so long. */
+/** Far longer than any response takes, so only a leaked connection stays open this long. */
 const PATIENCE_MS = 20_000;
 const TIMEOUT_STATUS = 504;
 
@@ -22,12 +22,12 @@ const BATCH =
   '{"writes":[{"type":"put","key":"YQ==","value":"AP8=","encoding":"base64"},' +
   '{"type":"delete","key":"b","if":3}]}';
 const MEMBER = '{"name":"node3","address":"node3.kv.:9080","force":true}';
-/** How an HTTP/2 client begins: its preface, settings, and a call without a path. */
+/** The start of an HTTP/2 connection: the preface, settings, and a call without a path. */
 const HTTP2 =
   'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n' +
   '\0\0\0\u0004\0\0\0\0\0' +
   '\0\0\u0002\u0001\u0004\0\0\0\u0001\u0083\u0086';
-/** How a client library begins, with two operations. */
+/** The start of a client library stream, with two operations. */
 const STREAM = Buffer.concat([
   FRAMES_PREFACE,
   smallFrame(FRAME_KINDS.open, utf8('/matrixkv.v1.Operations/Operate')),
@@ -71,7 +71,7 @@ const SAMPLES = [
 
 export const HTTP: readonly Target[] = [
   talking('http', { samples: SAMPLES, runs: 400, check }),
-  // Whoever begins like it gets answers of either protocol.
+  // A mutated preface can get responses in either protocol.
   talking('http2', { samples: [HTTP2, request('PRI *')], runs: 200, check: () => {} }),
   talking('stream', { samples: [STREAM], runs: 200, check: () => {} }),
 ];
@@ -127,7 +127,7 @@ function checkResponse({ status, type, body }: HttpResponse): void {
   assert.equal(error.outcome, status === TIMEOUT_STATUS ? error.outcome : 'not-applied');
 }
 
-/** Sends it all, says that nothing more will come, and reads until the server has ended too. */
+/** Sends the text, half-closes the connection, and reads until the server closes it. */
 function talk({ port }: MemoryNode, text: string): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -137,7 +137,7 @@ function talk({ port }: MemoryNode, text: string): Promise<Buffer> {
       socket.destroy();
     });
     socket.on('data', (chunk: Buffer) => chunks.push(chunk));
-    // What the server does not want to read it may reset.
+    // The server may reset a connection whose input it does not read.
     socket.on('error', () => {});
     socket.on('close', () => resolve(Buffer.concat(chunks)));
     socket.end(Buffer.from(text, 'latin1'));

@@ -10,7 +10,9 @@ import type { Share, Waiter } from './response-pool.ts';
 /** Assumed for concurrent reads of a connection that has had no result yet. */
 const UNKNOWN_BYTES = 1024 * 1024;
 
-/** Never leaves `run`. The advice `no` ends the router's own retries. */
+/**
+ * Never escapes from `run`. The retry advice `no` stops the router from retrying the read itself.
+ */
 const DEFERRED = new MatrixError('OVERLOADED', 'No memory for the response', { retry: 'no' });
 
 /** Thrown by `run` for a large result whose response cannot be sent yet: run again after `turn`. */
@@ -19,17 +21,17 @@ export const NOT_YET = new MatrixError('OVERLOADED', 'Earlier responses have not
 export interface ReservationHost {
   readonly clock: Clock;
   readonly share: Share;
-  /** Called before a read starts to wait. Throws OVERLOADED if too many do. */
+  /** Called before a read starts to wait. Throws OVERLOADED if too many reads are waiting. */
   beforeWait(): void;
 }
 
 export class Reservation implements ReadBudget {
   readonly #host: ReservationHost;
-  /** Bytes of the response for each byte of the result, at most. */
+  /** The maximum number of response bytes per byte of the result. */
   expansion = 1;
-  /** Taken from the share. */
+  /** Bytes taken from the share. */
   #held = 0;
-  /** By the current attempt. */
+  /** Bytes that the current attempt has claimed. */
   #claimed = 0;
   /** The size of the result that was dropped. */
   #needed = 0;

@@ -8,11 +8,10 @@ const GUARANTEED_BYTES = 32 * 1024;
 const FREE_PER_HELD = 4;
 
 export interface Waiter {
-  /** What it would reserve now. */
+  /** The number of bytes that the waiter would reserve now. */
   bytes(): number;
-  /** The bytes have been added to its share. */
+  /** Called after the bytes have been added to the waiter's share. */
   grant(bytes: number): void;
-  /** Makes it stop waiting. */
   cancel(): void;
 }
 
@@ -20,7 +19,7 @@ export class ResponsePool {
   readonly bytesMax: number;
   bytes = 0;
   waiters = 0;
-  /** Shares that wait although they hold next to nothing, oldest first. */
+  /** Shares that wait although they hold almost no memory, oldest first. */
   readonly starved = new Set<Share>();
 
   constructor(bytesMax: number) {
@@ -31,7 +30,7 @@ export class ResponsePool {
     return this.bytes >= this.bytesMax;
   }
 
-  /** Gives each starved share one turn, while memory lasts. */
+  /** Serves each starved share once, while memory lasts. */
   serveStarved(): void {
     for (const share of this.starved) {
       if (!share.grantNext() && share.isGuaranteed(0)) return;
@@ -106,7 +105,7 @@ export class Share {
     else this.pool.starved.delete(this);
   }
 
-  /** False if nobody waits, or the oldest waiter does not fit. */
+  /** Returns false if there is no waiter, or if the oldest one does not fit. */
   grantNext(): boolean {
     const waiter = this.#waiters?.values().next().value;
     if (waiter === undefined) return false;

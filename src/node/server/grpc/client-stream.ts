@@ -1,6 +1,6 @@
-// One stream of a client library (operations.proto): its operations go to the key-value service as
-// they come, their answers leave in any order, those of one turn in one message. The client may say
-// under which session it writes, so that it can repeat a write at another node.
+// Serves one stream of the client library (operations.proto). Operations go to the key-value
+// service as they arrive. Responses return in any order, batched into one message per event-loop
+// tick. A client may name the session of a write, so that it can retry the write on another node.
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -34,7 +34,9 @@ export interface ClientStreamOptions {
   readonly observer: Observer;
 }
 
-/** Beyond this no further operations are read from a client that does not take its answers. */
+/**
+ * Backpressure: the stream stops reading operations while more response bytes than this are queued.
+ */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 const FRAME_BYTES = 1024 * 1024;
 const RESPONSE_BYTES = 16;
@@ -51,8 +53,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   readonly #account: Account;
   readonly #responses: ResponseQueue<OperationAnswerInit>;
   /**
-   * Where operations were carried out that this node had to pass on; told with the next answers,
-   * once a range.
+   * The locations of shards to which this node forwarded operations, one per range. They are sent
+   * with the next responses.
    */
   readonly #placesToReport = new Map<Uint8Array, Place>();
   #lastId = 0;
@@ -75,7 +77,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       frameBytes: FRAME_BYTES,
       write: (answers) => this.#send(answers),
     });
-    // An operation can be discarded before the first message is read, but the greeting comes first.
+    // An operation can be discarded before the first message is read, but the greeting must be sent
+    // first.
     this.#responses.hold();
     this.intake = new StreamIntake({
       account: this.#account,
@@ -88,7 +91,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#feed.push(frame);
   }
 
-  /** The client cannot see how far its upload is, because buffers on the way hide that. */
+  /** Reports upload progress, which the client cannot observe through the buffers on the way. */
   onProgress(): void {
     if (!this.#hasGreeted || this.#responses.isHeld) return;
     if (!this.#link.write({ receivingAfter: this.#lastId })) this.#responses.hold();
@@ -117,7 +120,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     for (const operation of operations) this.#take(operation);
   }
 
-  /** False when the client has come to the wrong cluster: its stream is ended. */
+  /** Closes the stream and returns false if the client expects another cluster. */
   #greet(expected: string): boolean {
     const { clusterId } = this.#options;
     if (expected !== '' && expected !== clusterId) {
@@ -142,7 +145,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       ticket?.release();
     };
     const respond = (value: unknown): void => {
-      // An answer has the name of its question.
+      // A result uses the same oneof case as its request.
       const result = { case: request.case, value } as Result;
       this.#respond(operation, result, responseBytes(result));
       ticket?.release();
@@ -156,7 +159,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
   }
 
-  /** Throws what is refused at once. */
+  /** Throws synchronously if the request is invalid. */
   #perform(operation: Operation, ticket: Ticket): Promise<Result['value']> {
     const { kv, places } = this.#options;
     const { request } = operation;

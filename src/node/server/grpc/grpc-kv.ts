@@ -1,6 +1,5 @@
-// The calls of `matrixkv.v1.KV` as calls of the KvService: numbers and oneofs in, plain words out,
-// with the same limits as over HTTP: what exceeds them is thrown at once. Knows messages but not
-// gRPC.
+// Maps the messages of `matrixkv.v1.KV` to calls of the KvService. It applies the same limits as
+// the HTTP API, and throws synchronously if a request exceeds them. It does not depend on grpc-js.
 
 import type {
   BatchResult,

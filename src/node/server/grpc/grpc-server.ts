@@ -29,7 +29,7 @@ export interface KvServiceOptions {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly limits: ServerLimits;
-  /** The node's budget. A server that stands alone has one of its own. */
+  /** The node's memory budget. Without it, the service creates its own. */
   readonly admission?: Admission;
 }
 
@@ -38,13 +38,13 @@ type Intakes = WeakMap<Metadata, UnaryIntake>;
 
 export interface KvServiceHandle {
   /**
-   * Says NOT_SERVING from now on, sends clients away, and waits a bounded time for the calls that
-   * are being answered. The server itself is closed by its owner.
+   * Reports NOT_SERVING, sends GOAWAY, and waits up to `closeGraceMs` for the calls in flight. The
+   * owner of the server closes the server itself.
    */
   close(): Promise<void>;
 }
 
-/** How often the health service looks; it has no other way to learn of a change. */
+/** The health service polls, because the node does not notify it of changes. */
 const HEALTH_INTERVAL_MS = 1000;
 
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
@@ -65,10 +65,10 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   health.addToServer(server);
   let reported: boolean | undefined;
   const report = (isServing: boolean): void => {
-    // Who watches is told each time that a status is set, and wants to hear of changes only.
+    // `setStatus` notifies watchers on every call, but they expect only changes.
     if (isServing === reported) return;
     reported = isServing;
-    // The empty name stands for the server as a whole.
+    // The empty name means the whole server.
     for (const name of ['', KV.typeName])
       health.setStatus(name, isServing ? 'SERVING' : 'NOT_SERVING');
   };
@@ -180,7 +180,8 @@ function unary(
 }
 
 /**
- * Tells tools like grpcurl the KV and health services; what peers speak is nobody else's business.
+ * Describes the KV and health services to tools such as grpcurl. The peer protocol is internal and
+ * is not listed.
  */
 function addReflection(server: ServiceHost): void {
   const kv = fileDescriptorsOf(KV.file);

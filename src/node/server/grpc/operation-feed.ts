@@ -19,9 +19,11 @@ export interface OperationFeedOptions {
 
 export class OperationFeed {
   readonly #options: OperationFeedOptions;
-  /** Encoded. The first one can be the rest of a frame. */
+  /** Encoded frames. The first one can be the remainder of a frame. */
   #frames: Uint8Array[] = [];
-  /** Since the last yield, over all frames, because many small frames can arrive in one tick. */
+  /**
+   * The cost since the last yield. It spans frames, because many small ones can arrive in one tick.
+   */
   #cost = 0;
   #isYielding = false;
   #isPaused = false;
@@ -86,7 +88,7 @@ export class OperationFeed {
       return;
     }
     if (slice.rest.length > 0) this.#frames.unshift(slice.rest);
-    // An empty frame is not free.
+    // An empty frame also has a cost.
     this.#cost += slice.cost + 1;
     this.#options.take(slice);
   }

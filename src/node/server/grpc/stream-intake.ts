@@ -1,12 +1,12 @@
-// Counts the large message that is arriving on a client's stream, and says why an operation was
-// discarded without being buffered.
+// Counts a large message against the budget while it arrives on a client stream, and rejects the
+// operations that were discarded without being buffered.
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { DiscardedField, Intake } from '../../../wire/streams/link.ts';
 import type { Account, Ticket } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 
-/** The number of `OperateRequest.operations`. */
+/** The field number of `OperateRequest.operations`. */
 const OPERATIONS_FIELD = 2;
 
 export interface StreamIntakeOptions {
@@ -43,7 +43,7 @@ export class StreamIntake implements Intake {
   }
 
   onProgress(isComplete: boolean): void {
-    // Each operation of a complete message is admitted by itself.
+    // Each operation of a complete message is admitted separately.
     if (isComplete) this.release();
     else this.#ticket?.expectMore();
   }

@@ -1,5 +1,5 @@
-// Runs one unary call of gRPC, whoever has read it: sets its deadline, and makes whatever
-// is thrown fit for an answer.
+// Runs one unary gRPC call: bounds its deadline, and converts any thrown value into an error
+// response.
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -19,18 +19,20 @@ export interface UnaryRunnerOptions {
 export interface Rpc {
   readonly method: Method;
   readonly isWrite: boolean;
-  /** Gets the bytes of the request, so that it can tell a client what is wrong with them. */
+  /**
+   * Takes the encoded request, so that a decoding error can be reported to the client in detail.
+   */
   run(request: Uint8Array, context: CallContext): Promise<object>;
 }
 
-/** A call whose request has come in whole. Either `answer` or `fail` is called, once. */
+/** A call whose request is complete. The runner calls either `respond` or `fail`, exactly once. */
 export interface UnaryCall {
   readonly request: Uint8Array;
   /** The runner releases it after the response. */
   readonly ticket: Ticket;
-  /** What the client has left; Infinity when it named no deadline. */
+  /** The time until the client's deadline, or Infinity if it set none. */
   readonly timeoutMs: number;
-  /** Aborted by the server when the client goes away, and here when waiting ends. */
+  /** The server aborts it when the client disconnects, and the runner aborts it on timeout. */
   readonly abort: AbortController;
   respond(response: object): void;
   fail(failure: MatrixError): void;
@@ -38,7 +40,7 @@ export interface UnaryCall {
 
 export class UnaryRunner {
   readonly #options: UnaryRunnerOptions;
-  /** Calls on their way; none of these promises is ever rejected. */
+  /** The calls in flight. These promises never reject. */
   readonly #running = new Set<Promise<void>>();
 
   constructor(options: UnaryRunnerOptions) {
@@ -52,7 +54,7 @@ export class UnaryRunner {
     this.#running.add(running);
   }
 
-  /** Resolves when the calls that are running now have been answered. */
+  /** Resolves when the calls that are running now have finished. */
   async settled(): Promise<void> {
     await Promise.all(this.#running);
   }
@@ -69,8 +71,8 @@ export class UnaryRunner {
   }
 
   /**
-   * The node's own timeout does not end a read in a moving queue: a client that reads its responses
-   * waits as long as its own deadline allows.
+   * Retries a read that hit the node's own timeout while it waited for memory in a moving queue. A
+   * client that keeps reading its responses can therefore wait until its own deadline.
    */
   async #attempt(rpc: Rpc, call: UnaryCall): Promise<object> {
     const { ticket } = call;

@@ -1,10 +1,10 @@
-// An answer as the bytes of HTTP/1.1, as Node's server would write it.
+// Encodes a response as HTTP/1.1, exactly as Node's server would.
 
 import { STATUS_CODES } from 'node:http';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { RouteResponse } from '../routes/route.ts';
 
-/** `connection` has the lines that say what becomes of the connection, and the date. */
+/** `connection` holds the Date, Connection and Keep-Alive header lines. */
 export function encodeResponse(
   { status, headers, body }: RouteResponse,
   connection: string,

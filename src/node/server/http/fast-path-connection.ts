@@ -1,8 +1,7 @@
-// One connection whose requests are plain (`fast-path-request.ts`). They are served straight from
-// the socket, one at a time. As soon as something is not plain the connection is given to Node's
-// HTTP server for good, with every byte that was not served: another kind of request, one that
-// comes before the answer to the last, one that there is no room for. So all of that is decided
-// there.
+// One connection on the fast path. It serves eligible requests (`fast-path-request.ts`) directly
+// from the socket, one at a time. In any other case it hands the connection and all unserved bytes
+// to Node's HTTP server permanently: an ineligible request, a pipelined request, or a request that
+// exceeds the memory budget. The rules for those cases therefore exist in one place only.
 
 import type { Socket } from 'node:net';
 import { EMPTY } from '../../../kernel/bytes.ts';
@@ -15,30 +14,30 @@ import { encodeResponse } from './encode-response.ts';
 import { type FastPathRequest, LastHeaders, readFastPathRequest } from './fast-path-request.ts';
 import { endInStages, HALF_OPEN_PROBE, PROBE_INTERVAL_MS } from './http-connection.ts';
 
-/** What all these connections share. */
+/** The state and services that all fast-path connections share. */
 export interface FastPathHost {
   readonly clock: Clock;
   readonly runner: RouteRunner;
   accountOf(socket: Socket): Account;
-  /** From now on every answer is the last of its connection. */
+  /** True once the server shuts down. Every response is then the last of its connection. */
   readonly isClosing: boolean;
-  /** Undefined where only the framework's router knows. */
+  /** Returns undefined if the request needs the full router. */
   routeOf(request: FastPathRequest): Route | undefined;
-  /** The last lines of an answer's head. */
+  /** The last header lines of a response. */
   connectionLines(isLast: boolean): string;
   handToNodeServer(connection: FastPathConnection, socket: Socket): void;
 }
 
-/** A request whose body may still be coming in. */
+/** A request whose body may be incomplete. */
 interface Incoming {
   readonly request: FastPathRequest;
   readonly route: Route;
   readonly ticket: Ticket | undefined;
 }
 
-/** So many pieces of a request are kept, whatever their size. */
+/** A request may arrive in this many chunks of any size. */
 const PIECES_MIN = 16;
-/** More of them must hold so much on average: a small one takes far more memory than it holds. */
+/** The minimum average size of more chunks. A small chunk costs far more memory than it holds. */
 const PIECE_BYTES_MIN = 1024;
 
 export class FastPathConnection {
@@ -46,20 +45,20 @@ export class FastPathConnection {
   readonly #service: FastPathHost;
   readonly #account: Account;
   readonly #lastHeaders = new LastHeaders();
-  /** What came and was not served yet. */
+  /** Bytes that have been received and not yet served. */
   #pieces: Buffer[] = [];
   #incoming: Incoming | undefined;
   #missingBytes = 0;
-  /** What was coming in when somebody last looked. */
+  /** The request that was arriving at the last call of `isStillReceiving`. */
   #watched: Incoming | undefined;
-  /** Of the request that is being served, until its answer has left. */
+  /** Set from the start of a request's execution until its response has been sent. */
   #abort: AbortController | undefined;
   #responses = 0;
-  /** Of the response that is leaving. */
+  /** The size of the response that is being sent. */
   #unsentBytes = 0;
   #isEnding = false;
   #probe: Timer | undefined;
-  /** What was found when somebody last looked whether anything happens here. */
+  /** The number of bytes read, and the time at which `idleMs` last saw activity. */
   #seen = { bytes: -1, at: 0 };
 
   constructor(socket: Socket, service: FastPathHost) {
@@ -69,29 +68,29 @@ export class FastPathConnection {
     socket.on('data', this.#read).on('end', this.#end).on('close', this.#close).on('error', ignore);
   }
 
-  /** Whoever waits for an answer, or for its last bytes, is left alone. */
+  /** True until the last byte of the response is sent. Such a connection is never idle. */
   get isServing(): boolean {
     return this.#abort !== undefined || this.#isEnding;
   }
 
-  /** A request has begun to come in, and is not whole. */
+  /** True while a request is partly received. */
   get isReceiving(): boolean {
     return this.#incoming !== undefined && !this.isServing;
   }
 
-  /** It was so when this was last asked, and for the same request. */
+  /** True if the same request was already being received at the previous call. */
   isStillReceiving(): boolean {
     const isSame = this.isReceiving && this.#incoming === this.#watched;
     this.#watched = this.#incoming;
     return isSame;
   }
 
-  /** Nothing is known of a request that follows the last answer. */
+  /** True after a response, until the first byte of the next request arrives. */
   get isBetweenRequests(): boolean {
     return this.#responses > 0 && this.#pieces.length === 0;
   }
 
-  /** Time is read only when somebody asks, not for each request: so the first time says 0. */
+  /** Samples activity, so that requests need not read the clock. The first call returns 0. */
   idleMs(now: number): number {
     const { bytesRead } = this.#socket;
     if (this.isServing || this.#seen.bytes !== bytesRead)
@@ -103,7 +102,7 @@ export class FastPathConnection {
     this.#socket.destroy();
   }
 
-  /** From now on the connection is Node's. */
+  /** Transfers the connection to Node's HTTP server. */
   handOver(): void {
     const socket = this.#socket;
     this.#release();
@@ -117,7 +116,7 @@ export class FastPathConnection {
 
   readonly #read = (chunk: Buffer): void => {
     if (this.isServing) {
-      // Left in the socket, which does not report its end before all was read.
+      // Put the chunk back. The socket does not emit `end` until it has been read.
       this.#socket.pause();
       this.#socket.unshift(chunk);
       return;
@@ -127,7 +126,7 @@ export class FastPathConnection {
       if (this.#incoming === undefined) this.#incoming = this.#begin(chunk);
       else this.#incoming.ticket?.grow(chunk.length);
     } catch {
-      // There is no room. Node's server will refuse the request, in the words for that.
+      // The memory budget is exhausted. The fallback path sends the rejection.
       this.handOver();
       return;
     }
@@ -137,14 +136,16 @@ export class FastPathConnection {
     else if (this.#isFragmented(this.#incoming)) this.handOver();
   };
 
-  /** Who reads for Node's server joins them (`request-body.ts`). */
+  /**
+   * True if the body arrives in tiny chunks, which the fallback path coalesces (`request-body.ts`).
+   */
   #isFragmented({ request }: Incoming): boolean {
     const pieces = this.#pieces.length;
     const bytes = request.headBytes + request.bodyBytes - this.#missingBytes;
     return pieces > PIECES_MIN && bytes < pieces * PIECE_BYTES_MIN;
   }
 
-  /** Undefined for what is not plain. */
+  /** Returns undefined if the request is not eligible for the fast path. */
   #begin(chunk: Buffer): Incoming | undefined {
     const request = readFastPathRequest(chunk, this.#lastHeaders);
     if (request === undefined) return undefined;
@@ -162,7 +163,8 @@ export class FastPathConnection {
     const bytes = first === undefined || others.length > 0 ? Buffer.concat(this.#pieces) : first;
     this.#pieces = [];
     this.#abort = new AbortController();
-    // Held by the connection until the response is counted, and by the work until it is done.
+    // The connection holds the ticket until the response is counted, and the handler until it
+    // returns.
     ticket?.retain();
     ticket?.received();
     const call = {
@@ -203,12 +205,12 @@ export class FastPathConnection {
     else if (socket.readableEnded) socket.end();
   };
 
-  /** The client says no more. */
+  /** The client has half-closed the connection. */
   readonly #end = (): void => {
     const { clock } = this.#service;
     if (this.isServing) {
       this.#probe = every(clock, PROBE_INTERVAL_MS, () => {
-        // An answer that is leaving asks by itself, and nothing may stand behind it.
+        // A response that is being sent acts as the probe, and no bytes may follow it.
         if (this.#socket.writableLength === 0) this.#socket.write(HALF_OPEN_PROBE);
       });
     } else if (this.#pieces.length > 0) {
@@ -242,5 +244,5 @@ export class FastPathConnection {
   }
 }
 
-/** The close that follows an error tells enough. */
+/** Socket errors need no handling, because `close` always follows. */
 function ignore(): void {}

@@ -1,22 +1,22 @@
-// Reads requests of the plain form that nearly all have: one of four methods, an address without
-// host, each header once and in ASCII, a body of known length. Whatever else HTTP/1 allows, and
-// what it forbids, is Node's to judge: nothing is refused here.
+// Parses the common form of request that is eligible for the fast path: GET, PUT, POST or DELETE, a
+// target in origin form, unique ASCII headers, and a body of known length. This parser never
+// rejects a request. It leaves everything else, valid or not, to Node's parser.
 
 import type { Headers } from '../routes/route.ts';
 
 export interface FastPathRequest {
   readonly method: string;
-  /** Path and query as they came. */
+  /** The path and query, still percent-encoded. */
   readonly url: string;
   readonly headers: Headers;
-  /** How many bytes the head takes, with the empty line behind it. */
+  /** The size of the request line and the headers, including the empty line after them. */
   readonly headBytes: number;
   readonly bodyBytes: number;
 }
 
-/** The longest head that is read here; Node allows more. */
+/** The largest head that the fast path parses. Node's server allows more. */
 const HEAD_BYTES_MAX = 16 * 1024;
-/** The longest that an idle connection keeps. */
+/** The largest head that a connection caches between requests. */
 const KEPT_BYTES_MAX = 1024;
 const LINE_END = '\r\n';
 const HEAD_END = Buffer.from(LINE_END + LINE_END);
@@ -24,10 +24,10 @@ const FIRST_LINE = /^(GET|PUT|POST|DELETE) (\/[!-~]*) HTTP\/1\.1\r\n/;
 const HEADER_LINES = /^(?:[A-Za-z\d-]+:[\t -~]*\r\n)+$/;
 const LENGTH = /^\d{1,9}$/;
 
-/** What the lines behind the first say. */
+/** The parsed header lines. */
 type Fields = Pick<FastPathRequest, 'headers' | 'bodyBytes'>;
 
-/** Of one connection, whose client mostly sends the same headers again: they are read once. */
+/** Caches the parsed headers of one connection, because most clients repeat the same ones. */
 export class LastHeaders {
   #lines = '';
   #fields: Fields | undefined;
@@ -39,7 +39,7 @@ export class LastHeaders {
   }
 }
 
-/** Undefined when bytes do not begin with the whole head of a plain request. */
+/** Returns undefined unless the bytes start with the complete head of an eligible request. */
 export function readFastPathRequest(
   bytes: Buffer,
   last?: LastHeaders,
@@ -78,14 +78,14 @@ function readHeaders(lines: string): Readonly<Record<string, string>> | undefine
   return isEligible(headers) ? headers : undefined;
 }
 
-/** Others change what the body is, or what becomes of the connection. */
+/** Excludes the headers that change the framing of the body or the state of the connection. */
 function isEligible(headers: Readonly<Record<string, string>>): boolean {
   return (
     headers['host'] !== undefined &&
     headers['transfer-encoding'] === undefined &&
     headers['expect'] === undefined &&
     headers['upgrade'] === undefined &&
-    // Old clients mean Connection by it, and Node takes it so.
+    // Old clients send this instead of Connection, and Node treats it as such.
     headers['proxy-connection'] === undefined &&
     (headers['connection'] ?? 'keep-alive').toLowerCase() === 'keep-alive'
   );

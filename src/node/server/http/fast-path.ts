@@ -1,7 +1,6 @@
-// All connections of HTTP/1 begin here, and most stay: their requests are plain, and are served
-// without Node's HTTP server. That makes two streams, a timer and some thirty events for each
-// request, and takes twice the time of all that a read does besides
-// (docs/reference/performance.md).
+// The HTTP fast path. Every HTTP/1 connection starts here, and most never reach Node's HTTP server.
+// That server creates two streams, a timer and about thirty events per request, which takes twice
+// as long as the rest of a read (ADR 0011).
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
@@ -22,7 +21,7 @@ export interface FastPathOptions {
   readonly accountOf: (socket: Socket) => Account;
 }
 
-/** How often silent connections are looked for, and how long a request may take to come in. */
+/** How often idle connections are checked. A slower request is handed to Node's server. */
 const WATCH_INTERVAL_MS = 5_000;
 
 export class FastPath implements FastPathHost, ClosesIdle {
@@ -30,18 +29,18 @@ export class FastPath implements FastPathHost, ClosesIdle {
   readonly runner: RouteRunner;
   readonly accountOf: (socket: Socket) => Account;
   readonly #server: Server;
-  /** What Node's server does with a connection. */
+  /** The `connection` listeners of Node's server. */
   readonly #listeners: ReturnType<Server['listeners']>;
   readonly #router: Router;
   readonly #connections = new Set<FastPathConnection>();
-  /** Those that were handed over to Node, too. */
+  /** Includes the sockets that were handed to Node's server. */
   readonly #sockets = new Set<Socket>();
   readonly #watch: Timer;
   #isClosing = false;
   #second = 0;
   #date = '';
 
-  /** Stands between the server and its connections from now on. */
+  /** Takes over the server's new connections. */
   constructor({ server, clock, router, runner, accountOf }: FastPathOptions) {
     this.clock = clock;
     this.runner = runner;
@@ -67,14 +66,16 @@ export class FastPath implements FastPathHost, ClosesIdle {
     return false;
   }
 
-  /** From now on each answer is the last. Resolves when all that are open now have closed. */
+  /**
+   * Makes each response the last of its connection. Resolves when the open connections have closed.
+   */
   async drain(): Promise<void> {
     this.#isClosing = true;
     const closeOf = (socket: Socket) => new Promise((resolve) => socket.once('close', resolve));
     await Promise.all([...this.#sockets].map(closeOf));
   }
 
-  /** Who waits for an answer, or is still sending a request, is left with the answer. */
+  /** Closes idle connections. A connection with a request in progress closes after its response. */
   close(): void {
     this.#isClosing = true;
     this.#watch.cancel();
@@ -118,8 +119,9 @@ export class FastPath implements FastPathHost, ClosesIdle {
   }
 
   /**
-   * Who says nothing after an answer is left, as Node does; all others have Node's time-outs. So
-   * has a request that comes in slowly, as each byte would be a sign of life.
+   * Closes idle keep-alive connections after the timeout, as Node does. Other idle connections go
+   * to Node's server, whose timeouts apply. So does a slow request, because each of its bytes would
+   * reset the idle time here.
    */
   #checkIdle(): void {
     const now = this.clock.now();

@@ -1,12 +1,13 @@
-// The connections of HTTP/1, between Node's parser and whoever serves requests. Node hands over
-// every request as soon as it is read, answers complaints of its parser at once, and closes without
-// looking. Here
+// Manages HTTP/1 connections between Node's parser and the request handler. By itself, Node
+// dispatches each request as soon as it is parsed, responds to parse errors at once, and closes
+// connections regardless of pending responses. This file guarantees:
 //
-// - requests of one connection run side by side only while all are safe (RFC 9112, 9.3.2): a read
-//   sees the write that was sent before it. While one waits for its turn, nothing more is read;
-// - a complaint about later bytes never says of an pending write that it was not applied;
-// - who has ended his side gets his answers, and who is gone altogether is found out;
-// - the last answer arrives, and nothing behind it is done (`endInStages`).
+// - Pipelined requests run concurrently only if all are safe (RFC 9112, 9.3.2), so a read sees the
+//   write that was sent before it. Reading pauses while a request waits.
+// - A parse error in later bytes never reports a pending write as not applied.
+// - A client that half-closes the connection still receives its responses, and a client that has
+//   disconnected is detected.
+// - The last response reaches the client, and no request after it is executed (`endInStages`).
 
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -26,26 +27,28 @@ type Serve = (exchange: Exchange) => void;
 const SAFE_METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
 /** Pipelined requests of one connection that run, or whose responses wait, at one time. */
 const RUNNING_MAX = 32;
-/** How often a half-open connection is probed: is the client still there to read? */
+/** How often a half-open connection is probed, to detect a client that has disconnected. */
 export const PROBE_INTERVAL_MS = 1_000;
-/** Means nothing to a client (RFC 9110, 15.2), and makes the machine of one that is gone object. */
+/**
+ * Clients ignore this (RFC 9110, 15.2), but the host of a disconnected client resets the
+ * connection.
+ */
 export const HALF_OPEN_PROBE = 'HTTP/1.1 100 Continue\r\n\r\n';
 
-/** A client that says nothing for this long after its last answer will not read it, either. */
+/** A client that is idle for this long after its last response is not going to read it. */
 const LINGER_IDLE_MS = 5_000;
-/** As long as a request may take to come in. */
+/** The total equals the request timeout. */
 const LINGER_ROUNDS_MAX = 12;
 const LINGER_BYTES_MAX = 1024 * 1024 * 1024;
 
-/** Stands between the server and who serves its requests from now on. */
+/** Passes the server's requests to `serve`, with the guarantees above. */
 export function manageConnections(server: Server, clock: Clock, serve: Serve): ClosesIdle {
   const connections = new Map<Socket, HttpConnection>();
   const take = (request: IncomingMessage, response: ServerResponse): void => {
     const connection = must(connections.get(request.socket), 'A request has no connection');
     connection.take({ request, response });
   };
-  // Node would close the connection of a client that has ended its side, whatever is still to be
-  // said.
+  // Otherwise Node closes a half-closed connection even if responses are pending.
   Object.assign(server, { httpAllowHalfOpen: true });
   server
     .on('connection', (socket) => {
@@ -53,13 +56,13 @@ export function manageConnections(server: Server, clock: Clock, serve: Serve): C
       socket.once('close', () => connections.delete(socket));
     })
     .on('request', take)
-    // 100 Continue is said by who reads the body.
+    // `readBody` sends the 100 Continue.
     .on('checkContinue', take)
-    // An expectation that means nothing here may be ignored (RFC 9110, 10.1.1); Node refuses it
-    // without a word.
+    // A server may ignore an unknown expectation (RFC 9110, 10.1.1). Node would reject it without
+    // an error body.
     .on('checkExpectation', take)
     .on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      // The server speaks TCP only, and so each of its streams is a socket.
+      // The server listens on TCP only, so the stream is always a socket.
       connections.get(socket as Socket)?.parserFailed(error.code ?? '');
     });
   return {
@@ -75,10 +78,7 @@ export function manageConnections(server: Server, clock: Clock, serve: Serve): C
   };
 }
 
-/**
- * - Exchanges begin in the order of their requests.
- * - One that is not safe runs alone.
- */
+/** Exchanges start in request order, and one with an unsafe method runs alone. */
 class HttpConnection {
   readonly #socket: Socket;
   readonly #clock: Clock;
@@ -88,16 +88,16 @@ class HttpConnection {
   #isEnding = false;
   #probe: Timer | undefined;
   #responses = 0;
-  /** What was found when somebody last looked whether this connection is idle. */
+  /** The number of responses, and the time at which `hasLongBeenIdle` first saw that number. */
   #seen = { responses: -1, at: 0 };
 
   constructor(socket: Socket, { clock, serve }: { readonly clock: Clock; readonly serve: Serve }) {
     this.#socket = socket;
     this.#clock = clock;
     this.#serve = serve;
-    // Node calls this after the answer that it knows to be the last one.
+    // Node calls this after the last response of a connection.
     socket.destroySoon = () => this.#end('');
-    // Node reads on after each request, whoever has paused the socket.
+    // Node resumes the socket after each request, even if this class paused it.
     socket.on('resume', () => {
       if (this.#waiting.length > 0) socket.pause();
     });
@@ -111,7 +111,7 @@ class HttpConnection {
     });
   }
 
-  /** Time is read only when somebody asks, not for each request: so the first time says no. */
+  /** Samples activity, so that requests need not read the clock. The first call returns false. */
   hasLongBeenIdle(now: number): boolean {
     if (this.#running.size > 0 || this.#isEnding) return false;
     if (this.#seen.responses !== this.#responses)
@@ -129,20 +129,20 @@ class HttpConnection {
     this.#socket.pause();
   }
 
-  /** Node's parser found no request in what came: there will be no further one. */
+  /** Handles a parse error. The connection cannot carry further requests. */
   parserFailed(errorCode: string): void {
     if (this.#isEnding || this.#socket.destroyed) return;
-    // Not the client is slow: nobody reads what it has sent.
+    // The client is not slow: the server has paused reading.
     if (errorCode === 'ERR_HTTP_REQUEST_TIMEOUT' && this.#waiting.length > 0) return;
     const all = [...this.#running, ...this.#waiting];
     const pending = all.filter(({ response }) => !isBeingSent(response));
     const [first, second] = pending;
     if (first === undefined) {
-      // An answer that is just leaving may have said that it is the last.
+      // A response that is being sent may have been announced as the last one.
       this.#end(all.length > 0 ? '' : parserErrorResponse(errorCode, 'not-applied'));
       return;
     }
-    // Nothing is done before its body is whole. What is whole may be done already.
+    // A request with an incomplete body has not been executed. A complete one may have been.
     const isAboutIt = second === undefined && !first.request.complete;
     this.#end(parserErrorResponse(errorCode, isAboutIt ? 'not-applied' : 'unknown'));
   }
@@ -180,9 +180,7 @@ class HttpConnection {
     endInStages(this.#socket, { clock: this.#clock, lastResponse });
   }
 
-  /**
-   * One that is gone looks like one that has only ended its side, until something is said to it.
-   */
+  /** A disconnected client looks like one that has half-closed, until the server writes to it. */
   #probeHalfOpen(): void {
     this.#probe = every(this.#clock, PROBE_INTERVAL_MS, () => {
       const [first] = this.#running;
@@ -197,18 +195,18 @@ function isSafe({ request }: Exchange): boolean {
 }
 
 /**
- * All of it was given to the socket. An answer out of turn waits in memory until those before it
- * have left.
+ * True if the whole response was written to the socket. A pipelined response waits in memory until
+ * the earlier ones have been sent.
  */
 function isBeingSent(response: ServerResponse): boolean {
   return response.writableFinished || (response.writableEnded && response.socket !== null);
 }
 
 /**
- * Ends a connection so that its last answer arrives (RFC 9112, 9.6). Who closes a socket that has
- * bytes to read resets it, and the client, still sending, sees a broken pipe in place of the
- * answer. So only our side is ended. What still comes is read and thrown away until the client
- * ends, too, or has gone on for too long. Nobody else hears or says anything here from now on.
+ * Closes a connection so that its last response arrives (RFC 9112, 9.6). Closing a socket with
+ * unread bytes resets it, and a client that is still sending gets a broken pipe instead of the
+ * response. This function therefore half-closes the socket, and discards input until the client
+ * closes too or exceeds a limit. No other code reads or writes the socket afterwards.
  */
 export function endInStages(
   socket: Socket,
@@ -224,8 +222,7 @@ export function endInStages(
     bytesBefore = bytes;
   });
   socket.once('close', () => timer.cancel());
-  // A new listener takes the bytes away from Node's parser, which would go on making requests of
-  // them.
+  // A new listener detaches Node's parser, which would otherwise parse further requests.
   socket.removeAllListeners('data');
   socket.on('data', (chunk) => {
     bytes += chunk.length;

@@ -29,13 +29,13 @@ import { socketAccounts } from './socket-accounts.ts';
 
 export interface HttpServerOptions extends RouteOptions {
   readonly host: string;
-  /** 0 takes any free port. */
+  /** 0 selects a free port. */
   readonly port: number;
   readonly clock: Clock;
   readonly observer: Observer;
-  /** The node's budget. A server that stands alone has one of its own. */
+  /** The node's memory budget. Without it, the server creates its own. */
   readonly admission?: Admission;
-  /** Who takes connections that speak HTTP/2. Without it they are refused. */
+  /** Receives gRPC and native-protocol connections. Without it, they are rejected. */
   readonly acceptHttp2?: SharedPortOptions['acceptHttp2'];
   /** Counts all connections of the process. */
   readonly openConnections?: OpenConnections;
@@ -44,27 +44,27 @@ export interface HttpServerOptions extends RouteOptions {
 export interface HttpServer {
   readonly port: number;
   /**
-   * Comes before `close`, which may cut an idle connection just as a request sets out on it: for a
-   * bounded time, connections are ended by their next answer instead.
+   * Call this before `close`, which could close an idle connection just as a client reuses it. For
+   * a bounded time, each connection is closed after its next response instead.
    */
   drain(): Promise<void>;
   /**
-   * Stops listening, waits a bounded time for requests in flight, then closes every connection but
-   * those that speak HTTP/2.
+   * Stops listening, waits a bounded time for requests in flight, and then closes all HTTP/1
+   * connections.
    */
   close(): Promise<void>;
 }
 
 /**
- * Address and headers together: three range bounds of 4 KiB, percent-encoded, fit with room to
- * spare.
+ * The limit for the request line and headers. Three percent-encoded range bounds of 4 KiB fit
+ * easily.
  */
 const HEADER_BYTES_MAX = 64 * 1024;
-/** A client that sends its request slower than this is cut off. */
+/** The time that a client has to send a complete request. */
 const REQUEST_TIMEOUT_MS = 60_000;
 /** Longer than the 60 s idle timeout of common load balancers, so that they close first. */
 const KEEP_ALIVE_TIMEOUT_MS = 72_000;
-/** A connection that is silent for longer is unlikely to be used in the moment of its closing. */
+/** A connection that stays idle for longer is unlikely to be reused just as it is closed. */
 const DRAIN_MS = 1_000;
 
 const LISTEN_REASONS: Readonly<Record<string, string>> = {
@@ -100,8 +100,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const fastPath: FastPath = new FastPath({ server, clock, ...service });
   const evictIdle = idleSearch(clock, [connections, fastPath]);
   server.maxConnections = limits.connectionsMax;
-  // Too late for the one that was refused. Whoever asks next, and be it whether the node lives, is
-  // let in.
+  // The dropped connection is lost, but the next one, which may be a liveness probe, gets a slot.
   server.on('drop', evictIdle);
   const sharedPort = acceptHttp2 && new SharedPort({ server, clock, acceptHttp2 });
   try {
@@ -128,7 +127,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   };
 }
 
-/** Why the port could not be opened: the first error that many users ever see. */
+/** Explains why the port could not be opened. For many users this is the first error they see. */
 function listenError({ host, port }: HttpServerOptions, error: unknown): MatrixError {
   const code =
     typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : '';
@@ -162,7 +161,8 @@ async function closeServer(
   });
   fastPath.close();
   const closed = new Promise((resolve) => server.close(resolve));
-  // The server itself is closed when its connections of HTTP/2 have ended, too.
+  // With a shared port, the server emits `close` only after the wire has closed its connections
+  // too.
   await (sharedPort?.close() ?? closed);
   timer.cancel();
 }

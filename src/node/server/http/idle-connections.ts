@@ -1,18 +1,20 @@
-// Connections that are idle make room for others where no more are allowed.
+// Evicts idle connections when a connection limit is reached.
 
 import type { Clock } from '../../../kernel/clock.ts';
 
-/** A client that says nothing for so long can begin anew. */
+/** A connection that is idle for this long may be evicted. Its client can reconnect. */
 export const IDLE_MS = 5_000;
-/** So long nobody looks again, after one who found no such client among all. */
+/** The backoff after a search that found no idle connection. */
 const SEARCH_INTERVAL_MS = 100;
 
 export interface ClosesIdle {
-  /** Closes a connection that has been idle for long. False: there is none. */
+  /** Closes one connection that has been idle for `IDLE_MS`. Returns false if there is none. */
   closeIdle(now: number): boolean;
 }
 
-/** Closes one of any kind, and says whether there was one. */
+/**
+ * Returns a function that closes one idle connection of any kind, and reports whether it found one.
+ */
 export function idleSearch(clock: Clock, kinds: readonly ClosesIdle[]): () => boolean {
   let searchAgainAt = 0;
   return () => {

@@ -1,6 +1,6 @@
-// A connection is an open file to the system, and so is all that the storage works with: where
-// connections take the last of them, the next write fails and ends the node. So this counts the
-// connections that come in at any port of the process, and closes what is one too many.
+// Keeps connections from exhausting the file descriptors of the process. Storage needs descriptors
+// too, and a write that cannot get one crashes the node. This file counts the incoming connections
+// on all ports, and closes those that exceed the limit.
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
@@ -8,30 +8,29 @@ import type { Clock } from '../../../kernel/clock.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 
 export interface OpenConnectionsOptions {
-  /** How many files the system lets this process open; Infinity where it knows no limit. */
+  /** The file descriptor limit of the process, or Infinity if it has none. */
   readonly openFilesMax: number;
   readonly clock: Clock;
   readonly observer: Observer;
 }
 
 /**
- * The port for users. All others are for nodes, and neither kind can take the last places of the
- * other.
+ * All other ports count as peer ports. Neither kind can take the last descriptors from the other.
  */
 export interface ClientPort {
   readonly port: number;
-  /** Closes a connection that has been idle for long. False: there is none. */
+  /** Closes one idle connection. Returns false if there is none. */
   evictIdle(): boolean;
 }
 
-/** Tells of each connection as soon as a server of this process has taken it. */
+/** Node publishes every connection that a server of this process accepts on this channel. */
 const CHANNEL = 'net.server.socket';
 /**
- * For the storage, the runtime, and connections to other nodes: a node of three has 45 open files
- * when it is busy.
+ * Reserved for storage, the runtime and outgoing connections. A busy node in a cluster of three has
+ * 45 open files.
  */
 const OWN_FILES = 96;
-/** Of the rest, for users at least, and for nodes at least. */
+/** The minimum share of the remaining descriptors for clients, and for peers. */
 const SHARE_FILES = 32;
 const LOG_INTERVAL_MS = 60_000;
 
@@ -51,7 +50,7 @@ export class OpenConnections {
     subscribe(CHANNEL, this.#take);
   }
 
-  /** From now on. */
+  /** Applies to connections that are accepted after this call. */
   setClientPort(users: ClientPort): void {
     this.#clientPort = users;
   }
@@ -61,7 +60,7 @@ export class OpenConnections {
   }
 
   readonly #take = (message: unknown): void => {
-    // What the channel promises to send.
+    // Node documents this message type for the channel.
     const { socket } = message as { readonly socket: Socket };
     if (socket.destroyed) return;
     const isClient = socket.localPort === this.#clientPort?.port;
@@ -71,7 +70,7 @@ export class OpenConnections {
     const isShareFull = (isClient ? this.#clientConnections : this.#peerConnections) > shareMax;
     const isFull = this.#clientConnections + this.#peerConnections > this.#max;
     if (!isShareFull && !isFull) return;
-    // A user who is gone makes room for another one, and for a node if users have taken it.
+    // Evict an idle client for another client, or for a peer if peers are within their share.
     if ((isClient || !isShareFull) && this.#clientPort?.evictIdle() === true) return;
     socket.destroy();
     this.#report();

@@ -1,5 +1,5 @@
-// Reads the body of a request. It takes its room as the bytes come: neither a body whose length
-// nobody knows yet nor one that was only announced keeps others out (lesson 18).
+// Reads the body of a request. Bytes count against the budget as they arrive, so neither a body of
+// unknown length nor one that was only announced locks out other requests (lesson 18).
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -10,22 +10,22 @@ export interface BodyOptions {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly bytesMax: number;
-  /** Grows with the body. Without it nobody counts. */
+  /** Grows with the body. If undefined, the body is not counted. */
   readonly ticket: Ticket | undefined;
 }
 
 type BodyTaker = (error: Error | null, body?: Uint8Array) => void;
 
-/** A body that nobody wants is read to its end if it is no longer than this. */
+/** An unwanted body up to this size is read and discarded, so that the connection stays usable. */
 const UNWANTED_BYTES_MAX = 64 * 1024;
 
-/** The length that a request announces; undefined where only the last chunk will tell. */
+/** The announced body length, or undefined for a chunked body. */
 export function announcedBytes(headers: IncomingHttpHeaders): number | undefined {
   if (headers['transfer-encoding'] !== undefined) return undefined;
   return Number(headers['content-length'] ?? 0);
 }
 
-/** Calls `take` once: with the whole body, or with the reason why the rest of it is not read. */
+/** Calls `take` once, with the complete body or with the error that stopped the read. */
 export function readBody(options: BodyOptions, take: BodyTaker): void {
   const { request, response, bytesMax, ticket } = options;
   const announced = announcedBytes(request.headers);
@@ -55,17 +55,14 @@ export function readBody(options: BodyOptions, take: BodyTaker): void {
   request.on('data', add).on('end', succeed).on('error', fail);
 }
 
-/**
- * For a request that is refused whatever it holds: lets a short body pass, and leaves a long one
- * unread.
- */
+/** Discards a short body and leaves a long one unread, for a request that is rejected anyway. */
 export function skipBody(request: IncomingMessage, done: () => void): void {
   const bytes = announcedBytes(request.headers) ?? Number.POSITIVE_INFINITY;
   if (bytes > UNWANTED_BYTES_MAX || awaitsContinue(request)) done();
   else request.once('end', done).resume();
 }
 
-/** From HTTP/1.0 the same words mean nothing (RFC 9110, 10.1.1). */
+/** The expectation must be ignored in an HTTP/1.0 request (RFC 9110, 10.1.1). */
 function awaitsContinue({ httpVersion, headers }: IncomingMessage): boolean {
   return httpVersion === '1.1' && /\b100-continue\b/i.test(headers.expect ?? '');
 }

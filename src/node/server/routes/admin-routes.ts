@@ -1,5 +1,5 @@
-// What an operator, a human or the one in Kubernetes, asks and orders: the cluster, its stores and
-// shards, draining a store, moving a leader.
+// The admin API, for people and the Kubernetes operator: the status of the cluster, its stores and
+// shards, draining a store, and transferring leadership.
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { AdminService, ShardView } from '../../routing/services.ts';
@@ -9,7 +9,6 @@ import { parseInteger } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
 
-/** Orders are a few words long. */
 const BODY_BYTES_MAX = 4096;
 
 export function adminRoutes(admin: AdminService): Route[] {
@@ -82,7 +81,7 @@ export function adminRoutes(admin: AdminService): Route[] {
   ];
 }
 
-/** 202: the order is taken; how far it is shows in the list of stores. */
+/** Responds with 202, because the drain is asynchronous. `GET /v1/stores` shows the progress. */
 async function drain(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const storeId = idOf(request, 'Store id');
   await admin.drain(storeId, request.context);

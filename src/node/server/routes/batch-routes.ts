@@ -1,6 +1,6 @@
-// `/v1/batch`: several writes of keys in one shard, applied atomically. The body is
+// `/v1/batch`: several writes to keys in one shard, applied atomically. The body is
 // `{"writes":[{"type":"put","key":"a","value":"1","if":"absent"}, ...]}`. `if` is "absent",
-// "present" or the version that the key must have; bytes are written as everywhere.
+// "present" or the version that the key must have. Bytes are encoded as in `byte-text.ts`.
 
 import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -41,7 +41,9 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
   ];
 }
 
-/** As for a single write, and with what every key of the batch has. */
+/**
+ * A 412 response like that of a single write, with the current version of every key in the batch.
+ */
 function preconditionFailed(result: BatchResult): RouteResponse {
   const at = result.results.findIndex(({ conditionHeld }) => !conditionHeld);
   const now = describeVersion(result.results[at]?.version ?? 0);

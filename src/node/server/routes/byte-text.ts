@@ -1,6 +1,5 @@
-// Bytes in JSON. JSON holds only text, so bytes that are valid UTF-8 are written as that text and
-// all others in base64, with `"encoding":"base64"` beside them. Nothing is ever replaced or lost.
-// What clients send is read in the same way.
+// Encodes bytes in JSON without loss. Valid UTF-8 is written as text. Other bytes are written in
+// base64, and the object gets `"encoding":"base64"`. Requests are decoded in the same way.
 
 import { isUtf8 } from 'node:buffer';
 import { utf8, view } from '../../../kernel/bytes.ts';
@@ -10,7 +9,7 @@ import { stringField } from './json-body.ts';
 
 export type Encoding = 'text' | 'base64';
 
-/** The same bytes for every name, written in one encoding; `encoding` is there only for base64. */
+/** Encodes all fields in the same encoding. The result has an `encoding` field only for base64. */
 export function bytesToJson<Name extends string>(
   fields: Readonly<Record<Name, Uint8Array>>,
   wanted?: Encoding,
@@ -28,7 +27,7 @@ export function bytesToJson(
   return json;
 }
 
-/** The bytes under these names, all in the encoding that the object names. */
+/** Decodes the named fields in the encoding that the object declares. */
 export function bytesFromJson<Name extends string>(
   object: JsonObject,
   names: readonly Name[],
@@ -50,7 +49,9 @@ export function bytesFromJson(
   );
 }
 
-/** Node skips what is no base64: other bytes than the client meant must not be written. */
+/**
+ * Checks the round trip, because Node skips invalid characters and would decode the wrong bytes.
+ */
 function fromBase64(text: string, name: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64');
   if (bytes.toString('base64') === text) return bytes;

@@ -1,6 +1,6 @@
-// The ancestor's four routes with its bodies: JSON strings in, JSON out. Repaired where it was
-// broken: a body that cannot be read writes nothing, a missing key is told from an empty value by
-// `found`, and a failure has a proper status instead of 200.
+// The four routes of the original MatrixKV, with its JSON bodies. They differ from the original in
+// three ways: a malformed body writes nothing, `found` distinguishes a missing key from an empty
+// value, and a failure has an error status instead of 200.
 
 import { isUtf8 } from 'node:buffer';
 import { utf8, view } from '../../../kernel/bytes.ts';
@@ -112,13 +112,13 @@ async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse>
 }
 
 async function shards(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
-  // The ancestor takes any text but the empty one for yes, even "false".
+  // The original treats any non-empty text as true, even "false".
   const isLocal = (request.query.text('local') ?? '') !== '';
   const found = await admin.shards({ isLocal }, request.context);
   return jsonResponse({ 'store-id': admin.storeId, shards: found.map(compatShard) });
 }
 
-/** The ancestor's words, and behind them what it did not tell. */
+/** The original fields, followed by the range and the epoch, which are new. */
 function compatShard(shard: ShardView): unknown {
   return {
     'shard-id': shard.id,
@@ -132,7 +132,7 @@ function compatShard(shard: ShardView): unknown {
   };
 }
 
-/** The key for an error body, as far as the request can be read at all. */
+/** The key to echo in an error body, or '' if the request cannot be parsed. */
 function keyOfBody(request?: RouteRequest): { key: string } {
   try {
     return { key: stringField(parseJsonObject(request?.body ?? new Uint8Array()), 'key') };

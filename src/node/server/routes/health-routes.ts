@@ -1,6 +1,6 @@
-// How the node is: for Kubernetes in one status and a line of text, for people and programs as
-// JSON, for Prometheus as numbers. All answered from memory, and also when the node is too busy for
-// anything else: a full node that fails its probes would be killed for being popular.
+// Health and metrics: a status and text for Kubernetes probes, JSON for people and programs, and
+// metrics for Prometheus. These routes are served from memory and bypass the memory budget, because
+// Kubernetes would kill an overloaded node that failed its probes.
 
 import type { AdminService, Health } from '../../routing/services.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
@@ -13,7 +13,7 @@ export interface MetricsText {
 
 export interface HealthOptions {
   readonly admin: AdminService;
-  /** The numbers in Prometheus' text format. */
+  /** Returns the metrics in the Prometheus text format. */
   readonly metricsText: () => Promise<MetricsText>;
 }
 

@@ -1,5 +1,5 @@
-// Every failure leaves as JSON of one shape, `{error, code, retry, outcome}`: words for people, a
-// stable code, whether to try again, and whether the write may have happened.
+// Builds error responses. Every error is JSON of the form `{error, code, retry, outcome}`: a
+// readable message, a stable code, retry advice, and whether a write may have been applied.
 
 import type { ErrorCode, Outcome } from '../../../kernel/errors.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -8,7 +8,7 @@ import { emptyResponse, jsonResponse } from './route.ts';
 
 const RETRY_AFTER_DEFAULT_MS = 1000;
 
-/** For programs that know only HTTP; ours look at `code` in the body, which is finer. */
+/** For generic HTTP clients. Our clients read `code` in the body, which is more specific. */
 const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   INVALID_ARGUMENT: 400,
   NOT_FOUND: 404,
@@ -32,10 +32,10 @@ const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
 };
 
 export interface ErrorResponseOptions {
-  /** What the body carries besides: the ancestor's routes echo the key. */
+  /** Extra fields of the body. For example, the routes of the original MatrixKV echo the key. */
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Where the meaning of HTTP wants another status than the code's own (404 for a path, 405). */
+  /** Overrides the status of the error code, such as 404 for an unknown path, or 405. */
   readonly status?: number;
 }
 
@@ -54,7 +54,7 @@ export function errorResponse(
   return jsonResponse(body, status, { ...retryAfter(status, error), ...options.headers });
 }
 
-/** No such path: UNSUPPORTED rather than NOT_FOUND, which is said of keys, stores and shards. */
+/** Uses UNSUPPORTED, because NOT_FOUND is reserved for keys, stores and shards. */
 export function unknownPathResponse(path: string): RouteResponse {
   const text = `No such path: ${path}; GET / lists the routes`;
   return errorResponse(new MatrixError('UNSUPPORTED', text), { status: 404 });
@@ -66,7 +66,7 @@ export function wrongMethodResponse(path: string, allowed: readonly string[]): R
   return errorResponse(error, { status: 405, headers: { allow } });
 }
 
-/** To OPTIONS, by what is said to a wrong method: load balancers ask so whether a node is there. */
+/** Turns a 405 into the response to OPTIONS, which load balancers use as a health check. */
 export function optionsResponse(rejection: RouteResponse): RouteResponse {
   const { allow } = rejection.headers;
   return allow === undefined ? rejection : emptyResponse(204, { allow: `${allow}, OPTIONS` });
@@ -79,8 +79,8 @@ interface ParserRejection {
 }
 
 /**
- * The whole response, head and body, to bytes that never became a request. It may be taken for the
- * answer to the request before them: the outcome is that one's, too.
+ * The raw HTTP response to bytes that could not be parsed. A client may take it for the response to
+ * its previous request, so `outcome` must be true for that request too.
  */
 export function parserErrorResponse(errorCode: string, outcome: Outcome): string {
   const rejection = describeParserError(errorCode);

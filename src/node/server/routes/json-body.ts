@@ -1,5 +1,5 @@
-// The gate for JSON bodies. Whatever is not exactly what was asked for is refused before anything
-// is done with it: the ancestor wrote the key "" when it could not read a body.
+// Validates JSON request bodies. A body that does not have the expected form is rejected before it
+// has any effect. The original MatrixKV wrote the key "" when it could not parse a body.
 
 import { isUtf8 } from 'node:buffer';
 import { view } from '../../../kernel/bytes.ts';
@@ -17,7 +17,7 @@ export function parseJsonObject(body: Uint8Array, limits: JsonLimits = {}): Json
   return parsed;
 }
 
-/** Refuses fields that nobody would read: a misspelt condition would be none. */
+/** Rejects unknown fields, because a misspelled precondition would otherwise be ignored. */
 export function allowFields(object: JsonObject, names: readonly string[]): void {
   const unknown = Object.keys(object).find((name) => !names.includes(name));
   if (unknown === undefined) return;
@@ -34,7 +34,10 @@ export function objectsField(object: JsonObject, name: string): readonly JsonObj
   });
 }
 
-/** A string that has a UTF-8 form: JSON can also spell half a character, like "\ud800". */
+/**
+ * Requires a string that can be encoded as UTF-8. JSON also allows lone surrogates such as
+ * "\ud800".
+ */
 export function stringField(object: JsonObject, name: string): string {
   const value = fieldOf(object, name);
   if (typeof value !== 'string') throw invalid(`Field "${name}" is not a string`);
@@ -64,13 +67,13 @@ function fieldOf(object: JsonObject, name: string): unknown {
 }
 
 /**
- * JSON is UTF-8 (RFC 8259, 8.1), but files begin with a byte-order mark where Windows PowerShell
- * saved them, and are UTF-16 where it was not told otherwise: a mark says which. What bears no mark
- * is not guessed at, as another guess would be another key; the refusal says what it looks like.
+ * JSON is UTF-8 (RFC 8259, 8.1), but Windows PowerShell writes a byte-order mark, and UTF-16 by
+ * default. Both are accepted, because the mark identifies the encoding. Other encodings are
+ * rejected with a hint, because a wrong guess would write the wrong key.
  */
 function textOf(body: Uint8Array): string {
   const [first, second, third, fourth] = body;
-  // A text of JSON has no zero bytes in UTF-8, and begins with an ASCII character.
+  // JSON in UTF-8 has no zero bytes, and starts with an ASCII character.
   if ((first === 0 && second === 0) || (third === 0 && fourth === 0)) {
     throw invalid('Body is UTF-32, but JSON is UTF-8');
   }
@@ -83,7 +86,7 @@ function textOf(body: Uint8Array): string {
     throw invalid('Body is compressed with gzip, which is not taken here');
   }
   if (!isUtf8(body)) {
-    // A code page of Windows, or bytes that are no text.
+    // Probably a Windows code page, or binary data.
     throw invalid('Body is not UTF-8: save it so, or write binary keys and values to /v1/kv/{key}');
   }
   const text = view(body).toString('utf8');

@@ -6,8 +6,8 @@ import { MatrixError } from '../../../kernel/errors.ts';
 
 export interface JsonLimits {
   /**
-   * For lists that are fields of the body itself. The text is cut after the first item past this
-   * limit, so the caller must reject such a list.
+   * Applies to lists that are top-level fields of the body. The text is truncated after the first
+   * item past this limit, so the caller must reject such a list.
    */
   readonly listItemsMax?: number;
 }
@@ -25,7 +25,7 @@ const OBJECT_END = 0x7d;
 /** Directly inside a field of the body. */
 const FIELD_DEPTH = 2;
 
-/** The text to parse. Throws INVALID_ARGUMENT at the first element past the limit. */
+/** Returns the text to parse. Throws INVALID_ARGUMENT at the first element past the limit. */
 export function limitJson(text: string, limits: JsonLimits): string {
   const { listItemsMax = Number.POSITIVE_INFINITY } = limits;
   let elements = 0;
@@ -63,7 +63,7 @@ export function limitJson(text: string, limits: JsonLimits): string {
   return text;
 }
 
-/** The length of the text when the string never ends. */
+/** Returns the length of the text if the string is unterminated. */
 function closingQuote(text: string, opening: number): number {
   for (let at = text.indexOf('"', opening + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let backslashes = 0;

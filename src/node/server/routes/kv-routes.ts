@@ -1,5 +1,5 @@
-// `/v1/kv/{key}`: one key, raw. The body is the value, any bytes of any content type; the key is
-// the rest of the path, percent-encoded bytes, in which a slash is a byte like any other.
+// `/v1/kv/{key}`: reads, writes and deletes one key. The body is the raw value, whatever its
+// content type. The key is the rest of the path as percent-encoded bytes, and may contain slashes.
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import { describeVersion } from '../../../kernel/kv-types.ts';
@@ -58,13 +58,13 @@ async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse>
   if (mismatch !== undefined) return preconditionFailed(version, mismatch);
   const headers = {
     etag: tag,
-    // A cache may keep the value but has to ask whether it is still the newest.
+    // A cache may store the value, but must revalidate it on every use.
     'cache-control': 'no-cache',
   };
   if (isNotModified(request.headers, version)) return emptyResponse(304, headers);
   return rawResponse(result.value, {
     ...headers,
-    // A value is data, never a page: browsers must not guess that it is one.
+    // Keeps browsers from sniffing a value and rendering it as a page.
     'content-type': 'application/octet-stream',
     'x-content-type-options': 'nosniff',
   });
@@ -104,7 +104,7 @@ function keyOf(request: RouteRequest): Uint8Array {
   return key;
 }
 
-/** A compare that failed is an answer, so it tells what to compare with next. */
+/** Includes the current version, which the client needs for its next compare-and-set. */
 function preconditionFailed(
   version: number,
   text = `Nothing was written as ${describeVersion(version)}`,

@@ -9,7 +9,7 @@ import { allowFields, flagField, parseJsonObject, stringField } from './json-bod
 import { jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
 
 const BODY_BYTES_MAX = 4096;
-/** The limit of DNS. */
+/** The maximum length of a DNS name. */
 const HOST_LENGTH_MAX = 253;
 
 export function memberRoutes(admin: AdminService): Route[] {

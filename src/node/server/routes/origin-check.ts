@@ -1,29 +1,28 @@
-// Keeps out pages of other sites. A browser sends requests to this machine for every page that asks
-// it to. Programs are not asked who they are, but a page of another site must not use the node:
-// neither by a cross-site request (CSRF), nor under a name of its own that it points at 127.0.0.1
-// (DNS rebinding). Such requests say where they come from, in headers that no page can set or leave
-// out.
+// Rejects browser requests from other sites. The API has no authentication, so any web page could
+// otherwise use a local node, through a cross-site request (CSRF) or through its own host name
+// pointed at 127.0.0.1 (DNS rebinding). Browsers identify such requests in headers that a page can
+// neither set nor remove.
 
 import { isIPv4 } from 'node:net';
 import { type Headers, headerOf, type Route } from './route.ts';
 
-/** What a node is told about how users reach it. */
+/** The configured names under which clients reach the node. */
 export interface GivenNames {
-  /** `host:port` that it gives out to users. */
+  /** The `host:port` that the node advertises to clients. */
   readonly httpAdvertise?: string;
-  /** What proxies call it, and sites whose pages may use it. In lower case. */
+  /** The host names that proxies use for the node, and the sites that may call it. Lower case. */
   readonly httpNames?: readonly string[];
 }
 
 export interface OwnNames extends GivenNames {
-  /** Where it listens. */
+  /** The address that the node listens on. */
   readonly host: string;
 }
 
-/** Of IPv6, or of IPv4 however short: no name ends with a number. */
+/** Matches an IPv6 address, or an IPv4 address in any short form. No DNS name ends in a number. */
 const IS_ADDRESS = /^\[|(?:^|\.)\d+$/;
 
-/** Why this request is not served, as a sentence; nothing when it is. */
+/** Returns the reason to reject the request, or undefined if it is allowed. */
 export function originRejection(
   { method }: Route,
   headers: Headers,
@@ -35,7 +34,7 @@ export function originRejection(
     return `Host ${host} is no name of this node: ${remedy}`;
   }
   if (!isCrossSite(headers, own)) return undefined;
-  // A link that somebody follows shows the answer to them, and not to the page that it stood on.
+  // Following a link shows the response to the user, and the linking page cannot read it.
   if (method === 'GET' && headerOf(headers, 'sec-fetch-mode') === 'navigate') return undefined;
   return 'A page of another site may not use this node, unless --http-names has the name of that site';
 }
@@ -45,9 +44,9 @@ function isLoopback(host: string): boolean {
 }
 
 /**
- * Whether a page of a stranger cannot have sent this Host. Addresses lead where they say. Only the
- * own machine or network answers for names without a dot and for `.internal`, by which containers
- * reach the machine that they are on.
+ * True if the Host header cannot be the result of DNS rebinding. IP addresses involve no DNS. Only
+ * the local machine or network resolves names without a dot, `.localhost`, and `.internal`, which
+ * containers use to reach their host.
  */
 function isOwnName(host: string, { httpAdvertise = '', httpNames = [] }: OwnNames): boolean {
   const name = withoutPort(host);
@@ -65,8 +64,8 @@ function isCrossSite(headers: Headers, { httpNames = [] }: OwnNames): boolean {
   if (origin !== undefined && httpNames.includes(readUrl(origin)?.hostname ?? '')) return false;
   const site = headerOf(headers, 'sec-fetch-site');
   if (site !== undefined) return site !== 'same-origin' && site !== 'none';
-  // Browsers send no Sec-Fetch-Site to plain HTTP on other machines. Some proxies put their own
-  // name into Host.
+  // Browsers omit Sec-Fetch-Site on unencrypted requests to other machines. Some proxies replace
+  // Host with their own name.
   if (origin === undefined) return false;
   const hosts = ['host', 'x-forwarded-host'].map((name) => headerOf(headers, name));
   return !hosts.some((host) => host !== undefined && isSameAuthority(origin, host));

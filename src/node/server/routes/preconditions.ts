@@ -1,6 +1,6 @@
-// Versions as entity tags. A key's version is its strong ETag, so compare-and-set is plain HTTP:
-// `If-Match: "17"` writes over exactly that version, `If-Match: *` only over something, and
-// `If-None-Match: *` only where nothing is (RFC 9110, 13.1).
+// Maps versions to entity tags. A key's version is its strong ETag, so compare-and-set is standard
+// HTTP: `If-Match: "17"` overwrites only that version, `If-Match: *` requires that the key exists,
+// and `If-None-Match: *` requires that it does not (RFC 9110, 13.1).
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Precondition } from '../../../kernel/kv-types.ts';
@@ -14,7 +14,7 @@ export function entityTag(version: number): string {
   return `"${version}"`;
 }
 
-/** What a write asks for. Where a header could be read in two ways it is refused, never ignored. */
+/** The precondition of a write. An ambiguous header is rejected, never ignored. */
 export function writePrecondition(headers: Headers): Precondition | undefined {
   const ifMatch = headerOf(headers, 'if-match')?.trim();
   const ifNoneMatch = headerOf(headers, 'if-none-match')?.trim();
@@ -34,15 +34,16 @@ export function writePrecondition(headers: Headers): Precondition | undefined {
   return { type: 'version', version };
 }
 
-/** The same as a part of a write. */
+/** The precondition as a field to spread into a write request. */
 export function preconditionIn(headers: Headers): { readonly precondition?: Precondition } {
   const precondition = writePrecondition(headers);
   return precondition === undefined ? {} : { precondition };
 }
 
 /**
- * Why If-Match excludes this version from a read; undefined if it does not. Throws if nothing
- * matches and the header is malformed, because 412 would claim that the version has changed.
+ * Returns why If-Match excludes this version from a read, or undefined if it does not. Throws if
+ * nothing matches and the header is malformed, because 412 would imply that the version has
+ * changed.
  */
 export function readMismatch(headers: Headers, version: number): string | undefined {
   const ifMatch = headerOf(headers, 'if-match')?.trim() ?? '';
@@ -59,7 +60,7 @@ export function readMismatch(headers: Headers, version: number): string | undefi
 }
 
 /**
- * Whether the reader already has this version: then 304 and no body. Weak comparison, as for GET.
+ * True if the client already has this version, so the response is 304. GET uses weak comparison.
  */
 export function isNotModified(headers: Headers, version: number): boolean {
   const ifNoneMatch = headerOf(headers, 'if-none-match');

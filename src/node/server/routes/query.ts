@@ -1,6 +1,6 @@
-// The query of a URL, binary-safe: a parameter's value is bytes first, and text, number or flag
-// only for those who ask. A parameter that is given twice, or means nothing here, is refused rather
-// than guessed at: a mistyped `prefix` would otherwise scan everything.
+// A binary-safe parser for URL queries. A parameter's value is bytes, which the caller can read as
+// text, a number or a flag. Repeated and unknown parameters are rejected, because a misspelled
+// `prefix` would otherwise scan all keys.
 
 import { isUtf8 } from 'node:buffer';
 import { view } from '../../../kernel/bytes.ts';
@@ -10,7 +10,7 @@ const BROKEN_ESCAPE = /%(?![0-9A-Fa-f]{2})/;
 const PERCENT = 0x25;
 
 export class Query {
-  /** Values as they came, still percent-encoded. */
+  /** The values, still percent-encoded. */
   readonly #values: ReadonlyMap<string, readonly string[]>;
 
   private constructor(values: ReadonlyMap<string, readonly string[]>) {
@@ -19,7 +19,7 @@ export class Query {
 
   static readonly EMPTY: Query = new Query(new Map());
 
-  /** From what stands behind the question mark. */
+  /** Takes the text after the question mark. */
   static parse(text: string): Query {
     if (text === '') return Query.EMPTY;
     const values = new Map<string, string[]>();
@@ -36,7 +36,7 @@ export class Query {
     return new Query(values);
   }
 
-  /** Refuses parameters that nobody would read. */
+  /** Throws INVALID_ARGUMENT for any other parameter. */
   allowOnly(names: readonly string[]): void {
     for (const name of this.#values.keys()) {
       if (names.includes(name)) continue;
@@ -60,7 +60,7 @@ export class Query {
     return view(bytes).toString('utf8');
   }
 
-  /** `?reverse`, `?reverse=true` and `?reverse=1` say yes; absent, `false` and `0` say no. */
+  /** `?reverse`, `?reverse=true` and `?reverse=1` are true. Absent, `false` and `0` are false. */
   flag(name: string): boolean {
     const text = this.text(name);
     if (text === undefined || text === 'false' || text === '0') return false;
@@ -68,14 +68,14 @@ export class Query {
     throw invalid(`Parameter ${name} is ${JSON.stringify(text)}, expected true or false`);
   }
 
-  /** A whole number of at least 0; the caller checks its range. */
+  /** A non-negative integer. The caller checks its range. */
   integer(name: string): number | undefined {
     const text = this.text(name);
     return text === undefined ? undefined : parseInteger(text, `Parameter ${name}`);
   }
 }
 
-/** A whole number that JavaScript holds exactly. */
+/** Parses a non-negative safe integer. */
 export function parseInteger(text: string, what: string): number {
   const value = Number(text);
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(value)) {
@@ -85,8 +85,8 @@ export function parseInteger(text: string, what: string): number {
 }
 
 /**
- * The bytes that `text` stands for. A key is bytes, and %FF is a byte like any other: the decoders
- * of the URL standard insist on UTF-8. Node hands out header bytes as Latin-1, one character each.
+ * Decodes percent escapes to bytes. The standard URL decoders require UTF-8, but a key may contain
+ * any byte, such as %FF. Node provides the request target as Latin-1, one character per byte.
  */
 export function decodePercent(text: string, what: string): Uint8Array {
   const source = Buffer.from(text, 'latin1');

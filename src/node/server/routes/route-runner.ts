@@ -1,6 +1,5 @@
-// Runs one route for one request: checks who asks, reads the query, sets the deadline, calls the
-// handler, and turns whatever comes back into an answer. A failure becomes an answer here and
-// nowhere else.
+// Runs one request on its route: checks the origin, parses the query, sets the deadline, calls the
+// handler, records metrics, and converts any failure into an error response.
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -20,7 +19,9 @@ import {
   type RouteResponse,
 } from './route.ts';
 
-/** As `curl -C - -T` sends a whole file. It gives an unknown length as -1. */
+/**
+ * The Content-Range of a complete upload by `curl -C - -T`, which sends -1 for an unknown length.
+ */
 const FROM_THE_START = /^bytes 0-(-?\d+)\/(-?\d+)$/i;
 
 export interface RunnerOptions extends OwnNames {
@@ -29,22 +30,22 @@ export interface RunnerOptions extends OwnNames {
   readonly limits: ServerLimits;
 }
 
-/** A request as the server hands it over. */
+/** A request as the fast path or the fallback path provides it. */
 export interface IncomingCall {
-  /** Path and query as they came, still percent-encoded. */
+  /** The path and query, still percent-encoded. */
   readonly rawUrl: string;
   readonly params: Readonly<Record<string, string>>;
   readonly headers: Headers;
   readonly body: Uint8Array;
-  /** Aborted by the server when the client goes away, and here when waiting ends. */
+  /** The server aborts it when the client disconnects, and the runner aborts it on timeout. */
   readonly abort: AbortController;
   readonly ticket?: Ticket | undefined;
 }
 
 interface FailureDetails {
-  /** Absent when it was never read. */
+  /** Absent if the request was rejected before it was parsed. */
   readonly request?: RouteRequest | undefined;
-  /** Where the code's own does not say it. */
+  /** Overrides the status of the error code. */
   readonly status?: number;
 }
 
@@ -101,7 +102,7 @@ export class RouteRunner {
     return response;
   }
 
-  /** The answer to a request that was refused before its handler ran. */
+  /** Builds the response to a request that is rejected before its handler runs. */
   reject(
     route: Route,
     error: MatrixError,
@@ -145,8 +146,8 @@ function timeoutOf(query: Query, headers: Headers, limits: ServerLimits): number
 }
 
 /**
- * Headers can say that a body is not the whole of what is to be written. Who passes them over
- * stores a part as the whole value.
+ * Rejects a write whose headers mark the body as partial or encoded. Ignoring them would store that
+ * body as the complete value.
  */
 function checkCompleteBody(headers: Headers, { length }: Uint8Array): void {
   const range = headerOf(headers, 'content-range')?.trim() ?? '';
@@ -155,7 +156,7 @@ function checkCompleteBody(headers: Headers, { length }: Uint8Array): void {
     const text = `Content-Range ${range} is a part, and only whole values are written`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
-  // Only what is chunked is put together again on the way here (RFC 9112, 6.1).
+  // The server decodes only the chunked transfer coding (RFC 9112, 6.1).
   const coding = headerOf(headers, 'transfer-encoding') ?? 'chunked';
   if (coding.trim().toLowerCase() !== 'chunked') {
     throw new MatrixError('UNSUPPORTED', `Transfer-Encoding ${coding} is not known, only chunked`);
@@ -177,7 +178,7 @@ export function pathOf(rawUrl: string): string {
   return end === -1 ? rawUrl : rawUrl.slice(0, end);
 }
 
-/** What stands behind the question mark, without it. */
+/** The text after the question mark. */
 function queryOf(rawUrl: string): string {
   const start = rawUrl.indexOf('?');
   return start === -1 ? '' : rawUrl.slice(start + 1);

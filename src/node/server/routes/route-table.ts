@@ -1,4 +1,4 @@
-// All routes in one list, and the questions that are asked of the list as a whole.
+// The route table: all routes of the HTTP API in one list.
 
 import { readFile } from 'node:fs/promises';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -39,7 +39,7 @@ export function allRoutes(options: RouteOptions): Route[] {
   return [...routes, ...aboutRoutes(routes)];
 }
 
-/** What this server says about itself: the list of its routes, and its OpenAPI description. */
+/** The routes that describe the API: the route list and the OpenAPI document. */
 function aboutRoutes(others: readonly Route[]): Route[] {
   const probe = { method: 'GET', kind: 'probe', bodyBytesMax: 0, query: 'any' } as const;
   const description: Route = {

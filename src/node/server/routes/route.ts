@@ -1,37 +1,41 @@
-// The words between the HTTP server and the handlers: what a route is, what it is asked and what it
-// answers. Handlers know nothing of sockets and of the framework; they are functions of these.
+// The types between the HTTP server and the handlers: route, request and response. A handler is a
+// function from request to response, and never sees a socket.
 
 import type { CallContext } from '../../routing/services.ts';
 import type { Query } from './query.ts';
 
 /**
- * `probe`: answered from memory, and even when the node is busy, as it is asked whether it is well.
+ * A `probe` is served from memory and bypasses the memory budget, so it works on an overloaded
+ * node.
  */
 export type RouteKind = 'read' | 'write' | 'probe';
 
 export interface Route {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
-  /** As in OpenAPI: `/v1/stores/{id}/drain`. HEAD is answered wherever GET is. */
+  /** In OpenAPI syntax: `/v1/stores/{id}/drain`. Every GET route also serves HEAD. */
   readonly path: string;
   /** One line for the list of routes at `/`. */
   readonly summary: string;
   readonly kind: RouteKind;
   readonly bodyBytesMax: number;
-  /** Query parameters that the route knows besides `timeout`. Others are refused, unless `any`. */
+  /** The allowed query parameters besides `timeout`. Others are rejected, unless this is `any`. */
   readonly query: readonly string[] | 'any';
-  /**
-   * Answered whatever page asks, and under whatever name: balancers probe with names of their own.
-   */
+  /** Skips the origin check, because load balancers send probes with their own host names. */
   readonly allowsAnyOrigin?: true;
-  /** Responds with a value as it is stored. In JSON it can take several times the memory. */
+  /**
+   * The response holds the value as it is stored. In JSON, a value can take several times the
+   * memory.
+   */
   readonly isRaw?: true;
   handle(request: RouteRequest): Promise<RouteResponse> | RouteResponse;
-  /** What an error body carries besides the error; the request is absent when it was never read. */
+  /**
+   * Extra fields for an error body. `request` is absent if it was rejected before it was parsed.
+   */
   errorFields?(request?: RouteRequest): Readonly<Record<string, string>>;
 }
 
 export interface RouteRequest {
-  /** The path as it came, still percent-encoded, without the query. */
+  /** The path, still percent-encoded, without the query. */
   readonly rawPath: string;
   readonly params: Readonly<Record<string, string>>;
   readonly query: Query;
@@ -40,10 +44,10 @@ export interface RouteRequest {
   readonly context: CallContext;
 }
 
-/** By lower-case name, as Node gives them. */
+/** Indexed by lower-case name, as in Node. */
 export type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-/** The header's text; repeated headers count as one list (RFC 9110, 5.3). */
+/** The value of a header. Repeated headers are joined into one list (RFC 9110, 5.3). */
 export function headerOf(headers: Headers, name: string): string | undefined {
   const value = headers[name];
   return value === undefined || typeof value === 'string' ? value : value.join(', ');
@@ -59,9 +63,8 @@ export interface RouteResponse {
 type ResponseHeaders = Readonly<Record<string, string>>;
 
 /**
- * Every answer is of one moment, also that a key is missing. A cache that is not told so may guess
- * how long it is good for (RFC 9111, 4.2.2), and gives it away after a write. So whoever makes an
- * answer begins with this.
+ * The default for every response, including "key not found". Without it, a cache may guess a
+ * lifetime (RFC 9111, 4.2.2) and serve a stale response after a write.
  */
 const NO_STORE: ResponseHeaders = { 'cache-control': 'no-store' };
 
@@ -84,7 +87,7 @@ export function textResponse(body: string, status = 200): RouteResponse {
   return { status, headers: { ...NO_STORE, 'content-type': TEXT_TYPE }, body };
 }
 
-/** A body as it is, with its type among the headers. */
+/** Sends the body unchanged. `headers` must include its content type. */
 export function rawResponse(body: string | Uint8Array, headers: ResponseHeaders): RouteResponse {
   return { status: 200, headers: { ...NO_STORE, ...headers }, body };
 }

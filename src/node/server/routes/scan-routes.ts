@@ -1,6 +1,5 @@
-// `/v1/kv?...`: keys in order, page by page; `/v1/count?...`: how many there are. `prefix`, `start`
-// and `end` all narrow the range, and so does the token of the page before; what is left is one
-// range for the service.
+// `/v1/kv?...` scans keys in order, page by page, and `/v1/count?...` counts them. The range that
+// the service receives is the intersection of `prefix`, `start`, `end` and the continuation token.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
@@ -18,8 +17,8 @@ import { jsonResponse } from './route.ts';
 const TOKEN_VERSION = 1;
 
 /**
- * Where to go on, as the continuation token holds it: opaque to clients, so that it may change. The
- * range itself is repeated by the client.
+ * The content of a continuation token. Tokens are opaque to clients, so the format may change. The
+ * client repeats the range in each request.
  */
 export interface ScanPosition {
   readonly isReverse: boolean;
@@ -96,7 +95,7 @@ function rangeOf(query: Query, isReverse: boolean): KeyRange {
   return ranges.reduce(intersectRanges);
 }
 
-/** What the pages before have left over. */
+/** The range that remains after the previous pages. */
 function pageOf(query: Query, isReverse: boolean): KeyRange {
   const token = query.text('continue');
   if (token === undefined) return { start: EMPTY, end: EMPTY };
@@ -133,7 +132,7 @@ export function encodeScanToken(position: ScanPosition): string {
 
 export function decodeScanToken(token: string): ScanPosition {
   const bytes = Buffer.from(token, 'base64url');
-  // Node skips what is no base64; a token that was cut or changed must not scan something else.
+  // Node skips invalid base64 characters. A truncated or edited token must not scan another range.
   if (bytes.toString('base64url') !== token) throw invalidToken();
   const reader = new ByteReader(bytes);
   try {

@@ -1,5 +1,5 @@
-// A node as its users see it, HTTP/1 and gRPC on one port, over keys in memory: real sockets, and
-// no cluster behind them.
+// The client-facing side of a node for tests: all protocols on one real port, backed by keys in
+// memory instead of a cluster.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
@@ -29,7 +29,7 @@ export interface MemoryNodeOptions {
   readonly httpClock?: Clock;
   readonly limits?: Partial<ServerLimits>;
   readonly admin?: MemoryAdmin;
-  /** Stands between the APIs of the node and its keys. */
+  /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
 }
 
@@ -54,7 +54,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const streams = {
     ...{ clusterId: 'c-1', clock, observer: NOOP_OBSERVER, limits, admission },
     kv: new GrpcKv(services),
-    // One shard, whose leader nobody knows.
+    // One shard with an unknown leader.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };
   await wire.listen('127.0.0.1:0', {

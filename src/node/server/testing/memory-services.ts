@@ -1,5 +1,5 @@
-// What the tests of both APIs stand on: a whole key-value service in memory, a cluster that is
-// only described, a clock that the test moves, and a real server over them on a free port.
+// Fixtures for the tests of both APIs: an in-memory key-value service, a fake admin service, a
+// manual clock, and a real HTTP server on a free port.
 
 import { after } from 'node:test';
 import { onlyResult } from '../../../kernel/batches.ts';
@@ -49,20 +49,20 @@ interface Stored {
   readonly version: number;
 }
 
-/** Keeps keys in a map. Can be held, so that a test sees a call while it is under way. */
+/** Stores keys in a map. A test can hold calls to observe them in flight. */
 export class MemoryKv implements KvService {
   readonly #clock: Clock;
   readonly #keys = new Map<string, Stored>();
   #version = 0;
   #gate: PromiseWithResolvers<void> | undefined;
   #arrived = Promise.withResolvers<CallContext>();
-  /** Every call, in the order of coming, as `put`, `get`, and so on. */
+  /** The name of every call, in arrival order: `put`, `get`, and so on. */
   readonly calls: string[] = [];
-  /** What every call fails with, when set. */
+  /** If set, every call fails with this error. */
   failure: Error | undefined;
-  /** A service that forgets its deadline, to see what the server does. */
+  /** Simulates a service that ignores its deadline. */
   ignoresDeadline = false;
-  /** How many keys one answer counts. */
+  /** The maximum number of keys that one call counts. */
   countMax = 100_000;
 
   constructor(clock: Clock) {
@@ -73,7 +73,7 @@ export class MemoryKv implements KvService {
     return this.#keys.size;
   }
 
-  /** From now on calls wait until the returned function is called. */
+  /** Blocks calls until the returned function is called. */
   hold(): () => void {
     const gate = Promise.withResolvers<void>();
     this.#gate = gate;
@@ -83,7 +83,7 @@ export class MemoryKv implements KvService {
     };
   }
 
-  /** The context of the next call, as soon as it is here. */
+  /** Resolves with the context of the next call when it arrives. */
   nextCall(): Promise<CallContext> {
     this.#arrived = Promise.withResolvers();
     return this.#arrived.promise;
@@ -250,7 +250,7 @@ export class MemoryAdmin implements AdminService {
   /** `mkv verify` connects to it, so it must be a port that the test owns. */
   httpAddress = '';
   shardViews: readonly ShardView[] = [SHARD];
-  /** Orders that were carried out, as words. */
+  /** The admin commands that were executed, as text. */
   readonly orders: string[] = [];
   healthNow: Health = {
     isLive: true,
@@ -312,7 +312,7 @@ export class MemoryAdmin implements AdminService {
   }
 }
 
-/** Stands still until the test moves it. */
+/** A clock that advances only when the test moves it. */
 export class ManualClock implements Clock {
   #now = 1000;
   #alarms: { readonly at: number; readonly ring: () => void }[] = [];
@@ -336,7 +336,7 @@ export class ManualClock implements Clock {
     };
   }
 
-  /** Kept for the test to look at, and never run. */
+  /** Records the callback for the test, and never runs it. */
   soon(callback: () => void): void {
     this.soonCalls.push(callback);
   }
@@ -354,7 +354,7 @@ export interface TestServer {
   readonly server: HttpServer;
   readonly kv: MemoryKv;
   readonly admin: MemoryAdmin;
-  /** A request to this server; the body of an error is always JSON. */
+  /** Sends a request to this server. The body of an error is always JSON. */
   fetch(path: string, init?: RequestInit): Promise<Response>;
 }
 
@@ -381,7 +381,7 @@ export async function startTestServer(
   return { url, server, kv, admin, fetch: (path, init) => fetch(`${url}${path}`, init) };
 }
 
-/** All that the server of the tests serves. */
+/** The route table of the test server. */
 export function routesOfServer(): readonly Route[] {
   return allRoutes({
     kv: new MemoryKv(new SystemClock()),
