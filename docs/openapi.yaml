@@ -1,31 +1,31 @@
-# The HTTP API of a MatrixKV node. src/node/server/openapi.test.ts holds this file against the
-# server: every route is here, everything here is a route, and real answers fit these schemas.
+# The HTTP API of a MatrixKV node. src/node/server/openapi.test.ts checks this file against the
+# server: both have the same routes, and real responses match these schemas.
 openapi: 3.1.0
 info:
   title: MatrixKV
   version: '1'
   license: { name: Apache-2.0, identifier: Apache-2.0 }
   description: |
-    A distributed, strongly consistent key-value store. Any node answers any request: it finds the
-    leader of the shard itself. Reads and writes are linearizable.
+    A distributed, strongly consistent key-value store. Any node serves any request, and forwards it to
+    the leader of the shard if necessary. Reads and writes are linearizable.
 
-    **Keys** are 1 to 4096 bytes, **values** 0 bytes to 1 MiB (the node's `--value-bytes-max`, at most
-    8 MiB). Keys are ordered as unsigned bytes.
+    **Keys** have 1 to 4096 bytes, and are ordered as unsigned bytes. **Values** have 0 bytes to 1 MiB
+    (configurable with `--value-bytes-max`, up to 8 MiB).
 
-    **Errors** are JSON `{error, code, retry, outcome}`. Look at `code` and not at the text.
-    `outcome: unknown` means that a write may have happened, or may yet happen.
+    **Errors** are JSON objects `{error, code, retry, outcome}`. Match on `code`, not on the message.
+    `outcome: unknown` means that a write may have been applied, or may still be applied later.
 
-    **HEAD** is answered wherever GET is. **Deadlines**: every request may carry `?timeout=` or
-    `X-Timeout-Ms`, 1 to 60000 milliseconds; the default is 10000.
+    **HEAD** is supported on every GET route. **Timeouts**: any request can set `?timeout=` or
+    `X-Timeout-Ms`, from 1 to 60000 milliseconds. The default is 10000.
 
-    **Caches** on the way keep no answer but a value, and have to ask each time whether it is still the newest.
+    **Caching**: HTTP caches may store only values, and must revalidate them on every use.
 
-    **Browsers**: a page of another site is refused with 403. So is a request to a node on 127.0.0.1 whose `Host`
-    is a name that a stranger could have pointed there. Proxies that pass on the name that users call them by
-    need it in the node's `--http-names`.
+    **Browsers**: cross-site requests are rejected with 403. To prevent DNS rebinding, a node that listens on
+    a loopback address also rejects unknown public names in `Host`. If a proxy forwards its own host name,
+    add that name to the node's `--http-names`.
 
-    **Bytes in JSON** are written as text where they are valid UTF-8. Where they are not, the object
-    that holds them says `"encoding":"base64"`, and all its byte strings are in base64. A JSON body is UTF-8, with or
+    **Bytes in JSON** are written as text if they are valid UTF-8. Otherwise the enclosing object has
+    `"encoding":"base64"`, and all its byte strings are in base64. A JSON request body must be UTF-8, with or
     without a byte-order mark, or UTF-16 with one.
 servers:
   - url: http://127.0.0.1:8080
@@ -34,7 +34,7 @@ tags:
   - name: cluster
   - name: health
   - name: ancestor
-    description: The routes of the original MatrixKV. Text only; new programs use /v1.
+    description: The routes of the original MatrixKV. They accept text only. New programs should use /v1.
 paths:
   /v1/kv/{key}:
     parameters:
@@ -42,34 +42,34 @@ paths:
         in: path
         required: true
         description: |
-          The key as percent-encoded bytes: `%FF`, `%2F` and `%00` are fine, and a slash may stand as it
-          is. Most clients rewrite the segments `.` and `..`, also as `%2E`, before they send: use gRPC for
-          the keys `.` and `..`, and encode slashes as `%2F` in keys like `a/../b`.
+          The key as percent-encoded bytes. `%FF`, `%2F` and `%00` are valid, and slashes need no encoding.
+          Most clients normalize the segments `.` and `..` before sending, even when written as `%2E`. Use gRPC for
+          the keys `.` and `..`, and encode the slashes as `%2F` in keys such as `a/../b`.
         schema: { type: string }
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/timeoutHeader'
     get:
       tags: [keys]
       operationId: getKey
-      summary: The value of a key
+      summary: Reads a key
       parameters:
         - name: If-Match
           in: header
-          description: Versions that the client wants, as entity tags; answers 412 for others, and 400 for a tag without quotes.
+          description: The acceptable versions, as entity tags. Any other version returns 412, and an unquoted tag returns 400.
           schema: { type: string, examples: ['"17"'] }
         - name: If-None-Match
           in: header
-          description: Versions that the client has already, as entity tags; answers 304 for these.
+          description: The versions that the client already has, as entity tags. A match returns 304.
           schema: { type: string, examples: ['"17"'] }
       responses:
         '200':
-          description: The value, byte for byte.
+          description: The raw value.
           headers:
             ETag: { $ref: '#/components/headers/ETag' }
           content:
             application/octet-stream: {}
         '304':
-          description: The client has the newest version.
+          description: The client already has the current version.
           headers:
             ETag: { $ref: '#/components/headers/ETag' }
         '404': { $ref: '#/components/responses/Error' }
@@ -80,8 +80,8 @@ paths:
       operationId: putKey
       summary: Writes a key
       description: |
-        The body is the whole value, byte for byte, of any content type and coding, neither of which is kept. A
-        part of a value (`Content-Range`) is refused.
+        The body is stored unchanged as the complete value. Any content type and content encoding is accepted,
+        but neither is stored. A partial upload (`Content-Range`) is rejected.
       parameters:
         - $ref: '#/components/parameters/ifMatch'
         - name: If-None-Match
@@ -93,14 +93,14 @@ paths:
           application/octet-stream: {}
       responses:
         '200':
-          description: The key was there and has a new value.
+          description: The key existed, and its value was replaced.
           headers:
             ETag: { $ref: '#/components/headers/ETag' }
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Written' }
         '201':
-          description: The key was absent and is there now.
+          description: The key was created.
           headers:
             ETag: { $ref: '#/components/headers/ETag' }
           content:
@@ -108,7 +108,7 @@ paths:
               schema: { $ref: '#/components/schemas/Written' }
         '412': { $ref: '#/components/responses/PreconditionFailed' }
         '507':
-          description: The disks of the shard are nearly full. Nothing was written; keys can still be deleted.
+          description: The disks of the shard are nearly full. Nothing was written. Deletes still work.
           content:
             application/json:
               schema:
@@ -118,15 +118,15 @@ paths:
     delete:
       tags: [keys]
       operationId: deleteKey
-      summary: Removes a key
+      summary: Deletes a key
       parameters:
         - $ref: '#/components/parameters/ifMatch'
       responses:
         '204':
-          description: The key is not there any more.
+          description: The key was deleted, or did not exist.
           headers:
             X-Existed:
-              description: Whether it was there before.
+              description: Whether the key existed.
               schema: { type: string, enum: ['true', 'false'] }
             X-Version:
               description: The version of the deletion.
@@ -137,11 +137,11 @@ paths:
     get:
       tags: [keys]
       operationId: scanKeys
-      summary: Keys in order, page by page
+      summary: Scans keys in order, page by page
       description: |
-        `prefix`, `start` and `end` narrow the range together. Each page is linearizable by itself; a scan
-        of several pages is not one snapshot. A page may have fewer items than `limit`, even none, and
-        still be followed by another: only a missing `next` means the end.
+        The range is the intersection of `prefix`, `start` and `end`. Each page is linearizable, but several
+        pages do not form one snapshot. A page can have fewer items than `limit`, or none, and still be followed
+        by another. The scan is complete only when `next` is absent.
       parameters:
         - $ref: '#/components/parameters/prefix'
         - $ref: '#/components/parameters/start'
@@ -151,15 +151,15 @@ paths:
           schema: { type: integer, minimum: 1, maximum: 1000, default: 100 }
         - name: reverse
           in: query
-          description: Begin with the highest key.
+          description: Scans in descending key order.
           schema: { type: boolean, default: false }
         - name: keysOnly
           in: query
-          description: Leave the values out.
+          description: Omits the values.
           schema: { type: boolean, default: false }
         - name: encoding
           in: query
-          description: '`base64` writes every item in base64, text or not.'
+          description: '`base64` encodes every item in base64, even if it is valid UTF-8.'
           schema: { type: string, enum: [text, base64], default: text }
         - $ref: '#/components/parameters/continue'
         - $ref: '#/components/parameters/timeout'
@@ -175,11 +175,12 @@ paths:
     post:
       tags: [keys]
       operationId: writeBatch
-      summary: Several writes, all of them or none
+      summary: Applies several writes atomically
       description: |
-        Each precondition is judged by what was there before the batch, and what is written has one version.
-        All keys must lie in one shard: `INVALID_ARGUMENT` says which do not. Shards are split by size, so be
-        ready to write them one by one. Keys and values together may be as large as one value.
+        All preconditions are evaluated against the state before the batch, and all writes get the same version.
+        All keys must belong to one shard. Otherwise the batch fails with `INVALID_ARGUMENT`, and the message names
+        the keys. Shards split as they grow, so be prepared to fall back to single writes. Keys and values
+        together may be as large as one value.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
@@ -196,7 +197,7 @@ paths:
                   type: array
                   minItems: 1
                   maxItems: 1024
-                  description: Each of another key.
+                  description: Each write must have a different key.
                   items: { $ref: '#/components/schemas/BatchedWrite' }
             example:
               writes:
@@ -204,12 +205,12 @@ paths:
                 - { type: delete, key: queue/7 }
       responses:
         '200':
-          description: Everything is written.
+          description: All writes were applied.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/BatchResult' }
         '412':
-          description: Nothing was written, as a precondition does not hold; tells the current versions.
+          description: A precondition failed, and nothing was written. The results contain the current versions.
           content:
             application/json:
               schema:
@@ -222,10 +223,10 @@ paths:
     get:
       tags: [keys]
       operationId: countKeys
-      summary: How many keys there are
+      summary: Counts keys
       description: |
-        `prefix`, `start` and `end` narrow the range together. One answer covers about 100,000 keys or a second of
-        work; with a `next` the rest is still to be counted. Each shard is counted as it is at one moment.
+        The range is the intersection of `prefix`, `start` and `end`. One request counts about 100,000 keys, or for
+        one second. If the response has `next`, continue from there. Each shard is counted at a single point in time.
       parameters:
         - $ref: '#/components/parameters/prefix'
         - $ref: '#/components/parameters/start'
@@ -235,7 +236,7 @@ paths:
         - $ref: '#/components/parameters/timeoutHeader'
       responses:
         '200':
-          description: So many keys, up to `next`.
+          description: The number of keys up to `next`.
           content:
             application/json:
               schema:
@@ -244,19 +245,19 @@ paths:
                 unevaluatedProperties: false
                 properties:
                   count: { $ref: '#/components/schemas/Count' }
-                  next: { type: string, description: Opaque; there when there may be more. }
+                  next: { type: string, description: An opaque continuation token. Present if more keys may follow. }
         default: { $ref: '#/components/responses/Error' }
   /v1/cluster:
     get:
       tags: [cluster]
       operationId: getCluster
-      summary: The cluster as a whole
+      summary: Returns the cluster status
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
       responses:
         '200':
-          description: What Prophet knows.
+          description: The cluster as Prophet sees it.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Cluster' }
@@ -265,13 +266,13 @@ paths:
     get:
       tags: [cluster]
       operationId: listStores
-      summary: All stores
+      summary: Lists all stores
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
       responses:
         '200':
-          description: All stores that were ever registered and not forgotten.
+          description: All registered stores that Prophet has not forgotten.
           content:
             application/json:
               schema:
@@ -289,13 +290,13 @@ paths:
     get:
       tags: [cluster]
       operationId: getStoreSafety
-      summary: Whether the cluster can do without a store
+      summary: Checks whether it is safe to restart a store or destroy its disk
       description: |
-        The answer is of this moment. Take one store at a time, and ask anew for the next when the last one
-        serves again.
+        The result is valid only for the moment of the request. Take down one store at a time, and check the next
+        one after the previous one is back in service.
       responses:
         '200':
-          description: What may be done with the store, and what stands against it.
+          description: The operations that are safe, and what blocks the others.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Safety' }
@@ -308,13 +309,13 @@ paths:
     post:
       tags: [cluster]
       operationId: drainStore
-      summary: Moves every replica off a store
+      summary: Drains a store by moving all its replicas to other stores
       description: |
-        Refused when it could never end, for example when fewer stores than replicas would be left. How
-        far it is, and what blocks it, shows in the list of stores.
+        Rejected if the drain could never finish, for example if fewer stores than replicas would remain.
+        `GET /v1/stores` shows the progress and what blocks it.
       responses:
         '202':
-          description: The store drains.
+          description: The drain has started.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Draining' }
@@ -322,10 +323,10 @@ paths:
     delete:
       tags: [cluster]
       operationId: cancelDrain
-      summary: Stops draining a store
+      summary: Cancels the drain of a store
       responses:
         '200':
-          description: The store serves again.
+          description: The store is back in service.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Draining' }
@@ -334,7 +335,7 @@ paths:
     get:
       tags: [cluster]
       operationId: listShards
-      summary: All shards, or those with a replica on this node
+      summary: Lists all shards, or those with a replica on this node
       parameters:
         - name: local
           in: query
@@ -361,7 +362,7 @@ paths:
     post:
       tags: [cluster]
       operationId: transferLeader
-      summary: Moves the leadership of a shard
+      summary: Transfers the leadership of a shard
       requestBody:
         required: true
         content:
@@ -373,7 +374,7 @@ paths:
                 storeId: { $ref: '#/components/schemas/Id' }
       responses:
         '200':
-          description: The replica on that store leads.
+          description: The replica on that store is the leader.
           content:
             application/json:
               schema:
@@ -393,8 +394,8 @@ paths:
       operationId: addMember
       summary: Adds a member to Prophet
       description: |
-        The member is `pending` until a node of that name starts with the role prophet and `--join`. It
-        then becomes a `learner`, and a `voter` when it has caught up. Repeating the request is harmless.
+        The member is `pending` until a node of that name starts with the role prophet and `--join`. It then
+        becomes a `learner`, and a `voter` once it has caught up. The request is idempotent.
       requestBody:
         required: true
         content:
@@ -409,7 +410,7 @@ paths:
                 force:
                   type: boolean
                   default: false
-                  description: Asserts that all founders now have `--join` in their configuration.
+                  description: Confirms that all founding members now have `--join` in their configuration.
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
         default: { $ref: '#/components/responses/Error' }
@@ -424,12 +425,12 @@ paths:
       operationId: removeMember
       summary: Removes a member from Prophet
       description: |
-        Rejected for the last voter, and if the other voters that are up are no majority. The removal is
+        Rejected for the last voter, or if the other voters that are up do not form a quorum. The removal is
         complete when `GET /v1/cluster` no longer lists the member.
       parameters:
         - name: force
           in: query
-          description: As for an addition.
+          description: Confirms that all founding members now have `--join` in their configuration.
           schema: { type: boolean, default: false }
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
@@ -454,8 +455,8 @@ paths:
     get:
       tags: [health]
       operationId: getHealth
-      summary: How this node is
-      description: Always 200 while the node answers at all; /livez and /readyz have the status.
+      summary: Returns the health checks of this node
+      description: Returns 200 even if the node is unhealthy. Use /livez and /readyz for probes.
       responses:
         '200':
           description: All checks.
@@ -467,8 +468,8 @@ paths:
     get:
       tags: [health]
       operationId: livez
-      summary: Whether the node should go on living
-      description: Depends on nothing outside of the node, neither on a quorum nor on Prophet.
+      summary: Liveness probe
+      description: Depends only on this node, not on a quorum or on Prophet.
       parameters:
         - $ref: '#/components/parameters/verbose'
       responses:
@@ -479,11 +480,11 @@ paths:
     get:
       tags: [health]
       operationId: readyz
-      summary: Whether the node can serve
+      summary: Readiness probe
       description: >-
-        Its replicas are open, its store has joined the cluster and is not being drained, its disk has space for deletes, and it
-        is not stopping. Warnings do not make it fail. One of them says that Prophet has no leader: data is served on
-        without.
+        The node is ready if its replicas are open, its store has joined the cluster and is not draining, its disk has
+        space for deletes, and it is not shutting down. Warnings do not fail the probe. For example, it is only a
+        warning if Prophet has no leader, because reads and writes continue without one.
       parameters:
         - $ref: '#/components/parameters/verbose'
       responses:
@@ -494,10 +495,10 @@ paths:
     get:
       tags: [health]
       operationId: getMetrics
-      summary: Numbers for Prometheus
+      summary: Returns Prometheus metrics
       responses:
         '200':
-          description: The text format of Prometheus.
+          description: The metrics in the Prometheus text format.
           content:
             text/plain:
               schema: { type: string }
@@ -506,7 +507,7 @@ paths:
     get:
       tags: [health]
       operationId: getDescription
-      summary: This document
+      summary: Returns this OpenAPI document
       responses:
         '200':
           description: This document.
@@ -518,10 +519,10 @@ paths:
     get:
       tags: [health]
       operationId: listRoutes
-      summary: The list of routes
+      summary: Lists all routes
       responses:
         '200':
-          description: Every route with one line about it.
+          description: Every route with a one-line summary.
           content:
             application/json:
               schema:
@@ -548,9 +549,9 @@ paths:
       operationId: set
       summary: Writes a key
       description: |
-        As in the original, with two repairs: a body that cannot be read writes nothing, and a failure has
-        a status of its own instead of 200. The content type of the request does not matter. `If-Match` and
-        `If-None-Match` count here and for `/delete` as they do for a PUT of the key.
+        Differs from the original in two ways: a malformed body writes nothing, and a failure has an error status
+        instead of 200. The content type of the request is ignored. `If-Match` and `If-None-Match` work here and on
+        `/delete` as they do for `PUT /v1/kv/{key}`.
       requestBody:
         required: true
         content:
@@ -568,7 +569,7 @@ paths:
     post:
       tags: [ancestor]
       operationId: delete
-      summary: Removes a key; removing a missing one succeeds
+      summary: Deletes a key, and succeeds even if it does not exist
       requestBody:
         required: true
         content:
@@ -585,7 +586,7 @@ paths:
     get:
       tags: [ancestor]
       operationId: get
-      summary: The value of a key
+      summary: Reads a key
       parameters:
         - name: key
           in: query
@@ -594,8 +595,8 @@ paths:
       responses:
         '200':
           description: |
-            The value, or `"value":""` and `"found":false` when the key is absent. A value that is not text
-            is in base64 and marked so.
+            The value, or `"value":""` and `"found":false` if the key does not exist. A value that is not valid
+            UTF-8 is returned in base64, with `"encoding":"base64"`.
           content:
             application/json:
               schema:
@@ -613,17 +614,17 @@ paths:
     get:
       tags: [ancestor]
       operationId: shards
-      summary: All shards and who holds them
+      summary: Lists shards and their replicas
       parameters:
         - name: local
           in: query
-          description: Any text but the empty one, even `false`, asks for the shards on this node only.
+          description: Any non-empty value, even `false`, lists only the shards on this node.
           schema: { type: string }
       responses:
         '200':
           description: |
-            The original answered `"shards":null` where there are none; here it is an empty list. Range and
-            epoch are new.
+            If there are no shards, the list is empty, whereas the original returned `"shards":null`. The range and
+            the epoch are additions.
           content:
             application/json:
               schema: { $ref: '#/components/schemas/AncestorShards' }
@@ -633,7 +634,7 @@ components:
     timeout:
       name: timeout
       in: query
-      description: How long the request may take, in milliseconds. Goes before the header.
+      description: The request timeout in milliseconds. Takes precedence over the X-Timeout-Ms header.
       schema: { type: integer, minimum: 1, maximum: 60000, default: 10000 }
     timeoutHeader:
       name: X-Timeout-Ms
@@ -642,27 +643,27 @@ components:
     ifMatch:
       name: If-Match
       in: header
-      description: 'A version as entity tag writes only over exactly that version, `*` over any.'
+      description: 'With an entity tag, writes only if the key has exactly that version. With `*`, writes only if the key exists.'
       schema: { type: string, pattern: '^(\*|"[1-9][0-9]*")$' }
     prefix:
       name: prefix
       in: query
-      description: Keys that begin with these percent-encoded bytes.
+      description: Selects the keys that start with these percent-encoded bytes.
       schema: { type: string }
     start:
       name: start
       in: query
-      description: The lowest key, inclusive, as percent-encoded bytes.
+      description: The inclusive lower bound, as percent-encoded bytes.
       schema: { type: string }
     end:
       name: end
       in: query
-      description: The highest key, exclusive, as percent-encoded bytes.
+      description: The exclusive upper bound, as percent-encoded bytes.
       schema: { type: string }
     continue:
       name: continue
       in: query
-      description: The `next` of the answer before. All other parameters are given again.
+      description: The `next` token of the previous response. Repeat all other parameters unchanged.
       schema: { type: string }
     id:
       name: id
@@ -678,13 +679,13 @@ components:
       name: id
       in: query
       description: |
-        The member's id from `GET /v1/cluster`. Nothing happens if the name has another id by now, so a
-        request with an id is safe to repeat.
+        The member's id from `GET /v1/cluster`. The request has no effect if the name now has another id, so a
+        request with an id is safe to retry.
       schema: { $ref: '#/components/schemas/Id' }
     verbose:
       name: verbose
       in: query
-      description: Also tells of the checks that are well.
+      description: Also lists the checks that pass.
       schema: { type: boolean, default: false }
   headers:
     ETag:
@@ -692,10 +693,10 @@ components:
       schema: { type: string, pattern: '^"[1-9][0-9]*"$' }
   responses:
     Error:
-      description: It failed; see the code.
+      description: The request failed. See `code`.
       headers:
         Retry-After:
-          description: Seconds to wait, with 429 and 503.
+          description: The number of seconds to wait before a retry. Sent with 429 and 503.
           schema: { type: string }
       content:
         application/json:
@@ -703,7 +704,7 @@ components:
             $ref: '#/components/schemas/Error'
             unevaluatedProperties: false
     PreconditionFailed:
-      description: The key has another version, which is told. Nothing was written.
+      description: The precondition failed, and nothing was written. The response contains the current version.
       headers:
         ETag: { $ref: '#/components/headers/ETag' }
       content:
@@ -715,7 +716,7 @@ components:
             properties:
               version: { $ref: '#/components/schemas/Version' }
     KeyError:
-      description: It failed; see the code.
+      description: The request failed. See `code`.
       content:
         application/json:
           schema:
@@ -723,9 +724,9 @@ components:
             unevaluatedProperties: false
             required: [key]
             properties:
-              key: { type: string, description: Empty where it could not be read. }
+              key: { type: string, description: Empty if the key could not be parsed. }
     Done:
-      description: It is done.
+      description: The write was applied.
       content:
         application/json:
           schema:
@@ -746,14 +747,14 @@ components:
             properties:
               action: { type: string, enum: [add, remove, replace] }
               name: { $ref: '#/components/schemas/NodeName' }
-              address: { type: string, description: 'Of an added member, as it is stored.' }
+              address: { type: string, description: The normalized address of an added member. }
     Well:
-      description: Yes.
+      description: The probe passed.
       content:
         text/plain:
           schema: { type: string }
     Unwell:
-      description: No, and why.
+      description: The probe failed. The body lists the reasons.
       content:
         text/plain:
           schema: { type: string }
@@ -762,7 +763,7 @@ components:
       type: object
       required: [error, code, retry, outcome]
       properties:
-        error: { type: string, minLength: 1, description: For people; may change at any time. }
+        error: { type: string, minLength: 1, description: A human-readable message. Its wording can change in any release. }
         code:
           type: string
           enum:
@@ -788,7 +789,7 @@ components:
         retry:
           type: string
           enum: ['no', later, elsewhere]
-          description: 'Whether to try again: never, after a pause, or at another node at once.'
+          description: 'Retry advice: do not retry, retry after a backoff, or retry at once on another node.'
         outcome:
           type: string
           enum: [not-applied, unknown]
@@ -797,11 +798,11 @@ components:
     Version:
       type: integer
       minimum: 0
-      description: Grows with every write of a key; 0 where it is absent.
+      description: Increases with every write of a key. 0 means that the key does not exist.
     Encoding:
       type: string
       const: base64
-      description: There when the byte strings beside it are in base64, absent when they are text.
+      description: Present if the byte strings of this object are in base64, and absent if they are text.
     Written:
       type: object
       required: [version, existed]
@@ -816,12 +817,12 @@ components:
       properties:
         type: { type: string, enum: [put, delete] }
         key: { type: string }
-        value: { type: string, description: Of a put only. }
+        value: { type: string, description: Only for a put. }
         encoding:
           type: string
           enum: [text, base64]
           default: text
-          description: How key and value are written.
+          description: The encoding of the key and the value.
         if:
           description: The key must be absent, be present, or have this version.
           oneOf:
@@ -834,14 +835,14 @@ components:
         applied: { type: boolean }
         results:
           type: array
-          description: One for each write, in their order.
+          description: One result per write, in request order.
           items:
             type: object
             required: [conditionHeld, existed, version]
             unevaluatedProperties: false
             properties:
-              conditionHeld: { type: boolean, description: Of this write; true when it had no precondition. }
-              existed: { type: boolean, description: Whether the key was there before. }
+              conditionHeld: { type: boolean, description: Whether the precondition of this write held. True if it had none. }
+              existed: { type: boolean, description: Whether the key existed before the batch. }
               version: { $ref: '#/components/schemas/Version' }
     Page:
       type: object
@@ -861,7 +862,7 @@ components:
               version: { $ref: '#/components/schemas/Version' }
         next:
           type: string
-          description: Opaque; there when there may be more.
+          description: An opaque continuation token. Present if more keys may follow.
     NodeName:
       type: string
       pattern: '^[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$'
@@ -885,8 +886,8 @@ components:
       unevaluatedProperties: false
       properties:
         id: { $ref: '#/components/schemas/Id' }
-        start: { type: string, description: Inclusive; empty is the lowest key. }
-        end: { type: string, description: Exclusive; empty means no end. }
+        start: { type: string, description: Inclusive. Empty means the start of the key space. }
+        end: { type: string, description: Exclusive. Empty means the end of the key space. }
         encoding: { $ref: '#/components/schemas/Encoding' }
         epoch: { $ref: '#/components/schemas/Epoch' }
         replicas:
@@ -901,7 +902,7 @@ components:
               role: { type: string, enum: [voter, learner] }
         leaderStoreId:
           $ref: '#/components/schemas/Count'
-          description: 0 while no leader is known.
+          description: 0 if no leader is known.
         sizeBytes: { $ref: '#/components/schemas/Count' }
         keys: { $ref: '#/components/schemas/Count' }
     Store:
@@ -911,8 +912,8 @@ components:
       properties:
         id: { $ref: '#/components/schemas/Id' }
         name: { type: string }
-        address: { type: string, description: Where other nodes reach it. }
-        httpAddress: { type: string, description: Where users reach it over HTTP. }
+        address: { type: string, description: The peer address of the node. }
+        httpAddress: { type: string, description: The client address of the node. }
         state: { type: string, enum: [up, disconnected, down, draining, removed] }
         shards: { $ref: '#/components/schemas/Count' }
         leaders: { $ref: '#/components/schemas/Count' }
@@ -920,19 +921,19 @@ components:
         lastHeartbeatMs: { type: number, description: Milliseconds since its last heartbeat. }
         version: { type: string }
         labels: { type: object, additionalProperties: { type: string } }
-        blockedBy: { type: string, description: 'Why a drain makes no progress; empty otherwise.' }
-        capacityBytes: { type: integer, minimum: 0, description: 'Of its volume; 0 before its first heartbeat.' }
+        blockedBy: { type: string, description: Why the drain is blocked. Empty if it is not. }
+        capacityBytes: { type: integer, minimum: 0, description: The size of the volume. 0 before the first heartbeat. }
         freeBytes: { $ref: '#/components/schemas/Count' }
         diskLevel:
           type: string
           enum: [roomy, crowded, full, exhausted]
           description: |
-            `crowded` gets no further replicas, `full` takes no new data but deletes, `exhausted` has also
-            released its ballast, and stops writing when even deletes have no space.
+            A `crowded` store receives no new replicas. A `full` store rejects new data but accepts deletes. An
+            `exhausted` store has also released its ballast file, and stops writing when even deletes have no space.
         damagedReplicas:
           $ref: '#/components/schemas/Count'
-          description: Replicas there that are out of service, as they are damaged, and not replaced yet.
-        incarnation: { $ref: '#/components/schemas/Count', description: Grows with each start of its node, and while it runs. }
+          description: The number of corrupt replicas on the store that are quarantined and not yet replaced.
+        incarnation: { $ref: '#/components/schemas/Count', description: 'Increases each time the node starts, and while it runs.' }
     Safety:
       type: object
       required: [storeId, canRestart, canForget, blockers, warnings]
@@ -941,17 +942,17 @@ components:
         storeId: { $ref: '#/components/schemas/Id' }
         canRestart:
           type: boolean
-          description: It may be away for a while. Every shard there keeps a majority, and no other store is away.
+          description: The store can go offline temporarily. All its shards keep a quorum, and no other store is offline.
         canForget:
           type: boolean
-          description: Its disk may be destroyed. Every shard there has a majority elsewhere.
+          description: The disk of the store can be destroyed. All its shards have a quorum on other stores.
         blockers:
           type: array
-          description: What stands against either, in words.
+          description: Human-readable reasons why either operation is unsafe.
           items: { type: string }
         warnings:
           type: array
-          description: What a restart costs although nothing stands against it, in words.
+          description: Human-readable side effects of a restart that do not block it.
           items: { type: string }
     Cluster:
       type: object
@@ -966,7 +967,7 @@ components:
           description: Prophet raises it when every node supports a higher one. Older releases omit it.
         clusterVersionBlockedBy:
           type: string
-          description: Why the cluster version is not raised yet; empty when there is nothing to raise.
+          description: Why the cluster version has not been raised yet. Empty if it is up to date.
         bootstrapped: { type: boolean }
         maxReplicas: { $ref: '#/components/schemas/Count' }
         prophet:
@@ -974,7 +975,7 @@ components:
           required: [leader, term, members]
           unevaluatedProperties: false
           properties:
-            leader: { type: string, description: Name of the node that leads; empty when unknown. }
+            leader: { type: string, description: The node name of the leader. Empty if unknown. }
             term: { $ref: '#/components/schemas/Count' }
             members:
               type: array
@@ -985,26 +986,26 @@ components:
                 properties:
                   name: { type: string, description: Listed twice while the member is being replaced. }
                   address: { type: string }
-                  id: { $ref: '#/components/schemas/Id', description: A replacement gets a new one. }
+                  id: { $ref: '#/components/schemas/Id', description: A replaced member gets a new id. }
                   state:
                     type: string
                     enum: [voter, learner, pending, leaving]
                     description: |
-                      `pending` waits for its node, `learner` is catching up, `leaving` is being removed.
-                  isUp: { type: boolean, description: As the leader sees it; absent when it cannot tell. }
-                  isCaughtUp: { type: boolean, description: 'It answers, and has all but the last entries.' }
+                      A `pending` member waits for its node, a `learner` is catching up, and a `leaving` member is being removed.
+                  isUp: { type: boolean, description: Whether the leader can reach the member. Absent if unknown. }
+                  isCaughtUp: { type: boolean, description: The member responds and has all but the latest log entries. }
         stores: { $ref: '#/components/schemas/Count' }
         storesUp: { $ref: '#/components/schemas/Count' }
         shards: { $ref: '#/components/schemas/Count' }
         shardsUnderReplicated: { $ref: '#/components/schemas/Count' }
         underReplicatedShardIds:
           type: array
-          description: The first ten of them.
+          description: The ids of up to ten under-replicated shards.
           items: { $ref: '#/components/schemas/Id' }
         shardsWithoutLeader: { $ref: '#/components/schemas/Count' }
         damagedReplicas:
           type: array
-          description: The first hundred of them; each store says how many it has.
+          description: Up to 100 corrupt replicas. Each store reports its full count.
           items:
             type: object
             required: [shardId, replicaId, storeId, blockedBy]
@@ -1012,12 +1013,12 @@ components:
             properties:
               shardId:
                 $ref: '#/components/schemas/Count'
-                description: 0 is the group of Prophet.
+                description: 0 is Prophet's Raft group.
               replicaId:
                 $ref: '#/components/schemas/Count'
-                description: 0 while its store does not know it.
+                description: 0 if the store does not know the id.
               storeId: { $ref: '#/components/schemas/Id' }
-              blockedBy: { type: string, description: Why it is not being replaced; empty while it is. }
+              blockedBy: { type: string, description: Why the replica is not being replaced. Empty while the replacement runs. }
     Health:
       type: object
       required: [storeId, live, ready, checks]
@@ -1035,8 +1036,8 @@ components:
             properties:
               name: { type: string }
               ok: { type: boolean }
-              problem: { type: string, description: Empty when it is ok. }
-              warning: { type: string, description: What people should know although it is ok. }
+              problem: { type: string, description: Empty if the check passes. }
+              warning: { type: string, description: A problem that does not fail the check. }
     AncestorShards:
       type: object
       required: [store-id, shards]

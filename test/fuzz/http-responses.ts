@@ -19,10 +19,10 @@ export function readResponses(bytes: Buffer): readonly HttpResponse[] {
     if (headEnd < 0) break;
     const [first = '', ...lines] = text.slice(0, headEnd).split('\r\n');
     const status = Number(/^HTTP\/1\.1 (\d{3}) /.exec(first)?.[1]);
-    assert.ok(status >= 100, `${JSON.stringify(first)} begins no answer`);
+    assert.ok(status >= 100, `${JSON.stringify(first)} is not a status line`);
     const headers = new Map(lines.map(splitHeader));
     const length = status < 200 || NO_BODY.includes(status) ? 0 : headers.get('content-length');
-    assert.ok(length !== undefined, `Answer ${status} says no length`);
+    assert.ok(length !== undefined, `Response ${status} has no Content-Length`);
     const bodyEnd = headEnd + 4 + Number(length);
     if (bodyEnd > text.length) break;
     const body = Buffer.from(text.slice(headEnd + 4, bodyEnd), 'latin1').toString('utf8');

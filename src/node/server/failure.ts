@@ -50,7 +50,7 @@ export function withinDeadline<T>(work: Promise<T>, options: DeadlineOptions): P
   const { clock, timeoutMs, outcome, giveUp } = options;
   return new Promise((resolve, reject) => {
     const timer = clock.after(timeoutMs + GRACE_MS, () => {
-      reject(new MatrixError('TIMEOUT', `No answer within ${timeoutMs} ms`, { outcome }));
+      reject(new MatrixError('TIMEOUT', `No response within ${timeoutMs} ms`, { outcome }));
       giveUp();
     });
     work.then(

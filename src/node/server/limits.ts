@@ -98,7 +98,7 @@ export function assertLimits(limits: ServerLimits): void {
   const largest = batchBodyBytesMax(limits);
   assert(
     bodyBytesInFlightMax >= largest,
-    () => `Body budget ${bodyBytesInFlightMax} holds not one request of ${largest} bytes`,
+    () => `Body budget ${bodyBytesInFlightMax} is too small for one request of ${largest} bytes`,
   );
   assert(
     timeoutDefaultMs >= 1 && timeoutDefaultMs <= timeoutMaxMs,
@@ -123,7 +123,7 @@ export function messageBytesMax(limits: ServerLimits): number {
 
 /** The error for a message that is rejected by its length alone. */
 export function messageTooLarge(limits: ServerLimits): MatrixError {
-  const text = `Request is too large, a value or a batch may have at most ${limits.valueBytesMax} bytes`;
+  const text = `Request is too large: a value or a batch may have at most ${limits.valueBytesMax} bytes`;
   return new MatrixError('TOO_LARGE', text);
 }
 
@@ -132,7 +132,7 @@ export const KEY_BODY_BYTES_MAX = JSON_BYTES_PER_BYTE * KEY_BYTES_MAX + JSON_FRA
 
 export function checkKey(key: Uint8Array): void {
   if (key.length === 0) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Key is empty, at least 1 byte is needed');
+    throw new MatrixError('INVALID_ARGUMENT', 'Key is empty, but must have at least 1 byte');
   }
   if (key.length > KEY_BYTES_MAX) throw tooLarge('Key', key.length, KEY_BYTES_MAX);
 }
@@ -166,7 +166,7 @@ export function checkBatch(writes: readonly KeyWrite[], limits: ServerLimits): v
   }
   const repeated = repeatedKey(writes);
   if (repeated !== undefined) {
-    const text = `Key ${describeKey(repeated)} stands twice in the batch, whose writes have no order`;
+    const text = `Key ${describeKey(repeated)} appears twice in the batch: keys must be unique because the writes are unordered`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
   const bytesMax = limits.valueBytesMax + KEY_BYTES_MAX;
@@ -178,7 +178,7 @@ export function checkScanLimit(limit: number): void {
   if (!Number.isSafeInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX) {
     throw new MatrixError(
       'INVALID_ARGUMENT',
-      `Limit ${limit} is not a whole number between 1 and ${SCAN_LIMIT_MAX}`,
+      `Limit ${limit} is not an integer between 1 and ${SCAN_LIMIT_MAX}`,
     );
   }
 }

@@ -81,7 +81,7 @@ for (const speaks of ['frames', 'gRPC alone'] as const) {
       await endOf((events) => dialler.openSnapshot({ address }, events)),
     ];
     const refusal = 'This is a client port; nodes must connect to the peer port (--listen)';
-    const noAnswer = isFrames ? undefined : 'Stream was ended without answer';
+    const noAnswer = isFrames ? undefined : 'Stream ended without a response';
     assert.deepEqual(await ends(nodes), [undefined, undefined, noAnswer]);
     assert.deepEqual(await ends(users), [undefined, refusal, refusal]);
   });

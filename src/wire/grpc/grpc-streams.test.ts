@@ -29,7 +29,7 @@ describe('dialDuplex()', () => {
     await once(server, 'listening');
     const address = server.address();
     assert.ok(address !== null && typeof address === 'object');
-    assert.equal(await reasonOf(address.port), 'Protocol error, as of a port for HTTP/1 alone');
+    assert.equal(await reasonOf(address.port), 'Protocol error; the port may serve only HTTP/1');
     assert.equal(await reasonOf(1), 'connection refused');
   });
 

@@ -173,7 +173,7 @@ export function acceptUpload<Received, Sent>(
     },
     end: () => {
       if (!close.soon(undefined)) return;
-      const nothing = new MatrixError('INTERNAL', 'Stream was ended without answer');
+      const nothing = new MatrixError('INTERNAL', 'Stream ended without a response');
       if (response === undefined) respond(toServiceError(nothing));
       else respond(null, response);
     },
@@ -240,7 +240,7 @@ function dialled<Sent>(
 
 /** A link that reports an invalid address and closes. */
 function nowhere<Sent>(address: string, events: Pick<LinkEvents<never>, 'onClose'>): Link<Sent> {
-  const text = `${JSON.stringify(address)} is no address that can be reached`;
+  const text = `${JSON.stringify(address)} is not a valid address`;
   new OneClose((error) => events.onClose(error)).soon(new MatrixError('UNAVAILABLE', text));
   return { write: () => true, end: () => {}, destroy: () => {}, pause: () => {}, resume: () => {} };
 }
@@ -269,5 +269,5 @@ function reasonIn(details: string): string {
     return 'This is a client port; nodes must connect to the peer port (--listen)';
   const reason = NO_CONNECTION.exec(details)?.[1] ?? details;
   if (reason.startsWith('connect ECONNREFUSED ')) return 'connection refused';
-  return reason === 'Protocol error' ? `${reason}, as of a port for HTTP/1 alone` : reason;
+  return reason === 'Protocol error' ? `${reason}; the port may serve only HTTP/1` : reason;
 }

@@ -117,7 +117,7 @@ function check(bytes: Buffer): void {
 }
 
 function checkResponse({ status, type, body }: HttpResponse): void {
-  assert.ok(status < 500 || status === TIMEOUT_STATUS, `Answer ${status}: ${body}`);
+  assert.ok(status < 500 || status === TIMEOUT_STATUS, `Response ${status}: ${body}`);
   if (status < 400) return;
   assert.equal(type, 'application/json; charset=utf-8', `Type of response ${status}`);
   const error = JSON.parse(body);

@@ -125,7 +125,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     const { clusterId } = this.#options;
     if (expected !== '' && expected !== clusterId) {
       this.#isClosed = true;
-      const text = `This node is of cluster ${clusterId}, not of the one that was asked for`;
+      const text = `This node belongs to cluster ${clusterId}, but the client expects another cluster`;
       this.#link.destroy(new MatrixError('STORE_MISMATCH', text));
       return false;
     }
@@ -182,7 +182,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         checkBound(request.value.end);
         return places.places(request.value, context).then((found) => ({ places: [...found] }));
       case undefined:
-        throw new MatrixError('UNSUPPORTED', 'Operation is of a kind that is not known here');
+        throw new MatrixError('UNSUPPORTED', 'This node does not support the operation type');
     }
   }
 

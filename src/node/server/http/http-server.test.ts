@@ -60,7 +60,7 @@ test('a body over the limit is refused, whether its length is announced or not',
   for (const refused of [announced, streamed]) {
     assert.equal(refused.status, 413);
     assert.deepEqual(await refused.json(), {
-      error: 'Body is too large, at most 1048576 bytes are allowed here',
+      error: 'Body is too large: this route allows at most 1048576 bytes',
       code: 'TOO_LARGE',
       retry: 'no',
       outcome: 'not-applied',
@@ -308,7 +308,7 @@ test('an occupied port is one clear sentence', async () => {
     assert.equal(error.code, 'UNAVAILABLE');
     assert.equal(
       error.text,
-      `Cannot listen on 127.0.0.1:${server.port} as another program uses this port`,
+      `Cannot listen on 127.0.0.1:${server.port}: the port is already in use`,
     );
     return true;
   });

@@ -68,11 +68,11 @@ const KEEP_ALIVE_TIMEOUT_MS = 72_000;
 const DRAIN_MS = 1_000;
 
 const LISTEN_REASONS: Readonly<Record<string, string>> = {
-  EADDRINUSE: 'another program uses this port',
-  EACCES: 'this user may not open this port',
-  EADDRNOTAVAIL: 'this machine does not have this address',
-  ENOTFOUND: 'this name has no address',
-  EAI_AGAIN: 'this name could not be looked up',
+  EADDRINUSE: 'the port is already in use',
+  EACCES: 'permission denied for this port',
+  EADDRNOTAVAIL: 'the address is not assigned to this machine',
+  ENOTFOUND: 'the host name was not found',
+  EAI_AGAIN: 'the DNS lookup of the host name failed',
 };
 
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
@@ -115,7 +115,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const address = server.address();
   const actualPort = typeof address === 'object' && address !== null ? address.port : port;
   options.openConnections?.setClientPort({ port: actualPort, evictIdle });
-  observer.log.info({ host, port: actualPort }, 'HTTP is served');
+  observer.log.info({ host, port: actualPort }, 'HTTP server is listening');
   let closing: Promise<void> | undefined;
   return {
     port: actualPort,
@@ -133,7 +133,7 @@ function listenError({ host, port }: HttpServerOptions, error: unknown): MatrixE
     typeof error === 'object' && error !== null && 'code' in error ? String(error.code) : '';
   const reason = LISTEN_REASONS[code] ?? (error instanceof Error ? error.message : String(error));
   const shown = host.includes(':') ? `[${host}]` : host;
-  return new MatrixError('UNAVAILABLE', `Cannot listen on ${shown}:${port} as ${reason}`, {
+  return new MatrixError('UNAVAILABLE', `Cannot listen on ${shown}:${port}: ${reason}`, {
     cause: error,
   });
 }

@@ -93,7 +93,7 @@ export class OpenConnections {
         refused: this.#rejected,
         openFilesMax,
       },
-      'Connections are refused, as this process may open no more files: raise its limit (ulimit -n)',
+      'Rejecting connections because the process is near its open file limit: raise it (ulimit -n)',
     );
   }
 }

@@ -46,7 +46,7 @@ export function readBody(options: BodyOptions, take: BodyTaker): void {
   };
   const succeed = (): void => finish(null);
   const fail = (): void =>
-    finish(new MatrixError('INVALID_ARGUMENT', 'Connection ended before the body did'));
+    finish(new MatrixError('INVALID_ARGUMENT', 'Connection closed before the body was complete'));
   const finish = (error: Error | null): void => {
     request.off('data', add).off('end', succeed).off('error', fail);
     if (error !== null) take(error);
@@ -68,6 +68,6 @@ function awaitsContinue({ httpVersion, headers }: IncomingMessage): boolean {
 }
 
 function tooLarge(bytesMax: number): MatrixError {
-  const text = `Body is too large, at most ${bytesMax} bytes are allowed here`;
+  const text = `Body is too large: this route allows at most ${bytesMax} bytes`;
   return new MatrixError('TOO_LARGE', text);
 }

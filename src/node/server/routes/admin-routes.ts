@@ -16,7 +16,8 @@ export function adminRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/cluster',
-      summary: 'The cluster: its id, its Prophet, how many stores and shards and how they are',
+      summary:
+        'Cluster status: id, Prophet members, and the number and health of stores and shards',
       kind: 'read',
       bodyBytesMax: 0,
       query: [],
@@ -25,7 +26,7 @@ export function adminRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/stores',
-      summary: 'All stores: address, state, how much they hold, why a drain is blocked',
+      summary: 'Lists all stores: address, state, size, and why a drain is blocked',
       kind: 'read',
       bodyBytesMax: 0,
       query: [],
@@ -35,7 +36,7 @@ export function adminRoutes(admin: AdminService): Route[] {
       method: 'GET',
       path: '/v1/stores/{id}/safety',
       summary:
-        'Whether a store may be restarted now, or its disk destroyed, and what stands against it',
+        'Checks whether it is safe to restart a store or destroy its disk, and lists blockers',
       kind: 'read',
       bodyBytesMax: 0,
       query: [],
@@ -45,7 +46,7 @@ export function adminRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/stores/{id}/drain',
-      summary: 'Starts to move every replica off a store',
+      summary: 'Starts draining a store: moves all its replicas to other stores',
       kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
       query: [],
@@ -54,7 +55,7 @@ export function adminRoutes(admin: AdminService): Route[] {
     {
       method: 'DELETE',
       path: '/v1/stores/{id}/drain',
-      summary: 'Stops draining a store; it serves again',
+      summary: 'Cancels the drain and returns the store to service',
       kind: 'write',
       bodyBytesMax: 0,
       query: [],
@@ -63,7 +64,7 @@ export function adminRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/shards',
-      summary: 'All shards: range, epoch, replicas, leader, size; only those here with ?local=true',
+      summary: 'Lists shards: range, epoch, replicas, leader, size; ?local=true for this node only',
       kind: 'read',
       bodyBytesMax: 0,
       query: ['local'],
@@ -72,7 +73,7 @@ export function adminRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/shards/{id}/leader',
-      summary: 'Makes the replica on a store the leader of a shard: {"storeId":2}',
+      summary: 'Transfers the leadership of a shard to a store: {"storeId":2}',
       kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
       query: [],
@@ -116,6 +117,6 @@ function shardToJson(shard: ShardView): unknown {
 
 function idOf(request: RouteRequest, what: string): number {
   const id = parseInteger(request.params['id'] ?? '', what);
-  if (id === 0) throw new MatrixError('INVALID_ARGUMENT', `${what} is 0, ids begin at 1`);
+  if (id === 0) throw new MatrixError('INVALID_ARGUMENT', `${what} is 0, but ids start at 1`);
   return id;
 }

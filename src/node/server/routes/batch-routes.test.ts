@@ -59,7 +59,7 @@ test('a precondition that fails keeps everything from being written, and is name
     [body['code'], body['outcome'], body['applied']],
     ['PRECONDITION_FAILED', 'not-applied', false],
   );
-  assert.match(String(body['error']), /precondition of write 2 does not hold: the version is 1/);
+  assert.match(String(body['error']), /precondition of write 2 failed: the version is 1/);
   assert.equal(await read(server, 'b'), undefined);
 });
 
@@ -73,16 +73,16 @@ test('a batch that is not exactly what was asked for is refused with the write t
     [{}, 400, /"writes" is not a list/],
     [[], 400, /Batch has 0 writes/],
     [[put, 7], 400, /Item 2 of "writes" is not an object/],
-    [[put, { ...put, type: 'get' }], 400, /Write 2 of the batch is wrong: Field "type" is "get"/],
-    [[{ ...put, iff: 'absent' }], 400, /Write 1 .* "iff" is unknown/],
+    [[put, { ...put, type: 'get' }], 400, /Write 2 of the batch is invalid: Field "type" is "get"/],
+    [[{ ...put, iff: 'absent' }], 400, /Write 1 .* Unknown field "iff"/],
     [[{ ...put, if: 'never' }], 400, /"if" is "never"/],
     [[{ ...put, if: null }], 400, /"if" is null/],
-    [[{ ...put, if: 0 }], 400, /"if" is not a whole number of at least 1/],
-    [[{ type: 'delete', key: 'a', value: '' }], 400, /"value" is unknown/],
+    [[{ ...put, if: 0 }], 400, /"if" is not a positive integer/],
+    [[{ type: 'delete', key: 'a', value: '' }], 400, /Unknown field "value"/],
     [[{ ...put, value: 'AP8', encoding: 'base64' }], 400, /"key" is not base64/],
     [[{ ...put, encoding: 'hex' }], 400, /"encoding" is "hex"/],
     [[{ ...put, key: '' }], 400, /Key is empty/],
-    [[put, { type: 'delete', key: 'a' }], 400, /Key "a" stands twice/],
+    [[put, { type: 'delete', key: 'a' }], 400, /Key "a" appears twice/],
     [many, 413, /Batch has 1025 writes/],
     [
       [
@@ -107,7 +107,7 @@ test('a condition in a header is refused, as it does not say for which write it 
   const headers = { 'if-none-match': '*' };
   const refused = await fetch('/v1/batch', { method: 'POST', body, headers });
   assert.equal(refused.status, 400);
-  assert.match(await refused.text(), /stand beside its writes/);
+  assert.match(await refused.text(), /does not accept precondition headers/);
   assert.deepEqual(kv.calls, []);
 });
 

@@ -22,13 +22,13 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
       method: 'POST',
       path: '/v1/batch',
       summary:
-        'Writes all or nothing: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
+        'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
       kind: 'write',
       bodyBytesMax: batchBodyBytesMax(limits),
       query: [],
       handle: async ({ body, headers, context }) => {
         if (writePrecondition(headers) !== undefined) {
-          const text = 'Conditions of a batch stand beside its writes, as "if", and not in headers';
+          const text = 'A batch does not accept precondition headers: set "if" on each write';
           throw new MatrixError('INVALID_ARGUMENT', text);
         }
         const writes = parseBatch(body);
@@ -47,7 +47,7 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
 function preconditionFailed(result: BatchResult): RouteResponse {
   const at = result.results.findIndex(({ conditionHeld }) => !conditionHeld);
   const now = describeVersion(result.results[at]?.version ?? 0);
-  const text = `Nothing was written as the precondition of write ${at + 1} does not hold: ${now}`;
+  const text = `Nothing was written because the precondition of write ${at + 1} failed: ${now}`;
   return errorResponse(new MatrixError('PRECONDITION_FAILED', text), { fields: { ...result } });
 }
 
@@ -59,7 +59,7 @@ export function parseBatch(body: Uint8Array): readonly KeyWrite[] {
       return parseWrite(write);
     } catch (error) {
       if (!(error instanceof MatrixError)) throw error;
-      const text = `Write ${at + 1} of the batch is wrong: ${error.text}`;
+      const text = `Write ${at + 1} of the batch is invalid: ${error.text}`;
       throw new MatrixError(error.code, text, { cause: error });
     }
   });

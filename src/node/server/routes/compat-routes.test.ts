@@ -153,7 +153,7 @@ test('set and delete keep to conditions in headers, as /v1/kv/{key} does', async
   assert.equal(twice.status, 412);
   assert.deepEqual(await twice.json(), {
     key: 'k',
-    error: 'Nothing was written as the version is 1',
+    error: 'Nothing was written because the version is 1',
     code: 'PRECONDITION_FAILED',
     retry: 'no',
     outcome: 'not-applied',

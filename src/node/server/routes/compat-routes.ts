@@ -36,7 +36,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'POST',
       path: '/delete',
-      summary: 'Removes a key: {"key":"k"}',
+      summary: 'Deletes a key: {"key":"k"}',
       kind: 'write',
       bodyBytesMax: KEY_BODY_BYTES_MAX,
       query: 'any',
@@ -46,7 +46,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'GET',
       path: '/get',
-      summary: 'The value of a key: /get?key=k',
+      summary: 'Reads a key: /get?key=k',
       kind: 'read',
       bodyBytesMax: 0,
       query: 'any',
@@ -56,7 +56,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'GET',
       path: '/shards',
-      summary: 'All shards and who holds them; only those of this node with ?local=true',
+      summary: 'Lists shards and their replicas; ?local=true for this node only',
       kind: 'read',
       bodyBytesMax: 0,
       query: 'any',
@@ -96,7 +96,7 @@ async function remove(kv: KvService, request: RouteRequest): Promise<RouteRespon
 
 function throwUnlessApplied({ applied, version }: WriteResult): void {
   if (applied) return;
-  const text = `Nothing was written as ${describeVersion(version)}`;
+  const text = `Nothing was written because ${describeVersion(version)}`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }
 

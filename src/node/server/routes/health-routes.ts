@@ -25,26 +25,26 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
       ...PROBE,
       path: '/livez',
       allowsAnyOrigin: true,
-      summary: 'Whether the node should go on living: 200 or 503, ?verbose for all checks',
+      summary: 'Liveness probe: 200 or 503; ?verbose lists all checks',
       handle: (request) => probe(request, { name: 'livez', field: 'isLive' }, admin.health()),
     },
     {
       ...PROBE,
       path: '/readyz',
       allowsAnyOrigin: true,
-      summary: 'Whether the node can serve: 200 or 503 with the reasons, ?verbose for all checks',
+      summary: 'Readiness probe: 200, or 503 with the reasons; ?verbose lists all checks',
       handle: (request) => probe(request, { name: 'readyz', field: 'isReady' }, admin.health()),
     },
     {
       ...PROBE,
       path: '/v1/health',
-      summary: 'The same as JSON',
+      summary: 'All health checks as JSON',
       handle: () => jsonResponse(healthToJson(admin)),
     },
     {
       ...PROBE,
       path: '/metrics',
-      summary: 'Numbers for Prometheus',
+      summary: 'Prometheus metrics',
       handle: async () => {
         const { contentType, body } = await metricsText();
         return rawResponse(body, { 'content-type': contentType });

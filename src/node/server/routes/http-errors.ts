@@ -62,7 +62,7 @@ export function unknownPathResponse(path: string): RouteResponse {
 
 export function wrongMethodResponse(path: string, allowed: readonly string[]): RouteResponse {
   const allow = allowed.join(', ');
-  const error = new MatrixError('UNSUPPORTED', `${path} takes only ${allow}`);
+  const error = new MatrixError('UNSUPPORTED', `${path} allows only ${allow}`);
   return errorResponse(error, { status: 405, headers: { allow } });
 }
 
@@ -100,7 +100,7 @@ export function parserErrorResponse(errorCode: string, outcome: Outcome): string
 }
 
 function withUnknownOutcome({ text }: ParserRejection): { status: string; error: MatrixError } {
-  const cause = `Request may have happened, but what follows it is wrong: is its length right? ${text}`;
+  const cause = `The request may have been applied, but the bytes after it are invalid: check its Content-Length. ${text}`;
   return {
     status: '504 Gateway Timeout',
     error: new MatrixError('OUTCOME_UNKNOWN', cause, { retry: 'no' }),
@@ -113,22 +113,26 @@ function describeParserError(errorCode: string): ParserRejection {
       return {
         status: '431 Request Header Fields Too Large',
         code: 'TOO_LARGE',
-        text: 'Address and headers are too large together',
+        text: 'The URL and headers exceed the size limit',
       };
     case 'ERR_HTTP_REQUEST_TIMEOUT':
       return {
         status: '408 Request Timeout',
         code: 'TIMEOUT',
-        text: 'Request came in too slowly',
+        text: 'Timed out waiting for the complete request',
       };
     case 'HPE_INVALID_EOF_STATE':
       return {
         status: '400 Bad Request',
         code: 'INVALID_ARGUMENT',
-        text: 'Request has no end: the client closed its side before',
+        text: 'The client closed the connection before the request was complete',
       };
     default:
-      return { status: '400 Bad Request', code: 'INVALID_ARGUMENT', text: 'This is not HTTP/1.1' };
+      return {
+        status: '400 Bad Request',
+        code: 'INVALID_ARGUMENT',
+        text: 'Malformed HTTP/1.1 request',
+      };
   }
 }
 

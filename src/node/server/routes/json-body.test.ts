@@ -57,9 +57,9 @@ test('a body in an encoding that is no JSON hears which it is', () => {
     [utf32, /^Body is UTF-32, /],
     [utf32.subarray(4), /^Body is UTF-32, /],
     [utf32.subarray().swap32(), /^Body is UTF-32, /],
-    [Buffer.from('{"key":"käse"}', 'latin1'), /^Body is not UTF-8: save it so/],
+    [Buffer.from('{"key":"käse"}', 'latin1'), /^Body is not UTF-8: encode it as UTF-8/],
     [Uint8Array.of(0x1f, 0x8b, 8, 0), /^Body is compressed with gzip/],
-    [Buffer.from(`${MARK}{"key":"\ud800"}`, 'utf16le'), /^Body is broken UTF-16/],
+    [Buffer.from(`${MARK}{"key":"\ud800"}`, 'utf16le'), /^Body is invalid UTF-16/],
     [Buffer.from(MARK), /^Body is empty/],
     [new Uint8Array(), /^Body is empty/],
   ];

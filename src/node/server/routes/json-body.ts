@@ -22,7 +22,7 @@ export function allowFields(object: JsonObject, names: readonly string[]): void 
   const unknown = Object.keys(object).find((name) => !names.includes(name));
   if (unknown === undefined) return;
   const known = names.length === 0 ? 'none' : names.join(', ');
-  throw invalid(`Field ${JSON.stringify(unknown)} is unknown here, known: ${known}`);
+  throw invalid(`Unknown field ${JSON.stringify(unknown)}, allowed: ${known}`);
 }
 
 export function objectsField(object: JsonObject, name: string): readonly JsonObject[] {
@@ -41,7 +41,7 @@ export function objectsField(object: JsonObject, name: string): readonly JsonObj
 export function stringField(object: JsonObject, name: string): string {
   const value = fieldOf(object, name);
   if (typeof value !== 'string') throw invalid(`Field "${name}" is not a string`);
-  if (!value.isWellFormed()) throw invalid(`Field "${name}" has half a surrogate pair`);
+  if (!value.isWellFormed()) throw invalid(`Field "${name}" contains an unpaired surrogate`);
   return value;
 }
 
@@ -49,7 +49,7 @@ export function stringField(object: JsonObject, name: string): string {
 export function idField(object: JsonObject, name: string): number {
   const value = fieldOf(object, name);
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
-    throw invalid(`Field "${name}" is not a whole number of at least 1`);
+    throw invalid(`Field "${name}" is not a positive integer`);
   }
   return value;
 }
@@ -57,7 +57,7 @@ export function idField(object: JsonObject, name: string): number {
 /** False when the field is absent. */
 export function flagField(object: JsonObject, name: string): boolean {
   const value = Object.hasOwn(object, name) ? object[name] : false;
-  if (typeof value !== 'boolean') throw invalid(`Field "${name}" is neither true nor false`);
+  if (typeof value !== 'boolean') throw invalid(`Field "${name}" is not a boolean`);
   return value;
 }
 
@@ -75,19 +75,21 @@ function textOf(body: Uint8Array): string {
   const [first, second, third, fourth] = body;
   // JSON in UTF-8 has no zero bytes, and starts with an ASCII character.
   if ((first === 0 && second === 0) || (third === 0 && fourth === 0)) {
-    throw invalid('Body is UTF-32, but JSON is UTF-8');
+    throw invalid('Body is UTF-32, but JSON must be UTF-8');
   }
   if (first === 0xff && second === 0xfe) return decodeUtf16(body, 'utf-16le');
   if (first === 0xfe && second === 0xff) return decodeUtf16(body, 'utf-16be');
   if (first === 0 || second === 0) {
-    throw invalid('Body is UTF-16 without a byte-order mark, but JSON is UTF-8');
+    throw invalid('Body is UTF-16 without a byte-order mark, but JSON must be UTF-8');
   }
   if (first === 0x1f && second === 0x8b) {
-    throw invalid('Body is compressed with gzip, which is not taken here');
+    throw invalid('Body is compressed with gzip, which is not supported');
   }
   if (!isUtf8(body)) {
     // Probably a Windows code page, or binary data.
-    throw invalid('Body is not UTF-8: save it so, or write binary keys and values to /v1/kv/{key}');
+    throw invalid(
+      'Body is not UTF-8: encode it as UTF-8, or write binary keys and values to /v1/kv/{key}',
+    );
   }
   const text = view(body).toString('utf8');
   return text.startsWith(BYTE_ORDER_MARK) ? text.slice(BYTE_ORDER_MARK.length) : text;
@@ -97,7 +99,7 @@ function decodeUtf16(body: Uint8Array, encoding: 'utf-16le' | 'utf-16be'): strin
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(body);
   } catch (error) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Body is broken UTF-16', { cause: error });
+    throw new MatrixError('INVALID_ARGUMENT', 'Body is invalid UTF-16', { cause: error });
   }
 }
 

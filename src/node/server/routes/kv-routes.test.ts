@@ -67,7 +67,7 @@ test('a missing key is 404 with a code', async () => {
   const missing = await fetch('/v1/kv/nothing');
   assert.equal(missing.status, 404);
   assert.deepEqual(await missing.json(), {
-    error: 'Key is not there',
+    error: 'Key not found',
     code: 'NOT_FOUND',
     retry: 'no',
     outcome: 'not-applied',
@@ -107,7 +107,7 @@ test('If-Match writes over exactly that version, and 412 tells the current one',
   assert.equal(stale.headers.get('etag'), '"2"');
   assert.deepEqual(await stale.json(), {
     version: 2,
-    error: 'Nothing was written as the version is 2',
+    error: 'Nothing was written because the version is 2',
     code: 'PRECONDITION_FAILED',
     retry: 'no',
     outcome: 'not-applied',
@@ -194,7 +194,7 @@ test('GET with If-Match answers only while it is that version, and 412 tells the
     assert.equal(changed.headers.get('etag'), '"2"');
     assert.deepEqual(await changed.json(), {
       version: 2,
-      error: 'Value is not sent as the version is "2"',
+      error: 'If-Match does not match the current version "2"',
       code: 'PRECONDITION_FAILED',
       retry: 'no',
       outcome: 'not-applied',

@@ -20,7 +20,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'GET',
       path: KEY_PATH,
-      summary: 'The value of a key as raw bytes, its version as ETag',
+      summary: 'Reads a key: the body is the raw value, and the ETag is its version',
       kind: 'read',
       bodyBytesMax: 0,
       query: [],
@@ -30,7 +30,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'PUT',
       path: KEY_PATH,
-      summary: 'Writes the body as the value of a key; If-Match and If-None-Match compare and set',
+      summary: 'Writes the body as the value; use If-Match or If-None-Match for compare-and-set',
       kind: 'write',
       bodyBytesMax: limits.valueBytesMax,
       query: [],
@@ -39,7 +39,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'DELETE',
       path: KEY_PATH,
-      summary: 'Removes a key; removing a missing one succeeds',
+      summary: 'Deletes a key; succeeds even if the key does not exist',
       kind: 'write',
       bodyBytesMax: 0,
       query: [],
@@ -51,7 +51,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
 async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
   const key = keyOf(request);
   const result = await kv.get(key, request.context);
-  if (!result.found) throw new MatrixError('NOT_FOUND', 'Key is not there');
+  if (!result.found) throw new MatrixError('NOT_FOUND', 'Key not found');
   const { version } = result;
   const tag = entityTag(version);
   const mismatch = readMismatch(request.headers, version);
@@ -89,7 +89,8 @@ async function put(
 
 async function remove(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
   const key = keyOf(request);
-  if (request.body.length > 0) throw new MatrixError('INVALID_ARGUMENT', 'DELETE takes no body');
+  if (request.body.length > 0)
+    throw new MatrixError('INVALID_ARGUMENT', 'DELETE does not accept a body');
   const result = await kv.delete({ key, ...preconditionIn(request.headers) }, request.context);
   if (!result.applied) return preconditionFailed(result.version);
   return emptyResponse(204, {
@@ -107,7 +108,7 @@ function keyOf(request: RouteRequest): Uint8Array {
 /** Includes the current version, which the client needs for its next compare-and-set. */
 function preconditionFailed(
   version: number,
-  text = `Nothing was written as ${describeVersion(version)}`,
+  text = `Nothing was written because ${describeVersion(version)}`,
 ): RouteResponse {
   const error = new MatrixError('PRECONDITION_FAILED', text);
   return errorResponse(error, {

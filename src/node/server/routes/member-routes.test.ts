@@ -36,20 +36,20 @@ test('a malformed membership request is rejected with its cause, and changes not
   const cases: readonly (readonly [string, RequestInit, RegExp])[] = [
     ['', post(), /Body is empty/],
     ['', post({ name: 'p3' }), /"address" is missing/],
-    ['', post({ ...good, forced: true }), /"forced" is unknown/],
-    ['', post({ ...good, force: 'true' }), /"force" is neither true nor false/],
+    ['', post({ ...good, forced: true }), /Unknown field "forced"/],
+    ['', post({ ...good, force: 'true' }), /"force" is not a boolean/],
     ...['', 'a=b', 'a,b', '-a', 'a'.repeat(64)].map(
       (name) => ['', post({ ...good, name }), /not a node name/] as const,
     ),
     ...['p3', 'p3:0', 'http://p3:9080', 'a:1,b:2', `${'a'.repeat(254)}:1`].map(
       (address) => ['', post({ ...good, address }), /not an address/] as const,
     ),
-    ['', post({ ...good, address: '0.0.0.0:9080' }), /no particular node/],
-    ['', post({ ...good, address: '[::]:9080' }), /no particular node/],
+    ['', post({ ...good, address: '0.0.0.0:9080' }), /is a wildcard address/],
+    ['', post({ ...good, address: '[::]:9080' }), /is a wildcard address/],
     ['/a%20b', { method: 'DELETE' }, /not a node name/],
-    ['/p3?id=0', { method: 'DELETE' }, /ids begin at 1/],
-    ['/p3/replace?id=', post(), /expected a whole number/],
-    ['/p3/replace', post({ id: 3 }), /"id" is unknown here, known: none/],
+    ['/p3?id=0', { method: 'DELETE' }, /ids start at 1/],
+    ['/p3/replace?id=', post(), /expected a non-negative integer/],
+    ['/p3/replace', post({ id: 3 }), /Unknown field "id", allowed: none/],
   ];
   for (const [path, init, cause] of cases) {
     const response = await fetch(`${MEMBERS}${path}`, init);

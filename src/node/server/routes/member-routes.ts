@@ -35,7 +35,7 @@ export function memberRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/prophet/members/{name}/replace',
-      summary: 'Lets a Prophet member that lost its disk join again under a new id',
+      summary: 'Replaces a Prophet member that lost its disk: it rejoins under a new id',
       kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
       query: ['id'],
@@ -62,7 +62,7 @@ async function retire(
   // An id in the body would be ignored, and the request could then hit the member's successor.
   if (request.body.length > 0) allowFields(parseJsonObject(request.body), []);
   const id = request.query.integer('id');
-  if (id === 0) throw invalid('Parameter id is 0, ids begin at 1');
+  if (id === 0) throw invalid('Parameter id is 0, but ids start at 1');
   const forced = action === 'remove' && request.query.flag('force') ? { isForced: true } : {};
   await admin.changeMember({ action, name, id, ...forced }, request.context);
   return jsonResponse({ action, name }, 202);
@@ -85,7 +85,7 @@ function normalizeAddress(text: string): string {
     );
   }
   if (parsed.host === '0.0.0.0' || parsed.host === '::') {
-    throw invalid(`${text} reaches no particular node: use an address that other nodes can call`);
+    throw invalid(`${text} is a wildcard address: use an address that other nodes can reach`);
   }
   return formatHostPort(parsed);
 }

@@ -77,7 +77,7 @@ test('on loopback a name that others can point there opens nothing', async () =>
     for (const line of READS) {
       const { status, body: text } = await ask(server, line, { host });
       assert.equal(status, 403, `${line} ${host}`);
-      assert.match(JSON.parse(text).error, /^Host \S+ is no name of this node/);
+      assert.match(JSON.parse(text).error, /^Host \S+ is not a name of this node/);
     }
     assert.equal((await ask(server, SET[0], { host }, SET[1])).status, 403, host);
   }

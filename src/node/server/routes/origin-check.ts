@@ -30,13 +30,13 @@ export function originRejection(
 ): string | undefined {
   const host = headerOf(headers, 'host') ?? '';
   if (isLoopback(own.host.toLowerCase()) && !isOwnName(host, own)) {
-    const remedy = 'call it localhost, or tell it the name with --http-names';
-    return `Host ${host} is no name of this node: ${remedy}`;
+    const remedy = 'use localhost, or add the name to --http-names';
+    return `Host ${host} is not a name of this node: ${remedy}`;
   }
   if (!isCrossSite(headers, own)) return undefined;
   // Following a link shows the response to the user, and the linking page cannot read it.
   if (method === 'GET' && headerOf(headers, 'sec-fetch-mode') === 'navigate') return undefined;
-  return 'A page of another site may not use this node, unless --http-names has the name of that site';
+  return 'Cross-site requests are not allowed: add the name of the site to --http-names';
 }
 
 function isLoopback(host: string): boolean {

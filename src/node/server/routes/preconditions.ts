@@ -19,7 +19,7 @@ export function writePrecondition(headers: Headers): Precondition | undefined {
   const ifMatch = headerOf(headers, 'if-match')?.trim();
   const ifNoneMatch = headerOf(headers, 'if-none-match')?.trim();
   if (ifMatch !== undefined && ifNoneMatch !== undefined) {
-    throw invalid('If-Match and If-None-Match exclude each other');
+    throw invalid('If-Match and If-None-Match cannot be used together');
   }
   if (ifNoneMatch !== undefined) {
     if (ifNoneMatch === '*') return { type: 'absent' };
@@ -56,7 +56,7 @@ export function readMismatch(headers: Headers, version: number): string | undefi
   }
   // RFC 9110, 13.1.1. Proxies that compress responses make tags weak.
   if (tags.includes(`W/${tag}`)) return `If-Match never matches a weak tag: send ${tag} without W/`;
-  return `Value is not sent as the version is ${tag}`;
+  return `If-Match does not match the current version ${tag}`;
 }
 
 /**

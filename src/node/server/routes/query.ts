@@ -41,7 +41,7 @@ export class Query {
     for (const name of this.#values.keys()) {
       if (names.includes(name)) continue;
       const known = names.length === 0 ? 'none' : names.join(', ');
-      throw invalid(`Parameter ${JSON.stringify(name)} is unknown here, known: ${known}`);
+      throw invalid(`Unknown parameter ${JSON.stringify(name)}, allowed: ${known}`);
     }
   }
 
@@ -79,7 +79,7 @@ export class Query {
 export function parseInteger(text: string, what: string): number {
   const value = Number(text);
   if (!/^\d{1,16}$/.test(text) || !Number.isSafeInteger(value)) {
-    throw invalid(`${what} is ${JSON.stringify(text)}, expected a whole number`);
+    throw invalid(`${what} is ${JSON.stringify(text)}, expected a non-negative integer`);
   }
   return value;
 }
@@ -95,7 +95,7 @@ export function decodePercent(text: string, what: string): Uint8Array {
   if (broken !== null) {
     throw new MatrixError(
       'INVALID_ARGUMENT',
-      `${what} has a broken percent escape at character ${broken.index + 1}`,
+      `${what} has an invalid percent escape at character ${broken.index + 1}`,
     );
   }
   const bytes = Buffer.allocUnsafe(source.length);

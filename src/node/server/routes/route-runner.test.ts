@@ -16,7 +16,7 @@ test('a part of a value does not become the whole value', async () => {
     const refused = await fetch('/v1/kv/k', { method: 'PUT', body: '456789', headers });
     assert.equal(refused.status, 400, part);
     const { error, code, outcome } = await refused.json();
-    assert.match(error, /^Content-Range .* is a part/);
+    assert.match(error, /^Content-Range .* is partial/);
     assert.deepEqual([code, outcome], ['INVALID_ARGUMENT', 'not-applied']);
   }
   assert.equal(await (await fetch('/v1/kv/k')).text(), '0123456789');
@@ -54,7 +54,7 @@ test('what was compressed for the journey only is not stored as it travelled', a
   const head = 'PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nConnection: close\r\n';
   socket.end(`${head}Transfer-Encoding: gzip, chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n`);
   const answer = await text(socket);
-  assert.match(answer, /^HTTP\/1\.1 501 .*Transfer-Encoding gzip, chunked is not known/s);
+  assert.match(answer, /^HTTP\/1\.1 501 .*Transfer-Encoding gzip, chunked is not supported/s);
   assert.deepEqual(kv.calls, []);
 });
 

@@ -153,13 +153,16 @@ function checkCompleteBody(headers: Headers, { length }: Uint8Array): void {
   const range = headerOf(headers, 'content-range')?.trim() ?? '';
   if (range !== '' && !coversWholeBody(range, length)) {
     // RFC 9110, 9.3.4.
-    const text = `Content-Range ${range} is a part, and only whole values are written`;
+    const text = `Content-Range ${range} is partial, but only complete values can be written`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
   // The server decodes only the chunked transfer coding (RFC 9112, 6.1).
   const coding = headerOf(headers, 'transfer-encoding') ?? 'chunked';
   if (coding.trim().toLowerCase() !== 'chunked') {
-    throw new MatrixError('UNSUPPORTED', `Transfer-Encoding ${coding} is not known, only chunked`);
+    throw new MatrixError(
+      'UNSUPPORTED',
+      `Transfer-Encoding ${coding} is not supported: use chunked`,
+    );
   }
 }
 

@@ -45,13 +45,13 @@ function aboutRoutes(others: readonly Route[]): Route[] {
   const description: Route = {
     ...probe,
     path: '/v1/openapi.yaml',
-    summary: 'This API as an OpenAPI 3.1 document',
+    summary: 'The OpenAPI 3.1 document of this API',
     handle: readDescription,
   };
   const list: Route = {
     ...probe,
     path: '/',
-    summary: 'This list',
+    summary: 'Lists all routes',
     handle: () => response,
   };
   const routes = [...others, description, list];
@@ -67,7 +67,7 @@ async function readDescription(): Promise<RouteResponse> {
   try {
     return rawResponse(await readFile(DESCRIPTION), { 'content-type': 'application/yaml' });
   } catch (error) {
-    throw new MatrixError('UNSUPPORTED', 'This build does not carry its API description', {
+    throw new MatrixError('UNSUPPORTED', 'This build does not include the OpenAPI document', {
       cause: error,
     });
   }

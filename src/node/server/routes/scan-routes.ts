@@ -31,7 +31,7 @@ export function scanRoutes(kv: KvService): Route[] {
     {
       method: 'GET',
       path: '/v1/kv',
-      summary: 'Keys in order: ?prefix=&start=&end=&limit=&reverse=&keysOnly=&encoding=&continue=',
+      summary: 'Scans keys: ?prefix=&start=&end=&limit=&reverse=&keysOnly=&encoding=&continue=',
       kind: 'read',
       bodyBytesMax: 0,
       query: ['prefix', 'start', 'end', 'limit', 'reverse', 'keysOnly', 'encoding', 'continue'],
@@ -40,7 +40,7 @@ export function scanRoutes(kv: KvService): Route[] {
     {
       method: 'GET',
       path: '/v1/count',
-      summary: 'How many keys there are: ?prefix=&start=&end=&continue=',
+      summary: 'Counts keys: ?prefix=&start=&end=&continue=',
       kind: 'read',
       bodyBytesMax: 0,
       query: ['prefix', 'start', 'end', 'continue'],
@@ -145,5 +145,8 @@ export function decodeScanToken(token: string): ScanPosition {
 }
 
 function invalidToken(): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', 'Parameter continue is not a token of this server');
+  return new MatrixError(
+    'INVALID_ARGUMENT',
+    'Parameter continue is not a valid continuation token',
+  );
 }

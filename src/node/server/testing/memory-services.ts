@@ -161,7 +161,7 @@ export class MemoryKv implements KvService {
 
   async #wait(gate: Promise<void>, { deadline, signal }: CallContext): Promise<void> {
     const late = Promise.withResolvers<void>();
-    const stop = (): void => late.reject(new MatrixError('TIMEOUT', 'No answer in time'));
+    const stop = (): void => late.reject(new MatrixError('TIMEOUT', 'No response in time'));
     signal?.addEventListener('abort', stop, { once: true });
     const waitMs = this.ignoresDeadline ? undefined : deadline - this.#clock.now();
     const timer = waitMs === undefined ? undefined : this.#clock.after(waitMs, stop);
