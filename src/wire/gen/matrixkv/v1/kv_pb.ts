@@ -44,7 +44,7 @@ export function readGetRequest(
 export interface GetResponse {
   found: boolean;
   value: Uint8Array;
-  /** Grows with every write of the key; 0 when it is absent. */
+  /** Increases with every write to the key. 0 if the key does not exist. */
   version: number;
 }
 
@@ -88,13 +88,13 @@ export function readGetResponse(
   return message;
 }
 
-/** Write only if this holds; compare-and-set is `version`. */
+/** A condition that must hold for a write to be applied. Use `version` for compare-and-set. */
 export interface Precondition {
-  condition: /** True: the key must be absent. */
+  condition: /** Set to true to require that the key does not exist. */
     | { case: 'absent'; value: boolean }
-    /** True: the key must be present. */
+    /** Set to true to require that the key exists. */
     | { case: 'present'; value: boolean }
-    /** The key must be present with exactly this version. */
+    /** Requires that the key exists and has exactly this version. */
     | { case: 'version'; value: number }
     | { case: undefined; value?: undefined };
 }
@@ -197,10 +197,10 @@ export function readPutRequest(
 }
 
 export interface PutResponse {
-  /** False when the precondition did not hold: nothing was written. */ applied: boolean;
-  /** Whether the key was there before. */
+  /** False if the precondition failed. Nothing was written in that case. */ applied: boolean;
+  /** Whether the key existed before the request. */
   existed: boolean;
-  /** The version written, or the current version (0: absent) when not applied. */
+  /** The new version. If the write was not applied, the current version (0 for a missing key). */
   version: number;
 }
 
@@ -331,10 +331,10 @@ export function readDeleteResponse(
 }
 
 export interface ScanRequest {
-  /** Inclusive; empty means from the first key. */ start: Uint8Array;
-  /** Exclusive; empty means to the last key. */
+  /** Inclusive. Empty starts at the first key. */ start: Uint8Array;
+  /** Exclusive. Empty means no upper bound. */
   end: Uint8Array;
-  /** At most so many keys; 0 means the server's default of 100. */
+  /** The maximum number of keys to return. 0 selects the default of 100. */
   limit: number;
   reverse: boolean;
   keysOnly: boolean;
@@ -438,7 +438,10 @@ export function readScanItem(
 
 export interface ScanResponse {
   items: ScanItem[];
-  /** Present when there is more: the next `start`, or the next `end` of a reverse scan. */
+  /**
+   * Set if there may be more keys. To get the next page, pass it as `start`, or as `end` in a
+   * reverse scan.
+   */
   next: Uint8Array | undefined;
 }
 
@@ -542,9 +545,13 @@ export function readBatchWrite(
   return message;
 }
 
-/** All of them happen at once, or none. Each precondition is judged by what was there before. */
+/**
+ * An atomic batch: either all writes are applied or none. Every precondition is evaluated against
+ * the state before the batch.
+ */
 export interface BatchRequest {
-  /** 1 to 1,024, each of another key. All keys must lie in one shard. */ writes: BatchWrite[];
+  /** 1 to 1,024 writes to distinct keys. All keys must belong to the same shard. */
+  writes: BatchWrite[];
 }
 
 export interface BatchRequestInit {
@@ -579,12 +586,12 @@ export function readBatchRequest(
 }
 
 export interface BatchResult {
-  /** Whether the precondition of this write held; true when it has none. */ conditionHeld: boolean;
-  /** Whether the key was there before. */
+  /** Whether the precondition of this write held. True if it has none. */ conditionHeld: boolean;
+  /** Whether the key existed before the batch. */
   existed: boolean;
   /**
-   * The version written, the same for the whole batch; the current version (0: absent) when it was
-   * not applied.
+   * The new version, which is the same for the whole batch. If the batch was not applied, the key's
+   * current version (0 for a missing key).
    */
   version: number;
 }
@@ -630,8 +637,8 @@ export function readBatchResult(
 }
 
 export interface BatchResponse {
-  /** False when a precondition did not hold: nothing was written. */ applied: boolean;
-  /** One for each write, in their order. */
+  /** False if any precondition failed. Nothing was written in that case. */ applied: boolean;
+  /** One result per write, in request order. */
   results: BatchResult[];
 }
 
@@ -671,8 +678,8 @@ export function readBatchResponse(
 }
 
 export interface CountRequest {
-  /** Inclusive; empty means from the first key. */ start: Uint8Array;
-  /** Exclusive; empty means to the last key. */
+  /** Inclusive. Empty starts at the first key. */ start: Uint8Array;
+  /** Exclusive. Empty means no upper bound. */
   end: Uint8Array;
 }
 
@@ -712,8 +719,9 @@ export function readCountRequest(
 }
 
 export interface CountResponse {
-  /** How many keys there are from `start` to `next`, or to the end without it. */ count: number;
-  /** Present when the rest is still to be counted: the next `start`. */
+  /** The number of keys from `start` to `next`, or to the end of the range if `next` is unset. */
+  count: number;
+  /** Set if part of the range is not counted yet. Pass it as `start` and add up the counts. */
   next: Uint8Array | undefined;
 }
 

@@ -68,10 +68,10 @@ import {
   writeSession,
 } from './shard_pb.ts';
 
-/** One without a request is a ping: every node rejects it at once. */
+/** An operation without a request is a ping, which every node rejects immediately. */
 export interface Operation {
-  /** Of the client's choice; the answer repeats it. */ id: number;
-  /** How long the client goes on waiting. */
+  /** Chosen by the client and echoed in the response. */ id: number;
+  /** The time that the client will still wait for the response. */
   timeoutMs: number;
   request:
     | { case: 'get'; value: GetRequest }
@@ -82,7 +82,7 @@ export interface Operation {
     | { case: 'count'; value: CountRequest }
     | { case: 'places'; value: PlacesRequest }
     | { case: undefined; value?: undefined };
-  /** Of writes, so that the client may repeat them at any node. Without it a write is made once. */
+  /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
 }
 
@@ -390,12 +390,15 @@ export function readOperationAnswer(
   return message;
 }
 
-/** Which node leads a range of keys at the moment. Only advice: every node takes every operation. */
+/**
+ * The current leader of a key range. This is only a hint, because every node accepts every
+ * operation.
+ */
 export interface Place {
   start: Uint8Array;
-  /** Empty: to the end. */
+  /** Empty means no upper bound. */
   end: Uint8Array;
-  /** `host:port`; empty when nobody is known to lead. */
+  /** `host:port`, or empty if no leader is known. */
   address: string;
 }
 
@@ -442,7 +445,7 @@ export function readPlace(
 export interface PlacesRequest {
   start: Uint8Array;
   end: Uint8Array;
-  /** At most so many; 0: all. */
+  /** The maximum number of places to return. 0 returns all. */
   limit: number;
 }
 
@@ -522,9 +525,10 @@ export function readPlacesResponse(
 
 export interface OperateRequest {
   /**
-   * Of the first message: the cluster that the client knows, so that it does not end up in another one
-   * behind an address that changed hands. Empty when it knows none yet. Encode it before `operations`,
-   * because a node starts the first operations of a long message before it has read the rest.
+   * Set in the first message: the id of the cluster that the client expects, so that a reused
+   * address cannot lead it to another cluster. Empty if the client does not know it yet. Encode it
+   * before `operations`, because a node starts the first operations of a long message before it has
+   * read the rest.
    */
   clusterId: string;
   operations: Operation[];
@@ -566,11 +570,17 @@ export function readOperateRequest(
 }
 
 export interface OperateResponse {
-  /** Of the first message, which comes before any answer. */ clusterId: string;
+  /** Set in the first message, which precedes all responses. */ clusterId: string;
   answers: OperationAnswer[];
-  /** Where operations of this message were carried out when that was at another node: go there next time. */
+  /**
+   * The leaders to which operations of this message were forwarded. The client should send later
+   * operations on those ranges directly to them.
+   */
   places: Place[];
-  /** A message of the client is arriving slowly. This is the id of the last operation before it, or 0. */
+  /**
+   * Reports progress while a message from the client is arriving slowly. The value is the id of the
+   * last operation before that message, or 0.
+   */
   receivingAfter: number | undefined;
 }
 

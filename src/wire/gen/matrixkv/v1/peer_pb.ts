@@ -84,22 +84,25 @@ import {
   writeShard,
 } from './shard_pb.ts';
 
-/** How full a disk is, as its own store judges it. */
+/** The disk usage level, as determined by the store itself. */
 export const DiskLevel = {
   UNSPECIFIED: 0,
   ROOMY: 1,
-  /** Gets no further replicas. */
+  /** The store receives no new replicas. */
   CROWDED: 2,
-  /** Takes no new data, only deletes. */
+  /** The store rejects new data and accepts only deletes. */
   FULL: 3,
-  /** Writes nothing any more. */
+  /** The store has stopped writing. */
   EXHAUSTED: 4,
 } as const;
 export type DiskLevel = (typeof DiskLevel)[keyof typeof DiskLevel] | UnknownEnum;
 
 export const ReplicaHashResponse_State = {
   UNSPECIFIED: 0,
-  /** Not applied yet, never computed, forgotten, or there was no room for it. */
+  /**
+   * The entry is not applied yet, or the hash was never computed, was evicted, or was skipped for
+   * lack of capacity.
+   */
   UNKNOWN: 1,
   PENDING: 2,
   DONE: 3,
@@ -613,7 +616,7 @@ export function readPeerResponse(
   return message;
 }
 
-/** One operation on one shard, addressed to the replica that leads it. */
+/** One operation on one shard, addressed to the shard's leader. */
 export interface ShardRequest {
   shardId: number;
   generation: number;
@@ -625,7 +628,7 @@ export interface ShardRequest {
     | { case: 'batch'; value: BatchRequest }
     | { case: 'count'; value: CountRequest }
     | { case: undefined; value?: undefined };
-  /** Of writes only. */
+  /** Set only for writes. */
   session: Session | undefined;
 }
 
@@ -966,14 +969,14 @@ export function readStoreDescriptor(
   return message;
 }
 
-/** Idempotent: a name that is registered with this nonce gets the same id again. */
+/** Idempotent: a name that is already registered with this nonce gets the same id again. */
 export interface RegisterStoreRequest {
-  /** Without id for a new store; with id to announce a restart and a new address. */
+  /** A new store omits the id. A known store sets it to announce a restart and its new address. */
   store: StoreDescriptor | undefined;
   incarnation: number;
-  /** 16 random bytes that the data directory keeps from its creation on. */
+  /** 16 random bytes, generated when the data directory was created. */
   nonce: Uint8Array;
-  /** Of the starts before this one, the newest first. */
+  /** The previous incarnations, newest first. */
   earlierIncarnations: number[];
 }
 
@@ -1033,7 +1036,7 @@ export function readRegisterStoreRequest(
 
 export interface RegisterStoreResponse {
   storeId: number;
-  /** The first shards, present when this call completed the bootstrap quorum or later. */
+  /** The initial shards. Set once the bootstrap quorum is complete, by this call or an earlier one. */
   initialShards: Shard[];
 }
 
@@ -1078,9 +1081,9 @@ export function readRegisterStoreResponse(
 
 export interface ReplicaHealth {
   replicaId: number;
-  /** Silent for so long, as the leader sees it; 0 when it answers. */
+  /** How long the leader has had no response from the replica. 0 if it is responding. */
   downSeconds: number;
-  /** Far behind, or receiving a snapshot. */
+  /** The replica is far behind, or is receiving a snapshot. */
   isPending: boolean;
 }
 
@@ -1124,7 +1127,7 @@ export function readReplicaHealth(
   return message;
 }
 
-/** What the leader of a shard reports. */
+/** The status of a shard, reported by its leader. */
 export interface ShardReport {
   shard: Shard | undefined;
   term: number;
@@ -1196,10 +1199,10 @@ export function readShardReport(
   return message;
 }
 
-/** A replica that is out of service, as a record of it is damaged. */
+/** A replica that is quarantined because one of its records is corrupt. */
 export interface DamagedReplica {
   shardId: number;
-  /** 0 when even that is damaged: its group will tell the store. */
+  /** 0 if the id itself is unreadable. The store then learns it from the group. */
   replicaId: number;
 }
 
@@ -1249,12 +1252,12 @@ export interface StoreHeartbeatRequest {
   leaders: number;
   snapshotsSending: number;
   snapshotsReceiving: number;
-  /** Shards led by this store: those that changed, and all of them now and then. */
+  /** The shards that this store leads: those that changed, and periodically all of them. */
   reports: ShardReport[];
-  /** True when `reports` holds every shard led by this store. */
+  /** True if `reports` contains every shard that this store leads. */
   isComplete: boolean;
   diskLevel: DiskLevel;
-  /** On this store, a bounded number of them; the others are told once these are replaced. */
+  /** The corrupt replicas on this store, up to a limit. The rest follow once these are replaced. */
   damagedReplicas: DamagedReplica[];
   /** The highest cluster version that the node supports; 0 means 1. */
   supportedVersion: number;
@@ -1523,7 +1526,7 @@ export function readTransferLeader(
 }
 
 export interface Split {
-  /** One new shard for each key, ascending; the last part keeps the id of the shard. */
+  /** Ascending. Each key creates one new shard, and the last part keeps the original shard id. */
   keys: Uint8Array[];
 }
 
@@ -1557,7 +1560,7 @@ export function readSplit(
   return message;
 }
 
-/** One thing that Prophet wants done by the leader of a shard; void if the epoch moved on. */
+/** One action that Prophet requests from a shard's leader. It is ignored if the epoch has changed. */
 export interface ShardStep {
   shardId: number;
   epoch: Epoch | undefined;
@@ -1683,15 +1686,15 @@ export function readShardStep(
 export interface StoreHeartbeatResponse {
   prophetTerm: number;
   steps: ShardStep[];
-  /** Shards created at bootstrap of which this store holds a replica that it never reported. */
+  /** Shards created at bootstrap that have a replica on this store which it has never reported. */
   initialShards: Shard[];
-  /** The addresses of all stores, when they changed since `stores_version` of the last answer. */
+  /** The addresses of all stores, if they changed since Prophet last sent them to this store. */
   stores: StoreDescriptor[];
-  /** Stores that take no new data as their disks are full. */
+  /** Stores that reject new data because their disks are full. */
   fullStoreIds: number[];
-  /** The asking store is being emptied. */
+  /** The calling store is being drained. */
   isDraining: boolean;
-  /** Of each of `stores` the process that registered last. */
+  /** For each entry of `stores`, the incarnation that registered last. */
   incarnations: number[];
 }
 
@@ -1847,9 +1850,9 @@ export function readAllocateIdsResponse(
 
 export interface RoutesRequest {
   start: Uint8Array;
-  /** Empty: to the end. */
+  /** Empty means no upper bound. */
   end: Uint8Array;
-  /** At most so many; 0: all. */
+  /** The maximum number of routes to return. 0 returns all. */
   limit: number;
 }
 
@@ -1946,7 +1949,7 @@ export function readRoute(
 }
 
 export interface RoutesResponse {
-  /** In key order, without hole or overlap once the cluster is bootstrapped. */ routes: Route[];
+  /** In key order, without gaps or overlaps once the cluster is bootstrapped. */ routes: Route[];
 }
 
 export interface RoutesResponseInit {
@@ -2014,9 +2017,9 @@ export interface StoreStatus {
   capacityBytes: number;
   freeBytes: number;
   diskLevel: DiskLevel;
-  /** Out of service, and not replaced yet. */
+  /** Quarantined replicas that have not been replaced yet. */
   damagedReplicas: number;
-  /** Of the process that registered last. */
+  /** The incarnation that registered last. */
   incarnation: number;
 }
 
@@ -2179,7 +2182,7 @@ export interface ReplicaDamage {
   shardId: number;
   replicaId: number;
   storeId: number;
-  /** Why it is not being replaced; empty while it is. */
+  /** Why the replica is not being replaced. Empty while the replacement is in progress. */
   blockedBy: string;
 }
 
@@ -2228,7 +2231,7 @@ export function readReplicaDamage(
   return message;
 }
 
-/** A member of Prophet as its leader sees it. */
+/** The health of a Prophet member, as seen by Prophet's leader. */
 export interface MemberHealth {
   replicaId: number;
   isUp: boolean;
@@ -2285,9 +2288,9 @@ export interface Member {
   replicaId: number;
   name: string;
   address: string;
-  /** Of its data directory; empty until a node has claimed the member. */
+  /** Identifies the member's data directory. Empty until a node has claimed the member. */
   nonce: Uint8Array;
-  /** Its removal is requested, and not complete yet. */
+  /** The member's removal was requested and is not complete yet. */
   isLeaving: boolean;
 }
 
@@ -2341,11 +2344,11 @@ export function readMember(
   return message;
 }
 
-/** Prophet's members since their first change (ADR 0041). The higher revision is the newer one. */
+/** Prophet's members, from the first membership change on (ADR 0041). A higher revision is newer. */
 export interface Membership {
   revision: number;
   members: Member[];
-  /** As they were configured before the first change. */
+  /** The members that were configured before the first change. */
   founders: MemberAddress[];
 }
 
@@ -2434,9 +2437,9 @@ export interface ChangeMemberRequest {
   name: string;
   /** For add. */
   address: string;
-  /** For remove and replace: nothing happens if the name has another member by now. */
+  /** For remove and replace: the request has no effect if the name now belongs to another member. */
   replicaId: number;
-  /** The founders are configured with --join, although they were not started so. */
+  /** Asserts that the founders are configured with --join, although they were started without it. */
   isForced: boolean;
 }
 
@@ -2535,11 +2538,11 @@ export interface ClusterResponse {
   shards: number;
   shardsUnderReplicated: number;
   shardsWithoutLeader: number;
-  /** A bounded number of them; `StoreStatus` counts all. */
+  /** Limited in length. `StoreStatus` has the full counts. */
   damagedReplicas: ReplicaDamage[];
-  /** The first few of `shards_under_replicated`. */
+  /** The ids of the first few under-replicated shards. */
   underReplicatedShardIds: number[];
-  /** Empty when the leader cannot tell. */
+  /** Empty if the leader does not know their health. */
   prophetMembers: MemberHealth[];
   /** Absent until the first membership change. */
   membership: Membership | undefined;
@@ -2671,7 +2674,7 @@ export function readClusterResponse(
   return message;
 }
 
-/** Can the cluster do without this store? */
+/** Checks whether the cluster can tolerate the loss of this store. */
 export interface SafetyRequest {
   storeId: number;
 }
@@ -2706,7 +2709,7 @@ export function readSafetyRequest(
   return message;
 }
 
-/** One sentence for people. */
+/** A human-readable sentence. */
 export interface Remark {
   text: string;
 }
@@ -2742,12 +2745,12 @@ export function readRemark(
 }
 
 export interface SafetyResponse {
-  /** It may be away for a while. */ canRestart: boolean;
-  /** Its disk may be destroyed. */
+  /** The store can be down temporarily. */ canRestart: boolean;
+  /** The store's disk can be destroyed. */
   canForget: boolean;
-  /** Why not. */
+  /** The reasons why it is unsafe. */
   blockers: Remark[];
-  /** What it costs although it may be done. */
+  /** The consequences of proceeding, even if it is safe. */
   warnings: Remark[];
 }
 
@@ -2859,10 +2862,10 @@ export function readDrainResponse(
   return message;
 }
 
-/** Asked by a Prophet member with an empty data directory before it may vote (ADR 0008). */
+/** Sent by a Prophet member with an empty data directory before it may vote (ADR 0008). */
 export interface ProbeMemberRequest {
   name: string;
-  /** Identity of the member's data directory. Empty: only ask, claim nothing. */
+  /** Identifies the member's data directory. If empty, the request is a query and claims nothing. */
   nonce: Uint8Array;
   /** The member that the node claims; 0 from a founder. */
   replicaId: number;
@@ -2913,7 +2916,7 @@ export function readProbeMemberRequest(
 }
 
 export interface ProbeMemberResponse {
-  /** True when this name has taken part with another disk: the asking one has forgotten its votes. */
+  /** True if this name has participated with another disk, so the caller has lost its votes. */
   hasTakenPart: boolean;
 }
 
@@ -3021,15 +3024,21 @@ export function readTransferLeaderResponse(
   return message;
 }
 
-/** Asked by a replica that hears nothing from its group: am I still a member? (ADR 0031) */
+/**
+ * Sent by a replica that gets no messages from its group, to check whether it is still a member
+ * (ADR 0031).
+ */
 export interface ProbeReplicaRequest {
   shardId: number;
   replicaId: number;
-  /** Of a member of Prophet that has voted, or is about to: its disk and this start are to be remembered. */
+  /**
+   * Set by a Prophet member that has voted or is about to. The receiver records the member's disk
+   * and incarnation.
+   */
   memberName: string;
   memberNonce: Uint8Array;
   incarnation: number;
-  /** Of the starts before this one, the newest first. */
+  /** The previous incarnations, newest first. */
   earlierIncarnations: number[];
 }
 
@@ -3100,17 +3109,17 @@ export function readProbeReplicaRequest(
 }
 
 export interface ProbeReplicaResponse {
-  /** The shard as a replica that applied it knows it; absent when this store has no such shard. */
+  /** The shard as applied by the receiver's replica. Absent if the store has no such shard. */
   shard: Shard | undefined;
-  /** Of Prophet's group: true once the answering member has ever taken part in an election. */
+  /** For Prophet's group: true if the responding member has ever participated in an election. */
   hasHistory: boolean;
-  /** The asking member had another disk when it first voted. */
+  /** The calling member had another disk when it first voted. */
   hasOtherDisk: boolean;
-  /** The asking member has the disk of that name, but as it was before a later start. */
+  /** The calling member runs on an outdated copy of its disk. */
   isLeftBehind: boolean;
-  /** Of Prophet's group: the highest cluster version that the responding node supports; 0 means 1. */
+  /** For Prophet's group: the highest cluster version that the responding node supports; 0 means 1. */
   supportedVersion: number;
-  /** Of Prophet's group: the cluster version in its data directory; 0 means 1. */
+  /** For Prophet's group: the cluster version in that node's data directory; 0 means 1. */
   clusterVersion: number;
 }
 
@@ -3180,7 +3189,7 @@ export function readProbeReplicaResponse(
   return message;
 }
 
-/** The hash of a replica's whole state as of one entry, which asked for it (lesson 23). */
+/** Fetches the hash of a replica's entire state at the log entry that requested it (lesson 23). */
 export interface ReplicaHashRequest {
   shardId: number;
   replicaId: number;
@@ -3233,7 +3242,7 @@ export function readReplicaHashRequest(
 
 export interface ReplicaHashResponse {
   state: ReplicaHashResponse_State;
-  /** SHA-256, when done. */
+  /** SHA-256. Set in STATE_DONE. */
   hash: Uint8Array;
 }
 

@@ -347,7 +347,7 @@ export function readAppendResponse(
 export interface Heartbeat {
   commit: number;
   readSequence: number;
-  /** Nothing happens in the group: whoever has everything may sleep until something does. */
+  /** The group is idle, so a follower that is caught up may hibernate. */
   maySleep: boolean;
 }
 
@@ -393,7 +393,10 @@ export function readHeartbeat(
 
 export interface HeartbeatResponse {
   readSequence: number;
-  /** The sender took the offer. One that does not know of it never does, and keeps its leader awake. */
+  /**
+   * The follower is hibernating. A release without hibernation never sets this, which keeps its
+   * leader awake.
+   */
   isAsleep: boolean;
 }
 
@@ -459,10 +462,10 @@ export function readTimeoutNow(
   return message;
 }
 
-/** One Raft message and what the receiver must know of the group to place it. */
+/** One Raft message, with the information that the receiver needs to route it to its group. */
 export interface Envelope {
   shardId: number;
-  /** The store this is meant for; 0 for the Prophet group. */
+  /** The target store, or 0 for the Prophet group. */
   toStoreId: number;
   from: Replica | undefined;
   to: Replica | undefined;

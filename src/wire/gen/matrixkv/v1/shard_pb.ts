@@ -13,18 +13,18 @@ import type { ProtoFile } from '../../../protobuf/service.ts';
 export const ReplicaRole = {
   UNSPECIFIED: 0,
   VOTER: 1,
-  /** Receives the log, counts in no quorum. */
+  /** Receives the log, but does not count toward a quorum. */
   LEARNER: 2,
 } as const;
 export type ReplicaRole = (typeof ReplicaRole)[keyof typeof ReplicaRole] | UnknownEnum;
 
 export const RetryAdvice = {
   UNSPECIFIED: 0,
-  /** The same request fails again. */
+  /** The same request would fail again. */
   NO: 1,
-  /** After a pause. */
+  /** Retry after a backoff. */
   LATER: 2,
-  /** At another node, at once. */
+  /** Retry immediately at another node. */
   ELSEWHERE: 3,
 } as const;
 export type RetryAdvice = (typeof RetryAdvice)[keyof typeof RetryAdvice] | UnknownEnum;
@@ -75,10 +75,10 @@ export function readReplica(
   return message;
 }
 
-/** How new a piece of knowledge about a shard is. A request must name the generation exactly. */
+/** The version of a shard's metadata. A request must match the generation exactly. */
 export interface Epoch {
-  /** Grows when the range changes. */ generation: number;
-  /** Grows when the members change. */
+  /** Increases when the range changes. */ generation: number;
+  /** Increases when the membership changes. */
   confVersion: number;
 }
 
@@ -117,7 +117,7 @@ export function readEpoch(
   return message;
 }
 
-/** One range of keys and its replicas. An empty end means that the range has no end. */
+/** A key range and its replicas. An empty `end` means no upper bound. */
 export interface Shard {
   id: number;
   start: Uint8Array;
@@ -176,7 +176,7 @@ export function readShard(
   return message;
 }
 
-/** The leader of a group as one replica knows it. */
+/** The leader of a group, as known to one replica. */
 export interface Leader {
   replicaId: number;
   storeId: number;
@@ -223,11 +223,15 @@ export function readLeader(
   return message;
 }
 
-/** Exactly-once writes: the same session and sequence is applied at most once (ADR 0005). */
+/**
+ * Exactly-once writes: a write with the same session and sequence number is applied at most once
+ * (ADR 0005).
+ */
 export interface Session {
-  /** 16 bytes: six of creation time in milliseconds, ten of chance. */ clientId: Uint8Array;
+  /** 16 bytes: a 6-byte creation time in milliseconds, then 10 random bytes. */
+  clientId: Uint8Array;
   sequence: number;
-  /** Every answer below this sequence has arrived and may be forgotten. */
+  /** The client has received all responses below this sequence number, so the server may drop them. */
   acknowledgedBelow: number;
 }
 
@@ -271,20 +275,20 @@ export function readSession(
   return message;
 }
 
-/** A failure. Over unary gRPC it travels in the trailer `matrixkv-error-bin`. */
+/** An error. Unary gRPC calls return it in the trailer `matrixkv-error-bin`. */
 export interface Error {
-  /** A code of the closed list in src/kernel/errors.ts, for example "NOT_LEADER". */ code: string;
-  /** What is wrong, with the values that matter. */
+  /** One of the codes listed in src/kernel/errors.ts, for example "NOT_LEADER". */ code: string;
+  /** A human-readable description. */
   message: string;
   retry: RetryAdvice;
-  /** True when a write may have happened, or may happen yet. */
+  /** True if a write may have been applied, or may still be applied. */
   outcomeUnknown: boolean;
-  /** A pause that the server asks for. */
+  /** The time that the server asks the client to wait before it retries. */
   retryAfterMs: number;
   leader: Leader | undefined;
-  /** Every current shard of the answering store that overlaps the requested range. */
+  /** Every current shard on the responding store that overlaps the requested range. */
   shards: Shard[];
-  /** Of SESSION_EXPIRED: 16 bytes, a new session must be later. Empty otherwise. */
+  /** For SESSION_EXPIRED: 16 bytes that the id of a new session must exceed. Otherwise empty. */
   sessionFloor: Uint8Array;
 }
 

@@ -28,30 +28,33 @@ import {
   writeEnvelope,
 } from './raft_pb.ts';
 
-/** Who speaks, and to whom it believes to speak. */
+/** Identifies the sender and the store that it expects to reach. */
 export interface Hello {
   clusterId: string;
   fromStoreId: number;
   incarnation: number;
-  /** Where the sender listens. */
+  /** The sender's advertised address. */
   fromAddress: string;
-  /** 0 when any store may answer at this address. */
+  /** 0 accepts any store at this address. */
   toStoreId: number;
   protocolVersion: number;
-  /** The number that the process has by now, while `incarnation` is the one with which it began; 0: it takes none. */
+  /**
+   * The current incarnation of the process, whereas `incarnation` is the one that it started with.
+   * 0 if the process does not renew its incarnation.
+   */
   newestIncarnation: number;
-  /** Those before the newest one, the last first (kernel/incarnation.ts). */
+  /** The incarnations before the newest one, newest first (kernel/incarnation.ts). */
   earlierIncarnations: number[];
   /**
-   * Who the sender's members of Prophet are, and where: `name=host:port` with commas. Nodes of one cluster agree; a
-   * copy of it beside the original does not.
+   * The sender's configured Prophet members, as comma-separated `name=host:port`. The nodes of one
+   * cluster agree on them, but a copy that runs next to the original does not.
    */
   prophetMembers: string;
   /** The highest cluster version that the sender supports; 0 means 1. */
   supportedVersion: number;
-  /** The cluster version in its data directory; 0 means 1. */
+  /** The cluster version in the sender's data directory; 0 means 1. */
   clusterVersion: number;
-  /** The newest one that the sender knows; absent until the first membership change. */
+  /** The newest membership that the sender knows. Absent until the first membership change. */
   membership: Membership | undefined;
   /** Identifies the sender's data directory. */
   nonce: Uint8Array;
@@ -164,7 +167,7 @@ export function readHello(
 export interface Call {
   id: number;
   toStoreId: number;
-  /** How long the caller goes on waiting. */
+  /** The time that the caller will still wait for the response. */
   timeoutMs: number;
   request: PeerRequest | undefined;
 }
@@ -255,9 +258,10 @@ export function readAnswer(
 }
 
 /**
- * Heartbeats, and answers to them, of many groups in one message: one entry in every column each.
- * Whole numbers below 2^53 travel as doubles, which need no conversion: an idle node with many
- * shards does little else. The receiver knows these groups, so ranges and epochs are left out.
+ * The heartbeats and heartbeat responses of many groups, each with one entry in every column.
+ * Integers below 2^53 are sent as doubles, which need no conversion. That matters because
+ * heartbeats are most of the work of an idle node with many shards. Ranges and epochs are omitted
+ * because the receiver knows these groups.
  */
 export interface Heartbeats {
   shardId: number[];
@@ -266,11 +270,11 @@ export interface Heartbeats {
   fromReplicaId: number[];
   toReplicaId: number[];
   term: number[];
-  /** Of a heartbeat; 0 in an answer. */
+  /** 0 in a response. */
   commit: number[];
   readSequence: number[];
   isResponse: boolean[];
-  /** Of a heartbeat: the receiver may sleep; of an answer: it does. */
+  /** In a heartbeat: the receiver may hibernate. In a response: the sender is hibernating. */
   sleep: boolean[];
 }
 
@@ -407,9 +411,12 @@ export function readExchangeRequest(
 }
 
 export interface ExchangeResponse {
-  /** Answers the caller's hello. */ hello: Hello | undefined;
+  /** The response to the caller's hello. */ hello: Hello | undefined;
   answers: Answer[];
-  /** A frame of the caller is arriving slowly. This is the id of the last call before it, or 0. */
+  /**
+   * Reports progress while a frame from the caller is arriving slowly. The value is the id of the
+   * last call before that frame, or 0.
+   */
   receivingAfter: number | undefined;
 }
 
@@ -455,10 +462,10 @@ export function readExchangeResponse(
 
 export interface InstallSnapshotRequest {
   hello: Hello | undefined;
-  /** Of the first message: what the snapshot is (snapshot-codec.ts). */
+  /** Set in the first message. Describes the snapshot (snapshot-codec.ts). */
   header: Uint8Array;
   chunk: Uint8Array;
-  /** Of the last message. A stream that ends without it was cut off, and its content is worth nothing. */
+  /** Set in the last message. A stream that ends without it is truncated and must be discarded. */
   isLast: boolean;
 }
 
