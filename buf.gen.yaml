@@ -1,4 +1,4 @@
-# `npm run gen`: proto/ -> src/wire/gen, by a plugin of our own (ADR 0021).
+# `npm run gen` generates src/wire/gen from proto/ with our own plugin (ADR 0021).
 version: v2
 clean: true
 inputs:

@@ -5,7 +5,7 @@ lint:
   use:
     - STANDARD
   except:
-    - SERVICE_SUFFIX # matrixkv.v1.KV says it already
+    - SERVICE_SUFFIX # The service is named KV, not KVService
 breaking:
   use:
     - WIRE_JSON

@@ -1,5 +1,6 @@
-// Compiles `src` into `dist/`, which is what others install. npm runs it whenever it packs, also for `npm install` of a
-// git address, and after `npm ci`. Plain JavaScript, as it runs on whatever Node is there.
+// Compiles `src` into `dist/`, which is what users install. npm runs this when it packs the package
+// (including `npm install` from a git URL) and after `npm ci`. It is plain JavaScript because it
+// must run on any Node version.
 
 import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 const HOME = fileURLToPath(new URL('..', import.meta.url));
 
-/** Undefined where the packages for development were left out, as by `npm ci --omit=dev`. */
+/** Returns undefined if devDependencies are not installed, as after `npm ci --omit=dev`. */
 function findCompiler() {
   try {
     const manifest = createRequire(import.meta.url).resolve('typescript/package.json');
@@ -33,7 +34,7 @@ function compile(compiler) {
 const { npm_command: command, npm_lifecycle_event: event } = process.env;
 const compiler = findCompiler();
 if (event === 'prepare' && (command === 'pack' || command === 'publish')) {
-  // Done a moment ago, by `prepack`.
+  // `prepack` has just compiled the package.
 } else if (compiler !== undefined && existsSync(join(HOME, 'src'))) {
   process.exitCode = compile(compiler);
 } else if (event === 'prepack') {

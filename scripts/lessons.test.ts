@@ -1,4 +1,4 @@
-// docs/internals/lessons.md says that tests hold each lesson, and that their names tell which.
+// Checks that each lesson in docs/internals/lessons.md is cited in the name of a test.
 
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { test } from 'node:test';
 const ROOT = join(import.meta.dirname, '..');
 const TESTS = ['src/**/*.test.ts', 'test/**/*.test.ts'];
 const ROW = /^\| (?<number>\d+) \|/gm;
-/** Names of tests; the lesson of a golden script is chosen by its name. */
+/** Matches a lesson in a test name. Golden tests derive that prefix from the script's name. */
 const NAMED = /['`"{ ]lesson (?<number>\d+): /g;
 
 test('each lesson of docs/internals/lessons.md has tests, and no test has another lesson', () => {

@@ -1,5 +1,5 @@
-// What pages and comments point to is there: links and their headings, files, folders, commands and
-// ADRs. Nobody notices otherwise when a file moves.
+// Checks that the references in docs and comments resolve: links and their anchors, files, folders,
+// commands and ADRs. Otherwise a moved file would break them unnoticed.
 
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync } from 'node:fs';
@@ -15,15 +15,15 @@ const SOURCES = FILES.filter((path) => /\.(?:c|go|js|md|proto|sh|ts|yaml)$/.test
 const FENCED = /^ *```.*?^ *```/gms;
 const LINK = /\]\((?<target>[^)\s]+)\)/g;
 const CODE = /`(?<text>[^`\n]+)`/g;
-/** Other names of files may be those of the reader. */
+/** Other file names may refer to the reader's own files. */
 const SOURCE_NAME = /^[\w./-]*[\w-]\.(?:c|go|js|proto|sh|ts)$/;
 const COMMENT = /^\s*(?:\/\/|\/?\*+|#)(?<text>.*)$/gm;
 const NAMED_SOURCE = /(?<![\w./-])(?<name>[a-z][\w/-]*(?:\.[\w-]+)*\.(?:go|proto|sh|ts))\b/g;
 const PATH_IN_ROOM = new RegExp(`^(?:${ROOMS.replaceAll(',', '|')})/[\\w./-]+$`);
-/** A file, and methods of it right behind. */
+/** A file name, directly followed by some of its methods. */
 const METHODS = /`(?<file>[\w/.-]+\.ts)` (?<methods>`[#\w]+\(\)`(?:, `[#\w]+\(\)`)*)/g;
 const NPM_SCRIPT = /\bnpm run (?<name>[\w:]+)/g;
-/** The number may stand on the next line of a comment. */
+/** The number may be on the next line of a comment. */
 const ADR = /\bADR(?:\s|\/\/|\*|#)+(?<number>\d{4})\b/g;
 
 test('every link of a page leads to a file, and to a heading in it', () => {
@@ -124,7 +124,7 @@ function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8');
 }
 
-/** What the only group of the pattern matched, each time. */
+/** Returns the pattern's single capture group for every match. */
 function found(text: string, pattern: RegExp): string[] {
   return [...text.matchAll(pattern)].flatMap(({ groups }) => Object.values(groups ?? {}));
 }
@@ -136,7 +136,7 @@ function leadsSomewhere(page: string, target: string): boolean {
   return anchor === undefined || anchorsOf(read(file)).has(anchor);
 }
 
-/** Pages may leave out the beginning of a path. */
+/** Docs may omit the beginning of a path. */
 function isThere(path: string): boolean {
   return existsSync(join(ROOT, path)) || FILES.some((file) => file.endsWith(`/${path}`));
 }

@@ -1,8 +1,8 @@
-// The comments of a .proto file, for the code that is made from it.
+// Copies the comments of a .proto file into the generated code.
 
 import type { DescEnum, DescField, DescFile, DescMessage } from '@bufbuild/protobuf';
 
-/** A place in a file as protobuf counts it: numbers of fields and positions in lists, in turn. */
+/** A SourceCodeInfo path: alternating field numbers and list indexes. */
 type Path = readonly number[];
 
 const MESSAGES = 4;
@@ -10,7 +10,7 @@ const ENUMS = 5;
 const OF_MESSAGE = { fields: 2, messages: 3, enums: 4 } as const;
 const VALUES = 2;
 
-/** As a comment of TypeScript, or nothing. */
+/** Returns a TypeScript doc comment, or an empty string. */
 export function commentOf(described: DescMessage | DescEnum): string {
   return commentAt(described.file, pathOf(described));
 }

@@ -1,30 +1,30 @@
-// One field of a message in the generated code: its types, its default, and the statements that
-// write and read it with MessageWriter and MessageReader. Only the kinds that proto/ uses are
-// known: another one is refused by name, and comes into the writer, the reader and these tables
-// together.
+// Generates the code for one message field: its types, its default, and the statements that write
+// and read it with MessageWriter and MessageReader. Only the field kinds used in proto/ are
+// supported, and any other fails with the field's name. To add a kind, extend the writer, the
+// reader and these tables together.
 
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { FeatureSet_FieldPresence } from '@bufbuild/protobuf/wkt';
 import { type Imports, nameOf } from './names.ts';
 
 export interface FieldCode {
-  /** As it is received. */
+  /** The type in a decoded message. */
   readonly type: string;
-  /** As it may be sent. */
+  /** The type that the encoder accepts. */
   readonly initType: string;
   readonly zero: string;
   /** A statement that writes the value of an expression. */
   readonly write: (value: string) => string;
-  /** A statement that reads into a place. */
+  /** A statement that reads into an assignable expression. */
   readonly read: (place: string) => string;
-  /** An expression that reads one value; `held` is what was read of it before. */
+  /** An expression that reads one value. `held` is the previous value, which it merges into. */
   readonly readValue: (held: string) => string;
 }
 
 interface Scalar {
   readonly type: string;
   readonly zero: string;
-  /** Of the reader and the writer. */
+  /** The name of the reader's and the writer's method. */
   readonly method: string;
 }
 
@@ -61,7 +61,7 @@ export function fieldCode(field: DescField, imports: Imports): FieldCode {
     case 'enum': {
       const type = imports.use(field.enum.file, nameOf(field.enum), 'type');
       const code = scalarCode(field, { type, zero: '0', method: 'uint32' });
-      // A number that only a newer release knows passes as it is.
+      // An enum value from a newer release is passed through unchanged.
       const readValue = (): string => `reader.uint32() as ${type}`;
       return { ...code, readValue, read: (place) => `${place} = ${readValue()};` };
     }
@@ -139,7 +139,7 @@ function limited(field: DescField, code: FieldCode, imports: Imports): FieldCode
   };
 }
 
-/** The reader adds to what there is. */
+/** The reader appends to the existing collection. */
 function collectionCode(
   field: DescField,
   { method, ...types }: Pick<FieldCode, 'type' | 'initType' | 'zero'> & { readonly method: string },

@@ -1,4 +1,4 @@
-// One file of src/wire/gen, from one file of proto/.
+// Generates one file of src/wire/gen from one file of proto/.
 
 import {
   create,
@@ -44,7 +44,7 @@ function generateEnum(described: DescEnum): string {
   `;
 }
 
-/** Without the comments and the places in the source. */
+/** The descriptor omits comments and source locations. */
 function generateDescriptor(file: DescFile, imports: Imports): string {
   const { sourceCodeInfo: _, ...proto } = file.proto;
   const bytes = toBinary(FileDescriptorProtoSchema, create(FileDescriptorProtoSchema, proto));

@@ -1,5 +1,5 @@
-// Our protoc plugin: makes src/wire/gen from proto/. Run by `npm run gen`; reads a request and
-// writes a response as protoc's plugins do. What it writes is straight-line code on
+// The protoc plugin that generates src/wire/gen from proto/. `npm run gen` runs it with the
+// standard plugin protocol on stdin and stdout. It emits straight-line code that calls
 // `wire/protobuf/message-writer.ts` and `wire/protobuf/message-reader.ts` (ADR 0021).
 
 import { execFileSync } from 'node:child_process';
@@ -26,7 +26,7 @@ const response = create(CodeGeneratorResponseSchema, {
 });
 process.stdout.write(toBinary(CodeGeneratorResponseSchema, response));
 
-/** The generator cares for the code, and the formatter for lines and spaces. */
+/** The generator leaves line breaks and indentation to the formatter. */
 function formatted(text: string): string {
   const options = ['format', '--stdin-file-path=src/wire/generated.ts'];
   return execFileSync('node_modules/.bin/biome', options, { input: text, encoding: 'utf8' });

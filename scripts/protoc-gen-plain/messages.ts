@@ -1,5 +1,5 @@
-// One message in the generated code: what is received, what may be sent, and the functions that
-// write and read it. Members of a oneof stand together, where the first of them is.
+// Generates the code for one message: its decoded type, the type that the encoder accepts, and its
+// write and read functions. The members of a oneof are grouped at the position of the first one.
 
 import type { DescField, DescMessage, DescOneof } from '@bufbuild/protobuf';
 import { commentOf, commentOfField } from './comments.ts';
@@ -10,7 +10,7 @@ type Member = DescField | DescOneof;
 
 interface Context {
   readonly name: string;
-  /** From the lowest number to the highest. */
+  /** Sorted by field number. */
   readonly members: readonly Member[];
   readonly codeOf: (field: DescField) => FieldCode;
 }
@@ -62,7 +62,7 @@ function sentFields({ members, codeOf }: Context): string {
   return fields.join('\n');
 }
 
-/** From the highest number to the lowest: a message is written backwards. */
+/** Emits the fields in descending order, because a message is written back to front. */
 function writer({ name, members, codeOf }: Context): string {
   const statements = members.toReversed().map((member) => {
     const value = `message.${member.localName}`;
@@ -76,7 +76,7 @@ function writer({ name, members, codeOf }: Context): string {
   return `export function write${name}(${parameters}): void { ${statements.join('\n')} }`;
 }
 
-/** Of a message that comes in parts, each part adds to the one before: so says protobuf. */
+/** Repeated occurrences of an embedded message are merged, as protobuf requires. */
 function reader({ name, members, codeOf }: Context): string {
   const zeros = members.map((member) => {
     const zero = member.kind === 'field' ? codeOf(member).zero : '{ case: undefined }';
@@ -107,7 +107,7 @@ function numberOf(member: Member): number {
   return Math.min(...member.fields.map(({ number }) => number));
 }
 
-/** A message that could hold itself would let a peer choose how deep the reader goes. */
+/** A recursive message would let a peer control the reader's recursion depth. */
 function assertFinite(message: DescMessage, around: readonly DescMessage[]): void {
   if (around.includes(message)) throw new Error(`${message} can hold itself: give it a bound`);
   for (const field of message.fields) {

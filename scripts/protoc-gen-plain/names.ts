@@ -1,5 +1,4 @@
-// What things of a .proto file are called in the generated code, and which of them a file has to
-// import.
+// Names the elements of a .proto file in the generated code, and tracks each file's imports.
 
 import { dirname, relative } from 'node:path/posix';
 import type { DescEnum, DescFile, DescMessage } from '@bufbuild/protobuf';
@@ -11,33 +10,33 @@ export function generatedPath(file: DescFile): string {
   return `${file.name}_pb.ts`;
 }
 
-/** `Outer_Inner` for what stands inside of another message. */
+/** A nested element is named `Outer_Inner`. */
 export function nameOf({ typeName, file }: DescMessage | DescEnum): string {
   return typeName.slice(file.proto.package.length + 1).replaceAll('.', '_');
 }
 
-/** The constant that holds the file itself: `KV_PROTO`. */
+/** The name of the constant that holds the file's descriptor, such as `KV_PROTO`. */
 export function nameOfFile({ name }: DescFile): string {
   return `${name.slice(name.lastIndexOf('/') + 1).toUpperCase()}_PROTO`;
 }
 
-/** Collects what one generated file takes from others while it is written. */
+/** Collects the imports of one generated file. */
 export class Imports {
   readonly #file: DescFile;
-  /** By path; of each name whether only its type is needed. */
+  /** For each path, the imported names and whether each is type-only. */
   readonly #names = new Map<string, Map<string, Kind>>();
 
   constructor(file: DescFile) {
     this.#file = file;
   }
 
-  /** The name as it is, noted when it is from another file. */
+  /** Returns the name, and imports it if it comes from another file. */
   use(from: DescFile, name: string, kind: Kind): string {
     if (from !== this.#file) this.add(generatedPath(from), name, kind);
     return name;
   }
 
-  /** The path is seen from the folder of all generated files. */
+  /** The path is relative to the root folder of the generated files. */
   add(path: string, name: string, kind: Kind): void {
     const names = this.#names.get(path) ?? new Map<string, Kind>();
     if (names.get(name) !== 'value') names.set(name, kind);
