@@ -1,16 +1,16 @@
-// How well a store answered over time: counts in equal spans, and the longest silence, which is the
-// longest time in which nobody got a successful answer. Memory is bounded: when a run grows long,
-// the spans double.
+// Tracks availability over time: outcome counts in equal time spans, and the longest silence, which
+// is the longest period without a successful response. Memory is bounded because the span length
+// doubles as a run grows.
 
 export type Fate = 'ok' | 'fail' | 'unknown';
 
 export type Counts = Readonly<Record<Fate, number>>;
 
 export interface AvailabilitySummary extends Counts {
-  /** Of the whole run, without the pauses in which nobody asked. */
+  /** The duration of the run, excluding the pauses in which no client was running. */
   readonly askedMs: number;
   readonly longestSilence: { readonly fromMs: number; readonly tookMs: number };
-  /** The counts of one span after the other, from the start of the run. */
+  /** The counts of consecutive spans, from the start of the run. */
   readonly spans: readonly Counts[];
   readonly spanMs: number;
 }
@@ -19,18 +19,18 @@ const SPANS_MAX = 240;
 const FIRST_SPAN_MS = 250;
 const NONE: Counts = { ok: 0, fail: 0, unknown: 0 };
 
-/** All times are of one clock; the run starts at 0. */
+/** All times come from one clock, and the run starts at 0. */
 export class Availability {
   #spans: Counts[] = [];
   #spanMs = FIRST_SPAN_MS;
   #total = NONE;
   #askedMs = 0;
-  /** Since when nobody was successful; undefined in a pause. */
+  /** The time of the last success or `resume`. Undefined during a pause. */
   #silentSince: number | undefined;
   #resumedAt = 0;
   #longest = { fromMs: 0, tookMs: 0 };
 
-  /** Clients begin to ask. */
+  /** The clients start sending requests. */
   resume(now: number): void {
     this.#silentSince = now;
     this.#resumedAt = now;
@@ -45,7 +45,7 @@ export class Availability {
     this.#silentSince = now;
   }
 
-  /** Clients have ended; until `resume` nobody asks, and silence means nothing. */
+  /** The clients have stopped. The time until `resume` does not count as silence. */
   pause(now: number): void {
     this.#endSilence(now);
     this.#silentSince = undefined;
@@ -74,7 +74,7 @@ export class Availability {
     if (silence.tookMs > this.#longest.tookMs) this.#longest = silence;
   }
 
-  /** All spans up to this one are there. */
+  /** Returns the index of the span that contains `now`, and creates all spans up to it. */
   #spanAt(now: number): number {
     while (now >= SPANS_MAX * this.#spanMs) {
       const pairs = Array.from({ length: Math.ceil(this.#spans.length / 2) }, (_, pair) =>

@@ -1,15 +1,15 @@
-// What the writes of a batch say about each other. Each key is judged alone; but a batch happens at
-// one moment and writes one version, so whoever found one of its values knows that all of it had
-// happened. That is written into the history of the other keys: until when they were written, and
-// as what.
+// Propagates information between the writes of a batch. Each key is checked separately, but a batch
+// is atomic and writes one version, so a read of any of its values proves that the whole batch was
+// applied. This module adds that to the histories of the other keys: the latest time of their
+// write, and its version.
 //
-// Relies on values that are written once, as those of the checking workloads are; others tell
-// nothing.
+// Only values that are written once are used as evidence. The checking workloads write only such
+// values.
 
 import type { Operation } from './history.ts';
 import { isMetBy } from './register-model.ts';
 
-/** The earliest answer that shows a write of the batch. */
+/** The earliest response that shows a write of the batch. */
 interface Sighting {
   readonly version: number;
   readonly end: number;
@@ -34,7 +34,8 @@ function settle(
 ): readonly Operation[] {
   const first = firstSighting(writes, sightings);
   if (first !== undefined) return writes.map((write) => happenedBefore(write, first));
-  // A refusal needs a reason: where no condition failed, one write has to answer for it.
+  // A batch that was not applied needs a failed precondition. If it has none, one write is checked
+  // as a standalone write, which reports the violation.
   const isBaseless = writes.every(isRefusedForNothing);
   return writes.map((write, position) => (isBaseless && position === 0 ? onItsOwn(write) : write));
 }
@@ -64,7 +65,7 @@ function happenedBefore(write: Operation, { version, end, endMs }: Sighting): Op
     const result = { type: 'written', applied: true, version } as const;
     return { ...write, end, endMs, ending: { type: 'ok', result } };
   }
-  // What was refused and found all the same is a matter for the judge of its key.
+  // If a rejected write was read anyway, the check of its key reports that.
   const isLater = ending.type === 'ok' && write.end !== undefined && write.end > end;
   return isLater ? { ...write, end, endMs } : write;
 }
@@ -75,7 +76,7 @@ function isRefusedForNothing({ action, ending }: Operation): boolean {
   return !ending.result.applied && isMetBy(ending.result, action.precondition);
 }
 
-/** When each value was found first, by the names of its writes. */
+/** The first read of each value, keyed by the name of its write. */
 function firstSightings(history: readonly Operation[]): ReadonlyMap<string, Sighting> {
   const writers = new Map<string, number>();
   for (const operation of history) {

@@ -1,6 +1,6 @@
-// A whole checking run: one workload after the other on fresh keys, each judged when it is over and
-// then forgotten, so that a run of hours needs no more memory than one of a minute. Fresh keys have
-// never been written, which is where the judge starts from.
+// A complete checking run: a sequence of workloads, each on new keys. Each history is checked and
+// then discarded, so memory use does not grow with the length of the run. The keys must be new
+// because the checker assumes that they were never written.
 
 import { sleep } from '../kernel/clock.ts';
 import { fork } from '../kernel/random.ts';
@@ -11,34 +11,34 @@ import { Workload, type WorkloadOptions } from './workload.ts';
 type GivenByTheRun = 'keys' | 'prefix' | 'untilMs' | 'operationsMax' | 'unknownMax';
 
 export interface CheckRunOptions extends Omit<WorkloadOptions, GivenByTheRun> {
-  /** The keys of the run begin with this, and no other key does. */
+  /** The prefix of the run's keys. No other key may have it. */
   readonly prefix: string;
-  /** In use at the same time. */
+  /** The number of keys in use at one time. */
   readonly keys: number;
   readonly durationMs: number;
-  /** After so many operations the keys are changed. */
+  /** The run switches to new keys after this many operations. */
   readonly operationsMaxPerRound?: number;
   readonly stepsMaxPerKey?: number;
-  /** Takes the history of a round before it is forgotten. */
+  /** Receives the history of a round before it is discarded. */
   readonly record: (operations: readonly Operation[]) => Promise<void>;
-  /** Removes keys that are not used any more; no node works on a write to them. */
+  /** Deletes keys that are no longer in use. No write to them is still in flight. */
   readonly remove: (keys: readonly string[]) => Promise<void>;
 }
 
 export interface CheckRunResult {
   readonly verdict: Verdict;
-  /** Of the round that the verdict speaks of; of the last one when all are good. */
+  /** The history of the round that the verdict refers to, or of the last round if all passed. */
   readonly operations: readonly Operation[];
   readonly rounds: number;
 }
 
-/** Some 50 MB, and a second or two of judging. */
+/** About 50 MB, and one or two seconds of checking. */
 const OPERATIONS_MAX_PER_ROUND = 100_000;
-/** Per key: more writes that may still happen make the search long. */
+/** More writes with unknown outcome on one key make the search slow. */
 const UNKNOWN_MAX_PER_KEY = 50;
-/** Each step is remembered: some 250 bytes. */
+/** The search memoizes about 250 bytes per step. */
 const STEPS_MAX_PER_KEY = 500_000;
-/** How late a node may be with its own time-outs. */
+/** How long a node may overrun its timeouts. */
 const LATE_MS = 1_000;
 
 export async function checkRun(options: CheckRunOptions): Promise<CheckRunResult> {
@@ -77,7 +77,7 @@ async function judge(
   return { verdict: checkLinearizable(operations, { stepsMaxPerKey }), operations };
 }
 
-/** In the order of their numbers, which is the order of their bytes. */
+/** Zero-padded, so that numeric order and byte order agree. */
 function keyNames(prefix: string, count: number): readonly string[] {
   const digits = String(count - 1).length;
   return Array.from(

@@ -1,5 +1,4 @@
-// The store under test as one of its nodes offers it: the port through which a checking workload
-// asks.
+// The interface through which a checking workload calls one node of the system under test.
 
 import type { MatrixError } from '../kernel/errors.ts';
 import type { Random } from '../kernel/random.ts';
@@ -12,18 +11,18 @@ export interface CheckedCall {
 }
 
 export interface CheckedScan {
-  /** All keys that begin with this are asked for. */
+  /** The scan covers all keys with this prefix. */
   readonly prefix: string;
   readonly isReverse: boolean;
   readonly limit: number;
-  /** Where the page before said to go on. */
+  /** The cursor returned with the previous page. */
   readonly next: string | undefined;
   readonly timeoutMs: number;
 }
 
 export interface CheckedPage {
   readonly items: readonly CheckedItem[];
-  /** Undefined when nothing is left. */
+  /** Undefined on the last page. */
   readonly next: string | undefined;
 }
 
@@ -34,10 +33,10 @@ export interface CheckedItem {
 }
 
 /**
- * An absent key and a comparison that failed are answers. Everything else is thrown as a
- * MatrixError, whose outcome says of a write whether it may have happened. A call is one operation,
- * however often it is tried on its way: who repeated a write of unknown outcome without a session
- * would write twice.
+ * A missing key and a failed precondition are normal results. Every other failure throws a
+ * MatrixError, whose outcome indicates whether a write may have been applied. A call must act as
+ * one operation however often it is retried: without a session, retrying a write with unknown
+ * outcome could apply it twice.
  */
 export interface CheckedNode {
   readonly name: string;
@@ -45,10 +44,10 @@ export interface CheckedNode {
   scan(scan: CheckedScan): Promise<CheckedPage>;
 }
 
-/** Knows the nodes, and which of them are worth a call just now. */
+/** Tracks the nodes and which of them are currently worth calling. */
 export interface NodeSource {
-  /** Undefined while no node is known to answer. */
+  /** Picks a random node. Returns undefined while no node is known to respond. */
   draw(random: Random): CheckedNode | undefined;
-  /** How a call ended; undefined when it was answered. */
+  /** Reports the outcome of a call. `error` is undefined on success. */
   report(node: CheckedNode, error: MatrixError | undefined): void;
 }

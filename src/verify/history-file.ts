@@ -1,20 +1,20 @@
-// Histories as text, one operation a line, so that one program records and another judges, and
-// people can look with grep and jq. The first line names the format; then each line is a JSON
-// object:
+// The history file format. It has one operation per line, so that one program can record a history,
+// another can check it, and users can inspect it with grep and jq. The first line names the format.
+// Every other line is a JSON object:
 //
-//   process    who asked: it does one thing after the other (the keys of one scan are one thing)
-//   key        text
+//   process    the caller; it runs one operation at a time (a scan page counts as one)
+//   key        a string
 //   operation  get, put or delete
-//   arguments  of a put "value"; of writes "if": "absent", "present" or the expected version;
-//              of a write that is part of a batch "batch", the number of that batch;
-//              of a get that is part of a scan "scan", the number of that scan
-//   result     of a get {"found":true,"value","version"} or {"found":false};
-//              of a write {"applied","existed","version"}; null where there is none
-//   start, end nanoseconds since the beginning of the run; end is null when no answer ever came
-//   outcome    ok: this was answered; fail: it has not happened and never will; unknown
+//   arguments  "value" for a put; "if" for a write: "absent", "present" or the expected version;
+//              "batch" for a write in a batch: the number of the batch;
+//              "scan" for a get that is part of a scan: the number of the scan
+//   result     for a get {"found":true,"value","version"} or {"found":false};
+//              for a write {"applied","existed","version"}; null if there is no result
+//   start, end nanoseconds since the start of the run; end is null if no response arrived
+//   outcome    ok (has a result), fail (was not applied and never will be) or unknown
 //
-// Where an end and a start are the same nanosecond, nobody knows which was first: such operations
-// are read as concurrent. Unknown fields are refused, since a misspelt condition would change the
+// If one operation ends in the nanosecond in which another starts, their order is unknown, so they
+// count as concurrent. Unknown fields are rejected because a misspelled condition would change the
 // verdict.
 
 import { must } from '../kernel/assert.ts';
@@ -32,12 +32,12 @@ import type { Action, Ending, Operation, Precondition, Result } from './history.
 const FORMAT = 'matrixkv-history';
 const VERSION = 1;
 const NANOSECONDS = 1_000_000;
-/** What one process can hold and judge; some 500 bytes each. */
+/** The most that one process can hold and check, at about 500 bytes each. */
 const OPERATIONS_MAX = 3_000_000;
 
 const FIELDS = ['process', 'key', 'operation', 'arguments', 'result', 'start', 'end', 'outcome'];
 
-/** The first line of a file, without its line break, as all lines here. */
+/** The first line of a file. Like `operationLine`, it omits the line break. */
 export function headerLine(): string {
   return JSON.stringify({ format: FORMAT, version: VERSION });
 }
@@ -84,12 +84,12 @@ interface ReadOperation extends Omit<Operation, 'id' | 'start' | 'end'> {
   readonly endNs: number | undefined;
 }
 
-/** Takes the lines of a file, in any order behind the first, and gives the history. */
+/** Parses the lines of a file into a history. The lines after the header may be in any order. */
 export class HistoryReader {
   readonly #operations: ReadOperation[] = [];
   #lines = 0;
 
-  /** Throws INVALID_ARGUMENT, with the number of the line and what is wrong with it. */
+  /** Throws INVALID_ARGUMENT with the line number and the problem. */
   push(line: string): void {
     this.#lines += 1;
     try {
@@ -205,7 +205,7 @@ function checkFields(json: JsonObject, known: readonly string[]): void {
   if (unknown !== undefined) throw new Error(`the field ${JSON.stringify(unknown)} is unknown`);
 }
 
-/** Positions in the order of time; of one nanosecond, begins come before ends. */
+/** Assigns positions in time order. Within one nanosecond, starts come before ends. */
 function withPositions(operations: readonly ReadOperation[]): readonly Operation[] {
   const events = operations.flatMap(({ startNs, endNs }, id) => [
     { id, ns: startNs, rank: 0 },

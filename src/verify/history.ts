@@ -1,24 +1,24 @@
-// What the clients of a run asked for and were told, in the order in which it happened. Begins and
-// ends get positions from one counter: "ended before the other began" is then exact, also for
-// events in the same millisecond.
+// The requests and responses of a run's clients, in the order in which they occurred. Starts and
+// ends get their positions from one counter, so the real-time order is exact even within one
+// millisecond.
 
 import { assert, must } from '../kernel/assert.ts';
 
-/** Compare-and-set, in the checker's own words: it shares nothing with what it judges. */
+/** A compare-and-set condition. The checker shares no types with the system that it checks. */
 export type Precondition =
   | { readonly type: 'absent' }
   | { readonly type: 'present' }
   | { readonly type: 'version'; readonly version: number };
 
 export type Action =
-  /** `scan`: the number of the scan that this read is a part of. */
+  /** `scan` is the number of the scan that this read belongs to. */
   | { readonly type: 'get'; readonly scan?: number }
   | ({ readonly type: 'put'; readonly value: string } & WriteTerms)
   | ({ readonly type: 'delete' } & WriteTerms);
 
 interface WriteTerms {
   readonly precondition?: Precondition;
-  /** The number of the batch that this write is a part of: all of them happen at once, or none. */
+  /** The number of the atomic batch that this write belongs to. */
   readonly batch?: number;
 }
 
@@ -28,15 +28,15 @@ export type Result =
   | {
       readonly type: 'written';
       readonly applied: boolean;
-      /** Absent where nobody was told. */
+      /** Absent if the result was inferred from another write of the batch. */
       readonly existed?: boolean;
       readonly version: number;
     };
 
 /**
- * `ok`: it happened, with this result. `fail`: it has not happened and never will. `unknown`: it
- * may have happened, or may yet, at any later time. Without an answer at all it is `unknown` as
- * well.
+ * `ok`: the operation completed with this result. `fail`: it was not applied and never will be.
+ * `unknown`: it may have been applied, or may be applied at any later time. An operation without a
+ * response is also `unknown`.
  */
 export type Ending =
   | { readonly type: 'ok'; readonly result: Result }
@@ -45,11 +45,11 @@ export type Ending =
 
 export interface Operation {
   readonly id: number;
-  /** A process does one thing after the other. After an unknown outcome it is a new process. */
+  /** A process runs one operation at a time. After an unknown outcome the client gets a new one. */
   readonly process: number;
   readonly key: string;
   readonly action: Action;
-  /** Position of the begin, and of the end when there is one that means something. */
+  /** The positions of the start and, if the operation has ended, of the end. */
   readonly start: number;
   readonly end: number | undefined;
   readonly startMs: number;
@@ -57,13 +57,13 @@ export interface Operation {
   readonly ending: Ending;
 }
 
-/** A moment of a run: a begin of which it shows only later what it was the begin of. */
+/** A point in a run. It marks the start of operations that are identified only later. */
 export interface Moment {
   readonly position: number;
   readonly ms: number;
 }
 
-/** Bounds the memory of a run that does not end. */
+/** Bounds the memory of an endless run. */
 const OPERATIONS_MAX = 1_000_000;
 
 export class History {
@@ -105,9 +105,7 @@ export class History {
     return { position: this.#takePosition(), ms: this.#now() };
   }
 
-  /**
-   * An operation that began at `began` and ends now: one of the reads that a scan turned out to be.
-   */
+  /** Records an operation that started at `began` and ends now, such as one read of a scan page. */
   record(
     call: { readonly process: number; readonly key: string; readonly action: Action },
     { began, ending }: { readonly began: Moment; readonly ending: Ending },

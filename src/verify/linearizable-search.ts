@@ -1,16 +1,17 @@
-// The search for one order of the operations on one key that explains every answer (Wing and Gong,
-// with the memory of Lowe and porcupine: a set of operations done and the state they led to is
-// tried once). Iterative, because histories are long, and bounded, because the worst case is
-// exponential.
+// Searches for an order of the operations on one key that explains every response. This is the
+// algorithm of Wing and Gong with the memoization of Lowe and Porcupine: each pair of placed
+// operations and resulting state is tried once. The search is iterative because histories are long,
+// and bounded because the worst case is exponential.
 //
-// Five facts keep the usual case linear:
-//   1. An operation that fits and changes nothing can be placed at once: it is never in the way.
-//   2. A write with unknown outcome need be placed only right before an operation that could not be
-//      explained as well without it; unused, it may still serve later.
-//   3. Versions only grow. A step that puts the key beyond the smallest version that an answer
-//      still to be explained names is a step too far; so acknowledged writes have just one order.
-//   4. Writes with unknown outcome are offered sparingly: see `open-writes.ts`.
-//   5. Full prefixes of the set of done operations cost nothing to remember.
+// Five rules keep the typical case linear:
+//   1. An operation that is valid and changes nothing is placed immediately, because it never
+//      blocks another one.
+//   2. A write with unknown outcome is placed only directly before an operation that needs it.
+//      While unused, it remains available for later.
+//   3. Versions only increase. A step is pruned if it moves the key past the smallest version in
+//      any unexplained response, so acknowledged writes have only one order.
+//   4. Only a few writes with unknown outcome are candidates at each step: see `open-writes.ts`.
+//   5. A complete prefix of the set of placed operations takes no space in the memo.
 
 import { must } from '../kernel/assert.ts';
 import type { Operation } from './history.ts';
@@ -24,15 +25,15 @@ export type SearchResult =
   | { readonly type: 'none'; readonly steps: number; readonly deepest: DeadEnd }
   | { readonly type: 'undecided'; readonly steps: number };
 
-/** The point at which the most answers were explained. */
+/** The point of the search that explained the most responses. */
 export interface DeadEnd {
   readonly explained: number;
   /** The last operations of the order that led here, oldest first. */
   readonly last: readonly Operation[];
   readonly state: KeyState;
-  /** Operations that could have come next, and whose answers do not fit. */
+  /** Operations that could come next, but whose responses contradict the state. */
   readonly stuck: readonly Operation[];
-  /** Writes with unknown outcome that had not been used. */
+  /** Writes with unknown outcome that were still unused. */
   readonly open: readonly Operation[];
 }
 
@@ -53,7 +54,7 @@ interface Answered {
   readonly type: 'answered';
   readonly operation: Operation;
   readonly index: number;
-  /** The greatest version that the key may have before it; infinite when its answer names none. */
+  /** The highest version that the key may have before it. Infinite if the response has none. */
   readonly versionBeforeMax: number;
 }
 
@@ -63,7 +64,7 @@ interface OpenCandidate {
   readonly write: OpenWrite;
 }
 
-/** `operations` are those of one key, in order of their starts, without those that failed. */
+/** `operations` are the operations on one key, sorted by start, without the failed ones. */
 export function searchOrder(operations: readonly Operation[], stepsMax: number): SearchResult {
   return new OrderSearch(operations, stepsMax).run();
 }
@@ -73,11 +74,11 @@ class OrderSearch {
   readonly #answered: readonly Answered[];
   readonly #answeredDone: OperationSet;
   readonly #open: OpenWrites;
-  /** The answered operations by the versions in their answers, and which places of it are done. */
+  /** The completed operations, sorted by response version, and which positions are placed. */
   readonly #byVersion: readonly Answered[];
   readonly #placeByIndex: readonly number[];
   readonly #placesDone: OperationSet;
-  /** For each set of explained answers and each state: which open writes were used up. */
+  /** For each set of explained responses and each state, the open writes that were used. */
   readonly #tried = new Map<string, string[]>();
   #steps = 0;
   #deepest: Frame | undefined;
@@ -122,7 +123,7 @@ class OrderSearch {
     return { type: 'found', steps: this.#steps };
   }
 
-  /** The frame behind this candidate, unless it does not fit, is of no use, or was tried before. */
+  /** Returns the next frame, or undefined if the candidate is invalid, useless or already tried. */
   #tryNext(frame: Frame, candidate: Candidate): Frame | undefined {
     const state = place(frame.state, candidate);
     if (state === undefined) return undefined;
@@ -137,14 +138,14 @@ class OrderSearch {
     return undefined;
   }
 
-  /** The greatest version that leaves room for every answer that is still to be explained. */
+  /** The highest version that is consistent with every unexplained response. */
   #versionMax(): number {
     let place = this.#placesDone.firstCandidate();
     while (this.#placesDone.has(place)) place += 1;
     return this.#byVersion[place]?.versionBeforeMax ?? Number.POSITIVE_INFINITY;
   }
 
-  /** False when the same was reached before with the same open writes, or fewer, used up. */
+  /** False if this point was reached before, using the same open writes or fewer. */
   #isNew(state: KeyState): boolean {
     const value = state.value === undefined ? 'absent' : `=${state.value}`;
     const key = `${this.#answeredDone.text()}|${state.version}|${state.isExact}|${value}`;
@@ -166,7 +167,7 @@ class OrderSearch {
     return frame;
   }
 
-  /** Operations that can come next: no other one that is left ended before they began. */
+  /** The operations that can come next: no other unplaced operation ended before they started. */
   #candidatesAt(state: KeyState): readonly Candidate[] {
     const answered: Answered[] = [];
     let firstEnd = Number.POSITIVE_INFINITY;
@@ -221,7 +222,9 @@ class OrderSearch {
   }
 }
 
-/** The state after the candidate; a write whose version is known by reads gets exactly that. */
+/**
+ * The state after the candidate. A write whose version was observed by a read gets that version.
+ */
 function place(state: KeyState, candidate: Candidate): KeyState | undefined {
   const next = step(state, candidate.operation);
   if (next === undefined || candidate.type === 'answered') return next;

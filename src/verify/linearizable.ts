@@ -1,6 +1,6 @@
-// Judges a history: is there, for each key, one order of the operations that explains every answer
-// and respects which operation ended before another began? Keys are independent but for batches, so
-// each is judged alone. "Undecided" is an answer of its own and never counts as good.
+// The linearizability checker. For each key, it looks for an order of the operations that explains
+// every response and respects their real-time order. Keys are independent except for batches, so
+// each key is checked separately. "Undecided" is a separate verdict and never counts as a pass.
 
 import { must } from '../kernel/assert.ts';
 import { settleBatches } from './batches.ts';
@@ -17,33 +17,33 @@ export type Verdict =
 export interface Violation {
   readonly type: 'violation';
   readonly key: string;
-  /** For people, several lines. */
+  /** Human-readable text of several lines. */
   readonly explanation: string;
   readonly evidence: Evidence;
 }
 
-/** The operations that the explanation speaks of. */
+/** The operations that the explanation refers to. */
 export interface Evidence {
-  /** The answer with which it became impossible. */
+  /** The first operation whose response makes the history non-linearizable. */
   readonly culprit: Operation;
-  /** An answer that was there before the culprit began, and is newer. */
+  /** An operation that returned a newer version before the culprit started. */
   readonly newer?: Operation;
-  /** The last operations of the best order that could be found; none when `newer` says it all. */
+  /** The last operations of the longest valid order. Empty if `newer` is set. */
   readonly order: readonly Operation[];
-  /** What could have come next in the best order, and does not fit. */
+  /** Operations that could come next in that order, but contradict its state. */
   readonly stuck: readonly Operation[];
-  /** Writes of unknown outcome that were free to happen and do not help. */
+  /** Writes with unknown outcome that were available, but do not explain the culprit. */
   readonly open: readonly Operation[];
 }
 
 export interface CheckOptions {
-  /** How many placements of one operation are tried for one key. */
+  /** The maximum number of operation placements that the search tries per key. */
   readonly stepsMaxPerKey?: number;
 }
 
 const STEPS_MAX_PER_KEY = 5_000_000;
 
-/** The first violation; otherwise the first key that could not be decided; otherwise good. */
+/** Returns the first violation, else the first undecided key, else `linearizable`. */
 export function checkLinearizable(
   history: readonly Operation[],
   options: CheckOptions = {},
@@ -66,7 +66,7 @@ export function checkLinearizable(
   return undecided ?? { type: 'linearizable', steps };
 }
 
-/** In order of their starts, without what has not happened and never will. */
+/** Groups operations by key, sorted by start, and omits the failed ones. */
 function byKey(history: readonly Operation[]): Map<string, Operation[]> {
   const keys = new Map<string, Operation[]>();
   const inOrder = history.toSorted((a, b) => a.start - b.start);
@@ -80,9 +80,9 @@ function byKey(history: readonly Operation[]): Map<string, Operation[]> {
 }
 
 /**
- * Every beginning of a good history is good. So there is one answer that first made this one
- * impossible; it is found by halving, and the history up to it is the smallest that shows the
- * fault.
+ * Every prefix of a linearizable history is linearizable, so one response is the first to violate
+ * it. A binary search finds that response. The history up to it is the shortest prefix that shows
+ * the violation.
  */
 function explain(key: string, operations: readonly Operation[], stepsMax: number): Violation {
   const ends = operations
@@ -120,7 +120,7 @@ function explainConflict(key: string, { earlier, later }: VersionConflict): Viol
   return { type: 'violation', key, explanation, evidence };
 }
 
-/** What was known at this position: later begins are not there, later answers are not known. */
+/** The history as of this position: later starts are removed, and later outcomes are unknown. */
 function until(operations: readonly Operation[], position: number): readonly Operation[] {
   return operations
     .filter((operation) => operation.start <= position)

@@ -1,10 +1,11 @@
-// The writes of unknown outcome on one key, as the search sees them: any of them may take effect at
-// any time after its begin, or never. Trying each at each place would be hopeless; two facts help.
+// The open writes on one key: those with unknown outcome. Each may take effect at any time after
+// its start, or never. Trying each at every position would be too slow, so two rules limit the
+// candidates:
 //
-//   1. A write whose value some read found, and no other write has, took effect exactly at the
-//      version in that answer. It is offered only when that version comes next.
-//   2. Writes whose values nobody found differ in nothing that can be seen, if they do the same
-//      under the same condition. Of such a class only the one that began first is offered.
+//   1. If a read returned a write's value and no other write has that value, the write took effect
+//      at exactly the version of that read. It is a candidate only when that version comes next.
+//   2. Writes whose values were never read are indistinguishable if they have the same type and
+//      precondition. Only the earliest unused write of each such class is a candidate.
 
 import { must } from '../kernel/assert.ts';
 import type { Operation } from './history.ts';
@@ -13,16 +14,16 @@ import type { KeyState } from './register-model.ts';
 
 export interface OpenWrite {
   readonly operation: Operation;
-  /** The version that reads found it at, when they did. */
+  /** The version at which a read returned its value, if any. */
   readonly version: number | undefined;
-  /** The class, or the place among those with a version. */
+  /** The index of its class, or its index among the writes that have a version. */
   readonly slot: number;
 }
 
 interface OpenClass {
-  /** The version that the writes of this class wait for, when they do. */
+  /** The version that the writes of this class expect, if any. */
   readonly condition: number | undefined;
-  /** In order of their starts; always used from the front. */
+  /** Sorted by start, and always used from the front. */
   readonly members: readonly OpenWrite[];
   used: number;
 }
@@ -34,7 +35,7 @@ export class OpenWrites {
   readonly #byVersion: ReadonlyMap<number, readonly OpenWrite[]>;
   readonly #foundDone: OperationSet;
 
-  /** All operations on the key, in order of their starts. */
+  /** Takes all operations on the key, sorted by start. */
   constructor(operations: readonly Operation[]) {
     const versionsByValue = foundVersions(operations);
     const writers = writersByValue(operations);
@@ -68,7 +69,7 @@ export class OpenWrites {
     this.#foundDone = new OperationSet(found);
   }
 
-  /** Those worth a try now; `versionNext` is the smallest version that is still to be explained. */
+  /** The writes worth trying now. `versionNext` is the smallest unexplained version. */
   candidates(at: {
     readonly startMax: number;
     readonly versionNext: number;
@@ -96,7 +97,7 @@ export class OpenWrites {
     else this.#classAt(slot).used -= 1;
   }
 
-  /** How many of each class are used up, one character each: see `usesNoMore`. */
+  /** Encodes the number of used writes of each class as one character. See `usesNoMore`. */
   usedText(): string {
     return String.fromCharCode(...this.#classes.map((one) => one.used));
   }
@@ -106,7 +107,7 @@ export class OpenWrites {
   }
 }
 
-/** True when whatever can follow with `than` used up can follow with `fewer` as well. */
+/** True if every continuation that is possible after `than` is also possible after `fewer`. */
 export function usesNoMore(used: { readonly fewer: string; readonly than: string }): boolean {
   for (let at = 0; at < used.than.length; at += 1) {
     if (used.fewer.charCodeAt(at) > used.than.charCodeAt(at)) return false;
@@ -115,7 +116,8 @@ export function usesNoMore(used: { readonly fewer: string; readonly than: string
 }
 
 /**
- * The version at which each value was found. A value found at two versions fits no order anyway.
+ * The version at which each value was read. If a value was read at two versions, no order is valid
+ * anyway.
  */
 function foundVersions(operations: readonly Operation[]): ReadonlyMap<string, number> {
   const versions = new Map<string, number>();

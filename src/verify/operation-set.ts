@@ -1,6 +1,6 @@
-// A set of small integers that the search of the checker adds to and takes from, with an exact text
-// of its content for the memory of what was tried. Full words at the front and empty words at the
-// back are left out of the text, so that it stays short while a long history is worked through.
+// A bit set for the checker's search, with an exact string form that serves as a memoization key.
+// The string omits leading full words and trailing empty words, so it stays short as the search
+// moves through a long history.
 
 const WORD_BITS = 16;
 const FULL = 0xffff;
@@ -43,12 +43,12 @@ export class OperationSet {
     while (this.#endWord > 0 && this.#words[this.#endWord - 1] === 0) this.#endWord -= 1;
   }
 
-  /** The smallest number that may be missing: everything below is in the set. */
+  /** The smallest number that may be missing. All lower numbers are in the set. */
   firstCandidate(): number {
     return this.#fullWords * WORD_BITS;
   }
 
-  /** Equal for equal content and different otherwise. */
+  /** Two sets have the same text exactly if they have the same content. */
   text(): string {
     const words = this.#words.subarray(this.#fullWords, Math.max(this.#endWord, this.#fullWords));
     return `${this.#fullWords}:${String.fromCharCode(...words)}`;

@@ -1,12 +1,12 @@
-// What a client of a checking workload does next with a key: reads, writes, a few deletions, and
-// compare-and-set of all kinds. Half of the comparisons that can be hopeful are; the others are
-// drawn blind, so that refusals are answered too.
+// Picks a checking client's next action on a key: a read, a write, an occasional delete, or any
+// kind of compare-and-set. If the client knows the key's version, half of its writes expect that
+// version. Other preconditions are random, so that failed preconditions are tested too.
 
 import { chance, type Random } from '../kernel/random.ts';
 import type { Action, Precondition } from './history.ts';
 
 export interface Draw {
-  /** What a put would write. Different each time, so that a read says which write it saw. */
+  /** The value for a put. Unique, so that a read identifies the write that it saw. */
   readonly value: string;
   /** The version of the key as this client knows it. */
   readonly version: number | undefined;
@@ -21,8 +21,8 @@ export function drawAction(random: Random, { value, version }: Draw): Action {
 }
 
 /**
- * As `drawAction`, for a write of a batch: half of them under no condition, so that some batches
- * happen.
+ * Like `randomAction`, for a write in a batch. At least half of them are unconditional, so that
+ * some batches succeed.
  */
 export function drawBatchedWrite(random: Random, draw: Draw): Exclude<Action, { type: 'get' }> {
   const precondition = chance(random, 1, 2) ? drawPrecondition(random, draw.version) : undefined;

@@ -1,9 +1,9 @@
-// What one key is allowed to do: the sequential specification that a history is compared with. A
-// key has a value or none, and a version that grows with every write.
+// The sequential specification of one key, against which a history is checked. A key has an
+// optional value, and a version that increases with every write.
 //
-// The version of a write whose outcome is unknown is unknown too. Such a state stands for all
-// versions from `version` on, and the first answer that names one narrows it: exact, without
-// guessing.
+// A write with unknown outcome also has an unknown version. The resulting state represents all
+// versions from `version` on, until a response narrows it to one. This is exact and avoids
+// enumerating versions.
 
 import { unreachable } from '../kernel/assert.ts';
 import type { Action, Operation, Precondition, Result } from './history.ts';
@@ -11,7 +11,7 @@ import type { Action, Operation, Precondition, Result } from './history.ts';
 export interface KeyState {
   /** Undefined when the key is absent. */
   readonly value: string | undefined;
-  /** The version; of an absent key, a number that later versions must exceed. */
+  /** The version. For an absent key, a number that later versions must exceed. */
   readonly version: number;
   /** False when the true version may be greater. An absent key is always exact. */
   readonly isExact: boolean;
@@ -21,9 +21,7 @@ export const NEVER_WRITTEN: KeyState = { value: undefined, version: 0, isExact: 
 
 type Written = Extract<Result, { type: 'written' }>;
 
-/**
- * The state after the operation had its effect and gave its answer; undefined when it cannot have.
- */
+/** The state after the operation, or undefined if its response is impossible in this state. */
 export function step(state: KeyState, operation: Operation): KeyState | undefined {
   const { action, ending } = operation;
   if (ending.type !== 'ok') return stepWithoutAnswer(state, action);
@@ -68,8 +66,8 @@ function stepApplied(
 }
 
 /**
- * The precondition did not hold: nothing changed, and the answer names the version that was there.
- * Of a batch it may have been that of another key.
+ * The precondition failed: nothing changed, and the response has the current version. In a batch,
+ * the failed precondition may be that of another key.
  */
 function stepRefused(
   state: KeyState,
@@ -81,7 +79,7 @@ function stepRefused(
   return narrowTo(state, result.version);
 }
 
-/** Whether a write could go ahead over what its answer says was there. */
+/** Whether the precondition holds for the previous state that the response reports. */
 export function isMetBy(before: Written, condition: Precondition | undefined): boolean {
   switch (condition?.type) {
     case undefined:
@@ -95,7 +93,7 @@ export function isMetBy(before: Written, condition: Precondition | undefined): b
   }
 }
 
-/** The effect of a write that nobody was told of. No effect is no step: then it is left out. */
+/** Applies a write with unknown outcome. Returns undefined if it would have no effect. */
 function stepWithoutAnswer(state: KeyState, action: Action): KeyState | undefined {
   if (action.type === 'get') return undefined;
   if (action.type === 'delete' && state.value === undefined) return undefined;

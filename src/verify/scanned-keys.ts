@@ -1,21 +1,20 @@
-// What a page of a scan says about single keys. A page may be put together from several shards and
-// is no snapshot then, so it is judged as reads of each key that it covers, all within the time of
-// the call: a key in the page was there, a key that it passed over was not.
+// Converts a scan page into reads of single keys. A page may be assembled from several shards and
+// is then not a snapshot. It is therefore checked as one read of each key that it covers, within
+// the duration of the call: a returned key was present, and a skipped key was absent.
 //
-// Where one page ends and the next begins is the store's own affair. Of a key that is missing
-// between the last item of one page and the first of the next, nobody can say which of the two
-// calls passed it over: it was absent at some moment from the begin of the one to the end of the
-// other.
+// The server chooses the page boundaries. If a key is missing between the last item of one page and
+// the first item of the next, either call may have skipped it. The key was then absent at some time
+// between the start of the first call and the end of the second.
 
 import { compareBytes, utf8 } from '../kernel/bytes.ts';
 import type { CheckedPage } from './checked-node.ts';
 import type { Result } from './history.ts';
 
 export interface ScannedPage {
-  /** All keys that can be there. */
+  /** All keys that can exist. */
   readonly keys: readonly string[];
   readonly isReverse: boolean;
-  /** The last key of the pages before; undefined for the first page. */
+  /** The last key of the previous pages. Undefined for the first page. */
   readonly behind: string | undefined;
   readonly page: CheckedPage;
 }
@@ -23,7 +22,7 @@ export interface ScannedPage {
 export interface ScannedKey {
   readonly key: string;
   readonly result: Result;
-  /** Before the first item: a page before this one may have passed it over as well. */
+  /** The key precedes the first item, so an earlier page may have skipped it. */
   readonly isBetweenPages: boolean;
 }
 

@@ -1,6 +1,6 @@
-// The quick check before the search: versions only grow, so an answer may not name an older version
-// than an answer that had ended before the operation began. Most real faults (stale reads, lost
-// writes) show here at once, with two operations as the whole explanation.
+// A quick check before the search. Versions only increase, so an operation must not return an older
+// version than one that ended before it started. This finds most real bugs (stale reads, lost
+// writes) immediately, and explains them with only two operations.
 
 import type { Operation } from './history.ts';
 
@@ -10,7 +10,8 @@ export interface VersionConflict {
 }
 
 /**
- * The greatest version that the key may have before this operation; infinite when none is named.
+ * The highest version that the key may have before this operation. Infinite if its response has no
+ * version.
  */
 export function versionBeforeMax({ ending }: Operation): number {
   if (ending.type !== 'ok' || ending.result.type === 'absent') return Number.POSITIVE_INFINITY;
@@ -20,7 +21,7 @@ export function versionBeforeMax({ ending }: Operation): number {
   return result.existed ? result.version : Number.POSITIVE_INFINITY;
 }
 
-/** `operations` are those of one key. */
+/** `operations` are the operations on one key. */
 export function findVersionConflict(operations: readonly Operation[]): VersionConflict | undefined {
   const ended = operations
     .filter(({ ending, end }) => ending.type === 'ok' && end !== undefined)
@@ -40,7 +41,7 @@ export function findVersionConflict(operations: readonly Operation[]): VersionCo
   return undefined;
 }
 
-/** The version that the key had reached with this answer, 0 when it names none. */
+/** The version in the operation's response, or 0 if it has none. */
 function versionOf({ ending }: Operation): number {
   if (ending.type !== 'ok' || ending.result.type === 'absent') return 0;
   return ending.result.version;

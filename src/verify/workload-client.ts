@@ -1,6 +1,6 @@
-// One client of the checking workload: one call at a time, each to a node drawn anew. It remembers
-// the versions that it heard of, so that its comparisons have a chance, and it writes down every
-// call.
+// One client of the checking workload. It makes one call at a time, each to a random node, and
+// records every call. It remembers the versions that it has seen, so that its compare-and-set
+// operations can succeed.
 
 import { must } from '../kernel/assert.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -17,14 +17,14 @@ export interface ClientOptions {
   readonly random: Random;
   readonly nodes: NodeSource;
   readonly counters: Counters;
-  /** All begin with the prefix, and no other key does. */
+  /** All keys have the prefix, and no other key does. */
   readonly keys: readonly string[];
   readonly prefix: string;
   readonly timeoutMsMin: number;
   readonly timeoutMsMax: number;
 }
 
-/** Numbers that are used once in a run, however many workloads it has. */
+/** Generates numbers that are unique across all workloads of a run. */
 export class Counters {
   #process = 0;
   #value = 0;
@@ -46,16 +46,15 @@ export class Counters {
   }
 }
 
-/** Of 100 calls. */
 const SCAN_PERCENT = 5;
 
 interface ScanPosition {
   readonly isReverse: boolean;
   readonly limit: number;
   readonly next: string | undefined;
-  /** The last key of the pages before. */
+  /** The last key of the previous pages. */
   readonly behind: string | undefined;
-  /** When the page with that key was asked for, or else the first page. */
+  /** The start of the call that returned that key, or else of the first page. */
   readonly behindBegan: Moment | undefined;
 }
 
@@ -63,7 +62,7 @@ export class WorkloadClient {
   readonly #options: ClientOptions & { readonly history: History };
   readonly #versions = new Map<string, number>();
   #process: number;
-  /** Where to go on with a scan that has more pages. */
+  /** The position of a scan that has more pages. */
   #scan: ScanPosition | undefined;
   #deadlineMs = 0;
 
@@ -72,12 +71,12 @@ export class WorkloadClient {
     this.#process = options.counters.process();
   }
 
-  /** Until when a node may work on the last call. */
+  /** The time until which a node may still execute the last call. */
   get deadlineMs(): number {
     return this.#deadlineMs;
   }
 
-  /** One call as it comes. Undefined when there was no node to ask. */
+  /** Makes one random call. Returns undefined if no node is available. */
   async callOnce(): Promise<Fate | undefined> {
     const { random, nodes, keys, counters } = this.#options;
     const node = nodes.draw(random);
@@ -90,7 +89,7 @@ export class WorkloadClient {
     return await this.#call(node, { key, action: drawAction(random, draw) });
   }
 
-  /** Reads one key. Undefined when there was no node to ask. */
+  /** Reads one key. Returns undefined if no node is available. */
   async readOnce(key: string): Promise<Fate | undefined> {
     const node = this.#options.nodes.draw(this.#options.random);
     return node === undefined
@@ -113,12 +112,12 @@ export class WorkloadClient {
       if (result.type === 'absent' || result.version === 0) this.#versions.delete(key);
       else this.#versions.set(key, result.version);
     }
-    // Its call may still happen: what it does from now on, it does as somebody else.
+    // The write may still take effect, so the client continues as a new process.
     if (ending.type === 'unknown') this.#process = counters.process();
     return ending.type;
   }
 
-  /** The next page of the scan that is under way, or the first of a new one. */
+  /** Reads the next page of the current scan, or the first page of a new one. */
   async #scanPage(node: CheckedNode): Promise<Fate> {
     const { keys, prefix, counters, history } = this.#options;
     const position = this.#scan ?? this.#drawScan();
@@ -174,7 +173,7 @@ export class WorkloadClient {
   }
 }
 
-/** A read that failed changed nothing, whatever became of it. */
+/** A failed read has no effect, so its outcome is never unknown. */
 function endingOf(answer: Result | MatrixError, { type }: Action): Ending {
   if (!(answer instanceof MatrixError)) return { type: 'ok', result: answer };
   return { type: type === 'get' || answer.outcome === 'not-applied' ? 'fail' : 'unknown' };

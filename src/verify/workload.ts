@@ -1,9 +1,9 @@
-// The checking workload: clients that read, write, delete, compare-and-set and scan a few keys
-// through all nodes at once, and write down what they asked and were told. A client asks one node
-// after the other, at random, so that a node with old knowledge is soon compared with the others.
+// The checking workload: concurrent clients that read, write, delete, compare-and-set and scan a
+// few keys through all nodes, and record every request and response. Each call goes to a random
+// node, so that a stale node is soon compared with the others.
 //
-// A workload ends when its time is over, when it is told to, or when its history is full: memory
-// stays bounded, and whoever goes on does so with a new workload on new keys.
+// A workload ends when its time is up, when it is stopped, or when its history is full. This bounds
+// memory. The caller continues with a new workload on new keys.
 
 import { sleep } from '../kernel/clock.ts';
 import { between, fork, type Random } from '../kernel/random.ts';
@@ -14,18 +14,18 @@ import { type ClientOptions, WorkloadClient } from './workload-client.ts';
 export interface WorkloadOptions extends ClientOptions {
   readonly availability: Availability;
   readonly clients: number;
-  /** Between two calls of a client: at random up to this. */
+  /** The upper bound of the random pause between two calls of a client. */
   readonly pauseMsMax: number;
-  /** When the run began, by the clock: times in the history count from there. */
+  /** The clock time at which the run started. Times in the history are relative to it. */
   readonly startedMs: number;
   readonly untilMs: number;
   readonly operationsMax: number;
-  /** Writes of unknown outcome may happen at any later time: too many, and nobody can judge. */
+  /** Limits writes with unknown outcome, because too many make the history undecidable. */
   readonly unknownMax: number;
   readonly isStopped: () => boolean;
 }
 
-/** A client that was refused takes a breath: what is down stays down for a moment. */
+/** The backoff after a failed call, because an outage usually lasts a while. */
 const RETRY_MS = 50;
 const LAST_READ_ATTEMPTS = 3;
 
@@ -42,14 +42,14 @@ export class Workload {
     this.#history = new History(() => clock.now() - startedMs);
   }
 
-  /** Resolves when each client has its last answer. Rejects on a bug, never on what nodes do. */
+  /** Resolves when every client has finished. Rejects only on a bug, never on a node's error. */
   async run(): Promise<void> {
     const { availability, clients, random } = this.#options;
     availability.resume(this.#now());
     try {
       await Promise.all(Array.from({ length: clients }, () => this.#drive(fork(random))));
     } finally {
-      this.#isEnded = true; // After a bug of one client the others end as well.
+      this.#isEnded = true; // If one client throws, the others stop too.
     }
     await this.#readAll(fork(random));
     availability.pause(this.#now());
@@ -59,7 +59,7 @@ export class Workload {
     return this.#history.operations();
   }
 
-  /** By the clock: no node works on a call any more whose outcome was unknown. */
+  /** The clock time after which no node still executes a call with unknown outcome. */
   unknownUntilMs(): number {
     return this.#unknownUntilMs;
   }
@@ -78,11 +78,11 @@ export class Workload {
     }
   }
 
-  /** Every key once more in the end: a write that got lost is only seen by whoever looks. */
+  /** Reads every key at the end, because only a read reveals a lost write. */
   async #readAll(random: Random): Promise<void> {
     const client = this.#client(random);
     for (const key of this.#options.keys) {
-      if (!(await this.#readInTheEnd(client, key))) return; // Nobody is there to ask.
+      if (!(await this.#readInTheEnd(client, key))) return; // No node is responding.
     }
   }
 

@@ -1,5 +1,5 @@
-// Who a data directory belongs to: cluster, node and store. Written before anything else, checked
-// before anything else; an address is no part of it (lesson 12).
+// The identity of a data directory: its cluster, node and store. It is written and checked before
+// anything else. It contains no address (lesson 12).
 
 import { type ByteReader, ByteWriter, DecodeError } from '../../kernel/byte-codec.ts';
 import { descendsFrom } from '../../kernel/cluster-lineage.ts';
@@ -16,13 +16,13 @@ import type { Engine } from '../storage/engine.ts';
 import { identKey } from '../storage/keys.ts';
 import { readLoss } from '../storage/loss-record.ts';
 
-/** Of two processes with one identity the newer one wins. */
+/** If two processes have the same identity, the newer one wins. */
 export interface Ident extends Start {
   readonly clusterId: string;
   readonly name: string;
-  /** 16 random bytes from the creation of the directory: tells two disks of one name apart. */
+  /** 16 random bytes, generated with the directory. Distinguishes disks of the same node name. */
   readonly nonce: Uint8Array;
-  /** NO_ID until Prophet has given one. */
+  /** NO_ID until Prophet has assigned one. */
   readonly storeId: StoreId;
   readonly facts: ClusterFacts;
 }
@@ -36,18 +36,19 @@ export interface IdentOwner {
 }
 
 /**
- * Of the whole data directory. Since format 2 a log lies beside the database, since format 3 large
- * values do: who does not know of them would find old states and pointers, and must refuse.
+ * The format of the whole data directory. Format 2 added the WAL outside the database, and format 3
+ * added blob files. A release that does not know them would read stale state and raw pointers, so
+ * it must reject the directory.
  */
 const FIRST_VERSION_FORMAT = 3;
-/** From cluster version 2 on, so that releases which know no cluster version reject it. */
+/** Used from cluster version 2 on, so that releases without cluster versions reject it. */
 const FORMAT = 4;
 const NONCE_BYTES = 16;
 
 /**
- * Reads or creates the identity and counts this start. Throws, before anything is written,
- * DiskFaultError for a directory of another cluster or node, and LEFT_BEHIND for one that a
- * recovery of the cluster has left behind (ADR 0017).
+ * Reads or creates the identity and starts a new incarnation. Before writing anything, it throws
+ * DiskFaultError for a directory of another cluster or node, and LEFT_BEHIND for a directory that
+ * was left out of a cluster recovery (ADR 0017).
  */
 export async function openIdent(engine: Engine, owner: IdentOwner): Promise<Ident> {
   const stored = readIdent(engine);
@@ -83,13 +84,13 @@ export function encodeIdent(ident: Ident): Uint8Array {
   return checksummedRecord(FORMAT, identKey(), writer.finish());
 }
 
-/** Undefined for a directory that was never used. */
+/** Returns undefined for an unused directory. */
 export function readIdent(engine: Pick<Engine, 'get'>): Ident | undefined {
   const record = engine.get(identKey());
   return record === undefined ? undefined : decodeIdent(record);
 }
 
-/** Throws CorruptRecordError, or UNSUPPORTED for the format of a newer program. */
+/** Throws CorruptRecordError, or UNSUPPORTED for the format of a newer release. */
 export function decodeIdent(record: Uint8Array): Ident {
   const { version } = openRecord(identKey(), record);
   if (version > FORMAT) {
@@ -104,7 +105,7 @@ export function decodeIdent(record: Uint8Array): Ident {
     nonce: Uint8Array.from(reader.bytes()),
     storeId: reader.u64(),
     incarnation: reader.u64(),
-    // The first releases ended here, and skip what follows.
+    // Records of the first releases end here, and those releases ignore the remaining fields.
     earlier: reader.remaining() === 0 ? [] : readList(reader, (item) => item.u64()),
     isVoid: reader.remaining() > 0 && reader.bool(),
     facts: version < FORMAT ? NO_FACTS : readFacts(reader),

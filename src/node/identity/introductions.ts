@@ -1,8 +1,7 @@
-// A node says who it is to the members of Prophet before it takes part, and again whenever it has
-// taken its next number (own-identity.ts). Each of them remembers, on its own disk, the newest
-// start of the others: so a data directory that is older than what its node has been since, as a
-// snapshot of its machine that was put back, is noticed whether Prophet has a leader or not (ADR
-// 0008).
+// A node introduces itself to Prophet's members before it participates, and again after each
+// renewal of its incarnation (own-identity.ts). Each member records the newest incarnation of the
+// other members on its own disk. This detects an outdated data directory, such as one restored from
+// a VM snapshot, even if Prophet has no leader (ADR 0008).
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
 import { copiedStore } from '../../kernel/incarnation.ts';
@@ -18,19 +17,21 @@ export interface IntroductionsOptions {
   readonly identity: Pick<OwnIdentity, 'nonce' | 'start' | 'withdraw'>;
   /** This node's own name. */
   readonly name: string;
-  /** It has a replica of Prophet's group: another disk of its name must not take part any more. */
+  /**
+   * Whether this node has a replica of Prophet's group, which locks out other disks of its name.
+   */
   readonly isMember: () => boolean;
-  /** The node must end. */
+  /** The node must exit. */
   readonly onLeftBehind: (error: unknown) => void;
 }
 
-/** Whoever is there answers at once; a machine that is gone does not. */
+/** A live member responds immediately, but a call to a dead machine hangs. */
 const FIRST_ROUND_MS = 1_000;
 const RETRY_MS = 1_000;
 
 export class Introductions {
   readonly #options: IntroductionsOptions;
-  /** What the members were told last, and the addresses that need not be told again. */
+  /** The identity last sent to the members, and the addresses that do not need it again. */
   #told = '';
   readonly #done = new Set<string>();
   #isClosed = false;
@@ -40,11 +41,11 @@ export class Introductions {
   }
 
   /**
-   * Resolves when all members have answered, or after a moment. Rejects LEFT_BEHIND when one knows
-   * better.
+   * Resolves when all members have responded, or after a short timeout. Rejects with LEFT_BEHIND if
+   * a member knows a newer incarnation.
    */
   async begin(): Promise<void> {
-    // A new data directory is nobody's copy.
+    // A new data directory cannot be a copy.
     if (this.#options.identity.start.earlier.length === 0) return;
     try {
       await Promise.race([this.#ask(), sleep(this.#options.clock, FIRST_ROUND_MS)]);
@@ -54,7 +55,7 @@ export class Introductions {
     }
   }
 
-  /** Goes on by itself until it is closed. */
+  /** Repeats the introductions in the background until `close`. */
   start(): void {
     this.#askUntilClosed().catch((error: unknown) => {
       if (!this.#isClosed) this.#options.onLeftBehind(error);
@@ -87,7 +88,7 @@ export class Introductions {
     const answers = await Promise.all(
       asked.map((address) => introduce(this.#options, { address, member })),
     );
-    // What was said of an earlier number may be true no more.
+    // A response about an earlier incarnation may be outdated.
     const isCurrent = identity.start.incarnation === start.incarnation;
     if (isCurrent && answers.includes('left-behind')) throw copiedStore(`of ${name}`);
     for (const [at, address] of asked.entries()) {

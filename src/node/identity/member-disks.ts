@@ -1,9 +1,9 @@
-// What this member of Prophet remembers of the others' disks, and what it answers when they ask
-// before any of them has joined anything (prophet-start.ts).
+// This Prophet member's records of the other members' disks, and its response to the probes that
+// they send before they join (prophet-start.ts).
 //
-// A disk is remembered before its owner first votes, so that another disk under the same name is
-// noticed whoever leads by then, or nobody: the votes of the first one are forgotten, and so are
-// those that an older copy of the disk does not hold (ADR 0008).
+// A disk is recorded before its member first votes, so that another disk under the same name is
+// detected regardless of which member leads, if any. A new disk has lost the member's votes, and an
+// older copy of the disk has lost some of them (ADR 0008).
 
 import { ByteWriter } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
@@ -26,7 +26,7 @@ import type { Store } from '../store/store.ts';
 import type { Acquaintance, MemberIdentity } from './member-history.ts';
 
 export interface MemberDisksOptions {
-  /** Disks of the cluster before a recovery do not count: members were chosen anew (ADR 0017). */
+  /** Records from before a recovery are ignored, because it chose new members (ADR 0017). */
   readonly clusterId: string;
   readonly engine: Pick<Engine, 'get'>;
   /** Resolves once durable. */
@@ -45,7 +45,7 @@ interface Place {
 
 export class MemberDisks {
   readonly #options: MemberDisksOptions;
-  /** By name, the last of those that are answered one after the other. */
+  /** The last pending operation for each member name. Operations on one name are serialized. */
   readonly #answers = new Map<string, Promise<unknown>>();
 
   constructor(options: MemberDisksOptions) {
@@ -53,8 +53,9 @@ export class MemberDisks {
   }
 
   /**
-   * Resolves once what is new is remembered durably. Who does not speak from the address that is
-   * configured for the member may run on a copy while the member lives: its start replaces none.
+   * Resolves once any new information is durable. A caller that is not at the member's configured
+   * address may be running on a copy while the member is up, so its incarnation does not replace
+   * the recorded one.
    */
   remember(member: MemberIdentity, place: Place): Promise<Acquaintance> {
     const before = this.#answers.get(member.name) ?? Promise.resolve();
@@ -90,7 +91,7 @@ export class MemberDisks {
 export interface MemberDisk {
   readonly clusterId: string;
   readonly nonce: Uint8Array;
-  /** The newest start. */
+  /** The newest incarnation. */
   readonly incarnation: number;
 }
 
@@ -100,8 +101,8 @@ export function encodeMemberDisk(key: Uint8Array, disk: MemberDisk): Uint8Array 
 }
 
 /**
- * Undefined also when the record is damaged: others remember as well, and this one does again from
- * now on.
+ * Treats a corrupt record as missing. Other members have the record too, and this one writes it
+ * again.
  */
 function readMemberDisk(engine: Pick<Engine, 'get'>, key: Uint8Array): MemberDisk | undefined {
   const record = engine.get(key);
@@ -131,7 +132,7 @@ export interface OwnGroup {
   readonly versions: () => VersionReport;
 }
 
-/** Undefined for every other question. */
+/** Returns undefined unless the request probes Prophet's group. */
 export function probeOwnGroup(
   { request }: PeerRequest,
   from: { readonly address: string },
@@ -176,10 +177,10 @@ async function answer(
   return { response: { case: 'probeReplica', value } };
 }
 
-/** Whoever has seen a term beyond the first one has seen an election. */
+/** A term beyond the initial one means that the replica has seen an election. */
 function hasHistory(store: Store): boolean {
   const replica = store.replica(PROPHET_SHARD);
   const hasVoted = replica !== undefined && replica.term > FIRST_ENTRY.term;
-  // A damaged replica had one, although it cannot tell any more what it was.
+  // A quarantined replica had a history, although it can no longer read it.
   return hasVoted || store.isQuarantined(PROPHET_SHARD);
 }

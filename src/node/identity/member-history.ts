@@ -1,6 +1,6 @@
-// The one question that a member of Prophet answers whatever state it is in: whether it has a
-// history. So its answer also tells that the member is there. Who asks may say which disk it has
-// itself, and is told whether that one is known under another.
+// The probe that a Prophet member responds to in any state. The response shows that the member is
+// up, and whether it has seen an election. The caller may include the identity of its own disk, and
+// then learns whether the member has recorded a different one.
 
 import type { Clock } from '../../kernel/clock.ts';
 import { reportedVersion } from '../../kernel/cluster-version.ts';
@@ -13,12 +13,12 @@ import type { VersionReport } from '../prophet/members/local-member.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Transport } from '../transport/transport.ts';
 
-/** What a member says of itself; unknown when it does not answer. */
+/** Whether a member has seen an election. `unknown` if it does not respond. */
 export type History = 'none' | 'some' | 'unknown';
 
 /**
- * What a member says of another one's disk: it remembers it as of this start, has met another disk,
- * or this one after a later start.
+ * A member's verdict on the caller's disk: it is recorded, another disk is recorded under that
+ * name, or a newer incarnation of this disk is recorded.
  */
 export type Acquaintance = 'remembered' | 'other-disk' | 'left-behind';
 
@@ -28,9 +28,9 @@ export interface HistoryQuestion {
 }
 
 export interface MemberIdentity {
-  /** Empty for a node that is no member: only its store is looked at, as with every call. */
+  /** Empty for a node that is not a member. Only its store is checked then, by the handshake. */
   readonly name: string;
-  /** Of its data directory. */
+  /** Identifies the data directory. */
   readonly nonce: Uint8Array;
   readonly start: Start;
 }
@@ -44,7 +44,7 @@ export async function askHistory(question: HistoryQuestion, address: string): Pr
   return answer.hasHistory ? 'some' : 'none';
 }
 
-/** Never rejects. A member of an older release remembers nobody, and says that it does. */
+/** Never rejects. A member of an older release records nothing, but yields `remembered`. */
 export async function introduce(
   question: HistoryQuestion,
   { address, member }: { readonly address: string; readonly member: MemberIdentity },
@@ -77,10 +77,7 @@ export async function askRemoval(
 
 type Answer = Partial<ProbeReplicaResponse>;
 
-/**
- * Undefined when the member is away, or too busy to answer: both are the same to whoever counts on
- * it.
- */
+/** Returns undefined if the member is down or too busy to respond. Callers treat both alike. */
 async function ask(
   { clock, transport }: HistoryQuestion,
   { address, member }: { readonly address: string; readonly member?: MemberIdentity },

@@ -1,9 +1,9 @@
-// Who this node is, on its disk and for its peers. What peers are told is durable before.
+// This node's identity, on disk and in its handshakes. A change is durable before peers see it.
 //
-// A process takes its next number every minute, so that a copy of the directory that was made while
-// it ran, such as a snapshot of its machine, is told from it (ADR 0008). It takes it here and
-// nowhere else: the store registers at Prophet under the new one with its next heartbeat
-// (prophet-link.ts), and the members of Prophet are told of it (introductions.ts).
+// A process renews its incarnation every minute, so that it can be distinguished from a copy of the
+// directory made while it was running, such as a VM snapshot (ADR 0008). Only this module renews
+// it. The store registers the new incarnation with Prophet on its next heartbeat (prophet-link.ts),
+// and the node announces it to Prophet's members (introductions.ts).
 
 import { type Clock, every, sleep, type Timer } from '../../kernel/clock.ts';
 import type { StoreId } from '../../kernel/ids.ts';
@@ -20,9 +20,9 @@ export interface OwnIdentityOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly transport: Pick<Transport, 'identify'>;
-  /** Resolves once durable; what is given first is written first. */
+  /** Resolves once durable. Writes are applied in call order. */
   readonly write: (operations: readonly WriteOperation[]) => Promise<void>;
-  /** How often the process takes its next number, in place of the usual time. */
+  /** Overrides the interval between renewals of the incarnation. */
   readonly renewEveryMs?: number | undefined;
 }
 
@@ -31,9 +31,9 @@ const WITHDRAWAL_MS_MAX = 1_000;
 
 export class OwnIdentity {
   readonly #options: OwnIdentityOptions;
-  /** Durable: what others may know. */
+  /** The durable identity, which peers may see. */
   #ident: Ident;
-  /** What was given to the disk last: the same, or newer. */
+  /** The identity last submitted for writing: the durable one, or newer. */
   #latest: Ident;
   #written: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
@@ -48,7 +48,7 @@ export class OwnIdentity {
     return this.#ident.storeId;
   }
 
-  /** The number of this process at this moment, and those before it. */
+  /** The current incarnation and its predecessors. */
   get start(): Start {
     return this.#ident;
   }
@@ -57,7 +57,7 @@ export class OwnIdentity {
     return this.#ident.nonce;
   }
 
-  /** As they are on disk. */
+  /** The facts that are durable. */
   get facts(): ClusterFacts {
     return this.#ident.facts;
   }
@@ -75,18 +75,18 @@ export class OwnIdentity {
     this.#options.transport.identify({ ...this.#ident, firstIncarnation });
   }
 
-  /** Prophet has given the store its id. */
+  /** Stores the id that Prophet has assigned to the store. */
   async become(storeId: StoreId): Promise<void> {
     await this.#change({ ...this.#latest, storeId });
   }
 
-  /** From now on the process takes its next number every so often, until `close`. */
+  /** Renews the incarnation periodically until `close`. */
   startRenewing(): void {
     const { clock, renewEveryMs = RENEW_EVERY_MS } = this.#options;
     this.#timer = every(clock, renewEveryMs, () => {
-      // A disk that hangs has not taken the last one yet.
+      // The previous write is still pending, for example on a stalled disk.
       if (this.#latest !== this.#ident) return;
-      // The store ends the process when a write fails, and refuses it when the node stops.
+      // Safe to ignore: a failed write makes the store exit, and a stopping store rejects writes.
       this.renew().catch(() => {});
     });
   }
@@ -95,14 +95,15 @@ export class OwnIdentity {
     this.#timer?.cancel();
   }
 
-  /** The same process goes on under the next number. Resolves when peers are told. */
+  /** Moves this process to its next incarnation. Resolves when that is durable and announced. */
   async renew(): Promise<void> {
     await this.#change({ ...this.#latest, ...nextStart(this.#latest, this.#options.random) });
   }
 
   /**
-   * The start was refused. Were it remembered, a copy would after some more of them no longer know
-   * what it is a copy of. Resolves also when the disk does not answer.
+   * Marks this start as rejected. If rejected starts stayed in the history, they would eventually
+   * push out the incarnations that identify the directory as a copy. Resolves even if the disk
+   * stalls.
    */
   async withdraw(): Promise<void> {
     const { ident, clock } = this.#options;
@@ -111,7 +112,7 @@ export class OwnIdentity {
     await Promise.race([this.write().catch(() => {}), sleep(clock, WITHDRAWAL_MS_MAX)]);
   }
 
-  /** Proves that the disk takes writes. In the log: a checkpoint would hold up all shards. */
+  /** Checks that the disk accepts writes. Uses the WAL because a checkpoint stalls all shards. */
   probeDisk(): Promise<void> {
     return this.#options.write([{ type: 'delete', key: probeKey(), inLog: true }]);
   }

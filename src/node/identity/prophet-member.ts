@@ -42,7 +42,7 @@ const ROUND_MS = 250;
 /** Longer than an election takes. */
 const LEADERLESS_MS = 2_500;
 
-/** Runs until the node stops. Rejects when this data directory must not be used any more. */
+/** Runs until the node stops. Rejects if this data directory must no longer be used. */
 export async function runMember(given: ProphetMemberOptions): Promise<void> {
   let isAdmitted = false;
   const onAdmitted = (): void => {
@@ -73,7 +73,7 @@ async function follow(membership: Membership, options: ProphetMemberOptions): Pr
   const named = stayingMember(members, name);
   if (isImpostor(membership, options)) throw forgotten(name);
   if (own === undefined && named !== undefined && isClaimed(named)) {
-    // The membership that is known here may be old, so only the leader's word ends the process.
+    // The local membership may be stale, so the process exits only if the leader confirms it.
     if ((await askLeader(options, named.replicaId)) === true) throw forgotten(name);
     return;
   }
@@ -105,7 +105,7 @@ async function run(member: Member, options: ProphetMemberOptions): Promise<void>
     if (answers.includes('left-behind')) throw copiedStore(`of ${name}`);
     if (!options.isStopped()) group.join(member.replicaId);
   } else if (group.leaderlessMs > LEADERLESS_MS) {
-    // The last of two voters may have forgotten in a crash that the other one was removed.
+    // The last of two voters may have lost the removal of the other one in a crash.
     for (const proof of await Promise.all(others.map((address) => askRemoval(options, address)))) {
       if (proof !== undefined) group.learnRemoval(proof);
     }

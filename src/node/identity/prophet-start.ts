@@ -1,9 +1,13 @@
-// When a founder of Prophet may start to vote. With its data at hand: at once. With an empty data
-// directory only if it cannot have voted before, because a disk that is gone has forgotten its
-// votes: either Prophet's leader says that nobody of this name has taken part, or a majority of the
-// members has no history and no other is known to have one, which is what the first start of a
-// cluster looks like. Before it votes the others remember its disk, and once there is a leader it
-// claims its name for that disk in Prophet's own log (ADR 0008).
+// Decides when a founder of Prophet may start to vote. A founder with data votes immediately. One
+// with an empty data directory may have lost its votes with a disk, so it waits until one of these
+// holds:
+//
+// - Prophet's leader confirms that no other disk has participated under this name.
+// - A majority of the members has no history and no member is known to have one, as on the first
+//   start of a cluster.
+//
+// The other members record its disk before it votes. Once there is a leader, it claims its name for
+// that disk in Prophet's log (ADR 0008).
 
 import { EMPTY } from '../../kernel/bytes.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
@@ -35,21 +39,22 @@ export interface ProphetStartOptions {
 const ASK_TIMEOUT_MS = 1000;
 const RETRY_MS = 100;
 const CLAIM_RETRY_MS = 1000;
-/** Rounds between two lines of log. */
+/** Rounds between two log lines. */
 const ROUNDS_PER_LINE = 50;
 
 export interface FounderOptions extends ProphetStartOptions {
   readonly store: Store;
   /**
-   * The member has not lost a disk. Its store has to wait for that: registered with an empty disk,
-   * it would take the place of the store on the lost one, which may come back.
+   * Called once it is clear that the member has not lost a disk. The store must wait for this: if
+   * it registered with an empty disk, it would replace the store on the lost disk, which may come
+   * back.
    */
   readonly onAdmitted: () => void;
-  /** It takes part in elections from now on. */
+  /** Called when the member starts to participate in elections. */
   readonly onVotes: () => void;
 }
 
-/** Makes this node the member of Prophet that its configuration says; nothing where it is none. */
+/** Starts this node's Prophet member. Starts nothing if the node is not a configured member. */
 export async function startFounder(options: FounderOptions): Promise<void> {
   if (options.isStopped()) return;
   const { store, addressBook, observer, name } = options;
@@ -67,7 +72,7 @@ export async function startFounder(options: FounderOptions): Promise<void> {
   }
   options.onAdmitted();
   if (store.isQuarantined(PROPHET_SHARD)) {
-    // What it voted for is lost, so that it must not vote; the store beside it serves on.
+    // The replica has lost its votes, so it must not vote. The node's store keeps serving.
     observer.log.error({ member: name }, 'Member of Prophet is damaged and stays out of its group');
     return;
   }
@@ -75,7 +80,7 @@ export async function startFounder(options: FounderOptions): Promise<void> {
   await claimMember(options);
 }
 
-/** The group that Prophet runs on: its members are configured and equal on all nodes. */
+/** Prophet's initial Raft group. Its members are configured, and are the same on all nodes. */
 function prophetMeta(addressBook: AddressBook): ShardMeta {
   return {
     id: PROPHET_SHARD,
@@ -90,7 +95,7 @@ function prophetMeta(addressBook: AddressBook): ShardMeta {
   };
 }
 
-/** Resolves when this member may vote. Rejects PRECONDITION_FAILED when it never may. */
+/** Resolves when this member may vote. Rejects with DiskFaultError if it never may. */
 export async function waitUntilMayVote(options: ProphetStartOptions): Promise<void> {
   const { clock, observer, addressBook } = options;
   const others = addressBook.members.length - 1;
@@ -99,13 +104,13 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
     const histories = await askOthers(options);
     if (options.isStopped()) return;
     const fresh = 1 + histories.filter((history) => history === 'none').length;
-    // One that has seen an election is enough to know that this is no first start.
+    // One member that has seen an election proves that this is not a first start.
     if (fresh >= majority && !histories.includes('some') && options.isJoining !== true) {
       if (await isRememberedBy(majority - 1, options)) return;
     } else {
       const hasTakenPart = await askLeader(options);
       if (hasTakenPart === true) throw forgotten(options.name);
-      // So many that one of them would know a disk which began with the fewest.
+      // Enough members to overlap with any set that recorded an earlier disk on a first start.
       if (hasTakenPart === false && (await isRememberedBy(others - majority + 2, options))) return;
     }
     if (round % ROUNDS_PER_LINE === 0) {
@@ -116,8 +121,9 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
 }
 
 /**
- * Before the first vote: so many others remember this disk from now on, so that the next one under
- * this name is noticed. Rejects PRECONDITION_FAILED when one of them knows another disk.
+ * Asks the other members to record this disk before the first vote, so that a later disk under this
+ * name is detected. Returns whether at least `wanted` did. Rejects with DiskFaultError if a member
+ * knows another disk.
  */
 async function isRememberedBy(wanted: number, options: ProphetStartOptions): Promise<boolean> {
   const { name, identity } = options;
@@ -134,8 +140,9 @@ async function isRememberedBy(wanted: number, options: ProphetStartOptions): Pro
 }
 
 /**
- * Tells Prophet's leader that this disk is the member's, so that another disk under its name is
- * noticed. Asks until there is an answer. Rejects PRECONDITION_FAILED when another disk was first.
+ * Claims the member's name for this disk at Prophet's leader, so that another disk under the name
+ * is detected. Retries until a leader responds. Rejects with DiskFaultError if another disk was
+ * first.
  */
 export async function claimMember(options: ProphetStartOptions): Promise<void> {
   while (!options.isStopped()) {

@@ -1,5 +1,6 @@
-// What was decided when the cluster of this data directory was recovered after a lost majority (ADR
-// 0017): for Prophet, which has to learn of it, and for people who look later. It stays for ever.
+// Records the decision made when this directory's cluster was recovered from a lost quorum (ADR
+// 0017). Prophet reads it to learn of the recovery, and administrators can inspect it later. It is
+// never deleted.
 
 import { ByteWriter } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -11,9 +12,9 @@ import { recoveryKey } from '../storage/keys.ts';
 
 export interface RecoveryRecord {
   readonly decision: RecoveryDecision;
-  /** What the cluster was called before. */
+  /** The cluster id before the recovery. */
   readonly before: string;
-  /** The plan's own words. */
+  /** The text of the recovery plan. */
   readonly summary: string;
 }
 
@@ -32,9 +33,9 @@ export function readRecovery(engine: Pick<Engine, 'get'>): RecoveryRecord | unde
 }
 
 /**
- * Members of Prophet are found by their place in the configured list: after a recovery that founded
- * the group again, an old list leads to wrong members, until the membership changes. Throws
- * INVALID_ARGUMENT.
+ * Prophet members are identified by their position in the configured list. After a recovery that
+ * recreated the group, an old list would therefore name the wrong members, until the membership
+ * changes. Throws INVALID_ARGUMENT for such a list.
  */
 export function checkProphetMembers(
   engine: Pick<Engine, 'get'>,

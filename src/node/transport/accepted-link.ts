@@ -1,6 +1,7 @@
-// One incoming stream of a peer: its envelopes and calls go to the handlers, answers go back on the
-// same stream, those of one turn in one frame. What is malformed or meant for another store is
-// dropped or refused one by one; a peer that should not talk at all loses the stream.
+// One incoming stream from a peer. Envelopes and calls go to the handlers. Responses return on the
+// same stream, batched into one frame per event-loop tick. An item that is malformed or addressed
+// to another store is dropped or rejected individually. If the peer fails the handshake, the stream
+// is closed.
 
 import { AssertionError } from '../../kernel/assert.ts';
 import type { Admitted, ConnectionBudget } from '../../kernel/budget.ts';
@@ -28,7 +29,7 @@ export interface AcceptedLinkOptions {
   readonly context: TransportContext;
   readonly link: Link<ExchangeResponseInit>;
   readonly handlers: TransportHandlers;
-  /** A peer said hello: it is there. */
+  /** Called for each valid hello, which proves that the peer is up. */
   readonly onPeer: (peer: Peer) => void;
   readonly onClose: (link: AcceptedLink) => void;
 }
@@ -78,7 +79,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     for (const call of frame.calls) void this.#serve(call, peer);
   }
 
-  /** The peer cannot see how far its upload is, because buffers on the way hide that. */
+  /** Reports upload progress, which network buffers hide from the peer. */
   onProgress(): void {
     if (this.#peer === undefined || this.#answers.isHeld) return;
     if (!this.#link.write({ receivingAfter: this.#lastCallId })) this.#answers.hold();
@@ -99,12 +100,12 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     this.#onClose(this);
   }
 
-  /** Says again who this node is. */
+  /** Resends this node's identity. */
   sendHello(): void {
     if (this.#peer !== undefined) this.#link.write({ hello: this.#context.handshake.hello(0) });
   }
 
-  /** The peer as its newest hello has it; undefined when it was sent away. */
+  /** Returns the peer as of its latest hello, or undefined if the peer was rejected. */
   #identify(frame: ExchangeRequest): Peer | undefined {
     const { handshake } = this.#context;
     const known = this.#peer;
@@ -127,13 +128,13 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   #sendAway(error: MatrixError, address: string): void {
     this.#context.refusals.report(address, error);
     this.#isClosed = true;
-    // Later than the first hello something may have been done for this peer already, so the code
-    // that says "nothing was looked at" would be wrong.
+    // After the first hello, requests of this peer may already have been executed. A handshake
+    // error code would wrongly promise that nothing was processed.
     const isFirst = this.#peer === undefined;
     this.#link.destroy(isFirst ? error : new MatrixError('UNAVAILABLE', error.text));
   }
 
-  /** What `decode` makes of a part of a frame; undefined where that is malformed. */
+  /** Decodes one part of a frame. Returns undefined if the part is malformed. */
   #read<T>({ address }: Peer, decode: () => T): T | undefined {
     try {
       return decode();
@@ -153,8 +154,8 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     } else if (handshake.isTrusted(peer)) {
       this.#handlers.onEnvelope(envelope, peer);
     } else if (envelope.shardId === PROPHET_SHARD) {
-      // Members are found by configuration; who else has this store's number must not take its
-      // address.
+      // Prophet members are identified by configuration, so the envelope is delivered. The store id
+      // is removed so that an unregistered process cannot take over the address of that store.
       this.#handlers.onEnvelope(envelope, { ...peer, storeId: NO_ID });
     } else {
       countDropped(observer, 'stranger', 1);
@@ -162,7 +163,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     }
   }
 
-  /** Never rejects, but for a broken invariant, which is to end the process. */
+  /** Rejects only on an assertion failure, which must crash the process. */
   async #serve(call: Call, peer: Peer): Promise<void> {
     this.#openCalls += 1;
     let response: PeerResponseInit;
@@ -170,7 +171,8 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     try {
       const request = this.#admit(call, peer);
       const deadline = this.#context.clock.now() + call.timeoutMs;
-      // Calls that keep the cluster running are small, and must not fail because of users' load.
+      // Only user requests count against the budget. Control-plane calls are small and must not
+      // fail because of user load.
       if (request.request.case === 'shard') admitted = this.#budget?.enter(messageBytes(request));
       response = await this.#handlers.onCall(request, peer, { deadline, budget: admitted?.reads });
     } catch (error) {
@@ -190,10 +192,10 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     }
   }
 
-  /** The request, unless it is refused before anybody looks at it. */
+  /** Returns the request, or throws if it is rejected before it reaches a handler. */
   #admit({ request, toStoreId }: Call, peer: Peer): PeerRequest {
     const { limits, handshake } = this.#context;
-    // This call is one of them.
+    // The count includes this call.
     if (this.#openCalls > limits.openCalls || this.#answers.bytes >= limits.answerBytes) {
       throw new MatrixError('OVERLOADED', `${this.#openCalls - 1} calls of this peer are open`);
     }
@@ -206,7 +208,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   }
 }
 
-/** What is asked of Prophet must be heard before it can say who is who. */
+/** Calls to Prophet need no trusted peer, because a peer becomes trusted by registering there. */
 function isAboutShards({ request }: PeerRequest): boolean {
   switch (request.case) {
     case 'shard':
@@ -214,7 +216,7 @@ function isAboutShards({ request }: PeerRequest): boolean {
     case 'replicaHash':
       return true;
     case 'probeReplica':
-      // A member that says who it is takes the place of its last start.
+      // A probe that names a member replaces the recorded incarnation of that member.
       return request.value.shardId !== PROPHET_SHARD || request.value.memberName !== '';
     default:
       return false;

@@ -1,9 +1,9 @@
-// The chunks of one incoming snapshot between the stream that brings them and the handler that
-// takes them: a queue that asks the stream to pause when the handler is slow.
+// Buffers the chunks of one incoming snapshot between the stream and the handler, and pauses the
+// stream when the handler is slow.
 
 import { MatrixError } from '../../kernel/errors.ts';
 
-/** Asked to pause at this many; a stream may bring a few more before it obeys. */
+/** The queue pauses the stream at this length. A few more chunks may still arrive. */
 const QUEUED_MAX = 4;
 
 export interface ChunkFlow {
@@ -27,7 +27,7 @@ export class ChunkQueue implements AsyncIterable<Uint8Array> {
     this.#flow = flow;
   }
 
-  /** True while the handler wants a chunk that has not come: the peer's turn. */
+  /** True while the handler is waiting for the peer to send a chunk. */
   get isStarving(): boolean {
     return this.#waiter !== undefined;
   }
@@ -46,12 +46,12 @@ export class ChunkQueue implements AsyncIterable<Uint8Array> {
     this.#flow.pause();
   }
 
-  /** All chunks are there. */
+  /** Marks the snapshot as complete. */
   end(): void {
     this.#finish(undefined);
   }
 
-  /** No more will come, and what came is worth nothing. Without effect once all are there. */
+  /** Fails the snapshot and discards the queued chunks. Has no effect after `end`. */
   fail(error: MatrixError): void {
     if (this.#end === undefined) this.#chunks.length = 0;
     this.#finish(error);
@@ -93,7 +93,7 @@ export class ChunkQueue implements AsyncIterable<Uint8Array> {
     this.#waiter = undefined;
     if (error === undefined) waiter?.resolve({ done: true, value: undefined });
     else waiter?.reject(error);
-    // A paused stream would never report its own end.
+    // A paused stream would never report that it has ended.
     if (this.#isPaused) this.#flow.resume();
     this.#isPaused = false;
   }

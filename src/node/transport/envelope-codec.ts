@@ -1,10 +1,10 @@
-// Raft messages between the program and protobuf, and the gate that checks what a peer sent. A bad
-// envelope throws INVALID_ARGUMENT here, and the transport drops and counts it: it must never get
-// as far as an assertion.
+// Converts Raft messages to and from protobuf, and validates what a peer sent. An invalid envelope
+// throws INVALID_ARGUMENT here, and the transport drops and counts it. It must never reach an
+// assertion.
 //
-// Everything that outlives the frame is copied out of it. The fields of a decoded message are views
-// of the whole frame, so a hundred-byte entry kept in the log would keep a megabyte alive; copying
-// costs a few per cent of what decoding costs. Only large entries are not copied here.
+// Data that outlives the frame is copied out of it. The fields of a decoded message are views of
+// the frame, so a 100-byte entry in the log would otherwise retain a megabyte. Copying adds a few
+// percent to the cost of decoding. Only large entries are not copied here.
 
 import { unreachable } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -29,7 +29,7 @@ const ENVELOPE_BYTES = 96;
 const ENTRY_BYTES = 24;
 const COPIED_BYTES_MAX = 4096;
 
-/** How large it will be on the wire, roughly: queues are bounded by bytes. */
+/** Estimates the encoded size, because queues are bounded in bytes. */
 export function envelopeBytes({ message, shard }: Envelope): number {
   const fixed = ENVELOPE_BYTES + shard.start.length + shard.end.length;
   if (message.type !== 'append') return fixed;
@@ -149,7 +149,7 @@ function toEntry({ term, index, kind, data }: Entry): EntryInit {
   return { term, index, kind: WIRE_KINDS[kind], data };
 }
 
-/** Entries must follow `previous` without a hole and with terms that never fall. */
+/** Entries must follow `previous` with consecutive indexes and non-decreasing terms. */
 function fromEntries(wire: readonly WireEntry[], previous: EntryId): Entry[] {
   let before = previous;
   return wire.map((entry) => {
@@ -163,7 +163,7 @@ function fromEntries(wire: readonly WireEntry[], previous: EntryId): Entry[] {
   });
 }
 
-/** A large entry keeps its frame, until the next turn stores it in memory of its own. */
+/** A large entry retains its frame until the next turn of the store loop copies it. */
 function ownBytes(bytes: Uint8Array): Uint8Array {
   return bytes.length < COPIED_BYTES_MAX ? bytes.slice() : bytes;
 }

@@ -1,6 +1,6 @@
-// Streams of gRPC, over HTTP/2: what nodes of older releases speak, and users (`tcp-wire.ts` has
-// the faster way). Nodes are answered on connections from the port for nodes only. Users are
-// answered there, and at the port for users: who reaches only that one cannot speak as a node.
+// Streams over gRPC, for nodes of older releases and for gRPC clients (`tcp-wire.ts` has the faster
+// native protocol). The peer service is available only on the peer port. The client services are
+// available on both ports. A caller that can reach only the client port cannot act as a peer.
 
 import type { ServerHttp2Stream } from 'node:http2';
 import { createServer, type Socket } from 'node:net';
@@ -48,7 +48,7 @@ const SERVER_OPTIONS = { ...STREAM_OPTIONS, 'grpc.max_concurrent_streams': 1024 
 const USER_OPTIONS = { ...SERVER_OPTIONS, 'grpc.max_receive_message_length': 9 * 1024 * 1024 };
 
 export interface GrpcWireOptions {
-  /** Adds what else is served, to nodes and users alike: the public API. */
+  /** Registers further services on both ports: the public API. */
   readonly addServices?: (host: ServiceHost) => void;
 }
 
@@ -70,7 +70,7 @@ export class GrpcWire implements Wire {
     return listenOn(this.#port, address);
   }
 
-  /** Connections may be handed in from now on. */
+  /** Starts the servers, after which connections can be passed in. */
   serve(acceptor: Acceptor): void {
     const forNodes = new GrpcHost(SERVER_OPTIONS);
     const forUsers = new GrpcHost(USER_OPTIONS);
@@ -90,12 +90,12 @@ export class GrpcWire implements Wire {
     this.#options.addServices?.(everywhere);
   }
 
-  /** Serves a connection that came in at the port for nodes. */
+  /** Serves a connection from the peer port. */
   acceptNode(connection: Socket): void {
     this.#inject(connection, this.#forNodes);
   }
 
-  /** Serves a connection that came in at the port for users. */
+  /** Serves a connection from the client port. */
   accept(connection: Socket): void {
     this.#inject(connection, this.#forUsers);
   }

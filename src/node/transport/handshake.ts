@@ -1,12 +1,12 @@
-// Who speaks to whom. Every stream begins with a hello in both directions, because an address
-// proves nothing: pods get old addresses, and a store that lost its disk comes back as another one
-// (lesson 12). The fence keeps the newest process seen of each store, so that what is left of an
-// older one can no longer take part.
+// Verifies the identity of peers. Every stream begins with a hello in both directions, because an
+// address does not identify a store: pods reuse addresses, and a store that lost its disk returns
+// as a different store (lesson 12). The fence records the newest process seen for each store and
+// locks out older ones.
 //
 // A copied data directory has the identity of the original (ADR 0008). Two clusters that are copies
-// of each other have their members of Prophet at different addresses, and do not talk. Within a
-// cluster a process that does not go on from the newest known start of its store was left behind,
-// and must end.
+// of each other have their Prophet members at different addresses, and reject each other. Within a
+// cluster, a process that does not succeed the newest known incarnation of its store is "left
+// behind" and must exit.
 //
 // Hellos also spread the cluster version and Prophet's membership from node to node (ADR 0041).
 
@@ -28,42 +28,42 @@ import type { Hello, HelloInit } from '../../wire/gen/matrixkv/v1/transport_pb.t
 import { fromMembership } from '../../wire/protobuf/membership-codec.ts';
 import { formatMembers, isSameCluster } from './same-cluster.ts';
 
-/** Peers with a lower version are refused; a higher one adds only what can be skipped. */
+/** Peers with a lower version are rejected. A higher version may add only ignorable fields. */
 const PROTOCOL_VERSION = 1;
 
-/** Far more than a cluster has stores; beyond, the store heard of first is forgotten. */
+/** Far above any real number of stores. Beyond it, the oldest fence is evicted. */
 const FENCES_MAX = 65_536;
 
 const TEXT_LENGTH_MAX = 256;
 
 export interface Peer {
-  /** NO_ID when the peer does not know it yet. */
+  /** NO_ID if the peer has no store id yet. */
   readonly storeId: StoreId;
   readonly address: string;
-  /** With which the process began. */
+  /** The incarnation with which the process started. */
   readonly incarnation: number;
-  /** Which it has by now. */
+  /** The current incarnation of the process. */
   readonly newestIncarnation: number;
   readonly earlierIncarnations: readonly number[];
-  /** Of its data directory; empty from an older release. */
+  /** Identifies the peer's data directory. Empty if the peer runs an older release. */
   readonly nonce: Uint8Array;
   readonly supportedVersion: number;
 }
 
 export interface Identity extends Start {
   readonly storeId: StoreId;
-  /** With which the process began; that of the start when left out. */
+  /** The incarnation with which the process started. Defaults to `incarnation`. */
   readonly firstIncarnation?: number;
   readonly nonce?: Uint8Array;
-  /** As they are on its disk. */
+  /** The facts that are durable on this node. */
   readonly facts?: ClusterFacts;
 }
 
-/** What Prophet says of a store. */
+/** A store as registered with Prophet. */
 export interface Registered {
   readonly id: StoreId;
   readonly address: string;
-  /** Of the process that registered last; 0 when a Prophet of an older release does not say. */
+  /** The incarnation that registered last. 0 if Prophet runs an older release that omits it. */
   readonly incarnation: number;
 }
 
@@ -73,13 +73,11 @@ export interface HandshakeOptions {
   readonly prophetMembers: readonly MemberAddress[];
   /** The highest cluster version that this node supports; that of this release by default. */
   readonly supportedVersion?: number | undefined;
-  /** A peer knows a higher cluster version or a newer membership. */
+  /** Called when a peer reports a higher cluster version or a newer membership. */
   readonly onFacts: (facts: ClusterFacts) => void;
-  /**
-   * What this node itself has written down as a member of Prophet; undefined when it knows nothing.
-   */
+  /** The newest incarnation of a store that this node has recorded as a Prophet member, if any. */
   readonly newestStartOf: (storeId: StoreId) => number | undefined;
-  /** A peer belongs to a later recovery of this node's cluster. */
+  /** Called when a peer belongs to a later recovery of this node's cluster. */
   readonly onLeftBehind: (error: MatrixError) => void;
 }
 
@@ -111,7 +109,7 @@ export class Handshake {
     this.#heard = mergeFacts(this.#heard, identity.facts ?? NO_FACTS);
   }
 
-  /** All stores, as Prophet knows them. */
+  /** Replaces the list of stores that are registered with Prophet. */
   learn(stores: readonly Registered[]): void {
     this.#registered = new Map(stores.map((store) => [store.id, store]));
   }
@@ -143,8 +141,9 @@ export class Handshake {
   }
 
   /**
-   * Throws STORE_MISMATCH or UNSUPPORTED when the sender is none to talk to, and LEFT_BEHIND when
-   * its cluster was recovered without it, or its store lives on elsewhere.
+   * Throws STORE_MISMATCH or UNSUPPORTED if this node must not talk to the sender. Throws
+   * LEFT_BEHIND if the sender's cluster was recovered without it, or if it runs on an outdated copy
+   * of its store.
    */
   verify(hello: Hello | undefined): Peer {
     if (hello === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Stream without hello');
@@ -183,9 +182,9 @@ export class Handshake {
   }
 
   /**
-   * Whether the process speaks for its store: it does at the address where Prophet knows the store,
-   * and elsewhere once it is registered there. Until then it may be one that runs on a copy while
-   * the original lives.
+   * Whether the process may act for its store. It may at the address that Prophet has for the
+   * store, and at another address once it has registered there. Until then it could be running on a
+   * copy while the original is still up.
    */
   isTrusted({ storeId, address, newestIncarnation }: Peer): boolean {
     const known = this.#registered.get(storeId);
@@ -216,7 +215,7 @@ export class Handshake {
     );
   }
 
-  /** Whether this process goes on from the newest start of its store that is known by now. */
+  /** Whether the process succeeds the newest known incarnation of its store. */
   #goesOn({
     storeId,
     newestIncarnation: incarnation,
@@ -229,16 +228,14 @@ export class Handshake {
   }
 
   /**
-   * The one that was let in first may run on a copy: while this node knows nothing of a store it
-   * cannot tell.
+   * Whether the process that was accepted first turns out to run on a copy. This node cannot detect
+   * that until it has information about the store.
    */
   #isCopy(first: Peer, later: Peer): boolean {
     return !this.#goesOn(first) && this.#goesOn(later);
   }
 
-  /**
-   * Both sides learn who of them was left behind, whoever called: that node must end (ADR 0017).
-   */
+  /** Whichever side dialed, the node that was left behind finds out and must exit (ADR 0017). */
   #refuseCluster({ clusterId, fromAddress }: Hello): MatrixError {
     if (isRecoveryOf(this.#clusterId, clusterId)) {
       return leftBehind({ recovered: this.#clusterId, before: clusterId });
@@ -252,12 +249,12 @@ export class Handshake {
     );
   }
 
-  /** Whether something is meant for this store, or for whichever one is here. */
+  /** Whether a message is addressed to this store, or to any store at this address. */
   isForUs(toStoreId: StoreId): boolean {
     return toStoreId === NO_ID || toStoreId === this.#identity.storeId;
   }
 
-  /** Throws STORE_MISMATCH when something is meant for another store than this one. */
+  /** Throws STORE_MISMATCH if a message is addressed to another store. */
   checkTarget(toStoreId: StoreId): void {
     if (this.isForUs(toStoreId)) return;
     throw new MatrixError(
@@ -267,8 +264,8 @@ export class Handshake {
   }
 
   /**
-   * Throws STORE_MISMATCH when a later process of that store has been heard of, and UNSUPPORTED
-   * when the cluster version has been raised beyond the peer's release.
+   * Throws STORE_MISMATCH if a newer process of the peer's store has been seen, and UNSUPPORTED if
+   * the cluster version has been raised beyond the peer's release.
    */
   checkFence(peer: Peer): void {
     this.#checkVersion(peer, this.#heard);
@@ -285,7 +282,7 @@ export class Handshake {
           `but ${newest.incarnation} was seen`,
       );
     }
-    // The number of a copy must not shut the original out.
+    // The incarnation of a copy must not fence out the original.
     if (!this.isTrusted(peer)) return;
     this.#fences.set(peer.storeId, peer);
     forgetOldest(this.#fences, FENCES_MAX);
@@ -300,7 +297,7 @@ function refuseStranger({ fromAddress, prophetMembers }: Hello): MatrixError {
   );
 }
 
-/** Said of a peer that `isTrusted` refuses. */
+/** The error for a peer that fails `isTrusted`. */
 export function strangerAt({ address, storeId }: Peer): MatrixError {
   return new MatrixError(
     'STORE_MISMATCH',
@@ -319,7 +316,7 @@ function leftBehind(names: { readonly recovered: string; readonly before: string
   );
 }
 
-/** For texts of a peer that end up in logs. */
+/** Limits the length of peer-supplied text that ends up in logs. */
 function cut(text: string): string {
   return text.slice(0, TEXT_LENGTH_MAX);
 }

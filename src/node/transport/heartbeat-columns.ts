@@ -1,5 +1,6 @@
-// Heartbeats of many groups in one message, a column for each field, so that idle shards cost
-// little. What is left out, ranges and epochs, the receiver of a known group has.
+// Coalesces the heartbeats of many Raft groups into one message with a column per field, so that
+// idle shards are cheap. Ranges and epochs are omitted because the receiver already knows these
+// groups.
 
 import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -10,7 +11,7 @@ import type { Envelope } from './transport.ts';
 
 const UNKNOWN_SHARD = { start: EMPTY, end: EMPTY, epoch: { generation: 0, confVersion: 0 } };
 
-/** Gathers the heartbeats of one frame. */
+/** Collects the heartbeats of one frame. */
 export class HeartbeatColumns {
   readonly #shardId: number[] = [];
   readonly #toStoreId: number[] = [];
@@ -26,7 +27,7 @@ export class HeartbeatColumns {
     return this.#shardId.length;
   }
 
-  /** False for what has to travel as a whole envelope. */
+  /** Returns false if the message must be sent as a full envelope. */
   add({ shardId, toStoreId, message, isKnown }: Envelope): boolean {
     if (isKnown !== true) return false;
     if (message.type !== 'heartbeat' && message.type !== 'heartbeat-response') return false;
@@ -43,7 +44,7 @@ export class HeartbeatColumns {
     return true;
   }
 
-  /** The field of the frame, absent when there is nothing to say. */
+  /** The frame's `heartbeats` field, omitted if there are none. */
   field(): Pick<ExchangeRequestInit, 'heartbeats'> {
     if (this.size === 0) return {};
     return {
@@ -63,7 +64,8 @@ export class HeartbeatColumns {
 }
 
 /**
- * Throws INVALID_ARGUMENT when the columns do not fit together or hold anything but whole numbers.
+ * Throws INVALID_ARGUMENT if a numeric column is too short or holds anything but non-negative
+ * integers.
  */
 export function readHeartbeats(wire: Heartbeats, fromStoreId: StoreId): Envelope[] {
   return wire.shardId.map((_, row) => readRow(wire, row, fromStoreId));

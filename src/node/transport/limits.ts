@@ -1,32 +1,34 @@
-// Every number that bounds the transport. Tests pass smaller ones.
+// The limits of the transport. Tests pass smaller values.
 
 export interface TransportLimits {
-  /** Waiting for one peer's control lane; beyond, envelopes are dropped and calls refused. */
+  /**
+   * Bytes queued for one peer's control lane. Beyond it, envelopes are dropped and calls rejected.
+   */
   readonly controlQueueBytes: number;
   readonly bulkQueueBytes: number;
-  /** Appends and calls from this size on take the bulk lane. */
+  /** Appends and calls of at least this size use the bulk lane. */
   readonly bulkFromBytes: number;
-  /** A frame is closed when it is this large; one item may be larger by itself. */
+  /** A frame takes no more items once it reaches this size. A single item may be larger. */
   readonly frameBytes: number;
-  /** Calls without answer on one lane, ours or a peer's; beyond, OVERLOADED. */
+  /** Calls in flight on one incoming or outgoing lane. Further calls fail with OVERLOADED. */
   readonly openCalls: number;
-  /** Answers that a peer does not take; beyond, its calls are refused with OVERLOADED. */
+  /** Response bytes that a peer has not read yet. Beyond it, its calls fail with OVERLOADED. */
   readonly answerBytes: number;
-  /** Addresses talked to at one time. */
+  /** The number of peer addresses in use at one time. */
   readonly peers: number;
   /**
-   * Chunks of a snapshot arrive as they were handed over; a longer one is refused at either end.
-   * With room for the largest value that can be configured, as a value is never cut.
+   * The largest snapshot chunk. Chunks arrive exactly as they were sent, and both ends reject
+   * larger ones. It must fit the largest configurable value, because a value is never split.
    */
   readonly chunkBytesMax: number;
-  /** Snapshot streams taken in at one time, on top of what the snapshot handler admits. */
+  /** Concurrent incoming snapshot streams. The snapshot handler also applies its own limit. */
   readonly snapshotsIn: number;
   readonly handshakeTimeoutMs: number;
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
-  /** A snapshot stream that moves nothing for so long is broken off (lesson 20). */
+  /** A snapshot stream that makes no progress for this long is aborted (lesson 20). */
   readonly snapshotStallMs: number;
-  /** A connection that carried nothing for so long is closed. */
+  /** A connection that is idle for this long is closed. */
   readonly idleMs: number;
 }
 

@@ -1,14 +1,16 @@
-// The transport of a node: for each peer a control and a bulk lane going out, and the streams that
-// peers opened coming in. Envelopes leave only on our own connections, so each direction between
-// two nodes has its own; answers return on the stream that brought the call. The way of a message:
+// A node's transport: an outgoing control lane and bulk lane for each peer, plus the incoming
+// streams that peers opened. Envelopes are sent only on outgoing connections, so each direction
+// between two nodes has its own. Responses return on the stream that carried the call. The path of
+// a message:
 //
-// 1. `send` (or `call`) chooses the lane to the peer: a `PeerLane`, with its connection and queue;
-// 2. all that one turn of the event loop has queued leaves as one frame (`PeerLane.#writeFrame`);
-// 3. the `Wire` carries the frame: TCP, gRPC to older nodes, or memory in the simulator;
-// 4. an `AcceptedLink` of the other node checks who sent it and for whom, and calls the handlers;
-// 5. the answer to a call returns as a frame on the same stream, to the `PeerLane`.
+// 1. `send` or `call` picks a `PeerLane`, which owns a connection and a queue.
+// 2. Everything queued in one event-loop tick is sent as one frame (`PeerLane.#writeFrame`).
+// 3. The `Wire` carries the frame: over TCP, over gRPC to older nodes, or in memory in the
+//    simulator.
+// 4. On the other node, an `AcceptedLink` verifies sender and recipient and calls the handlers.
+// 5. The response to a call returns to the `PeerLane` in a frame on the same stream.
 //
-// It runs on any Wire and any Clock, so the simulator runs this very code.
+// The transport works with any Wire and any Clock, so the simulator runs the same code.
 
 import { assert } from '../../kernel/assert.ts';
 import type { Clock, Timer } from '../../kernel/clock.ts';
@@ -41,7 +43,7 @@ import { countDropped, RejectionLog } from './transport-context.ts';
 import type { Lane, Wire } from './wire-port.ts';
 
 const BULK_KEPT_MS = 1000;
-/** Groups remembered; beyond, the memory starts anew and a few appends may be sent twice. */
+/** Beyond this many tracked groups the map is cleared, and a few appends may be sent twice. */
 const GROUPS_MAX = 4096;
 
 export interface NodeTransportOptions {
@@ -50,11 +52,11 @@ export interface NodeTransportOptions {
   readonly random: Random;
   readonly observer: Observer;
   readonly clusterId: string;
-  /** Where to listen, `host:port`. */
+  /** The `host:port` to listen on. */
   readonly listenAddress: string;
-  /** Where others reach this node, `host:port`: a DNS name in Kubernetes. */
+  /** The `host:port` advertised to other nodes. In Kubernetes the host is a DNS name. */
   readonly address: string;
-  /** As configured, equal on all nodes. */
+  /** The configured members, the same on all nodes. */
   readonly prophetMembers?: HandshakeOptions['prophetMembers'];
   readonly supportedVersion?: HandshakeOptions['supportedVersion'];
   readonly limits?: Partial<TransportLimits>;
@@ -101,7 +103,7 @@ export class NodeTransport implements Transport {
   async start(handlers: TransportHandlers): Promise<void> {
     assert(this.#handlers === undefined, 'Transport is started twice');
     this.#handlers = handlers;
-    // Calls that were made before the start have brought hellos already.
+    // Calls made before the start may already have received hellos.
     handlers.onFacts?.(this.#context.handshake.heard);
     const { wire, clock, limits, observer } = this.#context;
     const address = await wire.listen(this.#listenAddress, {
@@ -212,9 +214,7 @@ export class NodeTransport implements Transport {
     return receiver;
   }
 
-  /**
-   * A peer that connects to us is there: what we have for it need not wait for the next attempt.
-   */
+  /** A peer that connects to this node is up, so the lanes to it can skip their backoff. */
   #retryNow(address: string): void {
     const lanes = this.#peers.get(address);
     lanes?.control.retryNow();
@@ -225,7 +225,7 @@ export class NodeTransport implements Transport {
     const known = this.#peers.get(address);
     const { limits, clock } = this.#context;
     if (known !== undefined || this.#isClosed || this.#peers.size >= limits.peers) return known;
-    // Before it listens a node may ask others about itself.
+    // The handlers may be unset, because a node can call its peers before it listens.
     const onUnreachable = (lost: string): void => this.#handlers?.onUnreachable(lost);
     const lane = (name: Lane, queueBytes: number): PeerLane =>
       new PeerLane({ context: this.#context, address, lane: name, queueBytes, onUnreachable });
@@ -247,11 +247,11 @@ export class NodeTransport implements Transport {
 }
 
 /**
- * Which lane an envelope to one peer takes: large appends take the bulk lane, so that votes and
- * heartbeats never wait behind them. A group that has just sent a large append keeps to the bulk
- * lane with its small ones until that lane is empty, and for a while: overtaking on the other lane,
- * they would arrive before what they follow and be refused, and the leader would fall back to
- * probing, which sends the large ones again.
+ * Picks the lane for each envelope to one peer. Large appends use the bulk lane, so that votes and
+ * heartbeats never wait behind them. After a large append, the group's small appends also use the
+ * bulk lane until that lane is empty, and for a short time afterward. On the control lane they
+ * would overtake the large append and be rejected, and the leader would fall back to probing and
+ * resend the large entries.
  */
 export class LaneChoice {
   readonly #clock: Clock;
@@ -263,7 +263,7 @@ export class LaneChoice {
     this.#bulkFromBytes = options.bulkFromBytes;
   }
 
-  /** `isBulkBusy`: something that was given to the bulk lane has not left yet. */
+  /** `isBulkBusy` is true while the bulk lane has unsent data. */
   of(envelope: Envelope, size: { readonly bytes: number; readonly isBulkBusy: boolean }): Lane {
     if (envelope.message.type !== 'append') return 'control';
     const { shardId } = envelope;

@@ -1,4 +1,4 @@
-// The streams that a wire has dialled and that are still open, so that it can break them all.
+// Tracks the open outgoing streams of a wire, so that the wire can destroy them all.
 
 import type { MatrixError } from '../../kernel/errors.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';

@@ -1,11 +1,11 @@
-// One outgoing stream to one peer: what waits for it, and the connection that comes and goes.
+// One outgoing stream to one peer: its send queue and its connection, including reconnects.
 //
 // Invariants:
-// - Nothing but a hello is written before the peer's hello was verified, so whatever a broken
-//   attempt leaves behind was certainly not applied.
-// - While the peer is known to be away nothing is queued: envelopes are dropped, calls refused at
-//   once.
-// - A connection is made only because something wants to be sent; after a loss that is asked anew.
+// - Only hellos are written until the peer's hello is verified, so requests that were queued during
+//   a failed connection attempt were certainly not applied.
+// - Nothing is queued while the peer is known to be unreachable: envelopes are dropped and calls
+//   are rejected immediately.
+// - The lane connects on demand, also after a lost connection.
 
 import type { Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -34,7 +34,7 @@ type Phase =
   | { readonly type: 'idle' }
   | { readonly type: 'connecting'; readonly link: RequestLink; readonly timer: Timer }
   | { readonly type: 'open'; readonly link: RequestLink }
-  /** The peer is away. After that it is tried again, if something was wanted in the meantime. */
+  /** The peer is unreachable. The lane reconnects after the backoff if it was used meanwhile. */
   | { readonly type: 'backoff'; readonly timer: Timer; isWanted: boolean }
   | { readonly type: 'closed' };
 
@@ -64,14 +64,14 @@ export class PeerLane {
   readonly #address: string;
   readonly #lane: Lane;
   readonly #onUnreachable: (address: string) => void;
-  /** Held as long as the peer's hello was not verified. */
+  /** Held until the peer's hello is verified. */
   readonly #queue: FrameQueue<Item>;
   readonly #calls: OpenCalls<PeerResponse>;
   #phase: Phase = { type: 'idle' };
-  /** As of its last hello. */
+  /** The peer as of its latest hello. */
   #peer: Peer | undefined;
   #failures = 0;
-  /** More than one hello went out on the present link. */
+  /** More than one hello was sent on the current link. */
   #hasSaidMore = false;
   #usedAt: number;
 
@@ -92,7 +92,7 @@ export class PeerLane {
     this.#usedAt = options.context.clock.now();
   }
 
-  /** Something that was given to it has not left yet. */
+  /** True while the lane has unsent data. */
   get isBusy(): boolean {
     return !this.#queue.isEmpty || (this.#phase.type === 'open' && this.#queue.isHeld);
   }
@@ -129,17 +129,18 @@ export class PeerLane {
     return answer;
   }
 
-  /** The peer was heard of: no reason to wait for the end of the backoff. */
+  /** Skips the rest of the backoff, because the peer is known to be up. */
   retryNow(): void {
     if (this.#phase.type !== 'backoff') return;
     this.#phase.timer.cancel();
     this.#connect();
   }
 
-  /** Says again who this node is. */
+  /** Resends this node's identity. */
   sendHello(): void {
     if (this.#phase.type !== 'open' && this.#phase.type !== 'connecting') return;
-    // It must not receive the commands of the new cluster version, even if it never responds again.
+    // An outdated peer must not receive the commands of the new cluster version, even if it never
+    // responds again.
     if (
       this.#phase.type === 'open' &&
       this.#peer &&
@@ -153,7 +154,7 @@ export class PeerLane {
     this.#phase.link.write({ hello: this.#context.handshake.hello(0) });
   }
 
-  /** Ends a connection that nobody used for long. True when the lane can be forgotten. */
+  /** Closes the connection after the idle timeout. Returns true if the lane can be discarded. */
   closeWhenIdle(): boolean {
     const isQuiet = this.#queue.isEmpty && this.#calls.size === 0;
     const isOld = this.#usedAt + this.#context.limits.idleMs <= this.#context.clock.now();
@@ -175,14 +176,14 @@ export class PeerLane {
     this.#calls.failAll(error);
   }
 
-  /** False when there is no use in queueing. Being asked is what makes the lane try again. */
+  /** Returns false if queueing is pointless. During a backoff, it also requests a reconnect. */
   #isReachable(): boolean {
     this.#usedAt = this.#context.clock.now();
     if (this.#phase.type === 'backoff') this.#phase.isWanted = true;
     return this.#phase.type !== 'backoff' && this.#phase.type !== 'closed';
   }
 
-  /** False when there is no room. */
+  /** Returns false if the queue is full. */
   #enqueue(item: Item, bytes: number): boolean {
     if (!this.#queue.push(item, bytes)) return false;
     if (this.#phase.type === 'idle') this.#connect();
@@ -204,7 +205,7 @@ export class PeerLane {
     link.write({ hello: handshake.hello(0) });
   }
 
-  /** Events of a link that was given up are of no interest. */
+  /** Ignores events from a link that has been abandoned. */
   #eventsOf(linkOf: () => RequestLink): LinkEvents<ExchangeResponse> {
     const isCurrent = (): boolean => 'link' in this.#phase && this.#phase.link === linkOf();
     return {
@@ -232,7 +233,8 @@ export class PeerLane {
         this.#peer = this.#context.handshake.verify(frame.hello);
       } catch (error) {
         const refusal = MatrixError.from(error);
-        // That the peer was left behind must not be taken for its word that we were.
+        // LEFT_BEHIND on a closed link means that this node was left behind, but here it is the
+        // peer.
         const isAboutPeer = refusal.code === 'LEFT_BEHIND';
         phase.link.destroy(isAboutPeer ? new MatrixError('STORE_MISMATCH', refusal.text) : refusal);
         return;
@@ -264,9 +266,9 @@ export class PeerLane {
   }
 
   /**
-   * The connection is lost: what waits is dropped, open calls fail, and the store is told, which
-   * may start an election. After several hellos nobody knows which one was refused: the next link
-   * tells.
+   * Handles a lost connection: drops the queue, fails the open calls and notifies the store, which
+   * may start an election. After several hellos it is unknown which one was rejected, so a
+   * rejection is ignored until the next link repeats it.
    */
   #lose(error: MatrixError | undefined): void {
     const { clock, random, limits, observer } = this.#context;
@@ -305,7 +307,7 @@ export class PeerLane {
     else this.#phase = { type: 'idle' };
   }
 
-  /** One frame of what has gathered. */
+  /** Writes the queued items as one frame. */
   #writeFrame(items: readonly Item[]): boolean {
     if (this.#phase.type !== 'open') return false;
     const envelopes: EnvelopeInit[] = [];
@@ -318,7 +320,7 @@ export class PeerLane {
       }
       const { id, toStoreId, request } = item;
       const leftMs = this.#calls.markSent(id);
-      // Undefined when the call was settled while it waited.
+      // Undefined if the call was settled while it was queued.
       if (leftMs === undefined) continue;
       calls.push({ id, timeoutMs: Math.min(leftMs, TIMEOUT_MS_MAX), toStoreId, request });
     }

@@ -1,17 +1,17 @@
-// Whether two nodes belong to one cluster, or one of them to a copy of it (ADR 0008). Copies have
-// the same cluster id and the same data, but their members of Prophet listen at other addresses.
+// Decides whether two nodes belong to the same cluster, or one belongs to a copy of it (ADR 0008).
+// Copies have the same cluster id and data, but their Prophet members listen at other addresses.
 
 import type { MemberAddress, Membership } from '../../kernel/membership.ts';
 
-/** Far more than anybody has. */
+/** Far above any real number of members. */
 const LISTED_MAX = 64;
 
-/** `--initial-prophet` as a hello carries it: the same however the addresses are spelled. */
+/** Formats `--initial-prophet` for a hello, with normalized addresses. */
 export function formatMembers(members: readonly MemberAddress[]): string {
   return members.map(({ name, address }) => `${name}=${normalize(address)}`).join(',');
 }
 
-/** What a node knows of Prophet's members. */
+/** One node's view of Prophet's members. */
 export interface Knowledge {
   /** From `formatMembers`. */
   readonly configured: string;
@@ -23,12 +23,12 @@ export function isSameCluster(one: Knowledge, other: Knowledge): boolean {
   if (one.configured === '' || other.configured === '') return true;
   const ours = parseMembers(one.configured);
   const theirs = parseMembers(other.configured);
-  // Most members are the same: a list may change one member at a time, and two groups that both
-  // elect a leader never count as one.
+  // At least half of the members match. This lets a list change one member at a time, while two
+  // groups that can each elect a leader never count as the same.
   if (2 * compare(theirs, ours).same >= Math.max(ours.length, theirs.length)) return true;
   if (one.membership === undefined && other.membership === undefined) return false;
-  // Lists from before and after a membership change may share few members, or none. A copy shows
-  // by the addresses that it has configured, because it stores the same membership.
+  // Lists from before and after a membership change may share few members, or none. A copy stores
+  // the same membership, so only its configured addresses reveal it.
   const weKnow = everyone(ours, one.membership);
   const theyKnow = everyone(theirs, other.membership);
   const configured = [compare(ours, theyKnow), compare(theirs, weKnow)];

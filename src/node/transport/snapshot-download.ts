@@ -1,5 +1,5 @@
-// Takes in one snapshot stream: hello and header first, then chunks as fast as the handler takes
-// them. The stream is answered only when the handler says that everything lies durably here.
+// Receives one snapshot stream: first the hello and the header, then chunks as fast as the handler
+// consumes them. The stream is acknowledged only after the handler has stored everything durably.
 
 import { AssertionError } from '../../kernel/assert.ts';
 import type { Timer } from '../../kernel/clock.ts';
@@ -56,10 +56,10 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     if (frame.isLast) this.#chunks.end();
   }
 
-  /** The answer is the only frame of this direction: there is nothing to drain. */
+  /** The acknowledgment is the only frame in this direction, so there is nothing to drain. */
   onDrain(): void {}
 
-  /** Does nothing when the last message has come; otherwise the snapshot is not whole. */
+  /** Fails the snapshot as incomplete unless its last message has arrived. */
   onEnd(): void {
     this.#chunks.fail(new MatrixError('UNAVAILABLE', 'Snapshot stream was cut off'));
     if (this.#peer === undefined) {
@@ -77,7 +77,7 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     try {
       const { handshake } = this.#context;
       this.#peer = handshake.verify(frame.hello);
-      // Prophet's members are named by address, and no store.
+      // A snapshot for a Prophet member has no target store, because members are found by address.
       const isForShard = frame.hello?.toStoreId !== NO_ID;
       if (isForShard && !handshake.isTrusted(this.#peer)) throw strangerAt(this.#peer);
     } catch (error) {
@@ -87,7 +87,7 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     void this.#hand(this.#peer, frame.header);
   }
 
-  /** Never rejects, but for a broken invariant, which is to end the process. */
+  /** Rejects only on an assertion failure, which must crash the process. */
   async #hand(peer: Peer, header: Uint8Array): Promise<void> {
     try {
       await this.#onSnapshot(peer, header, this.#chunks);
@@ -109,9 +109,7 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     this.#link.destroy(error);
   }
 
-  /**
-   * Only a peer that keeps the handler waiting has stalled; a slow handler is the sender's matter.
-   */
+  /** Times out only if the handler is waiting for the peer. The sender detects a slow handler. */
   #watch(): Timer {
     const { clock, limits } = this.#context;
     return clock.after(limits.snapshotStallMs, () => {

@@ -1,6 +1,5 @@
-// Sends one snapshot on a stream of its own: no faster than the peer takes it, given up when
-// nothing moves for a while (lesson 20: by progress, never by total time), or when the owner
-// aborts.
+// Sends one snapshot on its own stream, with backpressure. The upload is aborted when the caller
+// cancels it or when it stops making progress. It has no limit on total time (lesson 20).
 
 import type { Timer } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -22,7 +21,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
   readonly #context: TransportContext;
   readonly #address: string;
   readonly #link: Link<InstallSnapshotRequestInit>;
-  /** Settled once: by the peer's answer, or by whatever ends the stream before it. */
+  /** Settled once, by the peer's acknowledgment or by whatever ends the stream first. */
   readonly #done = Promise.withResolvers<void>();
   #room = Promise.withResolvers<void>();
   #stall: Timer;
@@ -32,7 +31,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
     this.#address = address;
     this.#link = context.wire.openSnapshot({ address }, this);
     this.#stall = this.#watch();
-    this.#done.promise.catch(() => {}); // Whoever sends is told by `send`; later failures are none.
+    this.#done.promise.catch(() => {}); // `send` reports the failure; later ones are ignored.
   }
 
   async send(snapshot: OutgoingSnapshot): Promise<void> {
@@ -47,8 +46,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
       this.#link.end();
       await this.#done.promise;
     } catch (error) {
-      // Nothing more will come: the peer, which keeps the shard busy meanwhile, must not wait for
-      // it.
+      // Destroys the stream, because the peer keeps the shard busy while it waits for more chunks.
       this.fail(new MatrixError('UNAVAILABLE', 'Snapshot was broken off', { cause: error }));
       throw error;
     } finally {
@@ -96,7 +94,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
       }
       isWhole = true;
     } finally {
-      // Not awaited: a source that hangs must not hang the sender, and its failure changes nothing.
+      // Not awaited: a hung source must not block the sender, and its failure is irrelevant.
       if (!isWhole) iterator.return?.().catch(() => {});
     }
   }
@@ -117,8 +115,8 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
   }
 
   /**
-   * The value, unless the stream ends before: then the reason, also when the peer was content
-   * early.
+   * Resolves with the value, or rejects if the stream ends first. An early acknowledgment from the
+   * peer is also an error.
    */
   #unlessDone<T>(value: Promise<T>): Promise<T> {
     const ended = this.#done.promise.then(() => {

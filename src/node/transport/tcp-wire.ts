@@ -1,7 +1,8 @@
-// The wire of a node: its own frames, on a connection for each stream, and gRPC for whoever speaks
-// nothing else: nodes of older releases, and users. One port serves nodes, and tells by the first
-// bytes who comes. Users may come there too, or at a port of their own, which hands its connections
-// in: who reaches only that one cannot speak as a node.
+// A node's production wire. It speaks the native protocol, with one connection per stream, and
+// falls back to gRPC for older nodes and for gRPC clients. The peer port detects the protocol from
+// the first bytes of a connection. Clients may connect there too, or to the client port, which
+// passes its connections to this wire. A caller that can reach only the client port cannot act as a
+// peer.
 
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Clock } from '../../kernel/clock.ts';
@@ -42,11 +43,12 @@ const OPERATE = {
   request: ENCODED_OPERATE_REQUEST,
 };
 
-/** Both protocols want the first bytes at once. Who is silent is left to gRPC, which asks. */
+/** Clients of both protocols send first. A connection that sends nothing is passed to gRPC. */
 const SILENCE_MS = 5000;
 /**
- * Longer than any stream waits for its first answer: a node that is silent is busy, and would be
- * asked by gRPC from then on. Nothing stands between nodes that swallows what it does not know.
+ * Longer than any stream waits for its first response. A node that does not respond is busy, and a
+ * timeout would downgrade the connection to gRPC. Between nodes there is no proxy that silently
+ * discards an unknown protocol.
  */
 const DIAL_SILENCE_MS = 60_000;
 
@@ -59,9 +61,9 @@ export class TcpWire implements Wire {
   readonly #grpc: GrpcWire;
   readonly #server: Server;
   readonly #dialled = new OpenLinks();
-  /** Connections whose first bytes have not come. */
+  /** Connections whose protocol is not detected yet. */
   readonly #undecided = new Set<Socket>();
-  /** Those that speak frames. */
+  /** Connections that use the native protocol. */
   readonly #accepted = new Set<Socket>();
   #forNodes: ServedStreams = new Map();
   #forUsers: ServedStreams = new Map();
@@ -85,7 +87,7 @@ export class TcpWire implements Wire {
     return await listenOn(this.#server, address);
   }
 
-  /** Serves a connection that came in at the port for users, and does not speak HTTP/1. */
+  /** Serves a connection from the client port that does not use HTTP/1. */
   accept(connection: Socket, protocol: Protocol): void {
     if (protocol !== 'frames') this.#grpc.accept(connection);
     else if (this.#isClosed) connection.destroy();

@@ -1,4 +1,4 @@
-// What the parts of one transport share, and how they tell what they dropped or refused.
+// The state shared by the parts of a transport, and the reporting of drops and rejected handshakes.
 
 import type { Clock } from '../../kernel/clock.ts';
 import type { ErrorCode, MatrixError } from '../../kernel/errors.ts';
@@ -16,7 +16,7 @@ export interface TransportContext {
   readonly limits: TransportLimits;
   readonly handshake: Handshake;
   readonly refusals: RejectionLog;
-  /** The cluster was recovered without this node (ADR 0017). */
+  /** Reports that the cluster was recovered without this node (ADR 0017). */
   leftBehind(error: MatrixError): void;
 }
 
@@ -28,21 +28,21 @@ export function countDropped(observer: Observer, reason: DropReason, count: numb
 
 const REFUSALS: readonly ErrorCode[] = ['STORE_MISMATCH', 'LEFT_BEHIND', 'UNSUPPORTED'];
 
-/** The error, if it refuses the conversation as such: then nothing of it was looked at. */
+/** Returns the error if it is a handshake rejection, which means that nothing was processed. */
 export function rejectionIn(error: MatrixError | undefined): MatrixError | undefined {
   const isRejection = error !== undefined && REFUSALS.includes(error.code);
   return isRejection ? error : undefined;
 }
 
 const LOG_INTERVAL_MS = 60_000;
-/** Peers say where they are, and may say it at any length. */
+/** The address comes from the peer and can have any length. */
 const ADDRESS_LENGTH_MAX = 256;
-/** Beyond, everything is forgotten: at worst a line is repeated. */
+/** Beyond this many addresses the map is cleared. At worst, a log line is repeated. */
 const ADDRESSES_MAX = 1024;
 
 /**
- * Logs hellos that were refused, by us or by the peer: once a minute for each address, as they
- * repeat with every attempt to connect.
+ * Logs hellos that this node or the peer rejected. It logs once a minute per address, because the
+ * rejection repeats with every connection attempt.
  */
 export class RejectionLog {
   readonly #clock: Clock;

@@ -1,9 +1,10 @@
-// The port between nodes. Raft messages are fire-and-forget and may be lost, late or repeated: Raft
-// repeats itself. Calls have one answer or a MatrixError, before their deadline.
+// The interface for communication between nodes. Raft messages are fire-and-forget and may be lost,
+// delayed or duplicated, because Raft retries. A call ends with one response or a MatrixError by
+// its deadline.
 //
-// A peer is named by its address; who really answers there is checked: every envelope and call says
-// for which store it is meant, and the handshake carries cluster, store and incarnation (lesson
-// 12).
+// Peers are addressed by `host:port`, and the transport verifies which store is there: every
+// envelope and call names its target store, and the handshake carries the cluster id, store id and
+// incarnation (lesson 12).
 
 import type { ConnectionBudget, ReadBudget } from '../../kernel/budget.ts';
 import type { MatrixError } from '../../kernel/errors.ts';
@@ -21,28 +22,27 @@ import type { SentMessage } from '../raft/messages.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Identity, Registered } from './handshake.ts';
 
-/** One Raft message on its way, with what the receiver must know of the group to place it. */
+/** One Raft message, with the information that the receiver needs to route it to its group. */
 export interface Envelope {
   readonly shardId: number;
-  /**
-   * The store that this is meant for; 0 for the Prophet group, whose members are named by address.
-   */
+  /** The target store. 0 for the Prophet group, whose members are found by address. */
   readonly toStoreId: number;
-  /** The sending replica, so that an unknown group can answer. */
+  /** The sending replica, so that a store that does not know the group can respond. */
   readonly from: ReplicaDescriptor;
   readonly to: ReplicaDescriptor;
   /** Range and epoch as the sender knows them. */
   readonly shard: Pick<ShardMeta, 'start' | 'end' | 'epoch'>;
   readonly message: SentMessage;
   /**
-   * The receiver knows this group: it was heard of lately. Then a heartbeat travels without range
-   * and epoch, many in one message; where it meets an unknown group after all, it is dropped.
+   * The receiver responded recently, so it knows this group. A heartbeat is then coalesced with
+   * others and sent without range and epoch. The receiver drops it if the group is unknown after
+   * all.
    */
   readonly isKnown?: boolean;
 }
 
 export interface CallOptions {
-  /** The store that must answer; 0 when any store at this address may. */
+  /** The store that must handle the call, or 0 for any store at the address. */
   readonly toStoreId: number;
   /** Absolute, on the node's clock. */
   readonly deadline: number;
@@ -50,7 +50,7 @@ export interface CallOptions {
   readonly attempt?: Attempt;
 }
 
-/** Takes a stream in. Resolving means that everything lies durably here; rejecting refuses it. */
+/** Consumes a snapshot stream. Resolves once the snapshot is durable, or rejects it. */
 export type SnapshotHandler = (
   from: { storeId: number; address: string },
   header: Uint8Array,
@@ -58,7 +58,7 @@ export type SnapshotHandler = (
 ) => Promise<void>;
 
 export interface IncomingCall {
-  /** The caller's, on this node's clock: afterwards nobody waits for the response. */
+  /** The caller's deadline, on this node's clock. The caller stops waiting then. */
   readonly deadline: number;
   readonly budget?: ReadBudget | undefined;
 }
@@ -76,29 +76,29 @@ export interface TransportHandlers {
   onSnapshot: SnapshotHandler;
   /** Counts the forwarded requests and the responses of one incoming stream. */
   openBudget?(): ConnectionBudget;
-  /** A client has opened a stream; frames begin after this has returned. */
+  /** A client has opened a stream. Frames are delivered after this returns. */
   onClient(link: Link<OperateResponseInit>): LinkEvents<Uint8Array>;
-  /** The connection to this address broke or cannot be made: its process may be gone. */
+  /** The connection to this address broke or could not be opened. The process may be down. */
   onUnreachable(address: string): void;
-  /** The newest start of a store that this node has written down itself, as a member of Prophet. */
+  /** The newest incarnation of a store that this node has recorded as a Prophet member. */
   newestStartOf?(storeId: number): number | undefined;
   /** The newest cluster version and membership of Prophet that any peer has sent. */
   onFacts?(facts: ClusterFacts): void;
-  /** The cluster was recovered without this node, which must end (ADR 0017). */
+  /** The cluster was recovered without this node, which must exit (ADR 0017). */
   onLeftBehind(error: MatrixError): void;
 }
 
 export interface Transport {
-  /** Starts to listen and to deliver. Rejects UNAVAILABLE when the address is taken. */
+  /** Starts listening and delivering. Rejects with UNAVAILABLE if the address is in use. */
   start(handlers: TransportHandlers): Promise<void>;
-  /** Queued and batched; dropped (and counted) when the peer is away or its queue is full. */
+  /** Queued and batched. Dropped and counted if the peer is unreachable or its queue is full. */
   send(address: string, envelope: Envelope): void;
   /**
-   * Errors: what the peer answered; UNAVAILABLE (never sent: not applied; lost on the way:
-   * unknown); TIMEOUT.
+   * Rejects with the peer's error, with TIMEOUT, or with UNAVAILABLE. The outcome of UNAVAILABLE is
+   * "not applied" if the call was never sent, and "unknown" if it was lost in flight.
    */
   call(address: string, request: PeerRequestInit, options: CallOptions): Promise<PeerResponse>;
-  /** Streams a snapshot with back-pressure; resolves when the peer has taken all of it in. */
+  /** Streams a snapshot with backpressure. Resolves when the peer has stored all of it. */
   sendSnapshot(
     address: string,
     options: {
@@ -108,11 +108,9 @@ export interface Transport {
       signal: AbortSignal;
     },
   ): Promise<void>;
-  /** Who this node is, once it knows: used in handshakes from then on. */
+  /** Sets this node's identity for all further handshakes. */
   identify(identity: Identity): void;
-  /**
-   * What Prophet says of all stores: tells the processes of a store from those that run on copies.
-   */
+  /** Sets the stores registered with Prophet, which reveal processes that run on copies. */
   learn(stores: readonly Registered[]): void;
   close(): Promise<void>;
 }

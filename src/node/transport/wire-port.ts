@@ -1,11 +1,10 @@
-// The bottom of the transport: streams of frames between addresses, and nothing of what they mean.
-// TCP is one such wire, gRPC another, memory under a simulated clock a third; NodeTransport runs on
-// any of them.
+// The lowest layer of the transport: streams of opaque frames between addresses. There are three
+// wires: TCP, gRPC, and an in-memory one with a simulated clock. NodeTransport runs on any of them.
 //
-// A wire encodes frames, keeps them whole and in order, lets a slow reader slow the sender down,
-// and reports the end of each stream once: `Link` and `LinkEvents` say what they may rely on
-// (`wire/streams/link.ts`). It neither reconnects nor repeats, checks nobody's identity and knows
-// no deadlines: all that is done above it. Every wire passes `testing/transport-suite.ts`.
+// A wire encodes frames, delivers them intact and in order, applies backpressure, and reports the
+// end of each stream once. `Link` and `LinkEvents` define the contract (`wire/streams/link.ts`).
+// Reconnects, retries, identity checks and deadlines belong to the layer above. Every wire passes
+// `testing/transport-suite.ts`.
 
 import type { OperateResponseInit } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
 import type {
@@ -20,33 +19,33 @@ import type {
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 
-/** Votes, heartbeats and small calls travel on one, what is large on the other. */
+/** Votes, heartbeats and small calls use the control lane. Large messages use the bulk lane. */
 export type Lane = 'control' | 'bulk';
 
-/** What a listener does with streams that others open. Frames begin after it has returned. */
+/** Handles incoming streams. Frames are delivered after the method returns. */
 export interface Acceptor {
   onExchange(link: Link<ExchangeResponseInit>): LinkEvents<ExchangeRequest>;
   onSnapshot(link: Link<InstallSnapshotResponseInit>): LinkEvents<InstallSnapshotRequest>;
-  /** A client of the cluster, not a node. Each frame is an `OperateRequest`, still encoded. */
+  /** A stream from a client, not a node. Each frame is an `OperateRequest`, still encoded. */
   onOperations(link: Link<OperateResponseInit>): LinkEvents<Uint8Array>;
 }
 
 export interface Wire {
-  /** Rejects UNAVAILABLE when the address cannot be had. Resolves with the address bound. */
+  /** Resolves with the bound address. Rejects with UNAVAILABLE if it cannot be bound. */
   listen(address: string, acceptor: Acceptor): Promise<string>;
   /**
-   * Opens a stream on a connection of its own, so that no lane waits behind another one. Returns at
-   * once and takes frames at once; an address that cannot be reached is told by `onClose`.
+   * Opens a stream on its own connection, so that one lane never blocks another. Returns
+   * immediately with a link that accepts frames. `onClose` reports an unreachable address.
    */
   openExchange(
     target: { readonly address: string; readonly lane: Lane },
     events: LinkEvents<ExchangeResponse>,
   ): Link<ExchangeRequestInit>;
-  /** The same for one snapshot: many frames there, and one back when all of it is taken in. */
+  /** Opens a stream for one snapshot: many frames out, and one back when all are stored. */
   openSnapshot(
     target: { readonly address: string },
     events: LinkEvents<InstallSnapshotResponse>,
   ): Link<InstallSnapshotRequestInit>;
-  /** Stops listening and breaks every stream. Resolves when nothing of it runs any more. */
+  /** Stops listening and destroys every stream. Resolves when all activity has stopped. */
   close(): Promise<void>;
 }

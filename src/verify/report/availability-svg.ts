@@ -1,6 +1,5 @@
-// The picture of how well the store answered over the run: one column for each span of time, from
-// the bottom up what was answered, refused and of unknown outcome, and the longest silence as a
-// shade.
+// The availability chart. Each time span is a column that stacks, from the bottom up, the calls
+// that succeeded, failed, or have an unknown outcome. The longest silence is shaded.
 
 import type { AvailabilitySummary, Counts } from '../availability.ts';
 import { at } from './markup.ts';
@@ -12,7 +11,7 @@ const RIGHT = 28;
 const TOP = 26;
 const BOTTOM = 30;
 const TICKS_MAX = 10;
-/** Shorter than this, a silence is no more than the pause between two calls. */
+/** A shorter silence is only the normal pause between calls. */
 const SILENCE_SHOWN_MS = 500;
 
 const FATES = ['ok', 'fail', 'unknown'] as const;
@@ -98,7 +97,7 @@ function shadeOf(
   );
 }
 
-/** 1, 2 or 5 times a power of ten, in seconds. */
+/** Returns 1, 2 or 5 times a power of ten, in milliseconds. */
 function tickStep(endMs: number): number {
   for (let power = 100; ; power *= 10) {
     for (const factor of [1, 2, 5]) {

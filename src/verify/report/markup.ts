@@ -1,4 +1,4 @@
-// Text on its way into HTML or SVG. Whatever a key or a value holds, it stays text.
+// Formats text for HTML and SVG. Keys and values are always escaped.
 
 const ESCAPES: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -8,19 +8,19 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-/** Control characters and lone surrogates cannot stand in a document at all. */
+/** Also replaces control characters and lone surrogates, which are invalid in a document. */
 export function escapeText(text: string): string {
   return text
     .replaceAll(/[^\P{Cc}\n\t]|\p{Cs}/gu, '\ufffd')
     .replaceAll(/[&<>"']/g, (character) => ESCAPES[character] ?? '');
 }
 
-/** A coordinate, in tenths. */
+/** Formats a coordinate, rounded to tenths. */
 export function at(coordinate: number): string {
   return String(Math.round(coordinate * 10) / 10);
 }
 
-/** A moment of a run, as axes and words give it. */
+/** Formats a time within a run, for axes and labels. */
 export function secondsText(ms: number): string {
   return `${(ms / 1_000).toFixed(3)} s`;
 }

@@ -1,4 +1,4 @@
-// An operation in the few words that fit into its bar: what was asked, and what was answered.
+// The short label in an operation's bar: its request and its response.
 
 import type { Action, Operation, Precondition, Result } from '../history.ts';
 
@@ -35,7 +35,7 @@ function answeredOf(result: Result): string {
   return result.existed ? `refused, is @${result.version}` : 'refused, is absent';
 }
 
-/** Without what could break a line, and cut where it is long. */
+/** Replaces control characters and truncates a long value. */
 function shortened(value: string): string {
   const clean = value.replaceAll(/[\p{Cc}\p{Cs}]/gu, '\ufffd');
   if (clean === '') return '""';

@@ -1,4 +1,4 @@
-// The report of a checked run as one HTML page that needs nothing else: no script, no network.
+// Renders the report of a run as one self-contained HTML page, without scripts or network access.
 
 import type { AvailabilitySummary } from '../availability.ts';
 import type { Operation } from '../history.ts';
@@ -11,10 +11,10 @@ import { type TimelineWindow, windowOf } from './timeline-window.ts';
 
 export interface Report {
   readonly verdict: Verdict;
-  /** In which the verdict was found. */
+  /** The history that the verdict refers to. */
   readonly operations: readonly Operation[];
   readonly availability: AvailabilitySummary;
-  /** What else there is to know of the run: a name and its value. */
+  /** Further details of the run, as name-value pairs. */
   readonly facts: readonly (readonly [string, string])[];
 }
 

@@ -1,5 +1,5 @@
-// The look of a report, in light and in dark. Colours are told apart by people who see few of them,
-// and each of them is also a word, a border or a shape.
+// The report's style sheet, with light and dark themes. The colors are colorblind-safe, and a word,
+// border or shape repeats the meaning of each one.
 
 export const REPORT_STYLE = `
 :root {
@@ -35,7 +35,7 @@ dd { margin: 0; overflow-wrap: anywhere; }
 pre, .scroll {
   overflow-x: auto; border: 1px solid var(--line); border-radius: 8px; background: var(--page);
 }
-/* What does not fit is seen from its end, where the impossible answer stands. */
+/* A timeline that overflows starts scrolled to its end, where the violating response is. */
 .from-end { direction: rtl; }
 .from-end svg { direction: ltr; }
 pre { padding: 12px 14px; font: 12.5px/1.55 ui-monospace, monospace; }

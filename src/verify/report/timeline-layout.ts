@@ -1,7 +1,6 @@
-// Where everything stands in the picture of a timeline. Time is not to scale: calls take a
-// millisecond and outages seconds, and in true proportion either could not be read. From left to
-// right the order of all begins and ends is exact, each bar is as wide as its words, and the axis
-// names the true times.
+// Lays out a timeline. Time is not to scale, because calls take a millisecond and outages take
+// seconds, and one scale cannot show both. The left-to-right order of all starts and ends is exact,
+// each bar is at least as wide as its label, and the axis shows the real times.
 
 import { must } from '../../kernel/assert.ts';
 import { labelOf, type OperationLabel } from './operation-label.ts';
@@ -12,7 +11,7 @@ export interface Bar extends ShownOperation {
   readonly left: number;
   readonly right: number;
   readonly lane: number;
-  /** Nobody knows when it ends: it reaches to the edge. */
+  /** The end is unknown, so the bar extends to the edge. */
   readonly isOpen: boolean;
 }
 
@@ -21,7 +20,7 @@ export interface Tick {
   readonly ms: number;
 }
 
-/** A place where operations of this key were left out. */
+/** A position at which operations on this key are omitted. */
 export interface Gap {
   readonly x: number;
   readonly hidden: number;
@@ -36,7 +35,7 @@ export interface TimelineLayout {
   readonly width: number;
 }
 
-/** Of the type that bars are written in. */
+/** The character width of the font in the bars. */
 const CHARACTER_WIDTH = 6.7;
 const BAR_PADDING = 18;
 const STEP_MIN = 9;
@@ -73,13 +72,13 @@ function eventsOf(shown: readonly ShownOperation[]): readonly TimelineEvent[] {
 }
 
 interface Places {
-  /** The left or right edge that belongs to a position in the history. */
+  /** The x coordinate of each position in the history. */
   readonly places: ReadonlyMap<number, number>;
   readonly gaps: readonly Gap[];
   readonly width: number;
 }
 
-/** One pass from left to right: no event moves another one that came before it. */
+/** One pass from left to right: an event never moves an earlier one. */
 function placeEvents({ shown, hiddenStarts }: TimelineWindow): Places {
   const places = new Map<number, number>();
   const gaps: Gap[] = [];
@@ -140,7 +139,7 @@ function placeTicks(
   return ticks;
 }
 
-/** A longer wait is a longer step, but not in proportion. */
+/** The step grows logarithmically with the elapsed time. */
 function stepFor(ms: number): number {
   return Math.min(STEP_MAX, STEP_MIN + 4 * Math.log2(1 + Math.max(0, ms)));
 }

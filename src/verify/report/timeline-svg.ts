@@ -1,6 +1,6 @@
-// The picture of a timeline: a lane for each process, a bar for each operation. It needs no script;
-// hovering over a bar shows all there is to know. Colours come from the page, and nothing is told
-// by colour alone.
+// Renders a timeline with a lane for each process and a bar for each operation. Hovering over a bar
+// shows its details, without a script. The page supplies the colors, and no information depends on
+// color alone.
 
 import { counted } from '../../kernel/quantity.ts';
 import { describeOperation } from '../history.ts';
@@ -12,7 +12,7 @@ const GUTTER = 96;
 const AXIS_HEIGHT = 44;
 const LANE_HEIGHT = 58;
 const BAR_HEIGHT = 36;
-/** Above a bar, for its number or its flag. */
+/** The space above a bar, for its number or its flag. */
 const BAR_TOP = 18;
 
 export function timelineSvg(window: TimelineWindow): string {
@@ -33,7 +33,7 @@ export function timelineSvg(window: TimelineWindow): string {
   ].join('\n');
 }
 
-/** What is open fades out to the right: it may happen at any later time. */
+/** An open operation fades out to the right, because it may take effect at any later time. */
 const FADE =
   '<defs><linearGradient id="fade"><stop offset="0" stop-color="#fff"/>' +
   '<stop offset="0.55" stop-color="#fff"/><stop offset="1" stop-color="#fff" stop-opacity="0.12"/>' +

@@ -1,5 +1,5 @@
-// Which operations a picture of a violation shows: those that the evidence speaks of, and of the
-// others on that key as many as can still be read, the ones closest to the impossible answer first.
+// Selects the operations that the timeline of a violation shows: those in the evidence, plus as
+// many others on the key as remain legible, closest to the violating response first.
 
 import type { Operation } from '../history.ts';
 import type { Violation } from '../linearizable.ts';
@@ -9,19 +9,19 @@ export type Mark = 'culprit' | 'newer' | 'stuck' | 'open' | 'source' | 'none';
 export interface ShownOperation {
   readonly operation: Operation;
   readonly mark: Mark;
-  /** Its place, from 1, in the best order that could be found. */
+  /** Its position, from 1, among the last operations of the longest valid order. */
   readonly place: number | undefined;
 }
 
 export interface TimelineWindow {
   readonly key: string;
-  /** In the order of their starts. */
+  /** Sorted by start. */
   readonly shown: readonly ShownOperation[];
-  /** Starts of operations on this key that are not shown, up to the impossible answer. */
+  /** The starts of the hidden operations on this key, up to the violating response. */
   readonly hiddenStarts: readonly number[];
 }
 
-/** More bars than this are wider than a screen. */
+/** More bars would not fit on a screen. */
 const SHOWN_MAX = 16;
 
 export function windowOf(history: readonly Operation[], violation: Violation): TimelineWindow {
@@ -69,7 +69,7 @@ export function windowOf(history: readonly Operation[], violation: Violation): T
   };
 }
 
-/** What has happened as far as anybody knows: it was answered, or somebody saw what it wrote. */
+/** Whether the operation is known to have happened: it completed, or its value was read. */
 function isTold({ ending, action }: Operation, found: ReadonlySet<string | undefined>): boolean {
   if (ending.type === 'ok') return true;
   return ending.type === 'unknown' && action.type === 'put' && found.has(action.value);

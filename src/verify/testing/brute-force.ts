@@ -1,6 +1,7 @@
-// The definition of linearizable, spelled out without any cleverness: try every order and every
-// choice of the unknown writes that took effect. Only for a handful of operations; the checker that
-// is used must agree with it. Versions of unknown writes are guessed one by one, not kept symbolic.
+// A reference checker that applies the definition of linearizability literally: it tries every
+// order and every subset of the writes with unknown outcome. It enumerates the versions of those
+// writes instead of keeping them symbolic. It handles only a few operations, and the real checker
+// must agree with it.
 
 import type { Action, Operation, Result } from '../history.ts';
 

@@ -1,6 +1,5 @@
-// Histories made from chance for the tests of the checker. A correct one comes from a real atomic
-// key whose operations take effect at a random moment between begin and end; the mutations then
-// spoil it.
+// Random histories for testing the checker. A valid history comes from an atomic register whose
+// operations take effect at a random time between their start and end. Mutations then corrupt it.
 
 import { must } from '../../kernel/assert.ts';
 import { between, chance, type Random } from '../../kernel/random.ts';

@@ -1,4 +1,4 @@
-// For wires with real sockets.
+// Finds a free address for wires that use real sockets.
 
 import { createServer } from 'node:net';
 

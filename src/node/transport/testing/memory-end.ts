@@ -1,6 +1,5 @@
-// One end of a stream in memory: what its owner writes sets out on a pipe, what arrives is handed
-// to the owner unless he asked for a pause. A window of bytes stands for the buffers of a real
-// socket.
+// One end of an in-memory stream. Writes go into a pipe, and incoming frames are delivered to the
+// owner unless it has paused the stream. A byte window models the buffers of a real socket.
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';

@@ -1,5 +1,5 @@
-// One direction of a stream in memory: pieces set out in order, arrive in order, and the policy
-// says when. A stalled piece holds up all behind it, as a lost TCP segment does.
+// One direction of an in-memory stream. Pieces arrive in order, at times that the policy chooses. A
+// stalled piece blocks all later ones, like a lost TCP segment.
 
 import type { Clock } from '../../../kernel/clock.ts';
 

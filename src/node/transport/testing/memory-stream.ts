@@ -1,5 +1,4 @@
-// One stream of frames in memory: two ends, each a Link for its owner, and a pipe in each
-// direction.
+// An in-memory stream of frames: two ends, each a Link, and a pipe in each direction.
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';

@@ -1,9 +1,9 @@
-// A network in memory, under a clock that is handed in: the simulator's ground and the tests'.
-// Frames are really encoded and decoded, so nothing passes here that would not pass a real wire.
+// An in-memory network with an injected clock, for the simulator and for tests. It encodes and
+// decodes every frame, so it accepts only what a real wire would.
 //
-// Streams are as TCP: what is written arrives in order or not at all. What happens to each piece on
-// its way is the policy's choice: some delay, a stall (a partition of lost packets, which TCP
-// repeats until it gives up) or a break (a partition of reset connections).
+// Streams behave like TCP: data arrives in order or not at all. A policy decides what happens to
+// each piece: a delay, a stall (a partition that drops packets, which TCP retransmits until it
+// times out) or a break (a partition that resets connections).
 
 import { assert } from '../../../kernel/assert.ts';
 import type { Clock } from '../../../kernel/clock.ts';

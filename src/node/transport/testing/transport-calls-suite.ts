@@ -1,4 +1,4 @@
-// Calls over any wire: answers, errors, deadlines.
+// Tests of calls over any wire: responses, errors and deadlines.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
-// The ground that the transport's suites stand on: nodes on any wire, what they received, and
-// waiting for what is expected. Nothing asserts how long something takes: a wait gives up only
-// after a time that no working transport needs.
+// The harness for the transport suites: it starts nodes on any wire, records what they receive, and
+// waits for conditions. No test asserts a duration. A wait times out only after far longer than a
+// working transport needs.
 
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-// Peers over any wire: gone, back again, or somebody else than was thought.
+// Tests over any wire of peers that go down, come back, or have an unexpected identity.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

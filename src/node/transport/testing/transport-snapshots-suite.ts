@@ -1,4 +1,4 @@
-// Snapshot streams over any wire: whole or not at all, and no faster than they are taken.
+// Tests of snapshot streams over any wire: all-or-nothing delivery and backpressure.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// The contract of Transport, run over every wire.
+// The contract tests of Transport, which run over every wire.
 
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
