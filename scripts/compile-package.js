@@ -38,6 +38,6 @@ if (event === 'prepare' && (command === 'pack' || command === 'publish')) {
 } else if (compiler !== undefined && existsSync(join(HOME, 'src'))) {
   process.exitCode = compile(compiler);
 } else if (event === 'prepack') {
-  console.error('Packages for development are needed to make the package: run `npm ci` first');
+  console.error('Building the package requires devDependencies: run `npm ci` first');
   process.exitCode = 1;
 }

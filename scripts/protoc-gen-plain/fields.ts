@@ -171,5 +171,5 @@ function messageNames(message: DescMessage, imports: Imports): MessageNames {
 
 function known<Code>(field: DescField, code: Code | undefined): Code {
   if (code !== undefined) return code;
-  throw new Error(`${field} is of a kind that scripts/protoc-gen-plain/fields.ts does not know`);
+  throw new Error(`${field} has an unsupported type: add it to scripts/protoc-gen-plain/fields.ts`);
 }

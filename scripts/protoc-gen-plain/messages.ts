@@ -109,7 +109,7 @@ function numberOf(member: Member): number {
 
 /** A recursive message would let a peer control the reader's recursion depth. */
 function assertFinite(message: DescMessage, around: readonly DescMessage[]): void {
-  if (around.includes(message)) throw new Error(`${message} can hold itself: give it a bound`);
+  if (around.includes(message)) throw new Error(`${message} is recursive: give it a fixed depth`);
   for (const field of message.fields) {
     if (field.message !== undefined) assertFinite(field.message, [...around, message]);
   }

@@ -137,7 +137,7 @@ const GET = { operation: 'get', arguments: {}, result: { found: false } };
 
 describe('a wrong history is refused with the line and the reason', () => {
   const cases: readonly (readonly [string, unknown, RegExp])[] = [
-    ['no JSON', '{"process":1', /line 2 is wrong: .*JSON/],
+    ['no JSON', '{"process":1', /line 2 is invalid: .*JSON/],
     ['no object', [], /not a JSON object/],
     ['no process', { ...GOOD, process: undefined }, /"process" is not a non-negative integer/],
     ['a key that is no text', { ...GOOD, key: 7 }, /"key" is not a string/],
@@ -159,7 +159,7 @@ describe('a wrong history is refused with the line and the reason', () => {
     ['an unknown outcome', { ...GOOD, outcome: 'maybe' }, /"outcome" is "maybe"/],
     ['an answer without result', { ...GOOD, result: null }, /"result" is not an object/],
     ['a result without answer', { ...GOOD, outcome: 'fail' }, /"result" must be null/],
-    ['an answer without end', { ...GOOD, end: null }, /an answer needs an "end"/],
+    ['an answer without end', { ...GOOD, end: null }, /"end" is required when "outcome" is ok/],
     ['an end before the start', { ...GOOD, end: 9 }, /"end" is 9, before "start" at 10/],
     ['a start with a fraction', { ...GOOD, start: 0.5 }, /"start" is not a non-negative integer/],
     ['the result of a get for a put', { ...GOOD, result: { found: false } }, /field "found"/],
@@ -193,9 +193,9 @@ describe('a wrong history is refused with the line and the reason', () => {
       () => readLines(['{"level":30,"msg":"started"}']),
       /first line must be \{"format"/,
     );
-    assert.throws(() => readLines(['hello']), /line 1 is wrong/);
+    assert.throws(() => readLines(['hello']), /line 1 is invalid/);
     const newer = headerLine().replace('1', '2');
-    assert.throws(() => readLines([newer]), /the version is 2, known is 1/);
+    assert.throws(() => readLines([newer]), /the version is 2, expected 1/);
     assert.throws(() => readLines([]), /it is empty/);
   });
 

@@ -97,29 +97,29 @@ export class HistoryReader {
       else if (line.trim() !== '') this.#operations.push(parseOperation(line));
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      throw refused(`as line ${this.#lines} is wrong: ${reason}`, error);
+      throw refused(`line ${this.#lines} is invalid: ${reason}`, error);
     }
     if (this.#operations.length <= OPERATIONS_MAX) return;
-    throw refused(`as it has more than ${OPERATIONS_MAX} operations: cut it by keys`);
+    throw refused(`it has more than ${OPERATIONS_MAX} operations; split it by key`);
   }
 
   finish(): readonly Operation[] {
-    if (this.#lines === 0) throw refused('as it is empty');
+    if (this.#lines === 0) throw refused('it is empty');
     return withPositions(this.#operations);
   }
 }
 
 function refused(reason: string, cause?: unknown): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', `Cannot read the history ${reason}`, { cause });
+  return new MatrixError('INVALID_ARGUMENT', `Cannot read the history: ${reason}`, { cause });
 }
 
 function checkHeader(line: string): void {
   const header = parseObject(line);
   if (header['format'] !== FORMAT) {
-    throw new Error(`the first line must be ${headerLine()}, it is ${line.slice(0, 80)}`);
+    throw new Error(`the first line must be ${headerLine()}, not ${line.slice(0, 80)}`);
   }
   if (header['version'] === VERSION) return;
-  throw new Error(`the version is ${String(header['version'])}, known is ${VERSION}`);
+  throw new Error(`the version is ${String(header['version'])}, expected ${VERSION}`);
 }
 
 function parseOperation(line: string): ReadOperation {
@@ -129,7 +129,8 @@ function parseOperation(line: string): ReadOperation {
   const ending = parseEnding(json, action);
   const startNs = numberIn(json, 'start');
   const endNs = json['end'] === null ? undefined : numberIn(json, 'end');
-  if (endNs === undefined && ending.type === 'ok') throw new Error('an answer needs an "end"');
+  if (endNs === undefined && ending.type === 'ok')
+    throw new Error('"end" is required when "outcome" is ok');
   if (endNs !== undefined && endNs < startNs) {
     throw new Error(`"end" is ${endNs}, before "start" at ${startNs}`);
   }
@@ -183,7 +184,7 @@ function parseEnding(json: JsonObject, action: Action): Ending {
   if (type !== 'fail' && type !== 'unknown') {
     throw new Error(`"outcome" is ${JSON.stringify(type)}, expected ok, fail or unknown`);
   }
-  if (json['result'] !== null) throw new Error(`"result" must be null as "outcome" is ${type}`);
+  if (json['result'] !== null) throw new Error(`"result" must be null when "outcome" is ${type}`);
   return { type };
 }
 
@@ -220,7 +221,7 @@ function withPositions(operations: readonly ReadOperation[]): readonly Operation
   return operations.map(({ startNs: _startNs, endNs: _endNs, ...operation }, id) => ({
     ...operation,
     id,
-    start: must(starts.get(id), () => `Operation ${id} has a start`),
+    start: must(starts.get(id), () => `Operation ${id} has no start`),
     end: ends.get(id),
   }));
 }

@@ -92,7 +92,7 @@ export class History {
 
   end(id: number, ending: Ending): void {
     const operation = must(this.#operations[id], () => `There is no operation ${id}`);
-    assert(operation.end === undefined, () => `Operation ${id} ended already`);
+    assert(operation.end === undefined, () => `Operation ${id} has already ended`);
     this.#operations[id] = {
       ...operation,
       end: this.#takePosition(),
@@ -111,7 +111,7 @@ export class History {
     { began, ending }: { readonly began: Moment; readonly ending: Ending },
   ): void {
     const id = this.begin(call);
-    const operation = must(this.#operations[id], 'It has just begun');
+    const operation = must(this.#operations[id], 'The new operation is missing');
     this.#operations[id] = { ...operation, start: began.position, startMs: began.ms };
     this.end(id, ending);
   }
@@ -134,7 +134,7 @@ export function describeOperation(operation: Operation): string {
 
 function describeAction(action: Action): string {
   if (action.type === 'get')
-    return action.scan === undefined ? 'get' : `get by scan ${action.scan}`;
+    return action.scan === undefined ? 'get' : `get in scan ${action.scan}`;
   const what = action.type === 'put' ? `put ${JSON.stringify(action.value)}` : 'delete';
   const place = action.batch === undefined ? '' : ` in batch ${action.batch}`;
   const condition = action.precondition;
@@ -150,7 +150,7 @@ function describeEnding(ending: Ending): string {
   if (result.type === 'absent') return 'absent';
   if (result.type === 'found') return `${JSON.stringify(result.value)} version ${result.version}`;
   if (result.existed === undefined) {
-    return `applied as version ${result.version}, as another write of its batch was found`;
+    return `applied as version ${result.version}, inferred from a read of its batch`;
   }
   const before = result.existed ? 'existed' : 'was absent';
   return `${result.applied ? 'applied' : 'condition failed'}, ${before}, version ${result.version}`;

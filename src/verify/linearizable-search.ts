@@ -191,7 +191,7 @@ class OrderSearch {
   }
 
   #none(): SearchResult {
-    const deadEnd = must(this.#deadEnd, 'A search has at least one frame');
+    const deadEnd = must(this.#deadEnd, 'The search has no frame');
     const candidates = this.#deepest?.candidates ?? [];
     const operationsOf = (type: Candidate['type']): readonly Operation[] =>
       candidates.filter((one) => one.type === type).map((one) => one.operation);
@@ -218,7 +218,7 @@ class OrderSearch {
   }
 
   #placeOf({ index }: Answered): number {
-    return must(this.#placeByIndex[index], () => `Answer ${index} has no place`);
+    return must(this.#placeByIndex[index], () => `Operation ${index} has no position`);
   }
 }
 

@@ -190,7 +190,10 @@ describe('a bad history is refused', () => {
     const verdict = checkLinearizable(history);
     assert.ok(verdict.type === 'violation');
     assert.match(verdict.explanation, /key "k"/);
-    assert.match(verdict.explanation, /impossible with this answer:\n\s+#3 .*get -> "a" version 4/);
+    assert.match(
+      verdict.explanation,
+      /response that cannot be explained:\n\s+#3 .*get -> "a" version 4/,
+    );
     assert.match(verdict.explanation, /put "lost" -> unknown/);
     assert.doesNotMatch(verdict.explanation, /later"/);
   });

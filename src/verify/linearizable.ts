@@ -102,7 +102,7 @@ function explain(key: string, operations: readonly Operation[], stepsMax: number
   }
   const culprit = must(
     operations.find((operation) => operation.end === ends[bad]),
-    'Without any answer there is nothing to explain',
+    'A violation needs a completed operation',
   );
   const { last: order = [], stuck = [], open = [] } = deepest ?? {};
   const explanation = writeExplanation({ key, culprit, deepest });
@@ -111,9 +111,9 @@ function explain(key: string, operations: readonly Operation[], stepsMax: number
 
 function explainConflict(key: string, { earlier, later }: VersionConflict): Violation {
   const explanation = [
-    `The version of key ${JSON.stringify(key)} went back. This was answered:`,
+    `The version of key ${JSON.stringify(key)} went backward. This operation completed:`,
     `    ${describeOperation(earlier)}`,
-    '  before this was asked for, which knows only an older version:',
+    '  before this one started, which saw an older version:',
     `    ${describeOperation(later)}`,
   ].join('\n');
   const evidence = { culprit: later, newer: earlier, order: [], stuck: [], open: [] };
@@ -142,17 +142,17 @@ function writeExplanation(found: {
       ? ['    (none)']
       : operations.map((operation) => `    ${describeOperation(operation)}`);
   const lines = [
-    `No order of the operations on key ${JSON.stringify(key)} explains the answers.`,
-    '  It became impossible with this answer:',
+    `No order of the operations on key ${JSON.stringify(key)} explains the responses.`,
+    '  First response that cannot be explained:',
     ...list([culprit]),
   ];
   if (deepest !== undefined) {
     lines.push(
-      `  The best order explains ${deepest.explained} answers. It ends with:`,
+      `  The longest valid order explains ${deepest.explained} responses. It ends with:`,
       ...list(deepest.last),
-      `  and leaves the key ${describeState(deepest.state)}. Next must come one of these, and none fits:`,
+      `  and leaves the key ${describeState(deepest.state)}. One of these must come next, but none is valid:`,
       ...list(deepest.stuck),
-      '  Writes of unknown outcome that were still free to happen:',
+      '  Writes with unknown outcome that could still take effect:',
       ...list(deepest.open),
     );
   }

@@ -84,7 +84,7 @@ export class WorkloadClient {
     if (this.#scan !== undefined || chance(random, SCAN_PERCENT, 100)) {
       return await this.#scanPage(node);
     }
-    const key = must(keys[random.below(keys.length)], 'The index is in range');
+    const key = must(keys[random.below(keys.length)], 'The key index is out of range');
     const draw = { value: counters.value(), version: this.#versions.get(key) };
     return await this.#call(node, { key, action: drawAction(random, draw) });
   }

@@ -73,7 +73,7 @@ describe('damaged disks', () => {
     await cluster.untilReady([VICTIM], PATIENCE_MS);
     assert.match(cluster.output(VICTIM), /Disk has lost synced writes/);
     assert.match(cluster.output(VICTIM), /Replica is corrupt and was quarantined/);
-    assert.match(cluster.output(VICTIM), /Member of Prophet is damaged and stays out of its group/);
+    assert.match(cluster.output(VICTIM), /Prophet member is corrupt and will not vote/);
     await served(clients);
     await clients.stop();
     const verdict = checkLinearizable(clients.history.operations());

@@ -94,10 +94,7 @@ describe('a lost majority', () => {
     }
     const reconfigured = await ghosts.start(1, ...flags, '--roles', 'data');
     assert.equal((await reconfigured.ended).code, NODE_EXIT_CODES.leftBehind);
-    assert.match(
-      reconfigured.output(),
-      /if it was left behind, its data must never take part again/,
-    );
+    assert.match(reconfigured.output(), /Otherwise its data must never rejoin the cluster/);
     for (const node of cluster.urls()) await assertAll(node, 'after');
   });
 });

@@ -239,7 +239,7 @@ describe('what cannot be verified', () => {
     await writeFile(path, '{"level":30}\n');
     const foreign = await verify('--check', path);
     assert.equal(foreign.code, 2);
-    assert.match(foreign.notes, /Cannot read the history as line 1 is wrong/);
+    assert.match(foreign.notes, /Cannot read the history: line 1 is invalid/);
   });
 
   test('wrong usage: exit code 2', async () => {

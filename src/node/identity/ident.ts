@@ -96,7 +96,7 @@ export function decodeIdent(record: Uint8Array): Ident {
   if (version > FORMAT) {
     throw new MatrixError(
       'UNSUPPORTED',
-      `Data directory has format ${version}, this program reads formats up to ${FORMAT}: use a newer program`,
+      `Data directory has format ${version}, but this release reads only formats up to ${FORMAT}: use a newer release`,
     );
   }
   return readRecord(identKey(), record, (reader) => ({
@@ -132,29 +132,29 @@ function checkOwner(stored: Ident, owner: IdentOwner): void {
   if (descendsFrom(owner.clusterId, stored.clusterId)) {
     throw new MatrixError(
       'LEFT_BEHIND',
-      `Data directory is of cluster ${stored.clusterId}, which goes on as ${owner.clusterId}: ` +
-        'if it was left behind, its data must never take part again, and the node needs an empty data ' +
-        'directory; if it has a part in the recovery, apply the plan to it first',
+      `Data directory belongs to cluster ${stored.clusterId}, which was recovered as ${owner.clusterId}. ` +
+        'If the recovery plan includes this node, apply the plan to the directory first. Otherwise its ' +
+        'data must never rejoin the cluster: start the node with an empty data directory',
     );
   }
   if (descendsFrom(stored.clusterId, owner.clusterId)) {
     throw new DiskFaultError(
       'foreign',
-      `The data of cluster ${owner.clusterId} goes on as ${stored.clusterId} here: ` +
-        `start all of its nodes with --cluster-id ${stored.clusterId}`,
+      `Data directory was recovered from cluster ${owner.clusterId} as ${stored.clusterId}: ` +
+        `start all nodes of that cluster with --cluster-id ${stored.clusterId}`,
     );
   }
   if (stored.clusterId !== owner.clusterId) {
     throw new DiskFaultError(
       'foreign',
       `Data directory belongs to cluster ${stored.clusterId}, not to ${owner.clusterId}: ` +
-        'use another directory, or start it with its own cluster id',
+        'use another directory, or start the node with the cluster id of this one',
     );
   }
   if (stored.name !== owner.name) {
     throw new DiskFaultError(
       'foreign',
-      `Data directory belongs to node ${stored.name}, not to ${owner.name}: give each node its own`,
+      `Data directory belongs to node ${stored.name}, not to ${owner.name}: give each node its own directory`,
     );
   }
 }

@@ -154,7 +154,7 @@ async function answer(
     const isSound = memberNonce.length > 0 && memberNonce.length <= NONCE_BYTES_MAX;
     const member = addressBook.memberNamed(memberName);
     if (!isSound || member === undefined) {
-      throw new MatrixError('INVALID_ARGUMENT', 'Who asks is no member of Prophet');
+      throw new MatrixError('INVALID_ARGUMENT', 'The caller is not a Prophet member');
     }
     const start = { incarnation, earlier: earlierIncarnations };
     const nonce = Uint8Array.from(memberNonce);
@@ -163,7 +163,7 @@ async function answer(
     met = await disks
       .remember({ name: memberName, nonce, start }, { isAtHome, isListed })
       .catch((cause: unknown) => {
-        throw new MatrixError('UNAVAILABLE', 'This node cannot remember anybody now', { cause });
+        throw new MatrixError('UNAVAILABLE', "Cannot record the member's disk", { cause });
       });
   }
   const removal = store.membersOf(PROPHET_SHARD);

@@ -73,7 +73,7 @@ export async function startFounder(options: FounderOptions): Promise<void> {
   options.onAdmitted();
   if (store.isQuarantined(PROPHET_SHARD)) {
     // The replica has lost its votes, so it must not vote. The node's store keeps serving.
-    observer.log.error({ member: name }, 'Member of Prophet is damaged and stays out of its group');
+    observer.log.error({ member: name }, 'Prophet member is corrupt and will not vote');
     return;
   }
   options.onVotes();
@@ -114,7 +114,7 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
       if (hasTakenPart === false && (await isRememberedBy(others - majority + 2, options))) return;
     }
     if (round % ROUNDS_PER_LINE === 0) {
-      observer.log.info({ fresh, majority }, 'Waiting for other members of Prophet');
+      observer.log.info({ fresh, majority }, 'Waiting for other Prophet members');
     }
     await sleep(clock, RETRY_MS);
   }
@@ -156,8 +156,9 @@ export async function claimMember(options: ProphetStartOptions): Promise<void> {
 export function forgotten(name: string): DiskFaultError {
   return new DiskFaultError(
     'forgottenMember',
-    `Prophet member ${name} took part before with another data directory: ` +
-      `restore that one, or run \`mkv prophet replace ${name}\` and start this node again`,
+    `Prophet member ${name} previously ran with another data directory and has lost its votes. ` +
+      'On Kubernetes, the operator replaces the member unless failover.mode is Manual. Otherwise, ' +
+      `restore the old directory, or run \`mkv prophet replace ${name}\` and restart this node`,
   );
 }
 

@@ -52,8 +52,8 @@ export function checkProphetMembers(
   const [known, given] = [members, configured].map((list) => list.map(({ name }) => name).sort());
   if (members.length === 0 || String(known) === String(given)) return;
   const text =
-    `Since the recovery of the cluster the members of Prophet are ${known}, not ${given}: ` +
-    'name them, and nobody else, with --initial-prophet on all nodes';
+    `Since the cluster was recovered, Prophet's members are ${known}, not ${given}: ` +
+    'list exactly these members in --initial-prophet on all nodes';
   throw new MatrixError('INVALID_ARGUMENT', text);
 }
 

@@ -142,7 +142,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
       if (!(error instanceof MatrixError)) throw error;
       const { observer } = this.#context;
       countDropped(observer, 'malformed', 1);
-      observer.log.debug({ address, reason: error.text }, 'Envelope is malformed');
+      observer.log.debug({ address, reason: error.text }, 'Dropped a malformed envelope');
       return undefined;
     }
   }
@@ -188,7 +188,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     admitted?.release();
     if (this.#isClosed) return;
     if (this.#answers.bytes > 2 * this.#context.limits.answerBytes) {
-      this.#sendAway(new MatrixError('OVERLOADED', 'Peer takes no answers'), '');
+      this.#sendAway(new MatrixError('OVERLOADED', 'Peer is not reading its responses'), '');
     }
   }
 
@@ -197,10 +197,10 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     const { limits, handshake } = this.#context;
     // The count includes this call.
     if (this.#openCalls > limits.openCalls || this.#answers.bytes >= limits.answerBytes) {
-      throw new MatrixError('OVERLOADED', `${this.#openCalls - 1} calls of this peer are open`);
+      throw new MatrixError('OVERLOADED', `Peer has ${this.#openCalls - 1} calls in flight`);
     }
     if (request?.request.case === undefined) {
-      throw new MatrixError('UNSUPPORTED', 'Request is of a kind that is not known here');
+      throw new MatrixError('UNSUPPORTED', 'Unknown request type');
     }
     handshake.checkTarget(toStoreId);
     if (isAboutShards(request) && !handshake.isTrusted(peer)) throw strangerAt(peer);

@@ -61,7 +61,7 @@ export class ChunkQueue implements AsyncIterable<Uint8Array> {
     return {
       next: () => this.#next(),
       return: () => {
-        this.fail(new MatrixError('UNAVAILABLE', 'Snapshot is not wanted any more'));
+        this.fail(new MatrixError('UNAVAILABLE', 'Snapshot is no longer needed'));
         return Promise.resolve({ done: true, value: undefined });
       },
     };

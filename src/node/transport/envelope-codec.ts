@@ -133,7 +133,7 @@ function fromBody(
     case 'timeoutNow':
       return { ...sender, type: 'timeout-now' };
     case undefined:
-      throw new MatrixError('INVALID_ARGUMENT', 'Envelope holds no message that is known here');
+      throw new MatrixError('INVALID_ARGUMENT', 'Envelope has a missing or unknown message type');
     default:
       return unreachable(body);
   }
@@ -155,7 +155,7 @@ function fromEntries(wire: readonly WireEntry[], previous: EntryId): Entry[] {
   return wire.map((entry) => {
     const { term, index, kind, data } = entry;
     if (index !== before.index + 1 || term < before.term) {
-      const place = `${term}/${index} behind ${before.term}/${before.index}`;
+      const place = `${term}/${index} after ${before.term}/${before.index}`;
       throw new MatrixError('INVALID_ARGUMENT', `Entry ${place} is out of sequence`);
     }
     before = entry;
@@ -176,6 +176,7 @@ function fromKind(kind: WireKind): EntryKind {
 }
 
 function fromEntryId(id: EntryId | undefined): EntryId {
-  if (id === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field entry id is missing');
+  if (id === undefined)
+    throw new MatrixError('INVALID_ARGUMENT', 'Envelope is missing an entry id');
   return id;
 }

@@ -146,13 +146,14 @@ export class Handshake {
    * of its store.
    */
   verify(hello: Hello | undefined): Peer {
-    if (hello === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Stream without hello');
+    if (hello === undefined)
+      throw new MatrixError('INVALID_ARGUMENT', 'Stream did not start with a hello');
     if (hello.clusterId !== this.#clusterId) throw this.#refuseCluster(hello);
     if (hello.protocolVersion < PROTOCOL_VERSION) {
       throw new MatrixError(
         'UNSUPPORTED',
-        `Peer ${cut(hello.fromAddress)} speaks protocol ${hello.protocolVersion}, ` +
-          `at least ${PROTOCOL_VERSION} is needed`,
+        `Peer ${cut(hello.fromAddress)} uses protocol version ${hello.protocolVersion}, ` +
+          `but at least ${PROTOCOL_VERSION} is required`,
       );
     }
     const membership = fromMembership(hello.membership);
@@ -245,7 +246,7 @@ export class Handshake {
     }
     return new MatrixError(
       'STORE_MISMATCH',
-      `Peer ${cut(fromAddress)} is of cluster ${cut(clusterId)}, this node of ${this.#clusterId}`,
+      `Peer ${cut(fromAddress)} belongs to cluster ${cut(clusterId)}, not to ${this.#clusterId}`,
     );
   }
 
@@ -259,7 +260,7 @@ export class Handshake {
     if (this.isForUs(toStoreId)) return;
     throw new MatrixError(
       'STORE_MISMATCH',
-      `Meant for store ${toStoreId}, but at ${this.#address} is store ${this.#identity.storeId}`,
+      `Message is for store ${toStoreId}, but ${this.#address} runs store ${this.#identity.storeId}`,
     );
   }
 
@@ -278,8 +279,8 @@ export class Handshake {
     ) {
       throw new MatrixError(
         'STORE_MISMATCH',
-        `Store ${peer.storeId} at ${peer.address} began as incarnation ${peer.incarnation}, ` +
-          `but ${newest.incarnation} was seen`,
+        `Store ${peer.storeId} at ${peer.address} has the stale incarnation ${peer.incarnation}: ` +
+          `incarnation ${newest.incarnation} has replaced it`,
       );
     }
     // The incarnation of a copy must not fence out the original.
@@ -292,8 +293,8 @@ export class Handshake {
 function refuseStranger({ fromAddress, prophetMembers }: Hello): MatrixError {
   return new MatrixError(
     'STORE_MISMATCH',
-    `Node at ${cut(fromAddress)} has other members of Prophet (${cut(prophetMembers)}): it belongs to a copy ` +
-      'of the cluster, or --initial-prophet is not the same on all nodes',
+    `Node at ${cut(fromAddress)} has different Prophet members (${cut(prophetMembers)}): ` +
+      'it belongs to a copy of the cluster, or --initial-prophet differs between nodes',
   );
 }
 
@@ -301,7 +302,7 @@ function refuseStranger({ fromAddress, prophetMembers }: Hello): MatrixError {
 export function strangerAt({ address, storeId }: Peer): MatrixError {
   return new MatrixError(
     'STORE_MISMATCH',
-    `Store ${storeId} is known at another address than ${address}, and has not registered there`,
+    `Store ${storeId} is registered at another address and has not registered at ${address} yet`,
     { retry: 'later' },
   );
 }
@@ -310,9 +311,9 @@ function leftBehind(names: { readonly recovered: string; readonly before: string
   const { recovered, before } = names;
   return new MatrixError(
     'LEFT_BEHIND',
-    `Cluster ${cut(before)} was recovered as ${cut(recovered)} without this node: ` +
-      'its data must not take part as it is. If it has a part in the recovery, apply the plan to it first; if it is ' +
-      `counted as lost, the node needs an empty data directory and --cluster-id ${cut(recovered)}`,
+    `Cluster ${cut(before)} was recovered as ${cut(recovered)} without this node, so the node cannot join. ` +
+      'If the recovery plan includes the node, apply the plan to its data directory first. If the plan ' +
+      `counts it as lost, start it with an empty data directory and --cluster-id ${cut(recovered)}`,
   );
 }
 

@@ -112,10 +112,13 @@ function readMessage(wire: Heartbeats, row: number): HeartbeatRequest | Heartbea
 function id(value: number | undefined): number {
   const number = whole(value);
   if (number !== NO_ID) return number;
-  throw new MatrixError('INVALID_ARGUMENT', 'Heartbeat names no replica');
+  throw new MatrixError('INVALID_ARGUMENT', 'Heartbeat has no replica id');
 }
 
 function whole(value: number | undefined): number {
   if (value !== undefined && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new MatrixError('INVALID_ARGUMENT', `Heartbeat holds ${value}, a whole number is expected`);
+  throw new MatrixError(
+    'INVALID_ARGUMENT',
+    `Heartbeat field is ${value}, expected a non-negative integer`,
+  );
 }

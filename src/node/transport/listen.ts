@@ -12,7 +12,7 @@ export function listenOn(server: Server, address: string): Promise<string> {
   return new Promise((resolve, reject) => {
     // The listener stays attached: later errors concern a failed accept and are ignored.
     server.on('error', (cause) => {
-      const remedy = 'stop what uses it or choose another address';
+      const remedy = 'stop the process that uses it, or choose another address';
       const text = `Cannot listen on ${address} (${cause.message}): ${remedy}`;
       reject(new MatrixError('UNAVAILABLE', text, { cause }));
     });

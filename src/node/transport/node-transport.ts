@@ -101,7 +101,7 @@ export class NodeTransport implements Transport {
   }
 
   async start(handlers: TransportHandlers): Promise<void> {
-    assert(this.#handlers === undefined, 'Transport is started twice');
+    assert(this.#handlers === undefined, 'Transport was started twice');
     this.#handlers = handlers;
     // Calls made before the start may already have received hellos.
     handlers.onFacts?.(this.#context.handshake.heard);
@@ -112,7 +112,7 @@ export class NodeTransport implements Transport {
       onOperations: (link) => handlers.onClient(link),
     });
     this.#sweep = every(clock, limits.idleMs, () => this.#closeIdle());
-    observer.log.info({ address }, 'Transport listens');
+    observer.log.info({ address }, 'Listening for peers');
   }
 
   learn(stores: readonly Registered[]): void {
@@ -146,7 +146,7 @@ export class NodeTransport implements Transport {
   ): Promise<PeerResponse> {
     const peer = this.#peer(address);
     if (this.#isClosed) throw new MatrixError('UNAVAILABLE', 'This node is closing');
-    if (peer === undefined) throw new MatrixError('OVERLOADED', 'Too many peers are talked to');
+    if (peer === undefined) throw new MatrixError('OVERLOADED', 'Too many peer connections');
     const bytes = messageBytes(request);
     const lane: Lane = bytes < this.#context.limits.bulkFromBytes ? 'control' : 'bulk';
     return peer[lane].call(request, { ...options, bytes });
@@ -203,7 +203,7 @@ export class NodeTransport implements Transport {
         if (this.#receivers.size > this.#context.limits.snapshotsIn) {
           throw new MatrixError(
             'OVERLOADED',
-            `${this.#receivers.size - 1} snapshots are coming in`,
+            `Already receiving ${this.#receivers.size - 1} snapshots`,
           );
         }
         return handlers.onSnapshot(from, header, chunks);

@@ -114,16 +114,19 @@ export class PeerLane {
     }
     const { clock, limits } = this.#context;
     if (options.deadline <= clock.now()) {
-      const text = `No time left for a call to ${this.#address}`;
+      const text = `Deadline expired before the call to ${this.#address}`;
       throw new MatrixError('TIMEOUT', text, { outcome: 'not-applied' });
     }
     if (this.#calls.size >= limits.openCalls) {
-      throw new MatrixError('OVERLOADED', `${this.#calls.size} calls wait for ${this.#address}`);
+      throw new MatrixError(
+        'OVERLOADED',
+        `${this.#calls.size} calls are in flight to ${this.#address}`,
+      );
     }
     const { toStoreId, deadline, bytes, attempt } = options;
     const { id, response: answer } = this.#calls.open(deadline, attempt);
     if (!this.#enqueue({ type: 'call', id, toStoreId, request }, bytes)) {
-      const text = `${this.#queue.bytes} bytes wait for ${this.#address}`;
+      const text = `${this.#queue.bytes} bytes are queued for ${this.#address}`;
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
     }
     return answer;
@@ -198,7 +201,7 @@ export class PeerLane {
       this.#eventsOf(() => link),
     );
     const timer = clock.after(limits.handshakeTimeoutMs, () => {
-      link.destroy(new MatrixError('UNAVAILABLE', `No hello from ${this.#address}`));
+      link.destroy(new MatrixError('UNAVAILABLE', `Handshake with ${this.#address} timed out`));
     });
     this.#phase = { type: 'connecting', link, timer };
     this.#hasSaidMore = false;
@@ -246,7 +249,7 @@ export class PeerLane {
       this.#failures = 0;
       this.#context.observer.log.debug(
         { address: this.#address, lane: this.#lane },
-        'Peer is connected',
+        'Connected to peer',
       );
       this.#queue.resume();
     }
@@ -256,7 +259,7 @@ export class PeerLane {
 
   #settle({ id, response }: Answer): void {
     if (response?.response.case === undefined) {
-      const text = `Answer of ${this.#address} is not known here`;
+      const text = `Unknown response type from ${this.#address}`;
       this.#calls.reject(id, new MatrixError('UNSUPPORTED', text, { outcome: 'unknown' }));
     } else if (response.response.case === 'error') {
       this.#calls.reject(id, fromErrorMessage(response.response.value));
@@ -291,13 +294,13 @@ export class PeerLane {
 
   #logLoss(error: MatrixError | undefined): void {
     this.#context.observer.log.info(
-      { address: this.#address, lane: this.#lane, reason: error?.text ?? 'ended by the peer' },
+      { address: this.#address, lane: this.#lane, reason: error?.text ?? 'closed by the peer' },
       'Peer is unreachable',
     );
   }
 
   #unreachableBecause(error: MatrixError | undefined): MatrixError {
-    const text = `Cannot reach ${this.#address}: ${error?.text ?? 'connection was ended'}`;
+    const text = `Cannot reach ${this.#address}: ${error?.text ?? 'the connection was closed'}`;
     return new MatrixError('UNAVAILABLE', text, error === undefined ? {} : { cause: error });
   }
 

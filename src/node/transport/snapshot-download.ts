@@ -48,7 +48,10 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     const { chunkBytesMax } = this.#context.limits;
     if (frame.chunk.length > chunkBytesMax) {
       this.#refuse(
-        new MatrixError('INVALID_ARGUMENT', `A chunk of ${frame.chunk.length} bytes is none`),
+        new MatrixError(
+          'INVALID_ARGUMENT',
+          `Snapshot chunk has ${frame.chunk.length} bytes, the limit is ${chunkBytesMax}`,
+        ),
       );
       return;
     }
@@ -61,15 +64,17 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
 
   /** Fails the snapshot as incomplete unless its last message has arrived. */
   onEnd(): void {
-    this.#chunks.fail(new MatrixError('UNAVAILABLE', 'Snapshot stream was cut off'));
+    this.#chunks.fail(
+      new MatrixError('UNAVAILABLE', 'Snapshot stream ended before its last chunk'),
+    );
     if (this.#peer === undefined) {
-      this.#refuse(new MatrixError('INVALID_ARGUMENT', 'Stream without hello'));
+      this.#refuse(new MatrixError('INVALID_ARGUMENT', 'Stream did not start with a hello'));
     }
   }
 
   onClose(error: MatrixError | undefined): void {
     this.#stall.cancel();
-    this.#chunks.fail(error ?? new MatrixError('UNAVAILABLE', 'Snapshot stream has ended'));
+    this.#chunks.fail(error ?? new MatrixError('UNAVAILABLE', 'Snapshot stream was closed'));
     this.#onClose(this);
   }
 

@@ -47,7 +47,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
       await this.#done.promise;
     } catch (error) {
       // Destroys the stream, because the peer keeps the shard busy while it waits for more chunks.
-      this.fail(new MatrixError('UNAVAILABLE', 'Snapshot was broken off', { cause: error }));
+      this.fail(new MatrixError('UNAVAILABLE', 'Snapshot transfer failed', { cause: error }));
       throw error;
     } finally {
       signal.removeEventListener('abort', abort);
@@ -77,9 +77,9 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
 
   onClose(error: MatrixError | undefined): void {
     this.#stall.cancel();
-    const reason = error?.text ?? 'the peer ended the stream';
+    const reason = error?.text ?? 'the peer closed the stream';
     this.#done.reject(
-      error ?? new MatrixError('UNAVAILABLE', `Snapshot to ${this.#address} broke off: ${reason}`),
+      error ?? new MatrixError('UNAVAILABLE', `Snapshot to ${this.#address} failed: ${reason}`),
     );
   }
 
@@ -102,7 +102,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
   async #writeChunk(chunk: Uint8Array): Promise<void> {
     const { chunkBytesMax } = this.#context.limits;
     if (chunk.length > chunkBytesMax) {
-      const text = `Snapshot has a chunk of ${chunk.length} bytes, at most ${chunkBytesMax} are sent`;
+      const text = `Snapshot chunk has ${chunk.length} bytes, the limit is ${chunkBytesMax}`;
       throw new MatrixError('TOO_LARGE', text);
     }
     await this.#write({ chunk });
@@ -120,7 +120,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
    */
   #unlessDone<T>(value: Promise<T>): Promise<T> {
     const ended = this.#done.promise.then(() => {
-      throw new MatrixError('UNAVAILABLE', `${this.#address} answered before it had everything`);
+      throw new MatrixError('UNAVAILABLE', `${this.#address} acknowledged an incomplete snapshot`);
     });
     return Promise.race([value, ended]);
   }

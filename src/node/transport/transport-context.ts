@@ -64,7 +64,7 @@ export class RejectionLog {
     this.#loggedAt.set(address, now);
     this.#observer.log.warn(
       { address, code: error.code, reason: error.text },
-      'Handshake was refused',
+      'Handshake was rejected',
     );
   }
 }

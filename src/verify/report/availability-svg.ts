@@ -15,7 +15,7 @@ const TICKS_MAX = 10;
 const SILENCE_SHOWN_MS = 500;
 
 const FATES = ['ok', 'fail', 'unknown'] as const;
-const WORDS = { ok: 'answered', fail: 'refused', unknown: 'unknown' } as const;
+const WORDS = { ok: 'succeeded', fail: 'failed', unknown: 'unknown' } as const;
 
 export function availabilitySvg(summary: AvailabilitySummary): string {
   const { spans, spanMs, longestSilence } = summary;
@@ -25,7 +25,7 @@ export function availabilitySvg(summary: AvailabilitySummary): string {
   const heightOf = (count: number): number => ((HEIGHT - TOP - BOTTOM) * count) / highest;
   return [
     `<svg class="availability" xmlns="http://www.w3.org/2000/svg" role="img" viewBox="0 0 ${WIDTH} ${HEIGHT}">`,
-    '<title>Calls over time, by what became of them</title>',
+    '<title>Calls over time, by outcome</title>',
     ...gridOf({ highest, endMs, spanMs, xOf }),
     shadeOf(longestSilence, xOf),
     ...spans.map((counts, index) => {
@@ -93,7 +93,7 @@ function shadeOf(
   return (
     `<rect class="silence" x="${at(left)}" y="${TOP}" width="${at(width)}" height="${HEIGHT - TOP - BOTTOM}"/>` +
     `<text class="silence" text-anchor="${anchor}" x="${at(x)}" y="${TOP - 8}">` +
-    `${(tookMs / 1_000).toFixed(1)} s without a successful answer</text>`
+    `${(tookMs / 1_000).toFixed(1)} s without a successful response</text>`
   );
 }
 

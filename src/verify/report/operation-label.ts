@@ -11,7 +11,7 @@ const VALUE_LENGTH_MAX = 12;
 
 export function labelOf({ action, ending }: Operation): OperationLabel {
   const asked = askedOf(action);
-  if (ending.type === 'fail') return { asked, answered: 'said: not applied' };
+  if (ending.type === 'fail') return { asked, answered: 'error: not applied' };
   if (ending.type === 'unknown') return { asked, answered: 'outcome unknown' };
   return { asked, answered: answeredOf(ending.result) };
 }
@@ -32,7 +32,7 @@ function answeredOf(result: Result): string {
   if (result.type === 'absent') return '= absent';
   if (result.type === 'found') return `= ${shortened(result.value)} @${result.version}`;
   if (result.applied) return `ok @${result.version}`;
-  return result.existed ? `refused, is @${result.version}` : 'refused, is absent';
+  return result.existed ? `rejected, is @${result.version}` : 'rejected, is absent';
 }
 
 /** Replaces control characters and truncates a long value. */

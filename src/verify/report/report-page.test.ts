@@ -61,7 +61,7 @@ describe('the picture of a violation shows', () => {
       sequence([put('a'), written(1)], [put('b'), written(2)], [GET, found('a', 1)]),
     );
     assert.match(bar(0), /mark-source.*put a<.*ok @1<.*wrote this value/);
-    assert.match(bar(1), /mark-newer.*put b<.*ok @2<.*newer, answered before/);
+    assert.match(bar(1), /mark-newer.*put b<.*ok @2<.*earlier, newer version/);
     assert.match(bar(2), /read mark-culprit.*>get<.*= a @1<.*\u2717 impossible/);
     assert.match(bar(2), /<title>#2 process 2 5\.000\.\.6\.000 ms: get/);
   });
@@ -69,7 +69,7 @@ describe('the picture of a violation shows', () => {
   test('a lost write: the read that finds nothing, behind the order that was found', () => {
     const bar = drawn(sequence([put('a'), written(1)], [put('b'), UNKNOWN], [GET, ABSENT]));
     assert.match(bar(0), /<circle class="place".*>1<\/text>/);
-    assert.match(bar(1), /mark-open open.*outcome unknown.*may happen later/);
+    assert.match(bar(1), /mark-open open.*outcome unknown.*may apply later/);
     assert.match(bar(2), /mark-culprit.*= absent</);
   });
 
@@ -91,7 +91,7 @@ describe('the picture of a violation shows', () => {
 
   test('a write that was said to have failed, when its value is seen', () => {
     const bar = drawn(sequence([put('a'), { type: 'fail' }], [GET, found('a', 1)]));
-    assert.match(bar(0), /mark-source.*said: not applied/);
+    assert.match(bar(0), /mark-source.*error: not applied/);
     assert.match(bar(1), /mark-culprit/);
   });
 });
@@ -161,8 +161,8 @@ test('the page of a good run shows answers over time and the longest silence', (
     facts: [['Run', 'r1 <x>']],
   });
   assert.match(page, /<h1 class="linearizable">Linearizable<\/h1>/);
-  assert.match(page, /4\.1 s without a successful answer/);
-  assert.match(page, /<title>2\.5 s to 2\.75 s: 0 answered, 1 refused, 0 unknown<\/title>/);
+  assert.match(page, /4\.1 s without a successful response/);
+  assert.match(page, /<title>2\.5 s to 2\.75 s: 0 succeeded, 1 failed, 0 unknown<\/title>/);
   assert.match(page, /<dt>Run<\/dt><dd>r1 &lt;x&gt;<\/dd>/);
   assert.ok(!page.includes('class="timeline"'));
 });

@@ -35,14 +35,14 @@ export function reportPage({ verdict, operations, availability, facts }: Report)
 ${facts.map(([name, value]) => `<dt>${escapeText(name)}</dt><dd>${escapeText(value)}</dd>`).join('\n')}
 </dl>
 ${verdict.type === 'violation' ? violationPart(verdict, operations) : ''}
-<h2>Answers over time</h2>
+<h2>Availability over time</h2>
 <div class="scroll">
 ${availabilitySvg(availability)}
 </div>
 ${legend([
-  ['ok', 'answered'],
-  ['fail', 'refused: it has not happened'],
-  ['unknown', 'outcome unknown: it may have happened, or may yet'],
+  ['ok', 'succeeded'],
+  ['fail', 'failed: not applied'],
+  ['unknown', 'outcome unknown: may have been applied, or may still be'],
 ])}
 </body>
 </html>
@@ -64,33 +64,33 @@ function meaningOf(verdict: Verdict): string {
   switch (verdict.type) {
     case 'linearizable':
       return (
-        'For each key there is one order of all operations that explains every answer and respects ' +
-        'which operation ended before another began.'
+        'For each key, there is an order of the operations that explains every response and ' +
+        'respects their real-time order.'
       );
     case 'undecided':
       return (
-        `No verdict: the search for an order on key ${JSON.stringify(verdict.key)} was given up after ` +
-        `${verdict.steps} steps. This says neither that the history is good nor that it is bad.`
+        `No verdict: the search for an order on key ${JSON.stringify(verdict.key)} reached its limit after ` +
+        `${verdict.steps} steps. The history may or may not be linearizable.`
       );
     case 'violation':
       return (
-        'No order of the operations on this key explains every answer and respects which operation ' +
-        'ended before another began.'
+        'No order of the operations on this key explains every response and respects ' +
+        'their real-time order.'
       );
   }
 }
 
 function violationPart(violation: Violation, operations: readonly Operation[]): string {
   const window = windowOf(operations, violation);
-  return `<h2>What happened</h2>
+  return `<h2>Timeline</h2>
 <div class="scroll from-end">
 ${timelineSvg(window)}
 </div>
 ${timelineLegend(window)}
-<p class="soft">Time runs from left to right, and the order of all begins and ends is exact. Distances are
-stretched so that every bar can be read: the axis names the true times. Hover over a bar for its details.
+<p class="soft">Time runs from left to right, and the order of all starts and ends is exact. Distances are
+not to scale, so that every bar is legible. The axis shows the real times. Hover over a bar for its details.
 <b>@7</b> means version 7.${hiddenWords(window)}</p>
-<h2>The explanation</h2>
+<h2>Explanation</h2>
 <pre>${escapeText(violation.explanation)}</pre>`;
 }
 
@@ -99,12 +99,12 @@ function timelineLegend({ shown }: TimelineWindow): string {
   const entries: (readonly [string, string])[] = [
     ['read', 'read'],
     ['write', 'write'],
-    ['open', 'outcome unknown: it may happen at any later time'],
-    ['culprit', 'the answer with which it became impossible'],
+    ['open', 'outcome unknown: may take effect at any later time'],
+    ['culprit', 'the first response that cannot be explained'],
   ];
-  if (marks.has('newer')) entries.push(['newer', 'an answer that is newer, and was there before']);
-  if (marks.has('source')) entries.push(['source', 'wrote the value that this answer holds']);
-  if (marks.has('stuck')) entries.push(['stuck', 'would have to come next, and does not fit']);
+  if (marks.has('newer')) entries.push(['newer', 'an earlier response with a newer version']);
+  if (marks.has('source')) entries.push(['source', 'wrote the value in that response']);
+  if (marks.has('stuck')) entries.push(['stuck', 'must come next, but is invalid there']);
   return legend(entries);
 }
 
@@ -115,9 +115,7 @@ function legend(entries: readonly (readonly [string, string])[]): string {
 
 function hiddenWords({ hiddenStarts, shown }: TimelineWindow): string {
   const isNumbered = shown.some(({ place }) => place !== undefined);
-  const order = isNumbered
-    ? ' Numbers give the last operations of the best order that was found.'
-    : '';
+  const order = isNumbered ? ' Numbers mark the last operations of the longest valid order.' : '';
   if (hiddenStarts.length === 0) return order;
-  return `${order} ${hiddenStarts.length} earlier operations on this key are left out.`;
+  return `${order} ${hiddenStarts.length} earlier operations on this key are not shown.`;
 }

@@ -93,14 +93,14 @@ function placeEvents({ shown, hiddenStarts }: TimelineWindow): Places {
       x += stepFor(event.ms - before.ms);
     }
     if (event.isEnd) {
-      const left = must(places.get(event.shown.operation.start), 'A begin comes before its end');
+      const left = must(places.get(event.shown.operation.start), 'An end precedes its start');
       x = Math.max(x, left + widthOf(event.shown));
     }
     places.set(event.position, x);
     before = event;
   }
   const open = shown.filter(isOpen).map((one) => {
-    return must(places.get(one.operation.start), 'Every begin has a place') + widthOf(one);
+    return must(places.get(one.operation.start), 'A start has no coordinate') + widthOf(one);
   });
   return { places, gaps, width: Math.max(x, ...open) + EDGE };
 }
@@ -112,14 +112,14 @@ function placeBars(
   const lanes: { readonly process: number; freeFrom: number }[] = [];
   const bars = shown.map((one): Bar => {
     const { operation } = one;
-    const left = must(places.get(operation.start), 'Every begin has a place');
+    const left = must(places.get(operation.start), 'A start has no coordinate');
     const open = isOpen(one);
-    const right = open ? width : must(places.get(operation.end ?? 0), 'Every end has a place');
+    const right = open ? width : must(places.get(operation.end ?? 0), 'An end has no coordinate');
     let lane = lanes.findIndex(
       ({ process, freeFrom }) => process === operation.process && freeFrom <= left,
     );
     if (lane < 0) lane = lanes.push({ process: operation.process, freeFrom: 0 }) - 1;
-    must(lanes[lane], 'It was found or made').freeFrom = right;
+    must(lanes[lane], 'The lane is missing').freeFrom = right;
     return { ...one, label: labelOf(operation), left, right, lane, isOpen: open };
   });
   return { bars, lanes: lanes.map(({ process }) => process) };
@@ -131,7 +131,7 @@ function placeTicks(
 ): readonly Tick[] {
   const ticks: Tick[] = [];
   for (const { position, ms } of eventsOf(shown)) {
-    const x = must(places.get(position), 'Every event has a place');
+    const x = must(places.get(position), 'An event has no coordinate');
     if (x - (ticks.at(-1)?.x ?? Number.NEGATIVE_INFINITY) >= TICK_DISTANCE_MIN) {
       ticks.push({ x, ms });
     }

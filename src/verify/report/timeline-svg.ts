@@ -96,9 +96,9 @@ function numberAt(number: { readonly x: number; readonly y: number; readonly pla
 
 const FLAGS = {
   culprit: '\u2717 impossible',
-  newer: 'newer, answered before',
-  stuck: 'does not fit',
-  open: 'may happen later',
+  newer: 'earlier, newer version',
+  stuck: 'invalid here',
+  open: 'may apply later',
   source: 'wrote this value',
   none: '',
 } as const;
@@ -112,11 +112,11 @@ function flagAt({ mark, left, place }: Bar, top: number): string {
 
 function explain({ mark, place }: Bar): string {
   const lines: string[] = [];
-  if (place !== undefined) lines.push(`number ${place} of the best order that was found`);
-  if (mark === 'culprit') lines.push('with this answer it became impossible');
-  if (mark === 'newer') lines.push('it was answered before the impossible one was asked for');
-  if (mark === 'stuck') lines.push('it would have to come next, and does not fit');
-  if (mark === 'open') lines.push('nobody knows whether it happened; it does not help');
-  if (mark === 'source') lines.push('it wrote the value that the impossible answer holds');
+  if (place !== undefined) lines.push(`number ${place} in the longest valid order`);
+  if (mark === 'culprit') lines.push('the first response that cannot be explained');
+  if (mark === 'newer') lines.push('completed before the impossible operation started');
+  if (mark === 'stuck') lines.push('must come next, but is invalid there');
+  if (mark === 'open') lines.push('outcome unknown; applying it does not explain the violation');
+  if (mark === 'source') lines.push('wrote the value in the impossible response');
   return lines.map((line) => `\n${line}`).join('');
 }

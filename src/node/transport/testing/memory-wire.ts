@@ -147,7 +147,7 @@ class MemoryWire implements Wire {
   async listen(address: string, acceptor: Acceptor): Promise<string> {
     if (this.#isGone) return address;
     if (address !== this.#options.address || !this.#options.listen()) {
-      throw new MatrixError('UNAVAILABLE', `Cannot listen on ${address}: it is another's`);
+      throw new MatrixError('UNAVAILABLE', `Cannot listen on ${address}: the address is in use`);
     }
     this.#acceptor = acceptor;
     return address;

@@ -129,8 +129,8 @@ export function clusterTests(start: Start): void {
     await until('the refusal is known', () => client.warnings.length > 0);
     const first = client.transport.call(server.address, clusterRequest(), soon());
     await assert.rejects(first);
-    assert.deepEqual(client.warnings, ['Handshake was refused']);
-    assert.deepEqual(server.warnings, ['Handshake was refused']);
+    assert.deepEqual(client.warnings, ['Handshake was rejected']);
+    assert.deepEqual(server.warnings, ['Handshake was rejected']);
     assert.equal(server.received.length, 0);
   });
 
