@@ -32,9 +32,9 @@ test('a pause is no silence and no time of asking', () => {
   availability.pause(40);
   availability.resume(5_000);
   availability.count('ok', 5_020);
-  const { longestSilence, askedMs } = availability.summary(5_045);
+  const { longestSilence, activeMs } = availability.summary(5_045);
   assert.deepEqual(longestSilence, { fromMs: 10, tookMs: 30 });
-  assert.equal(askedMs, 85);
+  assert.equal(activeMs, 85);
 });
 
 test('spans double when a run grows long, and no count gets lost', () => {

@@ -2,13 +2,13 @@
 // is the longest period without a successful response. Memory is bounded because the span length
 // doubles as a run grows.
 
-export type Fate = 'ok' | 'fail' | 'unknown';
+export type Outcome = 'ok' | 'fail' | 'unknown';
 
-export type Counts = Readonly<Record<Fate, number>>;
+export type Counts = Readonly<Record<Outcome, number>>;
 
 export interface AvailabilitySummary extends Counts {
   /** The duration of the run, excluding the pauses in which no client was running. */
-  readonly askedMs: number;
+  readonly activeMs: number;
   readonly longestSilence: { readonly fromMs: number; readonly tookMs: number };
   /** The counts of consecutive spans, from the start of the run. */
   readonly spans: readonly Counts[];
@@ -24,7 +24,7 @@ export class Availability {
   #spans: Counts[] = [];
   #spanMs = FIRST_SPAN_MS;
   #total = NONE;
-  #askedMs = 0;
+  #activeMs = 0;
   /** The time of the last success or `resume`. Undefined during a pause. */
   #silentSince: number | undefined;
   #resumedAt = 0;
@@ -36,11 +36,11 @@ export class Availability {
     this.#resumedAt = now;
   }
 
-  count(fate: Fate, now: number): void {
-    this.#total = plus(this.#total, fate);
+  count(outcome: Outcome, now: number): void {
+    this.#total = plus(this.#total, outcome);
     const at = this.#spanAt(now);
-    this.#spans[at] = plus(this.#spans[at] ?? NONE, fate);
-    if (fate !== 'ok') return;
+    this.#spans[at] = plus(this.#spans[at] ?? NONE, outcome);
+    if (outcome !== 'ok') return;
     this.#endSilence(now);
     this.#silentSince = now;
   }
@@ -49,15 +49,15 @@ export class Availability {
   pause(now: number): void {
     this.#endSilence(now);
     this.#silentSince = undefined;
-    this.#askedMs += now - this.#resumedAt;
+    this.#activeMs += now - this.#resumedAt;
   }
 
   summary(now: number): AvailabilitySummary {
-    const isAsking = this.#silentSince !== undefined;
+    const isActive = this.#silentSince !== undefined;
     const silence = this.#silenceUntil(now);
     return {
       ...this.#total,
-      askedMs: this.#askedMs + (isAsking ? now - this.#resumedAt : 0),
+      activeMs: this.#activeMs + (isActive ? now - this.#resumedAt : 0),
       longestSilence: silence.tookMs > this.#longest.tookMs ? silence : this.#longest,
       spans: this.#spans,
       spanMs: this.#spanMs,
@@ -89,8 +89,8 @@ export class Availability {
   }
 }
 
-function plus(counts: Counts, fate: Fate): Counts {
-  return { ...counts, [fate]: counts[fate] + 1 };
+function plus(counts: Counts, outcome: Outcome): Counts {
+  return { ...counts, [outcome]: counts[outcome] + 1 };
 }
 
 function sum(a: Counts, b: Counts): Counts {

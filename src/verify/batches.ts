@@ -36,7 +36,7 @@ function settle(
   if (first !== undefined) return writes.map((write) => happenedBefore(write, first));
   // A batch that was not applied needs a failed precondition. If it has none, one write is checked
   // as a standalone write, which reports the violation.
-  const isBaseless = writes.every(isRefusedForNothing);
+  const isBaseless = writes.every(isRejectedWithoutCause);
   return writes.map((write, position) => (isBaseless && position === 0 ? onItsOwn(write) : write));
 }
 
@@ -70,7 +70,7 @@ function happenedBefore(write: Operation, { version, end, endMs }: Sighting): Op
   return isLater ? { ...write, end, endMs } : write;
 }
 
-function isRefusedForNothing({ action, ending }: Operation): boolean {
+function isRejectedWithoutCause({ action, ending }: Operation): boolean {
   if (action.type === 'get' || ending.type !== 'ok' || ending.result.type !== 'written')
     return false;
   return !ending.result.applied && isMetBy(ending.result, action.precondition);

@@ -57,7 +57,7 @@ export async function checkRun(options: CheckRunOptions): Promise<CheckRunResult
       unknownMax: UNKNOWN_MAX_PER_KEY * keys,
     });
     await workload.run();
-    const result = { ...(await judge(workload, options)), rounds: round };
+    const result = { ...(await checkRound(workload, options)), rounds: round };
     await sleep(clock, Math.max(0, workload.unknownUntilMs() + LATE_MS - clock.now()));
     await options.remove(names);
     if (result.verdict.type === 'violation') return result;
@@ -68,7 +68,7 @@ export async function checkRun(options: CheckRunOptions): Promise<CheckRunResult
   }
 }
 
-async function judge(
+async function checkRound(
   workload: Workload,
   { record, stepsMaxPerKey = STEPS_MAX_PER_KEY }: CheckRunOptions,
 ): Promise<Omit<CheckRunResult, 'rounds'>> {

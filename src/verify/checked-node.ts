@@ -47,7 +47,7 @@ export interface CheckedNode {
 /** Tracks the nodes and which of them are currently worth calling. */
 export interface NodeSource {
   /** Picks a random node. Returns undefined while no node is known to respond. */
-  draw(random: Random): CheckedNode | undefined;
+  pick(random: Random): CheckedNode | undefined;
   /** Reports the outcome of a call. `error` is undefined on success. */
   report(node: CheckedNode, error: MatrixError | undefined): void;
 }

@@ -97,19 +97,19 @@ export class HistoryReader {
       else if (line.trim() !== '') this.#operations.push(parseOperation(line));
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      throw refused(`line ${this.#lines} is invalid: ${reason}`, error);
+      throw historyError(`line ${this.#lines} is invalid: ${reason}`, error);
     }
     if (this.#operations.length <= OPERATIONS_MAX) return;
-    throw refused(`it has more than ${OPERATIONS_MAX} operations; split it by key`);
+    throw historyError(`it has more than ${OPERATIONS_MAX} operations; split it by key`);
   }
 
   finish(): readonly Operation[] {
-    if (this.#lines === 0) throw refused('it is empty');
+    if (this.#lines === 0) throw historyError('it is empty');
     return withPositions(this.#operations);
   }
 }
 
-function refused(reason: string, cause?: unknown): MatrixError {
+function historyError(reason: string, cause?: unknown): MatrixError {
   return new MatrixError('INVALID_ARGUMENT', `Cannot read the history: ${reason}`, { cause });
 }
 

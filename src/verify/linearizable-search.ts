@@ -48,10 +48,10 @@ interface Frame {
   readonly parent: Frame | undefined;
 }
 
-type Candidate = Answered | OpenCandidate;
+type Candidate = Completed | OpenCandidate;
 
-interface Answered {
-  readonly type: 'answered';
+interface Completed {
+  readonly type: 'completed';
   readonly operation: Operation;
   readonly index: number;
   /** The highest version that the key may have before it. Infinite if the response has none. */
@@ -71,11 +71,11 @@ export function searchOrder(operations: readonly Operation[], stepsMax: number):
 
 class OrderSearch {
   readonly #stepsMax: number;
-  readonly #answered: readonly Answered[];
-  readonly #answeredDone: OperationSet;
+  readonly #completed: readonly Completed[];
+  readonly #completedDone: OperationSet;
   readonly #open: OpenWrites;
   /** The completed operations, sorted by response version, and which positions are placed. */
-  readonly #byVersion: readonly Answered[];
+  readonly #byVersion: readonly Completed[];
   readonly #placeByIndex: readonly number[];
   readonly #placesDone: OperationSet;
   /** For each set of explained responses and each state, the open writes that were used. */
@@ -86,17 +86,17 @@ class OrderSearch {
 
   constructor(operations: readonly Operation[], stepsMax: number) {
     this.#stepsMax = stepsMax;
-    this.#answered = operations
+    this.#completed = operations
       .filter((operation) => operation.ending.type === 'ok')
       .map((operation, index) => ({
-        type: 'answered',
+        type: 'completed',
         operation,
         index,
         versionBeforeMax: versionBeforeMax(operation),
       }));
-    this.#answeredDone = new OperationSet(this.#answered.length);
+    this.#completedDone = new OperationSet(this.#completed.length);
     this.#open = new OpenWrites(operations);
-    this.#byVersion = this.#answered.toSorted(compareVersions);
+    this.#byVersion = this.#completed.toSorted(compareVersions);
     const places: number[] = [];
     this.#byVersion.forEach(({ index }, place) => {
       places[index] = place;
@@ -107,7 +107,7 @@ class OrderSearch {
 
   run(): SearchResult {
     let frame = this.#enter({ state: NEVER_WRITTEN, via: undefined, parent: undefined });
-    while (this.#answeredDone.size < this.#answered.length) {
+    while (this.#completedDone.size < this.#completed.length) {
       const candidate = frame.candidates[frame.next];
       frame.next += 1;
       if (candidate === undefined) {
@@ -148,7 +148,7 @@ class OrderSearch {
   /** False if this point was reached before, using the same open writes or fewer. */
   #isNew(state: KeyState): boolean {
     const value = state.value === undefined ? 'absent' : `=${state.value}`;
-    const key = `${this.#answeredDone.text()}|${state.version}|${state.isExact}|${value}`;
+    const key = `${this.#completedDone.text()}|${state.version}|${state.isExact}|${value}`;
     const used = this.#open.usedText();
     const before = this.#tried.get(key);
     if (before?.some((fewer) => usesNoMore({ fewer, than: used })) === true) return false;
@@ -159,7 +159,7 @@ class OrderSearch {
 
   #enter(place: Pick<Frame, 'state' | 'via' | 'parent'>): Frame {
     const frame: Frame = { ...place, candidates: this.#candidatesAt(place.state), next: 0 };
-    const explained = this.#answeredDone.size;
+    const explained = this.#completedDone.size;
     if (this.#deadEnd === undefined || explained > this.#deadEnd.explained) {
       this.#deepest = frame;
       this.#deadEnd = { explained, last: lastOf(frame), state: frame.state, stuck: [], open: [] };
@@ -169,16 +169,16 @@ class OrderSearch {
 
   /** The operations that can come next: no other unplaced operation ended before they started. */
   #candidatesAt(state: KeyState): readonly Candidate[] {
-    const answered: Answered[] = [];
+    const completed: Completed[] = [];
     let firstEnd = Number.POSITIVE_INFINITY;
-    for (let at = this.#answeredDone.firstCandidate(); at < this.#answered.length; at += 1) {
-      if (this.#answeredDone.has(at)) continue;
-      const candidate = must(this.#answered[at], () => `No operation at ${at}`);
+    for (let at = this.#completedDone.firstCandidate(); at < this.#completed.length; at += 1) {
+      if (this.#completedDone.has(at)) continue;
+      const candidate = must(this.#completed[at], () => `No operation at ${at}`);
       if (candidate.operation.start > firstEnd) break;
       firstEnd = Math.min(firstEnd, endOf(candidate));
-      answered.push(candidate);
+      completed.push(candidate);
     }
-    const possible = answered.filter((candidate) => candidate.operation.start <= firstEnd);
+    const possible = completed.filter((candidate) => candidate.operation.start <= firstEnd);
     const free = possible.find((candidate) => step(state, candidate.operation) === state);
     if (free !== undefined) return [free];
     possible.sort((a, b) => endOf(a) - endOf(b));
@@ -195,7 +195,7 @@ class OrderSearch {
     const candidates = this.#deepest?.candidates ?? [];
     const operationsOf = (type: Candidate['type']): readonly Operation[] =>
       candidates.filter((one) => one.type === type).map((one) => one.operation);
-    const deepest = { ...deadEnd, stuck: operationsOf('answered'), open: operationsOf('open') };
+    const deepest = { ...deadEnd, stuck: operationsOf('completed'), open: operationsOf('open') };
     return { type: 'none', steps: this.#steps, deepest };
   }
 
@@ -204,7 +204,7 @@ class OrderSearch {
       this.#open.take(candidate.write);
       return;
     }
-    this.#answeredDone.add(candidate.index);
+    this.#completedDone.add(candidate.index);
     this.#placesDone.add(this.#placeOf(candidate));
   }
 
@@ -213,11 +213,11 @@ class OrderSearch {
       this.#open.giveBack(candidate.write);
       return;
     }
-    this.#answeredDone.delete(candidate.index);
+    this.#completedDone.delete(candidate.index);
     this.#placesDone.delete(this.#placeOf(candidate));
   }
 
-  #placeOf({ index }: Answered): number {
+  #placeOf({ index }: Completed): number {
     return must(this.#placeByIndex[index], () => `Operation ${index} has no position`);
   }
 }
@@ -227,18 +227,18 @@ class OrderSearch {
  */
 function place(state: KeyState, candidate: Candidate): KeyState | undefined {
   const next = step(state, candidate.operation);
-  if (next === undefined || candidate.type === 'answered') return next;
+  if (next === undefined || candidate.type === 'completed') return next;
   const { version } = candidate.write;
   if (version === undefined) return next;
   return next.version <= version ? { value: next.value, version, isExact: true } : undefined;
 }
 
-function compareVersions(a: Answered, b: Answered): number {
+function compareVersions(a: Completed, b: Completed): number {
   if (a.versionBeforeMax === b.versionBeforeMax) return a.index - b.index;
   return a.versionBeforeMax < b.versionBeforeMax ? -1 : 1;
 }
 
-function endOf(candidate: Answered): number {
+function endOf(candidate: Completed): number {
   return candidate.operation.end ?? Number.POSITIVE_INFINITY;
 }
 

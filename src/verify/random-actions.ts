@@ -5,17 +5,17 @@
 import { chance, type Random } from '../kernel/random.ts';
 import type { Action, Precondition } from './history.ts';
 
-export interface Draw {
+export interface ActionInput {
   /** The value for a put. Unique, so that a read identifies the write that it saw. */
   readonly value: string;
   /** The version of the key as this client knows it. */
   readonly version: number | undefined;
 }
 
-export function drawAction(random: Random, { value, version }: Draw): Action {
+export function randomAction(random: Random, { value, version }: ActionInput): Action {
   const kind = random.below(10);
   if (kind < 4) return { type: 'get' };
-  const precondition = drawPrecondition(random, version);
+  const precondition = randomPrecondition(random, version);
   const condition = precondition === undefined ? {} : { precondition };
   return kind === 4 ? { type: 'delete', ...condition } : { type: 'put', value, ...condition };
 }
@@ -24,14 +24,17 @@ export function drawAction(random: Random, { value, version }: Draw): Action {
  * Like `randomAction`, for a write in a batch. At least half of them are unconditional, so that
  * some batches succeed.
  */
-export function drawBatchedWrite(random: Random, draw: Draw): Exclude<Action, { type: 'get' }> {
-  const precondition = chance(random, 1, 2) ? drawPrecondition(random, draw.version) : undefined;
+export function randomBatchedWrite(
+  random: Random,
+  input: ActionInput,
+): Exclude<Action, { type: 'get' }> {
+  const precondition = chance(random, 1, 2) ? randomPrecondition(random, input.version) : undefined;
   const condition = precondition === undefined ? {} : { precondition };
   if (chance(random, 1, 5)) return { type: 'delete', ...condition };
-  return { type: 'put', value: draw.value, ...condition };
+  return { type: 'put', value: input.value, ...condition };
 }
 
-function drawPrecondition(random: Random, version: number | undefined): Precondition | undefined {
+function randomPrecondition(random: Random, version: number | undefined): Precondition | undefined {
   if (version !== undefined && chance(random, 1, 2)) return { type: 'version', version };
   const kind = random.below(4);
   if (kind === 0) return { type: 'absent' };

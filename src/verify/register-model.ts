@@ -24,13 +24,13 @@ type Written = Extract<Result, { type: 'written' }>;
 /** The state after the operation, or undefined if its response is impossible in this state. */
 export function step(state: KeyState, operation: Operation): KeyState | undefined {
   const { action, ending } = operation;
-  if (ending.type !== 'ok') return stepWithoutAnswer(state, action);
+  if (ending.type !== 'ok') return stepUnknown(state, action);
   const { result } = ending;
   if (action.type === 'get') return stepGet(state, result);
   if (result.type !== 'written') return undefined;
   const isPresent = state.value !== undefined;
   if (result.existed !== undefined && result.existed !== isPresent) return undefined;
-  return result.applied ? stepApplied(state, action, result) : stepRefused(state, action, result);
+  return result.applied ? stepApplied(state, action, result) : stepRejected(state, action, result);
 }
 
 /** True when everything that can follow `narrow` can follow `wide` as well. */
@@ -69,7 +69,7 @@ function stepApplied(
  * The precondition failed: nothing changed, and the response has the current version. In a batch,
  * the failed precondition may be that of another key.
  */
-function stepRefused(
+function stepRejected(
   state: KeyState,
   action: Exclude<Action, { type: 'get' }>,
   result: Written,
@@ -94,7 +94,7 @@ export function isMetBy(before: Written, condition: Precondition | undefined): b
 }
 
 /** Applies a write with unknown outcome. Returns undefined if it would have no effect. */
-function stepWithoutAnswer(state: KeyState, action: Action): KeyState | undefined {
+function stepUnknown(state: KeyState, action: Action): KeyState | undefined {
   if (action.type === 'get') return undefined;
   if (action.type === 'delete' && state.value === undefined) return undefined;
   const before = narrowBy(state, action.precondition);

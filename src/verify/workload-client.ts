@@ -6,10 +6,10 @@ import { must } from '../kernel/assert.ts';
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { between, chance, type Random } from '../kernel/random.ts';
-import type { Fate } from './availability.ts';
+import type { Outcome } from './availability.ts';
 import type { CheckedNode, CheckedPage, NodeSource } from './checked-node.ts';
 import type { Action, Ending, History, Moment, Result } from './history.ts';
-import { drawAction } from './random-actions.ts';
+import { randomAction } from './random-actions.ts';
 import { readsOfPage } from './scanned-keys.ts';
 
 export interface ClientOptions {
@@ -77,21 +77,21 @@ export class WorkloadClient {
   }
 
   /** Makes one random call. Returns undefined if no node is available. */
-  async callOnce(): Promise<Fate | undefined> {
+  async callOnce(): Promise<Outcome | undefined> {
     const { random, nodes, keys, counters } = this.#options;
-    const node = nodes.draw(random);
+    const node = nodes.pick(random);
     if (node === undefined) return undefined;
     if (this.#scan !== undefined || chance(random, SCAN_PERCENT, 100)) {
       return await this.#scanPage(node);
     }
     const key = must(keys[random.below(keys.length)], 'The key index is out of range');
-    const draw = { value: counters.value(), version: this.#versions.get(key) };
-    return await this.#call(node, { key, action: drawAction(random, draw) });
+    const input = { value: counters.value(), version: this.#versions.get(key) };
+    return await this.#call(node, { key, action: randomAction(random, input) });
   }
 
   /** Reads one key. Returns undefined if no node is available. */
-  async readOnce(key: string): Promise<Fate | undefined> {
-    const node = this.#options.nodes.draw(this.#options.random);
+  async readOnce(key: string): Promise<Outcome | undefined> {
+    const node = this.#options.nodes.pick(this.#options.random);
     return node === undefined
       ? undefined
       : await this.#call(node, { key, action: { type: 'get' } });
@@ -100,12 +100,12 @@ export class WorkloadClient {
   async #call(
     node: CheckedNode,
     { key, action }: { readonly key: string; readonly action: Action },
-  ): Promise<Fate> {
+  ): Promise<Outcome> {
     const { counters, history } = this.#options;
-    const timeoutMs = this.#drawTimeout();
+    const timeoutMs = this.#randomTimeout();
     const id = history.begin({ process: this.#process, key, action });
-    const answer = await this.#ask(node, () => node.perform({ key, action, timeoutMs }));
-    const ending = endingOf(answer, action);
+    const response = await this.#send(node, () => node.perform({ key, action, timeoutMs }));
+    const ending = endingOf(response, action);
     history.end(id, ending);
     if (ending.type === 'ok') {
       const { result } = ending;
@@ -118,15 +118,15 @@ export class WorkloadClient {
   }
 
   /** Reads the next page of the current scan, or the first page of a new one. */
-  async #scanPage(node: CheckedNode): Promise<Fate> {
+  async #scanPage(node: CheckedNode): Promise<Outcome> {
     const { keys, prefix, counters, history } = this.#options;
-    const position = this.#scan ?? this.#drawScan();
+    const position = this.#scan ?? this.#randomScan();
     const { isReverse, limit, next, behind, behindBegan } = position;
     this.#scan = undefined;
     const action = { type: 'get', scan: counters.scan() } as const;
     const began = history.mark();
-    const request = { prefix, isReverse, limit, next, timeoutMs: this.#drawTimeout() };
-    const page = await this.#ask<CheckedPage>(node, () => node.scan(request));
+    const request = { prefix, isReverse, limit, next, timeoutMs: this.#randomTimeout() };
+    const page = await this.#send<CheckedPage>(node, () => node.scan(request));
     if (page instanceof MatrixError) return 'fail';
     const reads = readsOfPage({ keys, isReverse, behind, page });
     for (const { key, result, isBetweenPages } of reads) {
@@ -143,21 +143,18 @@ export class WorkloadClient {
     return 'ok';
   }
 
-  #drawScan(): ScanPosition {
+  #randomScan(): ScanPosition {
     const { random, keys } = this.#options;
     const limit = between(random, 1, keys.length + 1);
     const start = { next: undefined, behind: undefined, behindBegan: undefined };
     return { isReverse: chance(random, 1, 2), limit, ...start };
   }
 
-  async #ask<Answer>(
-    node: CheckedNode,
-    work: () => Promise<Answer>,
-  ): Promise<Answer | MatrixError> {
+  async #send<Reply>(node: CheckedNode, work: () => Promise<Reply>): Promise<Reply | MatrixError> {
     try {
-      const answer = await work();
+      const response = await work();
       this.#options.nodes.report(node, undefined);
-      return answer;
+      return response;
     } catch (error) {
       if (!(error instanceof MatrixError)) throw error;
       this.#options.nodes.report(node, error);
@@ -165,7 +162,7 @@ export class WorkloadClient {
     }
   }
 
-  #drawTimeout(): number {
+  #randomTimeout(): number {
     const { random, timeoutMsMin, timeoutMsMax, clock } = this.#options;
     const timeoutMs = between(random, timeoutMsMin, timeoutMsMax);
     this.#deadlineMs = clock.now() + timeoutMs;
@@ -174,7 +171,7 @@ export class WorkloadClient {
 }
 
 /** A failed read has no effect, so its outcome is never unknown. */
-function endingOf(answer: Result | MatrixError, { type }: Action): Ending {
-  if (!(answer instanceof MatrixError)) return { type: 'ok', result: answer };
-  return { type: type === 'get' || answer.outcome === 'not-applied' ? 'fail' : 'unknown' };
+function endingOf(response: Result | MatrixError, { type }: Action): Ending {
+  if (!(response instanceof MatrixError)) return { type: 'ok', result: response };
+  return { type: type === 'get' || response.outcome === 'not-applied' ? 'fail' : 'unknown' };
 }

@@ -7,7 +7,7 @@
 
 import { sleep } from '../kernel/clock.ts';
 import { between, fork, type Random } from '../kernel/random.ts';
-import type { Availability, Fate } from './availability.ts';
+import type { Availability, Outcome } from './availability.ts';
 import { History, type Operation } from './history.ts';
 import { type ClientOptions, WorkloadClient } from './workload-client.ts';
 
@@ -68,13 +68,13 @@ export class Workload {
     const { clock, pauseMsMax } = this.#options;
     const client = this.#client(random);
     while (!this.#isOver()) {
-      const fate = await client.callOnce();
-      this.#count(fate);
-      if (fate === 'unknown') {
+      const outcome = await client.callOnce();
+      this.#count(outcome);
+      if (outcome === 'unknown') {
         this.#unknown += 1;
         this.#unknownUntilMs = Math.max(this.#unknownUntilMs, client.deadlineMs);
       }
-      await sleep(clock, fate === 'ok' ? between(random, 0, pauseMsMax) : RETRY_MS);
+      await sleep(clock, outcome === 'ok' ? between(random, 0, pauseMsMax) : RETRY_MS);
     }
   }
 
@@ -82,15 +82,15 @@ export class Workload {
   async #readAll(random: Random): Promise<void> {
     const client = this.#client(random);
     for (const key of this.#options.keys) {
-      if (!(await this.#readInTheEnd(client, key))) return; // No node is responding.
+      if (!(await this.#finalRead(client, key))) return; // No node is responding.
     }
   }
 
-  async #readInTheEnd(client: WorkloadClient, key: string): Promise<boolean> {
+  async #finalRead(client: WorkloadClient, key: string): Promise<boolean> {
     for (let attempt = 1; attempt <= LAST_READ_ATTEMPTS; attempt += 1) {
-      const fate = await client.readOnce(key);
-      this.#count(fate);
-      if (fate === 'ok') return true;
+      const outcome = await client.readOnce(key);
+      this.#count(outcome);
+      if (outcome === 'ok') return true;
       await sleep(this.#options.clock, RETRY_MS);
     }
     return false;
@@ -100,8 +100,8 @@ export class Workload {
     return new WorkloadClient({ ...this.#options, random, history: this.#history });
   }
 
-  #count(fate: Fate | undefined): void {
-    if (fate !== undefined) this.#options.availability.count(fate, this.#now());
+  #count(outcome: Outcome | undefined): void {
+    if (outcome !== undefined) this.#options.availability.count(outcome, this.#now());
   }
 
   #isOver(): boolean {

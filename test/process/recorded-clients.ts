@@ -5,7 +5,7 @@ import { performance } from 'node:perf_hooks';
 import { must } from '../../src/kernel/assert.ts';
 import { between, fork, type Random } from '../../src/kernel/random.ts';
 import { History, type Result } from '../../src/verify/history.ts';
-import { drawAction } from '../../src/verify/random-actions.ts';
+import { randomAction } from '../../src/verify/random-actions.ts';
 import { performCall } from './recorded-call.ts';
 import { pause } from './until.ts';
 
@@ -63,7 +63,7 @@ export class RecordedClients {
       await pause(between(random, 0, pauseMsMax));
       const node = must(nodes[random.below(nodes.length)], 'The index is in range');
       const key = `key-${String(random.below(keys)).padStart(3, '0')}`;
-      const action = drawAction(random, { value: this.#takeValue(), version: versions.get(key) });
+      const action = randomAction(random, { value: this.#takeValue(), version: versions.get(key) });
       const timeoutMs = between(random, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX);
       const id = this.history.begin({ process, key, action });
       const ending = await performCall({ node, key, action, timeoutMs });

@@ -121,7 +121,7 @@ export class LiveNodes implements NodeSource {
     }
   }
 
-  draw(random: Random): CheckedNode | undefined {
+  pick(random: Random): CheckedNode | undefined {
     const now = performance.now();
     const awake = this.#known().filter(({ pausedUntil }) => pausedUntil <= now);
     return awake[random.below(Math.max(1, awake.length))]?.node;

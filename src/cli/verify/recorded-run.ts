@@ -3,7 +3,7 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import { Availability, type AvailabilitySummary, type Fate } from '../../verify/availability.ts';
+import { Availability, type AvailabilitySummary, type Outcome } from '../../verify/availability.ts';
 import type { Operation } from '../../verify/history.ts';
 import { HistoryReader } from '../../verify/history-file.ts';
 import { checkLinearizable } from '../../verify/linearizable.ts';
@@ -54,7 +54,7 @@ async function* piecesOf(path: string): AsyncGenerator<string> {
 /** An operation without an end is counted at its start. The reads of one scan count as one call. */
 function availabilityOf(operations: readonly Operation[]): AvailabilitySummary {
   const scans = new Set<number>();
-  const endings: { readonly atMs: number; readonly fate: Fate }[] = [];
+  const endings: { readonly atMs: number; readonly fate: Outcome }[] = [];
   for (const { action, startMs, endMs = startMs, ending } of operations) {
     const scan = action.type === 'get' ? action.scan : undefined;
     if (scan !== undefined && scans.has(scan)) continue;

@@ -32,7 +32,7 @@ export function formatOutcome(outcome: VerifyOutcome): string {
 }
 
 export function outcomeToJson({ verdict, availability, details }: VerifyOutcome): object {
-  const { ok, fail, unknown, askedMs, longestSilence } = availability;
+  const { ok, fail, unknown, activeMs, longestSilence } = availability;
   return {
     verdict: VERDICT_NAMES[verdict.type],
     ...(verdict.type === 'linearizable' ? {} : { key: verdict.key }),
@@ -40,7 +40,7 @@ export function outcomeToJson({ verdict, availability, details }: VerifyOutcome)
     answered: ok,
     refused: fail,
     unknown,
-    seconds: round(askedMs),
+    seconds: round(activeMs),
     longestSilenceSeconds: round(longestSilence.tookMs),
     longestSilenceAtSeconds: round(longestSilence.fromMs),
     ...details,
@@ -87,11 +87,11 @@ function headline(verdict: Verdict): string {
 }
 
 function factsOf({ availability, facts }: VerifyOutcome): readonly (readonly [string, string])[] {
-  const { ok, fail, unknown, askedMs, longestSilence } = availability;
+  const { ok, fail, unknown, activeMs, longestSilence } = availability;
   const from = `starting at ${round(longestSilence.fromMs)} s`;
   return [
     ['Calls', `${ok} completed, ${fail} rejected, ${unknown} with unknown outcome`],
-    ['Time', `${(askedMs / 1_000).toFixed(1)} s`],
+    ['Time', `${(activeMs / 1_000).toFixed(1)} s`],
     ['Silence', `at most ${formatDuration(longestSilence.tookMs)} without a response, ${from}`],
     ...facts,
   ];

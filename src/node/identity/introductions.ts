@@ -32,7 +32,7 @@ const RETRY_MS = 1_000;
 export class Introductions {
   readonly #options: IntroductionsOptions;
   /** The identity last sent to the members, and the addresses that do not need it again. */
-  #told = '';
+  #announced = '';
   readonly #done = new Set<string>();
   #isClosed = false;
 
@@ -48,7 +48,7 @@ export class Introductions {
     // A new data directory cannot be a copy.
     if (this.#options.identity.start.earlier.length === 0) return;
     try {
-      await Promise.race([this.#ask(), sleep(this.#options.clock, FIRST_ROUND_MS)]);
+      await Promise.race([this.#announce(), sleep(this.#options.clock, FIRST_ROUND_MS)]);
     } catch (error) {
       await this.#options.identity.withdraw();
       throw error;
@@ -57,7 +57,7 @@ export class Introductions {
 
   /** Repeats the introductions in the background until `close`. */
   start(): void {
-    this.#askUntilClosed().catch((error: unknown) => {
+    this.#announceUntilClosed().catch((error: unknown) => {
       if (!this.#isClosed) this.#options.onLeftBehind(error);
     });
   }
@@ -66,34 +66,34 @@ export class Introductions {
     this.#isClosed = true;
   }
 
-  async #askUntilClosed(): Promise<void> {
+  async #announceUntilClosed(): Promise<void> {
     while (!this.#isClosed) {
-      await this.#ask();
+      await this.#announce();
       await sleep(this.#options.clock, RETRY_MS);
     }
   }
 
-  async #ask(): Promise<void> {
+  async #announce(): Promise<void> {
     const { identity, name, isMember, addressBook } = this.#options;
     const { start, nonce } = identity;
     const member = { name: isMember() ? name : '', nonce, start };
-    const told = `${start.incarnation}/${addressBook.membership?.revision}`;
-    if (told !== this.#told) this.#done.clear();
-    this.#told = told;
+    const announced = `${start.incarnation}/${addressBook.membership?.revision}`;
+    if (announced !== this.#announced) this.#done.clear();
+    this.#announced = announced;
     // A node that missed the replacement of every member finds the new ones by its configuration.
     const others = [...addressBook.members, ...addressBook.configured].filter(
       (other) => other.name !== name && !this.#done.has(other.address),
     );
-    const asked = [...new Set(others.map(({ address }) => address))];
-    const answers = await Promise.all(
-      asked.map((address) => introduce(this.#options, { address, member })),
+    const addresses = [...new Set(others.map(({ address }) => address))];
+    const verdicts = await Promise.all(
+      addresses.map((address) => introduce(this.#options, { address, member })),
     );
     // A response about an earlier incarnation may be outdated.
     const isCurrent = identity.start.incarnation === start.incarnation;
-    if (isCurrent && answers.includes('left-behind')) throw copiedStore(`of ${name}`);
-    for (const [at, address] of asked.entries()) {
+    if (isCurrent && verdicts.includes('left-behind')) throw copiedStore(`of ${name}`);
+    for (const [at, address] of addresses.entries()) {
       const isListed = addressBook.members.some((other) => other.address === address);
-      if (answers[at] !== 'unknown' || !isListed) this.#done.add(address);
+      if (verdicts[at] !== 'unknown' || !isListed) this.#done.add(address);
     }
   }
 }

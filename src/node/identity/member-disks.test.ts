@@ -13,7 +13,7 @@ function disksOn(engine: MemoryEngine, clusterId = 'c'): MemberDisks {
   return new MemberDisks({ clusterId, engine, write: (operations) => engine.write(operations) });
 }
 
-const HOME = { isAtHome: true };
+const HOME = { isAtOwnAddress: true };
 const FIRST_START: Start = { incarnation: 1, earlier: [] };
 
 function member(name: string, nonce: Uint8Array, start = FIRST_START): MemberIdentity {
@@ -52,7 +52,7 @@ test('a disk that is older than its last start was left behind', async () => {
 
 test('a process elsewhere does not take the place of the last start', async () => {
   const disks = disksOn(new MemoryEngine());
-  const elsewhere = { isAtHome: false };
+  const elsewhere = { isAtOwnAddress: false };
   const start = (incarnation: number): Start => ({ incarnation, earlier: [10] });
   assert.equal(await disks.remember(member('a', FIRST, start(20)), elsewhere), 'remembered');
   assert.equal(await disks.remember(member('a', FIRST, start(25)), elsewhere), 'left-behind');

@@ -23,7 +23,7 @@ import { CorruptRecordError, checksummedRecord, readRecord } from '../storage/ch
 import type { Engine, WriteOperation } from '../storage/engine.ts';
 import { memberDiskKey } from '../storage/keys.ts';
 import type { Store } from '../store/store.ts';
-import type { Acquaintance, MemberIdentity } from './member-history.ts';
+import type { DiskVerdict, MemberIdentity } from './member-history.ts';
 
 export interface MemberDisksOptions {
   /** Records from before a recovery are ignored, because it chose new members (ADR 0017). */
@@ -38,7 +38,7 @@ const NONCE_BYTES_MAX = 64;
 
 interface Place {
   /** The member calls from its configured address. */
-  readonly isAtHome: boolean;
+  readonly isAtOwnAddress: boolean;
   /** The membership lists this disk, so it replaces any earlier one of its name. */
   readonly isListed?: boolean;
 }
@@ -46,7 +46,7 @@ interface Place {
 export class MemberDisks {
   readonly #options: MemberDisksOptions;
   /** The last pending operation for each member name. Operations on one name are serialized. */
-  readonly #answers = new Map<string, Promise<unknown>>();
+  readonly #pending = new Map<string, Promise<unknown>>();
 
   constructor(options: MemberDisksOptions) {
     this.#options = options;
@@ -57,20 +57,20 @@ export class MemberDisks {
    * address may be running on a copy while the member is up, so its incarnation does not replace
    * the recorded one.
    */
-  remember(member: MemberIdentity, place: Place): Promise<Acquaintance> {
-    const before = this.#answers.get(member.name) ?? Promise.resolve();
-    const answer = before.then(
+  remember(member: MemberIdentity, place: Place): Promise<DiskVerdict> {
+    const before = this.#pending.get(member.name) ?? Promise.resolve();
+    const verdict = before.then(
       () => this.#remember(member, place),
       () => this.#remember(member, place),
     );
-    this.#answers.set(member.name, answer);
-    return answer;
+    this.#pending.set(member.name, verdict);
+    return verdict;
   }
 
   async #remember(
     { name, nonce, start }: MemberIdentity,
-    { isAtHome, isListed }: Place,
-  ): Promise<Acquaintance> {
+    { isAtOwnAddress, isListed }: Place,
+  ): Promise<DiskVerdict> {
     const { engine, clusterId, write } = this.#options;
     const { incarnation } = start;
     const key = memberDiskKey(name);
@@ -80,7 +80,7 @@ export class MemberDisks {
       if (isListed !== true) return 'other-disk';
     } else if (isKnown) {
       if (!continuesFrom(start, known.incarnation)) return 'left-behind';
-      if (known.incarnation === incarnation || !isAtHome) return 'remembered';
+      if (known.incarnation === incarnation || !isAtOwnAddress) return 'remembered';
     }
     const value = encodeMemberDisk(key, { clusterId, nonce, incarnation });
     await write([{ type: 'put', key, value }]);
@@ -141,27 +141,27 @@ export function probeOwnGroup(
   if (request.case !== 'probeReplica' || request.value.shardId !== PROPHET_SHARD) {
     return undefined;
   }
-  return answer(request.value, from, group);
+  return respondToProbe(request.value, from, group);
 }
 
-async function answer(
+async function respondToProbe(
   { memberName, memberNonce, incarnation, earlierIncarnations }: ProbeReplicaRequest,
   from: { readonly address: string },
   { store, disks, addressBook, versions }: OwnGroup,
 ): Promise<PeerResponseInit> {
-  let met: Acquaintance = 'remembered';
+  let verdict: DiskVerdict = 'remembered';
   if (memberName !== '') {
-    const isSound = memberNonce.length > 0 && memberNonce.length <= NONCE_BYTES_MAX;
+    const isValid = memberNonce.length > 0 && memberNonce.length <= NONCE_BYTES_MAX;
     const member = addressBook.memberNamed(memberName);
-    if (!isSound || member === undefined) {
+    if (!isValid || member === undefined) {
       throw new MatrixError('INVALID_ARGUMENT', 'The caller is not a Prophet member');
     }
     const start = { incarnation, earlier: earlierIncarnations };
     const nonce = Uint8Array.from(memberNonce);
-    const isAtHome = member.address === from.address;
+    const isAtOwnAddress = member.address === from.address;
     const isListed = addressBook.members.some((other) => equalBytes(other.nonce, nonce));
-    met = await disks
-      .remember({ name: memberName, nonce, start }, { isAtHome, isListed })
+    verdict = await disks
+      .remember({ name: memberName, nonce, start }, { isAtOwnAddress, isListed })
       .catch((cause: unknown) => {
         throw new MatrixError('UNAVAILABLE', "Cannot record the member's disk", { cause });
       });
@@ -171,8 +171,8 @@ async function answer(
     ...versions(),
     ...(removal && { shard: toShard(removal) }),
     hasHistory: hasHistory(store) || addressBook.membership !== undefined,
-    hasOtherDisk: met === 'other-disk',
-    isLeftBehind: met === 'left-behind',
+    hasOtherDisk: verdict === 'other-disk',
+    isLeftBehind: verdict === 'left-behind',
   };
   return { response: { case: 'probeReplica', value } };
 }

@@ -20,9 +20,9 @@ export type History = 'none' | 'some' | 'unknown';
  * A member's verdict on the caller's disk: it is recorded, another disk is recorded under that
  * name, or a newer incarnation of this disk is recorded.
  */
-export type Acquaintance = 'remembered' | 'other-disk' | 'left-behind';
+export type DiskVerdict = 'remembered' | 'other-disk' | 'left-behind';
 
-export interface HistoryQuestion {
+export interface ProbeContext {
   readonly clock: Clock;
   readonly transport: Pick<Transport, 'call'>;
 }
@@ -35,62 +35,62 @@ export interface MemberIdentity {
   readonly start: Start;
 }
 
-const ASK_TIMEOUT_MS = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 
 /** Never rejects. */
-export async function askHistory(question: HistoryQuestion, address: string): Promise<History> {
-  const answer = await ask(question, { address });
-  if (answer === undefined) return 'unknown';
-  return answer.hasHistory ? 'some' : 'none';
+export async function askHistory(context: ProbeContext, address: string): Promise<History> {
+  const response = await probe(context, { address });
+  if (response === undefined) return 'unknown';
+  return response.hasHistory ? 'some' : 'none';
 }
 
 /** Never rejects. A member of an older release records nothing, but yields `remembered`. */
 export async function introduce(
-  question: HistoryQuestion,
+  context: ProbeContext,
   { address, member }: { readonly address: string; readonly member: MemberIdentity },
-): Promise<Acquaintance | 'unknown'> {
-  const answer = await ask(question, { address, member });
-  if (answer === undefined) return 'unknown';
-  if (answer.isLeftBehind) return 'left-behind';
-  return answer.hasOtherDisk ? 'other-disk' : 'remembered';
+): Promise<DiskVerdict | 'unknown'> {
+  const response = await probe(context, { address, member });
+  if (response === undefined) return 'unknown';
+  if (response.isLeftBehind) return 'left-behind';
+  return response.hasOtherDisk ? 'other-disk' : 'remembered';
 }
 
 /** Undefined when the member does not respond. Never rejects. */
 export async function askVersions(
-  question: HistoryQuestion,
+  context: ProbeContext,
   address: string,
 ): Promise<VersionReport | undefined> {
-  const answer = await ask(question, { address });
-  if (answer === undefined) return undefined;
-  const supportedVersion = reportedVersion(answer.supportedVersion);
-  return { supportedVersion, clusterVersion: reportedVersion(answer.clusterVersion) };
+  const response = await probe(context, { address });
+  if (response === undefined) return undefined;
+  const supportedVersion = reportedVersion(response.supportedVersion);
+  return { supportedVersion, clusterVersion: reportedVersion(response.clusterVersion) };
 }
 
 /** The Raft configuration that removed the member at this address, if it has applied one. */
 export async function askRemoval(
-  question: HistoryQuestion,
+  context: ProbeContext,
   address: string,
 ): Promise<ShardMeta | undefined> {
-  const shard = (await ask(question, { address }))?.shard;
+  const shard = (await probe(context, { address }))?.shard;
   return shard && readShard(shard);
 }
 
-type Answer = Partial<ProbeReplicaResponse>;
+type ProbeResponse = Partial<ProbeReplicaResponse>;
 
 /** Returns undefined if the member is down or too busy to respond. Callers treat both alike. */
-async function ask(
-  { clock, transport }: HistoryQuestion,
+async function probe(
+  { clock, transport }: ProbeContext,
   { address, member }: { readonly address: string; readonly member?: MemberIdentity },
-): Promise<Answer | undefined> {
-  const deadline = clock.now() + ASK_TIMEOUT_MS;
-  const who = member && {
+): Promise<ProbeResponse | undefined> {
+  const deadline = clock.now() + PROBE_TIMEOUT_MS;
+  const identity = member && {
     memberName: member.name,
     memberNonce: member.nonce,
     incarnation: member.start.incarnation,
     earlierIncarnations: member.start.earlier,
   };
   try {
-    const value = { shardId: PROPHET_SHARD, replicaId: NO_ID, ...who };
+    const value = { shardId: PROPHET_SHARD, replicaId: NO_ID, ...identity };
     const request = { request: { case: 'probeReplica', value } } as const;
     const { response } = await transport.call(address, request, { toStoreId: NO_ID, deadline });
     return response.case === 'probeReplica' ? response.value : undefined;

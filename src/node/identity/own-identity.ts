@@ -63,9 +63,9 @@ export class OwnIdentity {
   }
 
   /** Resolves when these facts, or newer ones, are durable and announced. */
-  learn(heard: ClusterFacts): Promise<void> {
-    if (mergeFacts(this.facts, heard) === this.facts) return Promise.resolve();
-    const facts = mergeFacts(this.#latest.facts, heard);
+  learn(received: ClusterFacts): Promise<void> {
+    if (mergeFacts(this.facts, received) === this.facts) return Promise.resolve();
+    const facts = mergeFacts(this.#latest.facts, received);
     if (facts !== this.#latest.facts) this.#written = this.#change({ ...this.#latest, facts });
     return this.#written;
   }

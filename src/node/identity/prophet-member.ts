@@ -20,7 +20,7 @@ import type { OwnIdentity } from './own-identity.ts';
 import {
   askLeader,
   type FounderOptions,
-  forgotten,
+  lostDiskError,
   othersOf,
   startFounder,
 } from './prophet-start.ts';
@@ -71,10 +71,10 @@ async function follow(membership: Membership, options: ProphetMemberOptions): Pr
   const { members } = membership;
   const own = members.find(({ nonce }) => equalBytes(nonce, identity.nonce));
   const named = stayingMember(members, name);
-  if (isImpostor(membership, options)) throw forgotten(name);
+  if (isImpostor(membership, options)) throw lostDiskError(name);
   if (own === undefined && named !== undefined && isClaimed(named)) {
     // The local membership may be stale, so the process exits only if the leader confirms it.
-    if ((await askLeader(options, named.replicaId)) === true) throw forgotten(name);
+    if ((await askLeader(options, named.replicaId)) === true) throw lostDiskError(name);
     return;
   }
   onAdmitted();
@@ -99,10 +99,10 @@ async function run(member: Member, options: ProphetMemberOptions): Promise<void>
   if (group.replicaId === undefined && !member.isLeaving) {
     // An older copy of this directory has its nonce, but not the votes that were cast since.
     const self = { name, nonce: identity.nonce, start: identity.start };
-    const answers = await Promise.all(
+    const verdicts = await Promise.all(
       others.map((address) => introduce(options, { address, member: self })),
     );
-    if (answers.includes('left-behind')) throw copiedStore(`of ${name}`);
+    if (verdicts.includes('left-behind')) throw copiedStore(`of ${name}`);
     if (!options.isStopped()) group.join(member.replicaId);
   } else if (group.leaderlessMs > LEADERLESS_MS) {
     // The last of two voters may have lost the removal of the other one in a crash.

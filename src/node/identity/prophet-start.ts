@@ -36,7 +36,7 @@ export interface ProphetStartOptions {
   readonly isStopped: () => boolean;
 }
 
-const ASK_TIMEOUT_MS = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 const RETRY_MS = 100;
 const CLAIM_RETRY_MS = 1000;
 /** Rounds between two log lines. */
@@ -109,7 +109,7 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
       if (await isRememberedBy(majority - 1, options)) return;
     } else {
       const hasTakenPart = await askLeader(options);
-      if (hasTakenPart === true) throw forgotten(options.name);
+      if (hasTakenPart === true) throw lostDiskError(options.name);
       // Enough members to overlap with any set that recorded an earlier disk on a first start.
       if (hasTakenPart === false && (await isRememberedBy(others - majority + 2, options))) return;
     }
@@ -128,15 +128,15 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
 async function isRememberedBy(wanted: number, options: ProphetStartOptions): Promise<boolean> {
   const { name, identity } = options;
   const { nonce, start } = identity;
-  const answers = await Promise.all(
+  const verdicts = await Promise.all(
     othersOf(options).map(({ address }) =>
       introduce(options, { address, member: { name, nonce, start } }),
     ),
   );
   // The responses may have brought a membership in which this name is free again.
   if (options.isStopped()) return false;
-  if (answers.includes('other-disk')) throw forgotten(name);
-  return answers.filter((answer) => answer === 'remembered').length >= wanted;
+  if (verdicts.includes('other-disk')) throw lostDiskError(name);
+  return verdicts.filter((verdict) => verdict === 'remembered').length >= wanted;
 }
 
 /**
@@ -147,13 +147,13 @@ async function isRememberedBy(wanted: number, options: ProphetStartOptions): Pro
 export async function claimMember(options: ProphetStartOptions): Promise<void> {
   while (!options.isStopped()) {
     const hasTakenPart = await askLeader(options);
-    if (hasTakenPart === true) throw forgotten(options.name);
+    if (hasTakenPart === true) throw lostDiskError(options.name);
     if (hasTakenPart === false) return;
     await sleep(options.clock, CLAIM_RETRY_MS);
   }
 }
 
-export function forgotten(name: string): DiskFaultError {
+export function lostDiskError(name: string): DiskFaultError {
   return new DiskFaultError(
     'forgottenMember',
     `Prophet member ${name} previously ran with another data directory and has lost its votes. ` +
@@ -178,11 +178,11 @@ export async function askLeader(
   const { clock, prophet, name, identity } = options;
   const { nonce } = identity;
   try {
-    const answer = await prophet.probeMember(
+    const response = await prophet.probeMember(
       { name, nonce, replicaId },
-      clock.now() + ASK_TIMEOUT_MS,
+      clock.now() + PROBE_TIMEOUT_MS,
     );
-    return answer.hasTakenPart;
+    return response.hasTakenPart;
   } catch {
     return undefined;
   }

@@ -6,9 +6,9 @@ import { sleep } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { isClaimed } from '../../kernel/membership.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
-import { askHistory, type HistoryQuestion } from '../identity/member-history.ts';
+import { askHistory, type ProbeContext } from '../identity/member-history.ts';
 
-export interface MajorityWatch extends HistoryQuestion {
+export interface MajorityWatch extends ProbeContext {
   readonly addressBook: AddressBook;
   /** The name of this node, which needs no probe. */
   readonly nodeName: string;

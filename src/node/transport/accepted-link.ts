@@ -19,7 +19,7 @@ import { messageBytes } from '../../wire/streams/frame-queue.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 import { ResponseQueue } from '../../wire/streams/response-queue.ts';
 import { fromWireEnvelope } from './envelope-codec.ts';
-import { type Peer, strangerAt } from './handshake.ts';
+import { type Peer, untrustedPeerError } from './handshake.ts';
 import { readHeartbeats } from './heartbeat-columns.ts';
 import type { Envelope, TransportHandlers } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
@@ -41,7 +41,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   readonly #onPeer: (peer: Peer) => void;
   readonly #onClose: (link: AcceptedLink) => void;
   readonly #budget: ConnectionBudget | undefined;
-  readonly #answers: ResponseQueue<AnswerInit>;
+  readonly #responses: ResponseQueue<AnswerInit>;
   #peer: Peer | undefined;
   #openCalls = 0;
   #lastCallId = 0;
@@ -54,7 +54,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     this.#onPeer = options.onPeer;
     this.#onClose = options.onClose;
     this.#budget = options.handlers.openBudget?.();
-    this.#answers = new ResponseQueue({
+    this.#responses = new ResponseQueue({
       clock: options.context.clock,
       counter: this.#budget,
       frameBytes: options.context.limits.frameBytes,
@@ -81,12 +81,12 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
 
   /** Reports upload progress, which network buffers hide from the peer. */
   onProgress(): void {
-    if (this.#peer === undefined || this.#answers.isHeld) return;
-    if (!this.#link.write({ receivingAfter: this.#lastCallId })) this.#answers.hold();
+    if (this.#peer === undefined || this.#responses.isHeld) return;
+    if (!this.#link.write({ receivingAfter: this.#lastCallId })) this.#responses.hold();
   }
 
   onDrain(): void {
-    this.#answers.resume();
+    this.#responses.resume();
   }
 
   onEnd(): void {
@@ -96,7 +96,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   onClose(): void {
     this.#isClosed = true;
     this.#budget?.close();
-    this.#answers.clear();
+    this.#responses.clear();
     this.#onClose(this);
   }
 
@@ -120,13 +120,13 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
       this.#onPeer(peer);
       return peer;
     } catch (caught) {
-      this.#sendAway(MatrixError.from(caught), frame.hello?.fromAddress ?? known?.address ?? '');
+      this.#rejectPeer(MatrixError.from(caught), frame.hello?.fromAddress ?? known?.address ?? '');
       return undefined;
     }
   }
 
-  #sendAway(error: MatrixError, address: string): void {
-    this.#context.refusals.report(address, error);
+  #rejectPeer(error: MatrixError, address: string): void {
+    this.#context.rejections.report(address, error);
     this.#isClosed = true;
     // After the first hello, requests of this peer may already have been executed. A handshake
     // error code would wrongly promise that nothing was processed.
@@ -159,7 +159,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
       this.#handlers.onEnvelope(envelope, { ...peer, storeId: NO_ID });
     } else {
       countDropped(observer, 'stranger', 1);
-      this.#context.refusals.report(peer.address, strangerAt(peer));
+      this.#context.rejections.report(peer.address, untrustedPeerError(peer));
     }
   }
 
@@ -184,11 +184,11 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
       response = { response: { case: 'error', value: toErrorMessage(MatrixError.from(error)) } };
     }
     this.#openCalls -= 1;
-    if (!this.#isClosed) this.#answers.push({ id: call.id, response }, messageBytes(response));
+    if (!this.#isClosed) this.#responses.push({ id: call.id, response }, messageBytes(response));
     admitted?.release();
     if (this.#isClosed) return;
-    if (this.#answers.bytes > 2 * this.#context.limits.answerBytes) {
-      this.#sendAway(new MatrixError('OVERLOADED', 'Peer is not reading its responses'), '');
+    if (this.#responses.bytes > 2 * this.#context.limits.responseBytes) {
+      this.#rejectPeer(new MatrixError('OVERLOADED', 'Peer is not reading its responses'), '');
     }
   }
 
@@ -196,14 +196,14 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   #admit({ request, toStoreId }: Call, peer: Peer): PeerRequest {
     const { limits, handshake } = this.#context;
     // The count includes this call.
-    if (this.#openCalls > limits.openCalls || this.#answers.bytes >= limits.answerBytes) {
+    if (this.#openCalls > limits.openCalls || this.#responses.bytes >= limits.responseBytes) {
       throw new MatrixError('OVERLOADED', `Peer has ${this.#openCalls - 1} calls in flight`);
     }
     if (request?.request.case === undefined) {
       throw new MatrixError('UNSUPPORTED', 'Unknown request type');
     }
     handshake.checkTarget(toStoreId);
-    if (isAboutShards(request) && !handshake.isTrusted(peer)) throw strangerAt(peer);
+    if (isAboutShards(request) && !handshake.isTrusted(peer)) throw untrustedPeerError(peer);
     return request;
   }
 }

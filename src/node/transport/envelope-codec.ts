@@ -118,8 +118,8 @@ function fromBody(
     }
     case 'appendResponse': {
       const { index, hint } = body.value;
-      const answer = { ...sender, type: 'append-response', index } as const;
-      return hint === undefined ? answer : { ...answer, hint };
+      const response = { ...sender, type: 'append-response', index } as const;
+      return hint === undefined ? response : { ...response, hint };
     }
     case 'heartbeat': {
       const { commit, readSequence, maySleep } = body.value;
@@ -127,8 +127,8 @@ function fromBody(
     }
     case 'heartbeatResponse': {
       const { readSequence, isAsleep } = body.value;
-      const answer = { ...sender, type: 'heartbeat-response', readSequence } as const;
-      return isAsleep ? { ...answer, isAsleep } : answer;
+      const response = { ...sender, type: 'heartbeat-response', readSequence } as const;
+      return isAsleep ? { ...response, isAsleep } : response;
     }
     case 'timeoutNow':
       return { ...sender, type: 'timeout-now' };

@@ -89,7 +89,7 @@ export class Handshake {
   readonly #prophetMembers: string;
   readonly #supportedVersion: number;
   readonly #onFacts: HandshakeOptions['onFacts'];
-  #heard = NO_FACTS;
+  #newestFacts = NO_FACTS;
   #identity: Identity = { storeId: NO_ID, ...NEVER_STARTED };
   readonly #fences = new Map<StoreId, Peer>();
   #registered: ReadonlyMap<StoreId, Registered> = new Map();
@@ -106,7 +106,7 @@ export class Handshake {
 
   identify(identity: Identity): void {
     this.#identity = identity;
-    this.#heard = mergeFacts(this.#heard, identity.facts ?? NO_FACTS);
+    this.#newestFacts = mergeFacts(this.#newestFacts, identity.facts ?? NO_FACTS);
   }
 
   /** Replaces the list of stores that are registered with Prophet. */
@@ -148,24 +148,24 @@ export class Handshake {
   verify(hello: Hello | undefined): Peer {
     if (hello === undefined)
       throw new MatrixError('INVALID_ARGUMENT', 'Stream did not start with a hello');
-    if (hello.clusterId !== this.#clusterId) throw this.#refuseCluster(hello);
+    if (hello.clusterId !== this.#clusterId) throw this.#rejectCluster(hello);
     if (hello.protocolVersion < PROTOCOL_VERSION) {
       throw new MatrixError(
         'UNSUPPORTED',
-        `Peer ${cut(hello.fromAddress)} uses protocol version ${hello.protocolVersion}, ` +
+        `Peer ${truncate(hello.fromAddress)} uses protocol version ${hello.protocolVersion}, ` +
           `but at least ${PROTOCOL_VERSION} is required`,
       );
     }
     const membership = fromMembership(hello.membership);
-    const ours = { configured: this.#prophetMembers, membership: this.#heard.membership };
+    const ours = { configured: this.#prophetMembers, membership: this.#newestFacts.membership };
     const theirs = { configured: hello.prophetMembers, membership };
-    if (!isSameCluster(ours, theirs)) throw refuseStranger(hello);
+    if (!isSameCluster(ours, theirs)) throw copiedClusterError(hello);
     const clusterVersion = reportedVersion(hello.clusterVersion);
-    const facts = mergeFacts(this.#heard, { clusterVersion, membership });
+    const facts = mergeFacts(this.#newestFacts, { clusterVersion, membership });
     this.checkTarget(hello.toStoreId);
     const peer = {
       storeId: hello.fromStoreId,
-      address: cut(hello.fromAddress),
+      address: truncate(hello.fromAddress),
       incarnation: hello.incarnation,
       newestIncarnation: hello.newestIncarnation || hello.incarnation,
       earlierIncarnations: hello.earlierIncarnations,
@@ -173,11 +173,11 @@ export class Handshake {
       supportedVersion: reportedVersion(hello.supportedVersion),
     };
     this.#checkVersion(peer, facts);
-    if (facts !== this.#heard) {
-      this.#heard = facts;
+    if (facts !== this.#newestFacts) {
+      this.#newestFacts = facts;
       this.#onFacts(facts);
     }
-    if (!this.#goesOn(peer)) throw copiedStore(`${peer.storeId} at ${peer.address}`);
+    if (!this.#isSuccessor(peer)) throw copiedStore(`${peer.storeId} at ${peer.address}`);
     this.checkFence(peer);
     return peer;
   }
@@ -195,13 +195,13 @@ export class Handshake {
   }
 
   /** The newest facts that any peer has sent. */
-  get heard(): ClusterFacts {
-    return this.#heard;
+  get newestFacts(): ClusterFacts {
+    return this.#newestFacts;
   }
 
   /** Whether the cluster version has been raised beyond the peer's release. */
   isOutdated({ supportedVersion }: Peer): boolean {
-    return supportedVersion < this.#heard.clusterVersion;
+    return supportedVersion < this.#newestFacts.clusterVersion;
   }
 
   /** Throws UNSUPPORTED unless both nodes support the version of the cluster. */
@@ -217,7 +217,7 @@ export class Handshake {
   }
 
   /** Whether the process succeeds the newest known incarnation of its store. */
-  #goesOn({
+  #isSuccessor({
     storeId,
     newestIncarnation: incarnation,
     earlierIncarnations: earlier,
@@ -233,11 +233,11 @@ export class Handshake {
    * that until it has information about the store.
    */
   #isCopy(first: Peer, later: Peer): boolean {
-    return !this.#goesOn(first) && this.#goesOn(later);
+    return !this.#isSuccessor(first) && this.#isSuccessor(later);
   }
 
   /** Whichever side dialed, the node that was left behind finds out and must exit (ADR 0017). */
-  #refuseCluster({ clusterId, fromAddress }: Hello): MatrixError {
+  #rejectCluster({ clusterId, fromAddress }: Hello): MatrixError {
     if (isRecoveryOf(this.#clusterId, clusterId)) {
       return leftBehind({ recovered: this.#clusterId, before: clusterId });
     }
@@ -246,7 +246,7 @@ export class Handshake {
     }
     return new MatrixError(
       'STORE_MISMATCH',
-      `Peer ${cut(fromAddress)} belongs to cluster ${cut(clusterId)}, not to ${this.#clusterId}`,
+      `Peer ${truncate(fromAddress)} belongs to cluster ${truncate(clusterId)}, not to ${this.#clusterId}`,
     );
   }
 
@@ -269,7 +269,7 @@ export class Handshake {
    * the cluster version has been raised beyond the peer's release.
    */
   checkFence(peer: Peer): void {
-    this.#checkVersion(peer, this.#heard);
+    this.#checkVersion(peer, this.#newestFacts);
     if (peer.storeId === NO_ID) return;
     const newest = this.#fences.get(peer.storeId);
     if (
@@ -290,16 +290,16 @@ export class Handshake {
   }
 }
 
-function refuseStranger({ fromAddress, prophetMembers }: Hello): MatrixError {
+function copiedClusterError({ fromAddress, prophetMembers }: Hello): MatrixError {
   return new MatrixError(
     'STORE_MISMATCH',
-    `Node at ${cut(fromAddress)} has different Prophet members (${cut(prophetMembers)}): ` +
+    `Node at ${truncate(fromAddress)} has different Prophet members (${truncate(prophetMembers)}): ` +
       'it belongs to a copy of the cluster, or --initial-prophet differs between nodes',
   );
 }
 
 /** The error for a peer that fails `isTrusted`. */
-export function strangerAt({ address, storeId }: Peer): MatrixError {
+export function untrustedPeerError({ address, storeId }: Peer): MatrixError {
   return new MatrixError(
     'STORE_MISMATCH',
     `Store ${storeId} is registered at another address and has not registered at ${address} yet`,
@@ -311,13 +311,13 @@ function leftBehind(names: { readonly recovered: string; readonly before: string
   const { recovered, before } = names;
   return new MatrixError(
     'LEFT_BEHIND',
-    `Cluster ${cut(before)} was recovered as ${cut(recovered)} without this node, so the node cannot join. ` +
+    `Cluster ${truncate(before)} was recovered as ${truncate(recovered)} without this node, so the node cannot join. ` +
       'If the recovery plan includes the node, apply the plan to its data directory first. If the plan ' +
-      `counts it as lost, start it with an empty data directory and --cluster-id ${cut(recovered)}`,
+      `counts it as lost, start it with an empty data directory and --cluster-id ${truncate(recovered)}`,
   );
 }
 
 /** Limits the length of peer-supplied text that ends up in logs. */
-function cut(text: string): string {
+function truncate(text: string): string {
   return text.slice(0, TEXT_LENGTH_MAX);
 }

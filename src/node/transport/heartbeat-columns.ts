@@ -72,8 +72,8 @@ export function readHeartbeats(wire: Heartbeats, fromStoreId: StoreId): Envelope
 }
 
 function readRow(wire: Heartbeats, row: number, fromStoreId: StoreId): Envelope {
-  const shardId = whole(wire.shardId[row]);
-  const toStoreId = whole(wire.toStoreId[row]);
+  const shardId = checkedInteger(wire.shardId[row]);
+  const toStoreId = checkedInteger(wire.toStoreId[row]);
   const message = readMessage(wire, row);
   const isProphet = shardId === PROPHET_SHARD;
   return {
@@ -95,27 +95,27 @@ function readMessage(wire: Heartbeats, row: number): HeartbeatRequest | Heartbea
   const sender = {
     from: id(wire.fromReplicaId[row]),
     to: id(wire.toReplicaId[row]),
-    term: whole(wire.term[row]),
+    term: checkedInteger(wire.term[row]),
   };
-  const readSequence = whole(wire.readSequence[row]);
+  const readSequence = checkedInteger(wire.readSequence[row]);
   // A column that older nodes do not send.
   const sleep = wire.sleep[row] === true;
   if (wire.isResponse[row] === true) {
-    const answer = { type: 'heartbeat-response', ...sender, readSequence } as const;
-    return sleep ? { ...answer, isAsleep: true } : answer;
+    const response = { type: 'heartbeat-response', ...sender, readSequence } as const;
+    return sleep ? { ...response, isAsleep: true } : response;
   }
   const heartbeat = { type: 'heartbeat', ...sender, readSequence } as const;
-  const commit = whole(wire.commit[row]);
+  const commit = checkedInteger(wire.commit[row]);
   return sleep ? { ...heartbeat, commit, maySleep: true } : { ...heartbeat, commit };
 }
 
 function id(value: number | undefined): number {
-  const number = whole(value);
+  const number = checkedInteger(value);
   if (number !== NO_ID) return number;
   throw new MatrixError('INVALID_ARGUMENT', 'Heartbeat has no replica id');
 }
 
-function whole(value: number | undefined): number {
+function checkedInteger(value: number | undefined): number {
   if (value !== undefined && Number.isSafeInteger(value) && value >= 0) return value;
   throw new MatrixError(
     'INVALID_ARGUMENT',

@@ -13,7 +13,7 @@ export interface TransportLimits {
   /** Calls in flight on one incoming or outgoing lane. Further calls fail with OVERLOADED. */
   readonly openCalls: number;
   /** Response bytes that a peer has not read yet. Beyond it, its calls fail with OVERLOADED. */
-  readonly answerBytes: number;
+  readonly responseBytes: number;
   /** The number of peer addresses in use at one time. */
   readonly peers: number;
   /**
@@ -41,7 +41,7 @@ export const TRANSPORT_LIMITS: TransportLimits = {
   bulkFromBytes: 32 * KIB,
   frameBytes: MIB,
   openCalls: 8192,
-  answerBytes: 32 * MIB,
+  responseBytes: 32 * MIB,
   peers: 4096,
   chunkBytesMax: 16 * MIB,
   snapshotsIn: 64,

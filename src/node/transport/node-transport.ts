@@ -95,7 +95,7 @@ export class NodeTransport implements Transport {
         onFacts: (facts) => this.#handlers?.onFacts?.(facts),
         newestStartOf: (storeId) => this.#handlers?.newestStartOf?.(storeId),
       }),
-      refusals: new RejectionLog({ clock, observer }),
+      rejections: new RejectionLog({ clock, observer }),
       leftBehind: onLeftBehind,
     };
   }
@@ -104,7 +104,7 @@ export class NodeTransport implements Transport {
     assert(this.#handlers === undefined, 'Transport was started twice');
     this.#handlers = handlers;
     // Calls made before the start may already have received hellos.
-    handlers.onFacts?.(this.#context.handshake.heard);
+    handlers.onFacts?.(this.#context.handshake.newestFacts);
     const { wire, clock, limits, observer } = this.#context;
     const address = await wire.listen(this.#listenAddress, {
       onExchange: (link) => this.#acceptExchange(link, handlers),

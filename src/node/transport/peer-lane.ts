@@ -72,7 +72,7 @@ export class PeerLane {
   #peer: Peer | undefined;
   #failures = 0;
   /** More than one hello was sent on the current link. */
-  #hasSaidMore = false;
+  #hasResentHello = false;
   #usedAt: number;
 
   constructor(options: PeerLaneOptions) {
@@ -124,12 +124,12 @@ export class PeerLane {
       );
     }
     const { toStoreId, deadline, bytes, attempt } = options;
-    const { id, response: answer } = this.#calls.open(deadline, attempt);
+    const { id, response } = this.#calls.open(deadline, attempt);
     if (!this.#enqueue({ type: 'call', id, toStoreId, request }, bytes)) {
       const text = `${this.#queue.bytes} bytes are queued for ${this.#address}`;
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
     }
-    return answer;
+    return response;
   }
 
   /** Skips the rest of the backoff, because the peer is known to be up. */
@@ -153,7 +153,7 @@ export class PeerLane {
       this.#phase.link.destroy(new MatrixError('UNAVAILABLE', text));
       return;
     }
-    this.#hasSaidMore = true;
+    this.#hasResentHello = true;
     this.#phase.link.write({ hello: this.#context.handshake.hello(0) });
   }
 
@@ -204,7 +204,7 @@ export class PeerLane {
       link.destroy(new MatrixError('UNAVAILABLE', `Handshake with ${this.#address} timed out`));
     });
     this.#phase = { type: 'connecting', link, timer };
-    this.#hasSaidMore = false;
+    this.#hasResentHello = false;
     link.write({ hello: handshake.hello(0) });
   }
 
@@ -213,7 +213,7 @@ export class PeerLane {
     const isCurrent = (): boolean => 'link' in this.#phase && this.#phase.link === linkOf();
     return {
       onFrame: (frame) => {
-        if (isCurrent()) this.#take(frame);
+        if (isCurrent()) this.#receive(frame);
       },
       onProgress: () => {
         if (isCurrent()) this.#calls.noteProgress(0);
@@ -223,23 +223,25 @@ export class PeerLane {
       },
       onEnd: () => linkOf().end(),
       onClose: (error) => {
-        if (isCurrent()) this.#lose(error);
+        if (isCurrent()) this.#handleLoss(error);
       },
     };
   }
 
-  #take(frame: ExchangeResponse): void {
+  #receive(frame: ExchangeResponse): void {
     const phase = this.#phase;
     if (phase.type !== 'connecting' && phase.type !== 'open') return;
     if (phase.type === 'connecting' || frame.hello !== undefined) {
       try {
         this.#peer = this.#context.handshake.verify(frame.hello);
       } catch (error) {
-        const refusal = MatrixError.from(error);
+        const rejection = MatrixError.from(error);
         // LEFT_BEHIND on a closed link means that this node was left behind, but here it is the
         // peer.
-        const isAboutPeer = refusal.code === 'LEFT_BEHIND';
-        phase.link.destroy(isAboutPeer ? new MatrixError('STORE_MISMATCH', refusal.text) : refusal);
+        const isAboutPeer = rejection.code === 'LEFT_BEHIND';
+        phase.link.destroy(
+          isAboutPeer ? new MatrixError('STORE_MISMATCH', rejection.text) : rejection,
+        );
         return;
       }
     }
@@ -273,7 +275,7 @@ export class PeerLane {
    * may start an election. After several hellos it is unknown which one was rejected, so a
    * rejection is ignored until the next link repeats it.
    */
-  #lose(error: MatrixError | undefined): void {
+  #handleLoss(error: MatrixError | undefined): void {
     const { clock, random, limits, observer } = this.#context;
     if (this.#phase.type === 'connecting') this.#phase.timer.cancel();
     const { backoffMinMs: firstMs, backoffMaxMs: maxMs } = limits;
@@ -284,11 +286,11 @@ export class PeerLane {
     this.#queue.hold();
     const envelopes = this.#queue.clear().filter((item) => item.type === 'envelope');
     countDropped(observer, 'unreachable', envelopes.length);
-    const refusal = this.#hasSaidMore ? undefined : rejectionIn(error);
-    if (refusal?.code === 'LEFT_BEHIND') this.#context.leftBehind(refusal);
-    if (refusal !== undefined) this.#context.refusals.report(this.#address, refusal);
+    const rejection = this.#hasResentHello ? undefined : rejectionIn(error);
+    if (rejection?.code === 'LEFT_BEHIND') this.#context.leftBehind(rejection);
+    if (rejection !== undefined) this.#context.rejections.report(this.#address, rejection);
     else if (this.#failures === 1) this.#logLoss(error);
-    this.#calls.failAll(refusal ?? this.#unreachableBecause(error));
+    this.#calls.failAll(rejection ?? this.#unreachableBecause(error));
     this.#onUnreachable(this.#address);
   }
 

@@ -12,13 +12,13 @@ export function formatMembers(members: readonly MemberAddress[]): string {
 }
 
 /** One node's view of Prophet's members. */
-export interface Knowledge {
+export interface MemberView {
   /** From `formatMembers`. */
   readonly configured: string;
   readonly membership: Membership | undefined;
 }
 
-export function isSameCluster(one: Knowledge, other: Knowledge): boolean {
+export function isSameCluster(one: MemberView, other: MemberView): boolean {
   // An older release does not send its list.
   if (one.configured === '' || other.configured === '') return true;
   const ours = parseMembers(one.configured);
@@ -29,14 +29,14 @@ export function isSameCluster(one: Knowledge, other: Knowledge): boolean {
   if (one.membership === undefined && other.membership === undefined) return false;
   // Lists from before and after a membership change may share few members, or none. A copy stores
   // the same membership, so only its configured addresses reveal it.
-  const weKnow = everyone(ours, one.membership);
-  const theyKnow = everyone(theirs, other.membership);
+  const weKnow = allMembers(ours, one.membership);
+  const theyKnow = allMembers(theirs, other.membership);
   const configured = [compare(ours, theyKnow), compare(theirs, weKnow)];
   return compare(weKnow, theyKnow).same > 0 && configured.every(({ same, moved }) => same >= moved);
 }
 
 /** The first entry of a name has the address that the node would use. */
-function everyone(
+function allMembers(
   configured: readonly MemberAddress[],
   membership: Membership | undefined,
 ): readonly MemberAddress[] {

@@ -11,7 +11,7 @@ import type {
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 import { ChunkQueue } from './chunk-queue.ts';
-import { type Peer, strangerAt } from './handshake.ts';
+import { type Peer, untrustedPeerError } from './handshake.ts';
 import type { SnapshotHandler } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
 import { rejectionIn } from './transport-context.ts';
@@ -47,7 +47,7 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     if (this.#peer === undefined) this.#begin(frame);
     const { chunkBytesMax } = this.#context.limits;
     if (frame.chunk.length > chunkBytesMax) {
-      this.#refuse(
+      this.#reject(
         new MatrixError(
           'INVALID_ARGUMENT',
           `Snapshot chunk has ${frame.chunk.length} bytes, the limit is ${chunkBytesMax}`,
@@ -68,7 +68,7 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
       new MatrixError('UNAVAILABLE', 'Snapshot stream ended before its last chunk'),
     );
     if (this.#peer === undefined) {
-      this.#refuse(new MatrixError('INVALID_ARGUMENT', 'Stream did not start with a hello'));
+      this.#reject(new MatrixError('INVALID_ARGUMENT', 'Stream did not start with a hello'));
     }
   }
 
@@ -84,21 +84,21 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
       this.#peer = handshake.verify(frame.hello);
       // A snapshot for a Prophet member has no target store, because members are found by address.
       const isForShard = frame.hello?.toStoreId !== NO_ID;
-      if (isForShard && !handshake.isTrusted(this.#peer)) throw strangerAt(this.#peer);
+      if (isForShard && !handshake.isTrusted(this.#peer)) throw untrustedPeerError(this.#peer);
     } catch (error) {
-      this.#refuse(MatrixError.from(error));
+      this.#reject(MatrixError.from(error));
       return;
     }
-    void this.#hand(this.#peer, frame.header);
+    void this.#runHandler(this.#peer, frame.header);
   }
 
   /** Rejects only on an assertion failure, which must crash the process. */
-  async #hand(peer: Peer, header: Uint8Array): Promise<void> {
+  async #runHandler(peer: Peer, header: Uint8Array): Promise<void> {
     try {
       await this.#onSnapshot(peer, header, this.#chunks);
     } catch (error) {
       if (error instanceof AssertionError) throw error;
-      this.#refuse(MatrixError.from(error));
+      this.#reject(MatrixError.from(error));
       return;
     }
     this.#stall.cancel();
@@ -106,9 +106,10 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     this.#link.end();
   }
 
-  #refuse(error: MatrixError): void {
-    const refusal = rejectionIn(error);
-    if (refusal !== undefined) this.#context.refusals.report(this.#peer?.address ?? '', refusal);
+  #reject(error: MatrixError): void {
+    const rejection = rejectionIn(error);
+    if (rejection !== undefined)
+      this.#context.rejections.report(this.#peer?.address ?? '', rejection);
     this.#stall.cancel();
     this.#chunks.fail(error);
     this.#link.destroy(error);
@@ -119,7 +120,7 @@ export class SnapshotDownload implements LinkEvents<InstallSnapshotRequest> {
     const { clock, limits } = this.#context;
     return clock.after(limits.snapshotStallMs, () => {
       if (this.#peer === undefined || this.#chunks.isStarving) {
-        this.#refuse(new MatrixError('TIMEOUT', 'Snapshot made no progress'));
+        this.#reject(new MatrixError('TIMEOUT', 'Snapshot made no progress'));
       } else {
         this.#stall = this.#watch();
       }

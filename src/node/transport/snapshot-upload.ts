@@ -23,7 +23,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
   readonly #link: Link<InstallSnapshotRequestInit>;
   /** Settled once, by the peer's acknowledgment or by whatever ends the stream first. */
   readonly #done = Promise.withResolvers<void>();
-  #room = Promise.withResolvers<void>();
+  #drained = Promise.withResolvers<void>();
   #stall: Timer;
 
   constructor(context: TransportContext, address: string) {
@@ -68,7 +68,7 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
 
   onDrain(): void {
     this.#progress();
-    this.#room.resolve();
+    this.#drained.resolve();
   }
 
   onEnd(): void {
@@ -85,17 +85,17 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
 
   async #writeAll(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const iterator = chunks[Symbol.asyncIterator]();
-    let isWhole = false;
+    let isComplete = false;
     try {
       for (;;) {
         const next = await this.#unlessDone(iterator.next());
         if (next.done === true) break;
         await this.#writeChunk(next.value);
       }
-      isWhole = true;
+      isComplete = true;
     } finally {
       // Not awaited: a hung source must not block the sender, and its failure is irrelevant.
-      if (!isWhole) iterator.return?.().catch(() => {});
+      if (!isComplete) iterator.return?.().catch(() => {});
     }
   }
 
@@ -109,9 +109,9 @@ export class SnapshotUpload implements LinkEvents<InstallSnapshotResponse> {
   }
 
   async #write(frame: InstallSnapshotRequestInit): Promise<void> {
-    this.#room = Promise.withResolvers();
+    this.#drained = Promise.withResolvers();
     if (this.#link.write(frame)) this.#progress();
-    else await this.#unlessDone(this.#room.promise);
+    else await this.#unlessDone(this.#drained.promise);
   }
 
   /**

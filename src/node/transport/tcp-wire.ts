@@ -44,13 +44,13 @@ const OPERATE = {
 };
 
 /** Clients of both protocols send first. A connection that sends nothing is passed to gRPC. */
-const SILENCE_MS = 5000;
+const FIRST_BYTES_TIMEOUT_MS = 5000;
 /**
  * Longer than any stream waits for its first response. A node that does not respond is busy, and a
  * timeout would downgrade the connection to gRPC. Between nodes there is no proxy that silently
  * discards an unknown protocol.
  */
-const DIAL_SILENCE_MS = 60_000;
+const PREFACE_TIMEOUT_MS = 60_000;
 
 export interface TcpWireOptions extends GrpcWireOptions {
   readonly clock: Clock;
@@ -124,14 +124,14 @@ export class TcpWire implements Wire {
     target: Omit<TcpTarget<Sent, Received>, 'clock' | 'prefaceTimeoutMs'>,
     events: LinkEvents<Received>,
   ): Link<Sent> {
-    const patient = { ...target, clock: this.#clock, prefaceTimeoutMs: DIAL_SILENCE_MS };
-    return this.#dialled.dial(events, (own) => dialTcp(patient, own));
+    const options = { ...target, clock: this.#clock, prefaceTimeoutMs: PREFACE_TIMEOUT_MS };
+    return this.#dialled.dial(events, (own) => dialTcp(options, own));
   }
 
   #take(connection: Socket): void {
     this.#undecided.add(connection);
     detectProtocol(connection, {
-      ...{ clock: this.#clock, idleTimeoutMs: SILENCE_MS },
+      ...{ clock: this.#clock, idleTimeoutMs: FIRST_BYTES_TIMEOUT_MS },
       decide: (protocol) => {
         this.#undecided.delete(connection);
         if (protocol === 'frames') this.#serve(connection, this.#forNodes);

@@ -15,7 +15,7 @@ export interface TransportContext {
   readonly observer: Observer;
   readonly limits: TransportLimits;
   readonly handshake: Handshake;
-  readonly refusals: RejectionLog;
+  readonly rejections: RejectionLog;
   /** Reports that the cluster was recovered without this node (ADR 0017). */
   leftBehind(error: MatrixError): void;
 }
@@ -26,11 +26,11 @@ export function countDropped(observer: Observer, reason: DropReason, count: numb
   if (count > 0) observer.metrics.count('matrixkv_transport_dropped_total', count, { reason });
 }
 
-const REFUSALS: readonly ErrorCode[] = ['STORE_MISMATCH', 'LEFT_BEHIND', 'UNSUPPORTED'];
+const REJECTION_CODES: readonly ErrorCode[] = ['STORE_MISMATCH', 'LEFT_BEHIND', 'UNSUPPORTED'];
 
 /** Returns the error if it is a handshake rejection, which means that nothing was processed. */
 export function rejectionIn(error: MatrixError | undefined): MatrixError | undefined {
-  const isRejection = error !== undefined && REFUSALS.includes(error.code);
+  const isRejection = error !== undefined && REJECTION_CODES.includes(error.code);
   return isRejection ? error : undefined;
 }
 

@@ -14,7 +14,7 @@ const TICKS_MAX = 10;
 /** A shorter silence is only the normal pause between calls. */
 const SILENCE_SHOWN_MS = 500;
 
-const FATES = ['ok', 'fail', 'unknown'] as const;
+const OUTCOMES = ['ok', 'fail', 'unknown'] as const;
 const WORDS = { ok: 'succeeded', fail: 'failed', unknown: 'unknown' } as const;
 
 export function availabilitySvg(summary: AvailabilitySummary): string {
@@ -47,14 +47,14 @@ function columnOf(column: {
 }): string {
   const { counts, left, width, time, heightOf } = column;
   let bottom = HEIGHT - BOTTOM;
-  const parts = FATES.map((fate) => {
-    const height = heightOf(counts[fate]);
+  const parts = OUTCOMES.map((outcome) => {
+    const height = heightOf(counts[outcome]);
     bottom -= height;
     if (height === 0) return '';
     const box = `x="${at(left)}" y="${at(bottom)}" width="${at(width)}" height="${at(height)}"`;
-    return `<rect class="${fate}" ${box}/>`;
+    return `<rect class="${outcome}" ${box}/>`;
   });
-  const words = FATES.map((fate) => `${counts[fate]} ${WORDS[fate]}`).join(', ');
+  const words = OUTCOMES.map((outcome) => `${counts[outcome]} ${WORDS[outcome]}`).join(', ');
   return `<g><title>${time}: ${words}</title>${parts.join('')}</g>`;
 }
 

@@ -3,20 +3,20 @@
 import type { Action, Operation, Precondition, Result } from '../history.ts';
 
 export interface OperationLabel {
-  readonly asked: string;
-  readonly answered: string;
+  readonly request: string;
+  readonly response: string;
 }
 
 const VALUE_LENGTH_MAX = 12;
 
 export function labelOf({ action, ending }: Operation): OperationLabel {
-  const asked = askedOf(action);
-  if (ending.type === 'fail') return { asked, answered: 'error: not applied' };
-  if (ending.type === 'unknown') return { asked, answered: 'outcome unknown' };
-  return { asked, answered: answeredOf(ending.result) };
+  const request = requestOf(action);
+  if (ending.type === 'fail') return { request, response: 'error: not applied' };
+  if (ending.type === 'unknown') return { request, response: 'outcome unknown' };
+  return { request, response: responseOf(ending.result) };
 }
 
-function askedOf(action: Action): string {
+function requestOf(action: Action): string {
   if (action.type === 'get') return action.scan === undefined ? 'get' : 'scan';
   const what = action.type === 'put' ? `put ${shortened(action.value)}` : 'delete';
   return action.precondition === undefined
@@ -28,7 +28,7 @@ function conditionOf(precondition: Precondition): string {
   return precondition.type === 'version' ? `@${precondition.version}` : precondition.type;
 }
 
-function answeredOf(result: Result): string {
+function responseOf(result: Result): string {
   if (result.type === 'absent') return '= absent';
   if (result.type === 'found') return `= ${shortened(result.value)} @${result.version}`;
   if (result.applied) return `ok @${result.version}`;

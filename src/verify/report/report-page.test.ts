@@ -133,7 +133,7 @@ function checkLayout({ bars, width, ticks }: ReturnType<typeof layOut>): void {
     return edge;
   });
   for (const bar of bars) {
-    const letters = Math.max(bar.label.asked.length, bar.label.answered.length);
+    const letters = Math.max(bar.label.request.length, bar.label.response.length);
     assert.ok(bar.right - bar.left >= letters * 6.7, 'The words fit');
     assert.ok(bar.right <= width, 'It lies within the picture');
     for (const other of bars) {

@@ -66,7 +66,7 @@ svg .bar rect { stroke-width: 1.3; }
 svg .read rect { fill: var(--read); stroke: var(--read-edge); }
 svg .write rect { fill: var(--write); stroke: var(--write-edge); }
 svg .open rect { stroke-dasharray: 5 3; }
-svg .bar text.answered { fill: var(--ink); font-weight: 600; }
+svg .bar text.response { fill: var(--ink); font-weight: 600; }
 svg .mark-stuck rect { fill: var(--odd-fill); stroke: var(--odd); stroke-width: 2; stroke-dasharray: 5 3; }
 svg .mark-newer rect, svg .mark-source rect { stroke: var(--odd); stroke-width: 2.2; }
 svg .mark-culprit rect { fill: var(--bad-fill); stroke: var(--bad); stroke-width: 2.8; }

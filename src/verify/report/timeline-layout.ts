@@ -145,8 +145,8 @@ function stepFor(ms: number): number {
 }
 
 function widthOf({ operation }: ShownOperation): number {
-  const { asked, answered } = labelOf(operation);
-  return Math.max(asked.length, answered.length) * CHARACTER_WIDTH + BAR_PADDING;
+  const { request, response } = labelOf(operation);
+  return Math.max(request.length, response.length) * CHARACTER_WIDTH + BAR_PADDING;
 }
 
 function countBetween(positions: readonly number[], from: number, to: number): number {

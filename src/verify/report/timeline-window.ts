@@ -50,7 +50,7 @@ export function windowOf(history: readonly Operation[], violation: Violation): T
   const places = new Map(order.map(({ id }, index) => [id, index + 1]));
   const needed = all.filter(({ id }) => marks.has(id) || places.has(id));
   const others = all
-    .filter((operation) => isTold(operation, found) && !needed.includes(operation))
+    .filter((operation) => isObserved(operation, found) && !needed.includes(operation))
     .filter(({ start }) => start <= (culprit.end ?? 0))
     .slice(-Math.max(0, SHOWN_MAX - needed.length));
   const shown = new Set([...needed, ...others]);
@@ -70,7 +70,10 @@ export function windowOf(history: readonly Operation[], violation: Violation): T
 }
 
 /** Whether the operation is known to have happened: it completed, or its value was read. */
-function isTold({ ending, action }: Operation, found: ReadonlySet<string | undefined>): boolean {
+function isObserved(
+  { ending, action }: Operation,
+  found: ReadonlySet<string | undefined>,
+): boolean {
   if (ending.type === 'ok') return true;
   return ending.type === 'unknown' && action.type === 'put' && found.has(action.value);
 }

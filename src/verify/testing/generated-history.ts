@@ -71,14 +71,14 @@ class Generator {
     const { random, unknownPercent } = this.#options;
     const process = this.#idle.splice(random.below(Math.max(1, this.#idle.length)), 1)[0];
     if (process === undefined) return;
-    const action = this.#drawAction();
+    const action = this.#randomAction();
     const id = this.#history.begin({ process, key: 'k', action });
     const isLost = chance(random, unknownPercent, 100);
     this.#running.push({ id, process, action, isLost, result: undefined });
     this.#begun += 1;
   }
 
-  #drawAction(): Action {
+  #randomAction(): Action {
     const { random } = this.#options;
     const kind = random.below(10);
     if (kind < 4) return { type: 'get' };

@@ -2,7 +2,7 @@
 
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { Action, Ending, Result } from '../../../src/verify/history.ts';
-import { drawAction } from '../../../src/verify/random-actions.ts';
+import { randomAction } from '../../../src/verify/random-actions.ts';
 import { readsOfPage } from '../../../src/verify/scanned-keys.ts';
 import type { Counters } from '../../../src/verify/workload-client.ts';
 import { performCall } from '../../process/recorded-call.ts';
@@ -57,7 +57,7 @@ export class LoadClient {
     const key = keys.name(slot);
     const seen = this.#seen.get(slot);
     const version = seen?.key === key ? seen.version : undefined;
-    const action = drawAction(random, { value: counters.value(), version });
+    const action = randomAction(random, { value: counters.value(), version });
     unavailability.asked(slot, now());
     const ticket = keys.begin(slot, { process: this.#process, action });
     const ending = await this.#perform({ ...how, key, action });

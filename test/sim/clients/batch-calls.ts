@@ -5,7 +5,7 @@ import type { MatrixError } from '../../../src/kernel/errors.ts';
 import type { BatchResult, KeyWrite } from '../../../src/kernel/kv-types.ts';
 import { between, type Random } from '../../../src/kernel/random.ts';
 import type { Action, Ending } from '../../../src/verify/history.ts';
-import { drawBatchedWrite } from '../../../src/verify/random-actions.ts';
+import { randomBatchedWrite } from '../../../src/verify/random-actions.ts';
 import type { Endings } from './scan-endings.ts';
 
 export interface BatchedCall {
@@ -33,7 +33,7 @@ export function drawBatch(
   const first = random.below(all.length);
   const keys = all.slice(first, first + between(random, 2, KEYS_MAX));
   return keys.map((key) => {
-    const action = drawBatchedWrite(random, { value, version: versionOf(key) });
+    const action = randomBatchedWrite(random, { value, version: versionOf(key) });
     const { precondition } = action;
     const fields = { key: utf8(key), ...(precondition === undefined ? {} : { precondition }) };
     const write: KeyWrite =

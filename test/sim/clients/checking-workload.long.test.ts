@@ -58,7 +58,7 @@ async function run(settings: RunSettings): Promise<Ran> {
   const availability = new Availability();
   const workload = new Workload({
     ...{ clock, random, availability, operationsMax, unknownMax, keys: KEYS, prefix: PREFIX },
-    nodes: { draw: (draws) => nodes[draws.below(nodes.length)], report: () => {} },
+    nodes: { pick: (draws) => nodes[draws.below(nodes.length)], report: () => {} },
     counters: new Counters(),
     ...{ clients: 5, pauseMsMax: 20, timeoutMsMin: 100, timeoutMsMax: 500 },
     ...{ startedMs: clock.now(), untilMs: clock.now() + 30 * SECOND, isStopped: () => false },
@@ -166,7 +166,7 @@ describe('a checking run', () => {
     const recorded: (readonly Operation[])[] = [];
     const work = checkRun({
       ...{ clock, random, availability: new Availability(), counters: new Counters() },
-      nodes: { draw: () => node, report: () => {} },
+      nodes: { pick: () => node, report: () => {} },
       ...{ prefix: 'run/', keys: 4, clients: 5, durationMs: 30 * SECOND, startedMs: 0 },
       ...{ pauseMsMax: 20, timeoutMsMin: 100, timeoutMsMax: 500, isStopped: () => false },
       record: async (operations) => void recorded.push(operations),
@@ -227,7 +227,7 @@ describe('a checking run', () => {
       ...{ clock, random: new SeededRandom(3), availability: new Availability() },
       counters: new Counters(),
       nodes: {
-        draw: () => node,
+        pick: () => node,
         report: (_node, error) => {
           if (error?.outcome === 'unknown') lastUnknownMs = clock.now();
         },

@@ -9,7 +9,7 @@ import type { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { CallContext, KvService } from '../../../src/node/routing/services.ts';
 import type { Action, Ending, History, Result } from '../../../src/verify/history.ts';
-import { drawAction } from '../../../src/verify/random-actions.ts';
+import { randomAction } from '../../../src/verify/random-actions.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Endpoint } from '../world/targets.ts';
 import { drawBatch, endingsOfBatch, isApart } from './batch-calls.ts';
@@ -109,7 +109,7 @@ export class SimulatedClient {
     }
     const key = keyNamed(this.#random.below(this.#options.keys));
     const version = this.#versions.get(key);
-    this.#last = { key, action: drawAction(this.#random, { value, version }) };
+    this.#last = { key, action: randomAction(this.#random, { value, version }) };
     return this.#last;
   }
 

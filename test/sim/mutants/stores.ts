@@ -72,12 +72,12 @@ export const STORES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/identity/prophet-start.ts',
-        replace: 'return answer.hasTakenPart;',
+        replace: 'return response.hasTakenPart;',
         by: 'return false;',
       },
       {
         file: 'node/identity/member-history.ts',
-        replace: "return answer.hasOtherDisk ? 'other-disk' : 'remembered';",
+        replace: "return response.hasOtherDisk ? 'other-disk' : 'remembered';",
         by: "return 'remembered';",
       },
     ],
@@ -90,7 +90,7 @@ export const STORES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/identity/member-history.ts',
-        replace: "return answer.hasOtherDisk ? 'other-disk' : 'remembered';",
+        replace: "return response.hasOtherDisk ? 'other-disk' : 'remembered';",
         by: "return 'remembered';",
       },
     ],
