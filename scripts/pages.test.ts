@@ -59,7 +59,7 @@ test('every method that a page names beside its file is there', () => {
     [...read(page).matchAll(METHODS)].map(({ groups }) => ({ page, ...groups })),
   ) as { page: string; file: string; methods: string }[];
   const unknown = places.flatMap(({ page, file, methods }) => {
-    const source = SOURCES.find((path) => path.endsWith(`/${file}`));
+    const source = SOURCES.find((path) => `/${path}`.endsWith(`/${file}`));
     const text = source === undefined ? '' : read(source);
     return [...methods.matchAll(/[#\w]+(?=\()/g)]
       .filter(
