@@ -15,6 +15,8 @@ import type { Engine } from '../../src/node/storage/engine.ts';
 import { identKey, logKey } from '../../src/node/storage/keys.ts';
 import { readLoss } from '../../src/node/storage/loss-record.ts';
 import { openStorage } from '../../src/node/storage/open-storage.ts';
+import { WriteCounterFile } from '../../src/node/storage/write-counter.ts';
+import { until } from '../process/until.ts';
 import { damageFile } from './known-database.ts';
 
 const ENTRIES = 300;
@@ -40,6 +42,7 @@ describe('a damaged Raft log', () => {
       const operation = { key: logKey(SHARD, index), value: utf8(entry(index)), inLog: true };
       await engine.write([{ type: 'put', ...operation }], 'log');
     }
+    await untilCounted(directory, 1 + ENTRIES);
     // As a process leaves it that is killed now.
     await cp(directory, join(parent, 'killed'), { recursive: true });
     await engine.close();
@@ -85,6 +88,15 @@ describe('a damaged Raft log', () => {
     assert.match(await outcomeOf((path) => rm(path)), /^synced writes are missing/);
   });
 });
+
+/** The write counter lags by a few milliseconds, and only counted writes are known to be lost. */
+async function untilCounted(directory: string, writes: number): Promise<void> {
+  await until({ what: `${writes} counted writes`, withinMs: 60_000 }, async () => {
+    const counter = await WriteCounterFile.open(directory, new SystemClock());
+    await counter.close();
+    return counter.count === writes ? '' : `the count is ${counter.count}`;
+  });
+}
 
 async function logFileIn(directory: string): Promise<string> {
   const [name = ''] = (await readdir(directory)).filter((file) => LOG_FILE.test(file));
