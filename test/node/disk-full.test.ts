@@ -32,7 +32,7 @@ test('lesson 16: writes end with DISK_FULL where most disks are full, and come b
   for (const other of others) {
     assert.equal(
       readiness(other),
-      'ready: 91 % of the disk is used: it takes no new data, only deletes',
+      'ready: 91 % of the disk is used: the store accepts only deletes',
     );
   }
   await fill(cluster, others, 60);
@@ -103,7 +103,7 @@ test('lesson 16: a node without any space stands aside, and comes back by itself
   assert.equal(exhausted.disk.writes, before);
   assert.equal(
     readiness(exhausted),
-    'not ready: 100 % of the disk is used: the node writes nothing until there is space',
+    'not ready: 100 % of the disk is used: the node has stopped writing until space is freed',
   );
   assert.deepEqual((await cluster.diskLevels(other.name)).toSorted(), [
     ...['exhausted', 'roomy', 'roomy'],
@@ -190,7 +190,7 @@ for (const nodes of [1, 3]) {
     await cluster.untilReady();
     assert.equal(
       readiness(cluster.member('n1')),
-      'ready: 98 % of the disk is used: it takes no new data, only deletes',
+      'ready: 98 % of the disk is used: the store accepts only deletes',
     );
     assert.equal(await cluster.write('n1', 'b'), 'done');
     assert.equal(await cluster.read('n1', 'b'), undefined);

@@ -197,7 +197,7 @@ test('addresses that speak HTTP/1 alone, or ask for TLS, are refused in words', 
   const { code, notes } = await mkv(['-e', `127.0.0.1:${address.port}`, 'get', 'k']);
   await new Promise((resolve) => server.close(resolve));
   assert.equal(code, 3);
-  assert.match(notes, /Protocol error, as of a port for HTTP\/1 alone/);
+  assert.match(notes, /Protocol error; the port may serve only HTTP\/1/);
   const secure = await mkv(['-e', 'https://127.0.0.1:1', 'get', 'k']);
   assert.equal(secure.code, 2);
   assert.match(secure.notes, /https:\/\/127.0.0.1:1 requires TLS, .* use HOST:PORT/);
