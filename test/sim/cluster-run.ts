@@ -1,5 +1,5 @@
-// One run of a cluster of real nodes: what the test, the command line and a search for bugs share,
-// so that a seed means the same run everywhere.
+// One run of a cluster of real nodes. The tests, the command line and the seed search share it, so
+// that a seed means the same run everywhere.
 
 import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import { drawBatchPercent, drawLoad, drawRestMs } from './clients/load.ts';
@@ -22,26 +22,26 @@ import {
 import { FIVE, FOUR, PROPHETS, SIX, THREE } from './world/topologies.ts';
 
 const FAULTS_MS = 20_000;
-/** Long enough for replicas to be made anew among faults, and for another loss after that. */
+/** Long enough for re-replication under faults, and for another loss after that. */
 const LONG_FAULTS_MS = 80_000;
-/** After everything was healed: elections, the longest back-off, and the longest call. */
+/** The recovery time after healing: elections, the longest backoff, and the longest call. */
 const CALM_MS_MAX = 20_000;
-/** A lost store is given up after 10 s; then its replicas are made anew, a few at a time. */
+/** A lost store is declared down after 10 s. Its shards are then re-replicated a few at a time. */
 const SETTLE_MS_MAX = 120_000;
 const WIPED_MS_MAX = 3_000;
 const WIPES_RUN_MS = 10_000;
 const CLIENTS = 10;
-/** Few keys are fought for, many are spread over shards. */
+/** A few keys cause contention. More keys spread over several shards. */
 const KEYS = [2, 5, 12];
 const SCAN_PERCENT = 5;
 
-/** Where members change, only their administrator destroys disks: it knows when it may. */
+/** During membership changes only the administrator destroys disks: it knows when that is safe. */
 const DISK_LOSSES: readonly FaultKind[] = ['lose', 'wipe', 'flip-bit', 'put-back'];
 const MEMBER_CHANGES_MS = 40_000;
-/** Clients cost most of the time of a run, and Prophet's members do not serve them. */
+/** Clients take most of a run's time, and Prophet's members do not serve them. */
 const MEMBER_CHANGES_CLIENTS = 3;
 
-/** What is the same in all runs. */
+/** The options that all runs share. */
 export const EVERY_RUN = {
   prophets: PROPHETS,
   calmMsMax: CALM_MS_MAX,
@@ -49,21 +49,21 @@ export const EVERY_RUN = {
   inspect: inspectDisks({ maxReplicas: MAX_REPLICAS }),
 };
 
-/** Which disks may be lost in a cluster whose stores are drained at any moment, or are not. */
+/** Decides which disks may be lost, depending on whether the run also drains stores. */
 export function lossesOf({ drains }: { readonly drains: boolean }): MayLose {
   return maySpareDisk({ prophets: PROPHETS, maxReplicas: MAX_REPLICAS, drains });
 }
 
-/** Which records may be damaged. */
+/** Decides which records may be corrupted. */
 export const DAMAGE = maySpareRecords({ prophets: PROPHETS, maxReplicas: MAX_REPLICAS });
 
-/** One run as its seed draws it, or with less than that. Throws SimulationFailure. */
+/** Runs a seed, optionally reduced. Throws SimulationFailure. */
 export function runCluster(seed: number, reduction: Reduction = {}): Promise<SimulationReport> {
   const drawn = reduction.wipes === true ? withWipes(drawRun(seed)) : drawRun(seed);
   return runDrawn(seed, drawn, reduction);
 }
 
-/** What the seed draws, in a cluster whose members of Prophet change. Throws SimulationFailure. */
+/** Runs a seed with changes of Prophet's membership. Throws SimulationFailure. */
 export function runMemberChanges(seed: number): Promise<SimulationReport> {
   return runDrawn(seed, withMemberChanges(drawRun(seed), new SeededRandom(~seed)), {});
 }
@@ -86,7 +86,7 @@ function runDrawn(seed: number, drawn: DrawnRun, reduction: Reduction): Promise<
     load,
     programs,
     mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings) : undefined,
-    // Damage that nobody reads stays: only where replicas are compared is there none in the end.
+    // Corruption that is never read persists, so inject it only if consistency checks run.
     mayDamage: settings.hashCheckIntervalMs > 0 ? DAMAGE : undefined,
     ...(deployment && {
       ...{ deployment, prophets: deployment.candidates },
@@ -118,7 +118,7 @@ function deploymentOf(nodes: readonly string[], founders: number): Deployment {
   return { candidates, listed: candidates.slice(0, founders), isJoining: false };
 }
 
-/** No store is drained: an administrator who does both at once could destroy a needed disk. */
+/** Disables drains, because combining them with membership changes could destroy a needed disk. */
 function withMemberChanges(run: DrawnRun, random: Random): DrawnRun {
   const nodes = run.nodes === SIX ? SIX : FIVE;
   return {
@@ -133,8 +133,8 @@ function withMemberChanges(run: DrawnRun, random: Random): DrawnRun {
 }
 
 /**
- * A disk may only be lost where another store can take its replicas. The runs are short: many begin
- * anew.
+ * Adds a spare store, because a disk may be lost only if another store can take its replicas. The
+ * runs are short, so that a search covers many cluster starts.
  */
 function withWipes(run: DrawnRun): DrawnRun {
   const nodes = run.nodes.length > MAX_REPLICAS ? run.nodes : FOUR;
@@ -142,7 +142,7 @@ function withWipes(run: DrawnRun): DrawnRun {
   return { ...run, settings, nodes, founders: undefined, faultsMs: WIPES_RUN_MS };
 }
 
-/** From chance of their own, so that all else stays as the seed draws it. */
+/** Uses a separate random generator, so that the rest of the run stays the same. */
 function drawWipes(seed: number, { nodes, faultsMs }: DrawnRun): readonly PlannedFault[] {
   const random = new SeededRandom(~seed);
   return Array.from({ length: between(random, 4, 10) }, () => {
@@ -161,7 +161,7 @@ function drawRun(seed: number): DrawnRun {
   const errands = { transfers: chance(random, 1, 2), drains: drawn.drains };
   const steady = drawLoad(random);
   const faultsMs = chance(random, 1, 8) ? LONG_FAULTS_MS : FAULTS_MS;
-  // Shards sleep when nobody calls, and wake among faults.
+  // Shards hibernate while the clients are idle, and wake under faults.
   const quietTicks = drawQuietTicks(random);
   const restMs = quietTicks < USUAL_SETTINGS.quietTicks ? drawRestMs(random) : 0;
   const load = { ...steady, restMs, batchPercent: drawBatchPercent(random) };
@@ -170,6 +170,6 @@ function drawRun(seed: number): DrawnRun {
   const run = { settings, errands, nodes, clients: CLIENTS, keys, load, programs, faultsMs };
   if (chance(random, 1, 6)) return withMemberChanges(run, random);
   if (!chance(random, 1, 4)) return run;
-  // A store that has never registered may be left behind by an upgrade, so all must be members.
+  // An upgrade may leave behind a store that never registered, so all nodes must be members.
   return { ...run, settings: { ...settings, releases: nodes === THREE ? 'upgraded' : 'reverted' } };
 }

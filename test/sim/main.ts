@@ -1,5 +1,5 @@
-// `npm run sim`: runs seeds of the simulated cluster from the command line, one with all that is
-// known about it, or many with a table; or plants bugs, and looks whether the runs notice them.
+// `npm run sim`: runs one seed with a full report, runs many seeds with a summary table, or plants
+// bugs and checks that the runs detect them.
 
 import { CommanderError } from 'commander';
 import { commandOf, readOptions, type SimulatorOptions } from './command-line/options.ts';

@@ -1,5 +1,5 @@
-// A run whose faults are written down, on a network and disks that do no harm of their own: what
-// one kind of fault may cost, and what a cluster must look like after it.
+// Runs a scripted list of faults on an otherwise reliable network and disks, to test the impact of
+// one kind of fault and the state of the cluster afterwards.
 
 import type { ProphetState } from '../../src/node/prophet/state/command-checks.ts';
 import type { Operation } from '../../src/verify/history.ts';
@@ -15,19 +15,19 @@ import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real
 import { THREE } from './world/topologies.ts';
 
 export interface Scene {
-  /** Of all delays; 1 when left out. */
+  /** The seed for all delays. Defaults to 1. */
   readonly seed?: number;
   readonly nodes?: readonly string[];
-  /** Shards so small that the keys split them. */
+  /** Makes shards small enough that the keys split them. */
   readonly splits?: boolean;
-  /** The log keeps so many entries. */
+  /** The number of entries that the log retains. */
   readonly logEntriesMax?: number;
-  /** Replicas are compared so often; never when left out. */
+  /** The interval of consistency checks. They are off by default. */
   readonly hashCheckIntervalMs?: number;
   readonly rolesApart?: boolean;
   /** See ClusterSettings. */
   readonly zones?: number;
-  /** An administrator drains stores and cancels it again. */
+  /** An administrator drains stores and cancels the drains. */
   readonly drains?: boolean;
   /** See ClusterSettings. */
   readonly oneByOne?: boolean;
@@ -38,30 +38,30 @@ export interface Scene {
   /** Longest pause of a client between two calls. */
   readonly pauseMsMax?: number;
   /**
-   * Of 100 calls, how many are scans; none when left out. One that covers a part of the keys leaves
-   * the others unknown.
+   * The percentage of calls that are scans, 0 by default. A partial scan leaves the other keys
+   * unknown.
    */
   readonly scanPercent?: number;
-  /** Of 100 calls, how many write several keys at once; none when left out. */
+  /** The percentage of calls that are batches, 0 by default. */
   readonly batchPercent?: number;
-  /** Beside the nodes, clients call programs that use the client library; not when left out. */
+  /** Whether clients also call through the client library. Off by default. */
   readonly programs?: boolean;
-  /** The nodes that clients call: all when left out. */
+  /** The nodes that clients call. Defaults to all. */
   readonly called?: readonly string[];
   readonly faults?: readonly PlannedFault[];
-  /** Single Raft messages that are lost, late or repeated; none when left out. */
+  /** Loses, delays or duplicates individual Raft messages. Off by default. */
   readonly lossiness?: Lossiness;
-  /** How long clients are at work among faults. */
+  /** The duration of the fault phase. */
   readonly faultsMs?: number;
-  /** Looks on from the begin of the run. */
+  /** Called at the start of the run, to attach an observer. */
   readonly onBegin?: (run: RunSeen) => void;
 }
 
 export interface SceneSeen extends SimulationReport {
   readonly history: readonly Operation[];
-  /** The machines that are left in the end. */
+  /** The machines that remain at the end. */
   readonly machines: readonly string[];
-  /** What Prophet has written down in the end. */
+  /** Prophet's stored state at the end. */
   readonly prophet: ProphetState;
 }
 
@@ -89,7 +89,7 @@ export async function runScene(scene: Scene): Promise<SceneSeen> {
   };
 }
 
-/** The same, and only its figures. */
+/** Like `runScene`, but returns only the report. */
 export function simulateScene(scene: Scene): Promise<SimulationReport> {
   const {
     nodes = THREE,
@@ -140,7 +140,7 @@ export function once(fault: Fault, atMs: number): PlannedFault {
   return { atMs, fault };
 }
 
-/** The same fault again and again. */
+/** Repeats a fault at a fixed interval. */
 export function repeated(
   fault: Fault,
   times: { readonly fromMs: number; readonly everyMs: number; readonly count: number },
@@ -149,7 +149,7 @@ export function repeated(
   return Array.from({ length: count }, (_, at) => ({ atMs: fromMs + at * everyMs, fault }));
 }
 
-/** How many calls succeeded that ended in this span of simulated time. */
+/** Counts the successful calls that ended in this span of simulated time. */
 export function successesIn(
   { history }: SceneSeen,
   span: { readonly fromMs: number; readonly untilMs: number },
@@ -159,7 +159,7 @@ export function successesIn(
   ).length;
 }
 
-/** How long a client waited at most for an answer, of whatever kind, to a call since then. */
+/** The highest latency of any call, successful or not, that started at or after `fromMs`. */
 export function slowestCallMs({ history }: SceneSeen, since: { readonly fromMs: number }): number {
   const calls = history.filter(({ startMs }) => startMs >= since.fromMs);
   return Math.max(0, ...calls.map(({ startMs, endMs }) => (endMs ?? Infinity) - startMs));

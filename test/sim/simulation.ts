@@ -1,5 +1,5 @@
-// One whole run of one seed: nodes and clients under faults, then a calm end in which everybody
-// must be served again within bounded time, then the judgement over the history.
+// One complete run of a seed: nodes and clients under faults, then healing, after which every node
+// must serve within a time limit, and finally the check of the history.
 
 import { fork, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
@@ -21,76 +21,74 @@ import { World } from './world/world.ts';
 export interface SimulationOptions {
   readonly seed: number;
   readonly nodes: readonly string[];
-  /** The members of Prophet among them. */
+  /** The nodes that are Prophet members. */
   readonly prophets?: readonly string[];
-  /** Of the nodes that the plan is drawn for, those that the run does without. */
+  /** Nodes that the plan includes but the run omits. */
   readonly absent?: readonly string[];
   readonly makeNode: MakeNode;
   /** Simulated time with clients and faults. */
   readonly faultsMs: number;
-  /** Ends the faults earlier than the plan was drawn for. */
+  /** Ends the fault phase earlier than planned. */
   readonly faultsEndMs?: number | undefined;
-  /** Simulated time after the healing in which every node must serve. */
+  /** The simulated time after healing within which every node must serve. */
   readonly calmMsMax: number;
   readonly clients: number;
-  /** Longest pause of a client between two calls; a short one when left out. */
+  /** The longest pause of a client between two calls. Short by default. */
   readonly pauseMsMax?: number | undefined;
-  /** Beside the nodes, clients call programs that use the client library; not when left out. */
+  /** Whether clients also call through the client library. Off by default. */
   readonly programs?: boolean;
-  /** The nodes that clients call: all when left out. */
+  /** The nodes that clients call. Defaults to all. */
   readonly called?: readonly string[] | undefined;
   readonly keys: number;
-  /** Of 100 calls, how many are scans; none when left out. */
+  /** The percentage of calls that are scans, 0 by default. */
   readonly scanPercent?: number;
-  /** A steady one when left out. */
+  /** Defaults to a steady load. */
   readonly load?: Load;
-  /** When a machine may be lost for good, so that the others must do without; never if left out. */
+  /** Decides when a machine may be lost permanently. By default, never. */
   readonly mayLose?: MayLose | undefined;
-  /** Which records of a disk may be damaged; none if left out. */
+  /** Decides which records of a disk may be corrupted. By default, none. */
   readonly mayDamage?: MayDamage | undefined;
   readonly errands?: Errands;
-  /** Of `makeNode`. With it, an administrator changes Prophet's members throughout the run. */
+  /** The deployment that `makeNode` uses. If set, an administrator changes Prophet's members. */
   readonly deployment?: Deployment | undefined;
-  /** What is made of the plan that is drawn from the seed: less of it, or another one. */
+  /** Reduces or replaces the plan that the seed generated. */
   readonly plan?: (drawn: RunPlan) => RunPlan;
-  /** What else was drawn for this run: printed with the plan. */
+  /** The other random settings of this run, printed with the plan. */
   readonly settings?: string;
-  /** Looks at what lies on the disks once the clients are gone. */
+  /** Checks the disks after the clients have stopped. */
   readonly inspect?: Inspect;
-  /** Simulated time in which the disks must be as they should. */
+  /** The simulated time within which the disks must pass that check. */
   readonly settleMsMax?: number;
-  /** Somebody looks on, from the begin of the run. */
+  /** Called at the start of the run, to attach an observer. */
   readonly onBegin?: (run: RunSeen) => void;
 }
 
-/** A run to look at: nothing of it may be changed. */
+/** A view of a run for observers, which must not modify it. */
 export interface RunSeen {
   readonly scheduler: Scheduler;
   readonly world: World;
   readonly history: History;
 }
 
-/**
- * What the disks must look like in the end: at once `wrong`, or `unfinished` for a bounded time.
- */
+/** The result of a disk check. `wrong` fails the run immediately, `unfinished` after a timeout. */
 export type Inspection =
   | { readonly type: 'good' }
   | { readonly type: 'unfinished' | 'wrong'; readonly reason: string };
 
 export type Inspect = (disks: ReadonlyMap<string, Engine>) => Promise<Inspection>;
 
-/** How much happened in a run, also in one that failed. */
+/** The statistics of a run, whether it passed or failed. */
 export interface RunFigures {
   readonly events: number;
   readonly operations: number;
   readonly succeeded: number;
-  /** Refused or given up, and certainly not applied. */
+  /** Calls that were rejected or abandoned, and definitely not applied. */
   readonly failed: number;
   readonly unknown: number;
   /** How many nodes took part, and how many faults the plan has. */
   readonly nodes: number;
   readonly planned: number;
-  /** How many faults of each kind were carried out. */
+  /** The number of injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
   /** Simulated time of the whole run. */
   readonly simulatedMs: number;
@@ -100,17 +98,17 @@ export interface RunFigures {
 
 export interface SimulationReport extends RunFigures {
   readonly digest: string;
-  /** Simulated time from the healing until every node served. */
+  /** Simulated time from healing until every node served. */
   readonly recoveryMs: number;
-  /** What was drawn before the run, for people. */
+  /** The plan in human-readable form. */
   readonly plan: string;
 }
 
-/** What a run did wrong, with the seed and the plan that show it again. */
+/** The failure of a run, with the seed and plan that reproduce it. */
 export class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure';
   readonly kind: 'crashed' | 'unsafe' | 'not-live' | 'not-linearizable' | 'undecided' | 'diverged';
-  /** The claim that does not hold: the message without its plan and its events. */
+  /** The violated property: the message without the plan and events. */
   readonly reason: string;
   readonly figures: RunFigures;
 
@@ -128,9 +126,9 @@ export class SimulationFailure extends Error {
 
 /** Faults begin once the nodes had time to find each other. */
 const FIRST_FAULT_MS = 500;
-/** Calls in a row that each node must answer after the healing. */
+/** The number of consecutive calls that each node must serve after healing. */
 const STREAK_WANTED = 5;
-/** Between two looks at the disks. */
+/** The interval between disk checks. */
 const INSPECT_MS = 500;
 const PAUSE_MS_MAX = 60;
 const DEADLINE_MS_MIN = 200;

@@ -1,4 +1,4 @@
-// `mkv` without a process: what a command prints, and how it ends.
+// Runs `mkv` in the test's process and captures its output and exit code.
 
 import { SeededRandom } from '../../kernel/random.ts';
 import type { Environment } from '../output/terminal.ts';

@@ -15,7 +15,7 @@ export interface GenerateOptions {
   readonly random: Random;
   readonly operations: number;
   readonly processes: number;
-  /** Of 100 operations, how many lose their answer; half of those take effect, maybe much later. */
+  /** The percentage of operations that lose their response. Half take effect, maybe much later. */
   readonly unknownPercent: number;
 }
 
@@ -37,7 +37,7 @@ class Generator {
   readonly #history: History;
   readonly #idle: number[];
   #running: Call[] = [];
-  /** Calls without an answer that may still take effect. */
+  /** Calls without a response that may still take effect. */
   #lost: Call[] = [];
   #begun = 0;
   #nextProcess: number;
@@ -96,7 +96,7 @@ class Generator {
     return { type: 'put', value: `v${this.#begun}`, ...condition };
   }
 
-  /** One call that waits, or a lost one from long ago, takes effect. */
+  /** Applies one pending call, or an earlier call whose response was lost. */
   #effect(): void {
     const { random } = this.#options;
     if (this.#lost.length > 0 && chance(random, 1, 8)) {

@@ -1,4 +1,4 @@
-// Batches of writes as clients of a run make them, and what their answers say about single keys.
+// Generates random write batches and converts their responses into per-key outcomes.
 
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import type { MatrixError } from '../../../src/kernel/errors.ts';
@@ -15,16 +15,16 @@ export interface BatchedCall {
 }
 
 interface BatchDraw {
-  /** Of the batch in the history. */
+  /** The number of the batch in the history. */
   readonly number: number;
-  /** What each put writes. */
+  /** The value of every put. */
   readonly value: string;
   readonly versionOf: (key: string) => number | undefined;
 }
 
 const KEYS_MAX = 4;
 
-/** Neighbours, as these often lie in one shard. */
+/** Picks adjacent keys, because they often belong to the same shard. */
 export function drawBatch(
   random: Random,
   all: readonly string[],
@@ -51,7 +51,7 @@ export function endingsOfBatch({ applied, results }: BatchResult): Endings {
   return { type: 'ok', each };
 }
 
-/** A split has parted the keys: the store has done all that it owes. */
+/** Whether the batch was correctly rejected because a split put its keys in different shards. */
 export function isApart({ code }: MatrixError): boolean {
   return code === 'INVALID_ARGUMENT';
 }

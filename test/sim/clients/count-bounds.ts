@@ -1,6 +1,6 @@
-// What a count of keys may say: at least the keys that were there all the time that it took, at
-// most those that can have been there at any moment of it. A count over several shards is no
-// snapshot, so each key counts on its own.
+// The bounds of a valid count: at least the keys that existed throughout the call, and at most
+// those that may have existed at any point during it. A count over several shards is not a
+// snapshot, so each key is considered separately.
 
 import type { Operation } from '../../../src/verify/history.ts';
 
@@ -11,14 +11,14 @@ export interface CountBounds {
 
 type Presence = 'present' | 'absent';
 
-/** The state behind an answer that had ended before the count began. */
+/** The state of a key, as shown by a response that arrived before the count started. */
 interface Evidence {
   readonly presence: Presence;
-  /** When its operation began: the state is no older. */
+  /** The start of that operation. The state is at least this recent. */
   readonly start: number;
 }
 
-/** `operations` are all that had begun when the count was answered; `start` is where it began. */
+/** `operations` holds all that started before the count returned. The count started at `start`. */
 export function boundsOfCount(
   operations: readonly Operation[],
   { keys, start }: { readonly keys: readonly string[]; readonly start: number },
@@ -29,7 +29,7 @@ export function boundsOfCount(
   return { min: countOf('present'), max: keys.length - countOf('absent') };
 }
 
-/** Undefined where the key may have come or gone. */
+/** Returns undefined if the key may have been created or deleted. */
 function presenceSince(start: number, operations: readonly Operation[]): Presence | undefined {
   let last: Evidence = { presence: 'absent', start: 0 };
   for (const operation of operations) {
@@ -48,7 +48,7 @@ function presenceBehind({ action, ending }: Operation): Presence | undefined {
   return result.existed === true ? 'present' : 'absent';
 }
 
-/** Whether the operation may have changed the state behind the evidence into the other one. */
+/** Whether the operation may have reversed the state that the evidence shows. */
 function mayUndo({ action, ending, end }: Operation, { presence, start }: Evidence): boolean {
   if (action.type !== (presence === 'present' ? 'delete' : 'put')) return false;
   if (ending.type !== 'ok') return ending.type === 'unknown';

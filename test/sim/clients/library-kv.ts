@@ -1,6 +1,6 @@
-// The client library with the face of a node, so that whoever calls nodes can call through it as
-// well, and is judged alike. Deadlines are moments on the clock of the client, and kept: of a
-// library a program may expect that each call ends.
+// Adapts the client library to a node's `KvService`, so that the same workload and checks apply to
+// both. Deadlines use the client's clock and are enforced, because an application can expect every
+// library call to end.
 
 import type { Client } from '../../../src/client/client.ts';
 import { keyAfter } from '../../../src/kernel/bytes.ts';
@@ -14,13 +14,13 @@ import type {
 import type { CallContext, KvService } from '../../../src/node/routing/services.ts';
 
 export interface LibraryKvOptions {
-  /** Asked anew for each call: a program may begin again with another one. */
+  /** Called for each request, because the application may restart with a new client. */
   readonly client: () => Client;
   readonly clock: Clock;
   readonly onLate: (error: Error) => void;
 }
 
-/** How much later than its deadline a call may end: deadlines are looked at together. */
+/** How long a call may overrun its deadline. The library checks deadlines in batches. */
 const LATE_MS_MAX = 10;
 
 export function libraryKv({ client, clock, onLate }: LibraryKvOptions): KvService {
@@ -66,7 +66,7 @@ function fieldsOf({ key, value, version }: ScanItem): ScanItem {
   return { key, value, version };
 }
 
-/** A scan that ended at its limit says nothing about the keys behind. */
+/** A scan that stopped at its limit gives no information about the remaining keys. */
 function resultOf(items: readonly ScanItem[], { limit, reverse }: ScanRequest): ScanResult {
   const last = items.at(-1);
   if (last === undefined || items.length < limit) return { items };

@@ -1,21 +1,18 @@
-// How the clients of a run call, beside which keys: steadily, or as clients do in real life.
+// The load pattern of a run: steady, or uneven like that of real clients.
 
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 
-/** What is unusual about the calls of a run. */
+/** How the load differs from a steady one. */
 export interface Load {
-  /** Of 100 values, how many have several KiB. */
+  /** The percentage of values that are several KiB long. */
   readonly largePercent: number;
-  /** Of 100 calls, how many begin a burst: many calls without a pause. */
+  /** The percentage of calls that start a burst of calls without pauses. */
   readonly burstPercent: number;
-  /** Of 100 calls without a good end, how many are made again at once, at another node. */
+  /** The percentage of unsuccessful calls that are retried immediately on another node. */
   readonly retryPercent: number;
-  /**
-   * For so long all clients call, then all are quiet for as long, and so on; all call always when
-   * 0.
-   */
+  /** All clients alternate between active and idle periods of this length. 0 means never idle. */
   readonly restMs: number;
-  /** Of 100 calls, how many write several keys at once. */
+  /** The percentage of calls that are batches. */
   readonly batchPercent: number;
 }
 
@@ -35,7 +32,7 @@ export function drawRestMs(random: Random): number {
   return between(random, REST_MS_MIN, REST_MS_MAX);
 }
 
-/** Each of them in half of all runs. */
+/** Each percentage is zero in half of the runs. */
 export function drawLoad(random: Random): Omit<Load, 'restMs' | 'batchPercent'> {
   return {
     largePercent: drawPercent(random, LARGE_PERCENT_MAX),
@@ -44,7 +41,7 @@ export function drawLoad(random: Random): Omit<Load, 'restMs' | 'batchPercent'> 
   };
 }
 
-/** In half of all runs. */
+/** Zero in half of the runs. */
 export function drawBatchPercent(random: Random): number {
   return drawPercent(random, BATCH_PERCENT_MAX);
 }

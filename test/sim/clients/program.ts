@@ -1,6 +1,6 @@
-// A program that uses the client library, on the machine of a node and behind its cables: what cuts
-// the node off leaves the program with this node alone. It outlives the node. Now and then it
-// begins anew with another client, while the old one closes as it would at the end of a program.
+// An application that uses the client library. It shares the machine and network of a node, so a
+// partition that isolates the node leaves the application with only that node. It outlives the
+// node. Occasionally it restarts with a new client and closes the old one, as it would on exit.
 
 import { Client } from '../../../src/client/client.ts';
 import type { Dial } from '../../../src/client/ports.ts';
@@ -11,23 +11,23 @@ import { libraryKv } from './library-kv.ts';
 
 export interface ProgramOptions {
   readonly machine: string;
-  /** All of them. */
+  /** All nodes of the cluster. */
   readonly nodes: readonly string[];
   readonly clock: Clock;
   readonly random: Random;
   readonly dial: Dial;
-  /** Told of what the library must never do. */
+  /** Called when the library violates its contract. */
   readonly onBug: (error: unknown) => void;
 }
 
-/** So few keys that a scan has several pages. */
+/** Small enough that a scan needs several pages. */
 const SCAN_PAGE = 3;
 const LIFE_MS_MIN = 1_000;
 const LIFE_MS_MAX = 20_000;
 /** Longer than any call of a run. */
 const CLOSE_MS_MAX = 5_000;
 
-/** Of the program on this machine. */
+/** The name of the application on this machine. */
 export function programOn(machine: string): string {
   return `program on ${machine}`;
 }

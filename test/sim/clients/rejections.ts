@@ -1,6 +1,5 @@
-// What a service may answer in place of what it was asked for. INTERNAL is what a foreign error
-// becomes at a gate: here, where nothing is foreign but the failures of simulated disks, any other
-// is a bug.
+// The errors that a service may return. Validation boundaries convert unexpected errors to
+// INTERNAL. Only simulated disk failures may cause that here, so any other INTERNAL is a bug.
 
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { tellsOfDisk } from '../world/disk-faults.ts';

@@ -1,5 +1,5 @@
-// What a scan says about single keys. A scan is no snapshot: it is as many reads as it covers keys,
-// each at its own moment between the begin and the end of the call, and is judged as that.
+// Converts a scan into per-key outcomes. A scan is not a snapshot, so it is checked as one read per
+// key, each at its own point between the start and the end of the call.
 
 import { compareBytes, EMPTY, utf8, view } from '../../../src/kernel/bytes.ts';
 import type { ScanRequest, ScanResult } from '../../../src/kernel/kv-types.ts';
@@ -8,13 +8,13 @@ import type { Ending } from '../../../src/verify/history.ts';
 
 export interface Endings {
   readonly type: 'ok';
-  /** In the order of the keys. */
+  /** In key order. */
   readonly each: readonly Ending[];
 }
 
 /**
- * A scan from either side, of everything or of a part, with or without room for all. `keys` are
- * those that it is about, of the keys given in their order.
+ * A random scan: forward or reverse, full or partial, with a limit that may cut it short. `all`
+ * must be sorted. The returned `keys` are those in the scanned range.
  */
 export function drawScan(
   random: Random,
@@ -33,12 +33,12 @@ export function drawScan(
   return { keys, request };
 }
 
-/** Nothing stands for everything. */
+/** An empty bound means unbounded. */
 function boundOf(key: string | undefined): Uint8Array {
   return key === undefined ? EMPTY : utf8(key);
 }
 
-/** Keys behind the place where the scan ended are as unknown as without it. */
+/** Keys beyond the point where the scan stopped remain unknown. */
 export function endingsOfScan(scan: {
   readonly keys: readonly string[];
   readonly request: ScanRequest;

@@ -1,6 +1,6 @@
-// One client of a run: draws calls, makes them, and remembers versions for compare-and-set.
-// Everything that it asked and heard goes into the history. Values are unique, so that a read says
-// which write it saw.
+// One simulated client. It makes random calls, remembers versions for compare-and-set, and records
+// every request and response in the history. Values are unique, so a read identifies the write that
+// it observed.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { compareBytes, utf8, view } from '../../../src/kernel/bytes.ts';
@@ -22,7 +22,7 @@ export interface ClientOptions {
   readonly clock: Clock;
   readonly history: History;
   readonly keys: number;
-  /** Of 100 calls, how many look at many keys at once. */
+  /** The percentage of calls that read a range of keys. */
   readonly scanPercent: number;
   readonly load: Load;
   readonly deadlineMsMin: number;
@@ -32,9 +32,9 @@ export interface ClientOptions {
 export interface Call {
   readonly endpoint: Endpoint;
   readonly process: number;
-  /** What a put writes. */
+  /** The value to put. */
   readonly value: string;
-  /** The last call is made again. */
+  /** Whether to retry the previous call. */
   readonly isAgain: boolean;
 }
 
@@ -45,7 +45,7 @@ interface Access {
 
 type Kind = 'access' | 'scan' | 'count' | 'batch';
 
-/** So much later than the deadline, a client gives up by itself, as on a broken connection. */
+/** A client gives up this long after the deadline, as it would on a broken connection. */
 const PATIENCE_MS = 500;
 const LARGE_BYTES_MIN = 1_024;
 const LARGE_BYTES_MAX = 8_192;
@@ -62,7 +62,7 @@ export class SimulatedClient {
     this.#options = options;
   }
 
-  /** Makes one call, another one or the last one again, and tells how it ended. */
+  /** Makes a new call or retries the previous one, and returns the outcome. */
   async call(call: Call): Promise<Ending['type']> {
     if (!call.isAgain) this.#kind = this.#drawKind();
     switch (this.#kind) {
@@ -82,7 +82,7 @@ export class SimulatedClient {
     if (chance(this.#random, scanPercent, 100)) {
       return chance(this.#random, 1, 4) ? 'count' : 'scan';
     }
-    // Without batches a seed draws what it has always drawn.
+    // Consumes no randomness when batches are off, so that those seeds keep their runs.
     const isBatch = load.batchPercent > 0 && chance(this.#random, load.batchPercent, 100);
     return isBatch ? 'batch' : 'access';
   }
@@ -100,7 +100,7 @@ export class SimulatedClient {
     return ending.type;
   }
 
-  /** A write that is made again writes another value: a read must say which of the two it saw. */
+  /** A retried put uses a new value, so that a read can distinguish the two attempts. */
   #drawAccess(value: string, isAgain: boolean): Access {
     const { action: last, key: lastKey } = this.#last ?? {};
     if (isAgain && last !== undefined && lastKey !== undefined) {
@@ -118,7 +118,7 @@ export class SimulatedClient {
     return value.padEnd(between(this.#random, LARGE_BYTES_MIN, LARGE_BYTES_MAX), '.');
   }
 
-  /** Each key that the answer speaks of was read at some moment of the scan, each on its own. */
+  /** Records each key that the response covers as a separate read during the scan. */
   async #scan({ endpoint, process }: Call): Promise<Ending['type']> {
     const { keys, request } = drawScan(this.#random, this.#allKeys());
     const action: Action = { type: 'get' };
@@ -129,7 +129,7 @@ export class SimulatedClient {
     return ending.type;
   }
 
-  /** No single key can tell whether a number is right, so that it is judged at once. */
+  /** Checks the count immediately, because per-key histories cannot verify it. */
   async #count({ endpoint }: Call): Promise<Ending['type']> {
     const { history } = this.#options;
     const { keys, request } = drawScan(this.#random, this.#allKeys());
@@ -144,7 +144,7 @@ export class SimulatedClient {
     return violated(`A node counts ${count} keys from ${range}, where ${min} to ${max} are`);
   }
 
-  /** Several writes at once; which of them are one batch the history says. */
+  /** Writes a batch. The history records which writes belong to it. */
   async #batch({ endpoint, process, value }: Call): Promise<Ending['type']> {
     const batch = drawBatch(this.#random, this.#allKeys(), {
       number: this.#options.history.operations().length,
@@ -169,9 +169,7 @@ export class SimulatedClient {
     return isParted ? 'ok' : ending.type;
   }
 
-  /**
-   * One call that is about several keys: each has its own place in the history, and its own ending.
-   */
+  /** Makes one call on several keys. Each key gets its own history entry and outcome. */
   async #together(
     calls: readonly (Access & { readonly process: number })[],
     endpoint: Endpoint,
@@ -191,7 +189,7 @@ export class SimulatedClient {
     return Array.from({ length: this.#options.keys }, (_, position) => keyNamed(position));
   }
 
-  /** The answer, or "unknown" when the node stays silent, for instance because it died. */
+  /** Returns the response, or "unknown" if the node does not respond, for example after a crash. */
   #perform<Answer>(
     endpoint: Endpoint,
     work: (context: CallContext) => Promise<Answer>,
@@ -222,7 +220,7 @@ export class SimulatedClient {
   }
 }
 
-/** In the order of their numbers. */
+/** Key names sort in numeric order. */
 function keyNamed(position: number): string {
   return `key-${String(position).padStart(2, '0')}`;
 }

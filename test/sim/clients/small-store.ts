@@ -1,5 +1,5 @@
-// A small store in simulated time, for the tests of whoever asks and judges: right, or wrong in one
-// way.
+// A small store in simulated time for testing workloads and checkers. It is either correct or has
+// one chosen bug.
 
 import { sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
@@ -28,13 +28,13 @@ interface Stored {
   readonly version: number;
 }
 
-/** One atomic map behind two names; a call takes effect somewhere between its begin and its end. */
+/** One atomic map served under two node names. A call takes effect between its start and end. */
 export class SmallStore {
   readonly clock: SimulatedClock;
   readonly #random: Random;
   readonly #bug: Bug;
   readonly #keys = new Map<string, Stored>();
-  /** What the keys were a while ago. */
+  /** Earlier values of the keys. */
   readonly #past = new Map<string, Stored>();
   #version = 0;
   isDown = false;
@@ -45,7 +45,7 @@ export class SmallStore {
     this.#bug = options.bug;
   }
 
-  /** The keys that are there. */
+  /** The keys that currently exist. */
   keys(): readonly string[] {
     return [...this.#keys.keys()];
   }
@@ -78,7 +78,7 @@ export class SmallStore {
     return answer;
   }
 
-  /** Half of these writes happen, later. */
+  /** Half of these writes take effect later. */
   async #loseAnswer<Answer>(effect: () => Answer): Promise<Answer> {
     const lateMs = between(this.#random, 0, 400);
     if (chance(this.#random, 1, 2)) this.clock.after(lateMs, effect);
@@ -128,8 +128,8 @@ export class SmallStore {
   }
 
   /**
-   * Where a page ends is the store's own affair: behind its last key, or at the one that follows
-   * now.
+   * A store may continue a scan either just after the last key of the page or at the next existing
+   * key.
    */
   #drawNext(last: string | undefined, following: string | undefined): string | undefined {
     if (following === undefined) return undefined;

@@ -1,5 +1,5 @@
-// The clients of a run: each calls one node after the other, at its own pace, and counts how the
-// nodes serve. What it calls is the matter of simulated-client.ts.
+// Runs the clients and tracks how well each node serves them. Each client calls one node at a time,
+// at its own pace. simulated-client.ts chooses the calls.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
@@ -13,17 +13,17 @@ export interface WorkloadOptions extends ClientOptions {
   readonly clients: number;
   /** Longest pause of a client between two calls. */
   readonly pauseMsMax: number;
-  /** Told of everything that a service may not throw: a bug. */
+  /** Called with any error that a service must not throw, which indicates a bug. */
   readonly onBug: (error: unknown) => void;
-  /** Told of each ending, for the trace. */
+  /** Called with each outcome, for the trace. */
   readonly onEnding?: (line: string) => void;
 }
 
-/** How a client goes on after a call. */
+/** How a client continues after a call. */
 interface Pace {
-  /** So many calls without a pause. */
+  /** The number of calls to make without a pause. */
   readonly atOnce: number;
-  /** The last call is made again, at any node but this. */
+  /** If set, the client retries the last call on any node except this one. */
   readonly again?: string;
 }
 
@@ -53,7 +53,7 @@ export class Workload {
     }
   }
 
-  /** Each client ends after the call that it is in. */
+  /** Each client stops after its current call. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -62,12 +62,12 @@ export class Workload {
     return this.#isStopped && this.#clientsRunning === 0;
   }
 
-  /** Starts to count anew: see `streak`. */
+  /** Resets the counters behind `streak`. */
   resetStreaks(): void {
     this.#streaks.clear();
   }
 
-  /** How many calls in a row have succeeded at the node where the fewest did. */
+  /** The minimum, over all nodes, of the number of consecutive successful calls. */
   streak(): number {
     const present = this.#options.targets.filter((target) => !target.isLost());
     return Math.min(...present.map(({ name }) => this.#streaks.get(name) ?? 0));
@@ -115,7 +115,7 @@ export class Workload {
   ): Pace {
     const { burstPercent, retryPercent } = this.#options.load;
     const left = Math.max(0, last.pace.atOnce - 1);
-    // Not more than once: a node that has just started refuses at once, and no time would pass.
+    // Retry only once: a starting node rejects immediately, so time would not advance.
     const isFirst = last.pace.again === undefined;
     if (!last.isGood && isFirst && chance(random, retryPercent, 100)) {
       return { atOnce: Math.max(1, left), again: last.target.name };

@@ -1,4 +1,4 @@
-// The words of `npm run sim`, and how a run that was cut down is written as a command.
+// Parses the arguments of `npm run sim`, and formats a reduced run as a command.
 
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { PARTS, type Part, type Reduction } from '../faults/reduction.ts';
@@ -11,9 +11,9 @@ export interface SimulatorOptions {
   readonly seeds: number;
   readonly from: number;
   readonly jobs: number;
-  /** Disks are wiped in each run, whatever its seed draws. */
+  /** Wipes disks in every run, regardless of the seed. */
   readonly wipes: boolean;
-  /** Planted bugs to look for, in place of real ones. */
+  /** Planted bugs to search for instead of real ones. */
   readonly mutants?: readonly Mutant[];
   readonly reduction: Reduction;
 }
@@ -45,7 +45,7 @@ The same seed on the same code reproduces a run event by event.
 Exit codes: 0 all passed, 1 a violation or an undetected planted bug, 2 usage error.
 `;
 
-/** Throws CommanderError, which has printed what is wrong. */
+/** Throws CommanderError after printing the problem. */
 export function readOptions(args: readonly string[]): SimulatorOptions {
   const program = command().exitOverride().parse(args, { from: 'user' });
   const { keep, without, clients, keys, nodes, until, mutants, ...rest } = program.opts<Parsed>();
@@ -71,7 +71,7 @@ export function readOptions(args: readonly string[]): SimulatorOptions {
   return { ...rest, reduction, mutants: mutants === true ? MUTANTS : mutants };
 }
 
-/** What to type to see this run again. */
+/** The command that replays this run. */
 export function commandOf(seed: number, reduction: Reduction = {}): string {
   const { keep, without, clients, keys, nodes, faultsMs, wipes } = reduction;
   const words: [string, string | number | undefined][] = [

@@ -1,13 +1,12 @@
-// How far a long search has come: a bar that is drawn over itself where a person looks on, and a
-// line now and then where not.
+// Shows the progress of a long search: a bar on a terminal, and an occasional line otherwise.
 
 export interface ProgressOptions {
   readonly total: number;
-  /** What is counted, and what it is called when one goes wrong. */
+  /** The labels for the counted items and for the failed ones. */
   readonly words: readonly [things: string, wrong: string];
   readonly isTerminal: boolean;
   readonly write: (text: string) => void;
-  /** Milliseconds, of any clock. */
+  /** The time in milliseconds, from any clock. */
   readonly now: () => number;
 }
 
@@ -37,7 +36,7 @@ export class Progress {
     write(isTerminal ? `\r${bar(done / total)} ${text}\u001b[K` : `${text}\n`);
   }
 
-  /** Leaves nothing of the bar behind: what follows begins on a line of its own. */
+  /** Erases the bar, so that later output starts on an empty line. */
   clear(): void {
     if (this.#options.isTerminal) this.#options.write('\r\u001b[K');
   }

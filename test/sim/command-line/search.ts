@@ -1,5 +1,5 @@
-// Runs a range of seeds in several processes: a simulation keeps one core busy, and a process that
-// breaks takes no other seed with it.
+// Runs a range of seeds in several processes, because a simulation uses only one core, and so that
+// a crash affects only one seed.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
@@ -10,16 +10,16 @@ export interface SearchOptions {
   readonly from: number;
   readonly seeds: number;
   readonly jobs: number;
-  /** Disks are wiped in each run. */
+  /** Wipes disks in every run. */
   readonly wipes: boolean;
-  /** In the order in which they end. */
+  /** Called in order of completion. */
   readonly onOutcome: (outcome: SeedOutcome) => void;
   readonly signal: AbortSignal;
 }
 
 const WORKER = join(import.meta.dirname, 'seed-worker.ts');
 
-/** Resolves when every seed was run, or when it was aborted. */
+/** Resolves when all seeds have run or the search is aborted. */
 export async function search(options: SearchOptions): Promise<void> {
   let next = options.from;
   const end = options.from + options.seeds;

@@ -1,30 +1,30 @@
-// One seed, run to its end, as plain data that can travel between processes.
+// The outcome of one seed, as plain data that can be sent between processes.
 
 import { runCluster } from '../cluster-run.ts';
 import type { Reduction } from '../faults/reduction.ts';
 import { type RunFigures, SimulationFailure, type SimulationReport } from '../simulation.ts';
 
 export interface SeedFailure {
-  /** Failures of one kind are taken for the same while a run is cut down. */
+  /** Shrinking treats failures of the same kind as the same failure. */
   readonly kind: string;
-  /** For the table: one line. */
+  /** One line for the summary table. */
   readonly reason: string;
-  /** Everything that is known: plan, last events, stack. */
+  /** The full report: plan, last events and stack. */
   readonly story: string;
 }
 
 export interface SeedOutcome {
   readonly seed: number;
-  /** Of all threads: compiling and collecting garbage count as well. */
+  /** The CPU time of all threads, including compilation and garbage collection. */
   readonly processorMs: number;
-  /** Undefined when the run broke before anything could be counted. */
+  /** Undefined if the run crashed before it collected statistics. */
   readonly figures: RunFigures | undefined;
-  /** Of a run that passed. */
+  /** Set if the run passed. */
   readonly report: SimulationReport | undefined;
   readonly failure: SeedFailure | undefined;
 }
 
-/** What no promise chain took up: it belongs to the seed that is running. */
+/** An unhandled rejection, which is attributed to the running seed. */
 let strayError: { readonly error: unknown } | undefined;
 process.on('unhandledRejection', (error) => {
   strayError ??= { error };
@@ -34,7 +34,7 @@ export function runSeed(seed: number, reduction: Reduction = {}): Promise<SeedOu
   return outcomeOf(seed, () => runCluster(seed, reduction));
 }
 
-/** Whatever kind of run it is that the seed is for. */
+/** Executes any kind of run for a seed and captures its outcome. */
 export async function outcomeOf(
   seed: number,
   run: () => Promise<SimulationReport>,

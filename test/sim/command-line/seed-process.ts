@@ -1,28 +1,30 @@
-// The two ends of a process that runs seeds: it is sent one after the other, and answers with what
-// came of each.
+// Both sides of the protocol with a worker process. The parent sends one seed at a time, and the
+// worker responds with its outcome.
 
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { SeedOutcome } from './seed-outcome.ts';
 
-/** In the process itself. */
+/** The worker's side. */
 export function answerSeeds(run: (seed: number) => Promise<SeedOutcome>): void {
   process.on('message', (seed: number) => {
     void run(seed).then((outcome) => process.send?.(outcome));
   });
-  // Ctrl-C reaches the whole group; the parent decides when it is over.
+  // Ctrl-C reaches the whole process group, but the parent decides when to stop.
   process.on('SIGINT', () => {});
   process.on('disconnect', () => process.exit());
 }
 
-/** In its parent. Of kind `died` when the process has ended: it can run no other. */
+/**
+ * The parent's side. A failure of kind `died` means that the worker exited and cannot be reused.
+ */
 export async function runIn(worker: ChildProcess, seed: number): Promise<SeedOutcome> {
   worker.send(seed);
   const heard = await hear<SeedOutcome>(worker);
   return 'end' in heard ? deathOf(seed, heard.end) : heard.word;
 }
 
-/** What the process says next, or what it ended with. */
+/** Waits for the worker's next message, or for its exit code or signal. */
 export async function hear<Word>(
   worker: ChildProcess,
 ): Promise<{ readonly word: Word } | { readonly end: string }> {

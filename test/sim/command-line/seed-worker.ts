@@ -1,5 +1,4 @@
-// A process that runs what the seeds draw that it is sent; with `--wipes` disks are wiped in each
-// run.
+// A worker process that runs the seeds it receives. With `--wipes`, every run wipes disks.
 
 import { runSeed } from './seed-outcome.ts';
 import { answerSeeds } from './seed-process.ts';

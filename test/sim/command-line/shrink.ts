@@ -1,26 +1,26 @@
-// Cuts a failing run down: fewer faults (delta debugging), then whatever else can go, as long as a
-// failure of the same kind remains.
+// Shrinks a failing run. It removes faults (delta debugging) and then other parts of the run, for
+// as long as the run fails in the same way.
 
 import { PARTS, type Reduction } from '../faults/reduction.ts';
 
 export interface ShrinkOptions {
-  /** What was left out to begin with. */
+  /** The reduction to start from. */
   readonly from: Reduction;
-  /** How many faults the whole plan has. */
+  /** The number of faults in the full plan. */
   readonly faults: number;
   readonly nodes: number;
-  /** Runs the seed with less, and says whether it still fails in the same way. */
+  /** Runs the reduced seed and returns whether it still fails in the same way. */
   readonly stillFails: (reduction: Reduction) => Promise<boolean>;
   readonly onStep: (reduction: Reduction) => void;
 }
 
-/** Tried from the least on. */
+/** Tried in ascending order. */
 const CLIENTS = [1, 2, 4];
 const KEYS = [1, 2];
 const NODES_MIN = 3;
 const FAULTS_MS = [2_000, 5_000, 10_000];
 
-/** The least that still fails. */
+/** Returns the smallest run found that still fails. */
 export async function shrink(options: ShrinkOptions): Promise<Reduction> {
   const { nodes, stillFails, onStep } = options;
   let smallest = options.from;
@@ -38,12 +38,12 @@ export async function shrink(options: ShrinkOptions): Promise<Reduction> {
   await first(KEYS, (keys) => tryOut({ keys }));
   await first(range(NODES_MIN, nodes), (count) => tryOut({ nodes: count }));
   await first(FAULTS_MS, (faultsMs) => tryOut({ faultsMs }));
-  // With all the rest gone, more faults may be superfluous.
+  // The other reductions may have made more faults unnecessary.
   await fewerFaults(smallest.keep ?? all, (keep) => tryOut({ keep }));
   return smallest;
 }
 
-/** Leaves out ever smaller pieces, until none of single faults can go (ddmin, Zeller). */
+/** Removes ever smaller chunks until no single fault can be removed (Zeller's ddmin). */
 async function fewerFaults(
   faults: readonly number[],
   keep: (kept: readonly number[]) => Promise<boolean>,

@@ -1,9 +1,9 @@
-// What many runs came to together, and the table that tells it.
+// Aggregates the statistics of many runs and formats them as a table.
 
 import { formatTable } from '../../../src/cli/output/table.ts';
 import type { SeedOutcome } from './seed-outcome.ts';
 
-/** Failed seeds that the table names; the others are counted. */
+/** How many failed seeds the table lists. The rest are only counted. */
 const FAILURES_SHOWN = 20;
 
 export class Totals {
@@ -50,7 +50,7 @@ export class Totals {
     }
   }
 
-  /** `realMs` is the time that all of it took, on all cores together. */
+  /** `realMs` is the wall-clock duration of the whole search. */
   describe(realMs: number): string {
     const seconds = realMs / 1000;
     const figures: [string, string][] = [
@@ -78,7 +78,7 @@ export class Totals {
     ].join('\n');
   }
 
-  /** These do not depend on how busy the cores are with other things, or much less. */
+  /** These rates use CPU time, so other load on the machine affects them much less. */
   #describeSpeeds(): [string, string][] {
     return [...this.#times]
       .sort(([a], [b]) => a - b)

@@ -1,5 +1,5 @@
-// The administrator of a run: hands leaderships from store to store and drains stores, at any
-// moment and at any node, without looking whether it is a good one. Refusals are part of the game.
+// A simulated administrator that transfers leaderships and drains stores at arbitrary times,
+// through any node, without checking whether that is safe. Rejections are expected.
 
 import { must } from '../../../src/kernel/assert.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
@@ -10,7 +10,7 @@ import type { AdminService, CallContext } from '../../../src/node/routing/servic
 import { isRejection } from '../clients/rejections.ts';
 import type { Target } from '../world/targets.ts';
 
-/** What an administrator does in a run. */
+/** The actions that the administrator performs in a run. */
 export interface Errands {
   readonly transfers: boolean;
   readonly drains: boolean;
@@ -27,7 +27,7 @@ export interface AdministratorOptions {
 
 const PAUSE_MS_MAX = 1_500;
 const CALL_MS = 2_000;
-/** So much later than the deadline nobody waits for an answer any more. */
+/** The administrator stops waiting for a response this long after the deadline. */
 const PATIENCE_MS = 500;
 
 export class Administrator {
@@ -44,7 +44,7 @@ export class Administrator {
     this.#run().catch((error: unknown) => this.#options.onBug(error));
   }
 
-  /** From now on only what was drained is put back into service. */
+  /** From now on, the administrator only cancels its drains. */
   leave(): void {
     this.#isLeaving = true;
   }
@@ -65,19 +65,19 @@ export class Administrator {
     this.#isDone = true;
   }
 
-  /** One store at a time. */
+  /** Drains one store at a time. */
   async #drain(admin: AdminService, context: CallContext, random: Random): Promise<void> {
     if (this.#drained.size > 0) {
       await this.#cancelDrains(admin, context);
       return;
     }
     const { id } = pick(await admin.stores(context), random);
-    // Whatever the answer says, it may have happened.
+    // The drain may take effect regardless of the response.
     this.#drained.add(id);
     await admin.drain(id, context);
   }
 
-  /** A refusal for good says that there is nothing to cancel: the store is removed already. */
+  /** A non-retryable rejection means that the store is already removed. */
   async #cancelDrains(admin: AdminService, context: CallContext): Promise<void> {
     for (const id of this.#drained) {
       try {
@@ -89,7 +89,7 @@ export class Administrator {
     }
   }
 
-  /** A node that does not answer any more is left alone, as a person would do. */
+  /** Gives up on a node that does not respond, as a person would. */
   async #try(
     name: string,
     work: (admin: AdminService, context: CallContext, random: Random) => Promise<void>,
@@ -118,7 +118,7 @@ async function transfer(admin: AdminService, context: CallContext, random: Rando
   await admin.transferLeader({ shardId: shard.id, storeId }, context);
 }
 
-/** Rejects as a refusal when there is nothing to choose from. */
+/** Throws an ordinary rejection if the list is empty. */
 function pick<Thing>(things: readonly Thing[], random: Random): Thing {
   if (things.length === 0) throw new MatrixError('NOT_FOUND', 'There is nothing to choose from');
   return must(things[random.below(things.length)], 'The index is in range');

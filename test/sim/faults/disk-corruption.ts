@@ -1,4 +1,4 @@
-// What is damaged on a disk, noticed or not, judged by what lies there, and whom it belongs to.
+// Finds the corrupt records on a disk, whether or not the node has noticed them, and their owners.
 
 import { type KeyRange, rangeContains } from '../../../src/kernel/bytes.ts';
 import { CorruptionError } from '../../../src/kernel/corruption.ts';
@@ -18,12 +18,12 @@ import { readAll } from '../invariants/disk-leftovers.ts';
 import { shardIdIn } from '../invariants/stored-key.ts';
 import { kindOfRecord } from './record-kinds.ts';
 
-/** Whom a damaged record belongs to: a shard, or the store as a whole. */
+/** The owner of a corrupt record: a shard, or the store itself. */
 export type Owner = ShardId | 'store';
 
 const EVERYTHING: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) };
 
-/** What is damaged on a disk, noticed or not, and one reason for each. */
+/** Returns each owner with corruption on the disk, detected or not, and one reason for it. */
 async function findDamage(disk: Engine): Promise<ReadonlyMap<Owner, string>> {
   const ownerOf = await ownersOn(disk);
   const damage = new Map<Owner, string>();
@@ -39,14 +39,14 @@ async function findDamage(disk: Engine): Promise<ReadonlyMap<Owner, string>> {
 
 export type Damages = ReadonlyMap<string, ReadonlyMap<Owner, string>>;
 
-/** By machine. */
+/** Returns the corruption by machine. */
 export async function findAllDamage(disks: ReadonlyMap<string, Engine>): Promise<Damages> {
   const damages = new Map<string, ReadonlyMap<Owner, string>>();
   for (const [name, disk] of disks) damages.set(name, await findDamage(disk));
   return damages;
 }
 
-/** What is left of a corrupt member of Prophet stays until somebody replaces it. */
+/** A corrupt Prophet member stays in quarantine until an administrator replaces it. */
 export function isMemberOut(disk: Engine): boolean {
   return disk.get(quarantineKey(PROPHET_SHARD)) !== undefined;
 }
@@ -61,7 +61,7 @@ function isSound(key: Uint8Array, value: Uint8Array): boolean {
   }
 }
 
-/** To whom each record of this disk belongs. */
+/** Returns a function that maps each record of this disk to its owner. */
 export async function ownersOn(disk: Engine): Promise<(key: Uint8Array) => Owner> {
   const metas = (await readAll(disk, metasRange()))
     .filter(({ key, value }) => isSound(key, value))

@@ -1,7 +1,7 @@
-// Whether a cluster can do without one of its disks, judged by what lies on all of them. Consensus
-// stands the loss of a minority and no more: a disk may go only while every shard that has a
-// replica there is whole, and while enough stores are left to make the replica anew. The same holds
-// for parts of it.
+// Decides from the contents of all disks whether the cluster can tolerate losing one. Consensus
+// survives only the loss of a minority, so every shard with a replica on that disk must be fully
+// replicated, and enough stores must remain for re-replication. The same applies to losing
+// individual records.
 
 import { CorruptionError } from '../../../src/kernel/corruption.ts';
 import { PROPHET_SHARD, type ShardId, type StoreId } from '../../../src/kernel/ids.ts';
@@ -18,12 +18,12 @@ import type { MayDamage, MayLose } from './fault-injector.ts';
 type Disks = ReadonlyMap<string, Engine>;
 
 export interface DiskLossOptions {
-  /** The members of Prophet: one that has lost its disk is not made anew (ADR 0008). */
+  /** Prophet's members. One that loses its disk is not replaced automatically (ADR 0008). */
   readonly prophets: readonly string[];
   readonly maxReplicas: number;
   /**
-   * Stores are drained in the same run: Prophet learns only after a while that one is gone for
-   * good, and until then it may give up another.
+   * Whether the run also drains stores. Prophet notices a lost store only after a delay, and may
+   * decommission another one in the meantime.
    */
   readonly drains: boolean;
 }
@@ -36,7 +36,7 @@ export function maySpareDisk({ prophets, maxReplicas, drains }: DiskLossOptions)
     for (const [name, damage] of damages) {
       if (name === victim) continue;
       const owners = [...damage.keys()];
-      // A damaged member of Prophet is never replaced: where none is at stake, it does not count.
+      // A corrupt Prophet member is never replaced, so ignore it unless the victim is a member.
       const isNeeded = (owner: Owner): boolean =>
         owner !== PROPHET_SHARD || prophets.includes(victim);
       if (owners.some(isNeeded)) return false;
@@ -54,7 +54,7 @@ export function maySpareDisk({ prophets, maxReplicas, drains }: DiskLossOptions)
     if ([...shards.keys()].some((id) => !records.has(id))) return false;
     const lost = [...stores.values()].filter(({ name }) => name === victim).map(({ id }) => id);
     for (const replicas of records.values()) {
-      // Two stores that are gone for good and not made up for are a mass failure: Prophet would
+      // Two lost stores that are not yet re-replicated count as a mass failure, and Prophet would
       // wait for them.
       const isNeeded = isGone || hasVoterOn(lost, newestOf(replicas));
       if (isNeeded && !(await isWhole(replicas, { disks, maxReplicas }))) return false;
@@ -64,8 +64,8 @@ export function maySpareDisk({ prophets, maxReplicas, drains }: DiskLossOptions)
 }
 
 /**
- * A member of Prophet that has never taken part, or that is damaged, does not count as a copy: of
- * the two others none may be lost (see prophet-start.ts).
+ * A Prophet member that has never participated or is corrupt does not count as a copy, so neither
+ * of the other two may be lost (see prophet-start.ts).
  */
 function areMembersComplete(prophets: readonly string[], disks: Disks): boolean {
   const member = metaKey(PROPHET_SHARD);
@@ -76,8 +76,8 @@ function areMembersComplete(prophets: readonly string[], disks: Disks): boolean 
 }
 
 /**
- * Which records of a disk may be damaged: those of replicas whose shard has all the others, there
- * and sound. So a minority is harmed at a time.
+ * Decides which records of a disk may be corrupted: those of shards whose other replicas all exist
+ * and are intact. This limits corruption to a minority at a time.
  */
 export function maySpareRecords(options: {
   readonly prophets: readonly string[];
@@ -92,7 +92,7 @@ export function maySpareRecords(options: {
     if (disk === undefined) return () => false;
     const ownerOf = await ownersOn(disk);
     const spared = new Map<Owner, boolean>([
-      // Without its identity the whole disk is lost.
+      // A corrupt identity would lose the whole disk.
       ['store', false],
       [PROPHET_SHARD, areMembersComplete(prophets, disks) && !isHarmed(PROPHET_SHARD)],
     ]);
@@ -104,7 +104,7 @@ export function maySpareRecords(options: {
   };
 }
 
-/** All user shards: what each machine has written down about them, as far as it can be read. */
+/** Reads the metadata of all user shards from each machine, skipping unreadable records. */
 async function readMetas(disks: Disks): Promise<ReadonlyMap<ShardId, Replicas>> {
   const shards = new Map<ShardId, Map<string, MetaRecord>>();
   for (const [machine, disk] of disks) {
@@ -122,12 +122,12 @@ async function readMetas(disks: Disks): Promise<ReadonlyMap<ShardId, Replicas>> 
 
 type Replicas = ReadonlyMap<string, MetaRecord>;
 
-/** Also one that the machine has not made yet. */
+/** Includes a voter that the machine has not created yet. */
 function hasVoterOn(storeIds: readonly StoreId[], { replicas }: ShardMeta): boolean {
   return replicas.some(({ role, storeId }) => role === 'voter' && storeIds.includes(storeId));
 }
 
-/** All replicas that are wanted are voters and there, and no change of members is on its way. */
+/** Whether all desired replicas exist and are voters, and no membership change is pending. */
 async function isWhole(
   replicas: Replicas,
   { disks, maxReplicas }: { readonly disks: Disks; readonly maxReplicas: number },

@@ -1,6 +1,6 @@
-// Carries out the faults of a plan, each at its time and on whoever is then meant, and starts again
-// what ended by them, as a supervisor would. Counts what really happened: a crash of a machine that
-// is off is none.
+// Injects the faults of a plan at their times, resolves their targets, and restarts the processes
+// that exit as a result, like a supervisor. It counts only faults that had an effect: crashing a
+// machine that is already down does not count.
 
 import { must, unreachable } from '../../../src/kernel/assert.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
@@ -23,15 +23,15 @@ import {
 import { OldDisks } from './old-disks.ts';
 import { OlderCopies, type OlderCopiesOptions } from './older-copies.ts';
 
-/** Whether the cluster can do without the disk of a machine, judged by what lies on all disks. */
+/** Decides from the contents of all disks whether the cluster can tolerate losing this one. */
 export type MayLose = (loss: {
   readonly victim: string;
-  /** The machine itself comes back, with an empty disk. */
+  /** Whether the machine returns with an empty disk. */
   readonly comesBack: boolean;
   readonly disks: ReadonlyMap<string, Engine>;
 }) => Promise<boolean>;
 
-/** Which records of a machine's disk may be damaged, judged by what lies on all disks. */
+/** Decides from the contents of all disks which records of this one may be corrupted. */
 export type MayDamage = (harm: {
   readonly victim: string;
   readonly disks: ReadonlyMap<string, Engine>;
@@ -42,7 +42,7 @@ export interface FaultInjectorOptions {
   readonly machines: ReadonlyMap<string, Machine>;
   /** The members of Prophet. */
   readonly prophets: readonly string[];
-  /** A member that has lost its disk is restarted until somebody has replaced it. */
+  /** Whether a member that lost its disk keeps restarting until an administrator replaces it. */
   readonly areMembersReplaced: boolean;
   readonly network: SimulatedNetwork;
   readonly wires: MemoryNetwork;
@@ -50,7 +50,7 @@ export interface FaultInjectorOptions {
   readonly mayLose: MayLose;
   readonly mayDamage: MayDamage;
   readonly onWiped: (machine: string) => void;
-  /** The disk that was wiped last, and the one that took its place, are exchanged. */
+  /** Called when the most recently wiped disk and its replacement are swapped. */
   readonly onExchanged: (machine: string) => void;
   readonly onPutBack: OlderCopiesOptions['onPutBack'];
   readonly onRestored: OlderCopiesOptions['onRestored'];
@@ -60,16 +60,16 @@ export type DiskHarm = Extract<Fault, { type: 'lose' | 'wipe' | 'flip-bit' }>;
 
 type Aimed = Extract<Fault, { readonly node: Aim }>;
 
-/** How soon a supervisor starts a process again that ended by itself. */
+/** The delay before the supervisor restarts a process that exited. */
 const RESTART_MS = 1_000;
-/** Between two looks of somebody who upgrades nodes, and for how long one is waited for. */
+/** The polling interval of a rolling upgrade, and the maximum number of polls per node. */
 const LOOK_MS = 100;
 const LOOKS_MAX = 100;
 
 export class FaultInjector {
   readonly #options: FaultInjectorOptions;
   readonly #counts = new Map<string, number>();
-  /** Members of Prophet whose disk was changed: they may not vote, and end. */
+  /** Prophet members whose disk was replaced. They must not vote, and they exit. */
   readonly #forgetful = new Set<string>();
   readonly #oldDisks: OldDisks;
   readonly #olderCopies: OlderCopies;
@@ -90,7 +90,7 @@ export class FaultInjector {
     });
   }
 
-  /** What such a disk holds is stale, and yet looks like a replica to whoever counts them. */
+  /** Such a disk holds stale data that the loss checks would count as replicas. */
   get #isStaleDiskIn(): boolean {
     return this.#oldDisks.isAnyIn || this.#olderCopies.isAnyIn;
   }
@@ -108,14 +108,14 @@ export class FaultInjector {
     return Object.fromEntries([...this.#counts].sort(([a], [b]) => (a < b ? -1 : 1)));
   }
 
-  /** Nothing happens any more, also not the end of what has begun. */
+  /** Stops injecting faults and cancels their pending follow-up actions. */
   end(): void {
     this.#isOver = true;
     this.#oldDisks.end();
     this.#olderCopies.end();
   }
 
-  /** A process says that it cannot go on. Whether it has a reason for that is judged here. */
+  /** Handles a fatal error of a process, and fails the run unless a fault explains it. */
   takeEnd(name: string, error: unknown): void {
     const { scheduler } = this.#options;
     const machine = this.#machine(name);
@@ -125,7 +125,7 @@ export class FaultInjector {
       isForgotten && this.#options.areMembersReplaced && this.#counts.has('wipe');
     if (tellsOfDisk(error) || waitsForReplacement) {
       machine.crash();
-      // Also when all is healed by then: nobody else starts it.
+      // Restart even after healing, because nothing else would start the process.
       scheduler.after(RESTART_MS, () => machine.start());
     } else if (isForgotten && this.#forgetful.has(name)) {
       machine.lose();
@@ -135,15 +135,14 @@ export class FaultInjector {
   }
 
   /**
-   * The store of this process was drained and removed: nobody starts the machine again, unless it
-   * has another disk.
+   * Handles the exit of a decommissioned store. The machine restarts only if it has another disk.
    */
   takeRetirement(name: string, error: unknown): void {
     const machine = this.#machine(name);
     if (!this.#takeDiskOut(machine, error)) machine.lose();
   }
 
-  /** Outside the plan. False if the cluster cannot do without what it would destroy. */
+  /** Injects a fault outside the plan. Returns false if the cluster cannot tolerate it. */
   async harm(fault: DiskHarm & { readonly node: string }): Promise<boolean> {
     const before = this.#counts.get(fault.type);
     if (!this.#isOver) await this.#harmDisk(fault, this.#machine(fault.node));
@@ -203,7 +202,7 @@ export class FaultInjector {
     }
   }
 
-  /** Strikes who is meant: at once, or when somebody is seen doing what is waited for. */
+  /** Injects the fault into its target, either immediately or when its trigger fires. */
   #aim(fault: Aimed): void {
     const { lookout, scheduler } = this.#options;
     const { node } = fault;
@@ -213,7 +212,7 @@ export class FaultInjector {
       if (name !== undefined) this.#strike(fault, name);
     } else {
       scheduler.record(`In wait: ${describeFault(fault)}`);
-      // Not in the middle of what the process is doing, but right after.
+      // Inject just after the process's current event, not in the middle of it.
       lookout.onNext(node.next, (name) => this.#later(0, () => this.#strike(fault, name)));
     }
   }
@@ -335,18 +334,18 @@ export class FaultInjector {
     for (const name of names) this.#crashInWrite(this.#machine(name), fault.downMs);
   }
 
-  /** It is started again also if everything was healed before it had ended. */
+  /** Restarts the machine even if healing happens before the process has exited. */
   #stop(machine: Machine, downMs: number): void {
     machine.stop(() => {
       this.#options.scheduler.after(this.#isOver ? 0 : downMs, () => machine.start());
     });
   }
 
-  /** Only where the others can do without what it takes. */
+  /** Injects the fault only if the cluster can tolerate the loss. */
   async #harmDisk(fault: DiskHarm, machine: Machine): Promise<void> {
     const { machines, mayLose, mayDamage } = this.#options;
     const { name: victim } = machine;
-    // A member of Prophet that has lost its disk is there for a while only.
+    // A Prophet member that lost its disk will exit soon, so it does not count.
     const present = [...machines.values()].filter(
       ({ name, isLost }) => !isLost && !this.#forgetful.has(name),
     );
@@ -387,7 +386,7 @@ export class FaultInjector {
     }
   }
 
-  /** One after the other, each when the one before serves again. */
+  /** Upgrades the machines one by one, each after the previous one is ready again. */
   #upgrade(machines: readonly Machine[], downMs: number): void {
     const [machine, ...others] = machines;
     if (machine === undefined || this.#isOver) return;

@@ -1,7 +1,7 @@
-// Draws what goes wrong in a run before it begins. Each seed draws which kinds of faults it has,
-// how often each, and whether they are aimed at roles (swarm testing): a run with few kinds goes
-// deeper than one with all of them at once, and a fault that hits a leader in the middle of its
-// work finds more than one that hits anybody at any time.
+// Generates the fault plan before a run starts. The seed chooses the kinds of faults, their
+// frequencies, and whether they target roles (swarm testing). A run with a few kinds exercises them
+// more deeply than a run with all, and a fault that hits a busy leader finds more bugs than one
+// that hits a random node.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
@@ -16,7 +16,7 @@ import {
   type PlannedFault,
 } from './faults.ts';
 
-/** Everything about a run that is drawn before it begins. */
+/** The random choices that are made before a run starts. */
 export interface RunPlan {
   readonly faults: readonly PlannedFault[];
   readonly disk: DiskSpeed;
@@ -24,11 +24,11 @@ export interface RunPlan {
   readonly lossiness: Lossiness;
   /** Parts per million by node, in the order of the nodes. */
   readonly driftsPpm: readonly number[];
-  /** A process that starts has a wall clock that is wrong by up to so much, either way. */
+  /** The maximum wall clock error of a starting process, in either direction. */
   readonly wallErrorMsMax: number;
 }
 
-/** What a run has once everything is healed. */
+/** The network after healing. */
 export const CALM_NETWORK: NetworkQuality = {
   latencyMicrosMin: 1_000,
   latencyMicrosMax: 2_000,
@@ -44,23 +44,23 @@ export const NOTHING_LOST: Lossiness = {
 };
 
 /**
- * How long a fault lasts: up to several election time-outs, or longer than a store may be silent.
+ * Fault durations: up to several election timeouts, or long enough for a store to be declared down.
  */
 const FAULT_MS_MIN = 50;
 const FAULT_MS_MAX = 6_000;
 const LONG_FAULT_MS_MAX = 25_000;
-/** Of so many faults one is long. */
+/** One in this many faults is long. */
 const FAULTS_PER_LONG = 12;
-/** Faults begin at least so much later than those before, on average four times as much. */
+/** The minimum gap between faults, and the limit of the random extra gap that a run chooses. */
 const FAULT_GAP_MS_MIN = 100;
 const FAULT_GAP_MS_MAX = 4_000;
 const DRIFT_PPM_MAX = 5_000;
 const WALL_ERROR_MS_MAX = 3_600_000;
 const SLOW_FACTOR_MIN = 10;
 const SLOW_FACTOR_MAX = 100;
-/** Just below and just above what a node may care about, and no space at all. */
+/** Disk usage percentages just below and above a node's thresholds, and a full disk. */
 const FILLS = [79, 85, 92, 98, 100];
-/** Of how many kinds that are possible a run has one, on average. */
+/** On average, a run uses one in this many of the possible kinds. */
 const KINDS_PER_DRAWN = [2, 4, 8];
 const WEIGHT_MAX = 4;
 const AIMED_PERCENTS = [0, 50, 90];
@@ -78,7 +78,7 @@ const ROLES: readonly Exclude<Aim, string>[] = [
 interface Draw {
   readonly random: Random;
   readonly nodes: readonly string[];
-  /** Somebody. */
+  /** Picks a target. */
   node(): Aim;
   /** How long the fault lasts. */
   ms(): number;
@@ -129,7 +129,7 @@ const KINDS: Readonly<Record<FaultKind, (draw: Draw) => Fault>> = {
   'flip-bit': ({ node }) => ({ type: 'flip-bit', node: node() }),
 };
 
-/** What needs a second machine. */
+/** The faults that need more than one machine. */
 const OF_SEVERAL: ReadonlySet<FaultKind> = new Set<FaultKind>([
   ...(['prophet-blackout', 'lose', 'wipe', 'partition', 'isolate', 'mute'] as const),
   ...(['deafen', 'one-way', 'clog', 'disconnect', 'upgrade', 'flip-bit', 'put-back'] as const),
@@ -142,9 +142,9 @@ export interface PlanOptions {
   /** Faults begin in this span of simulated time. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** Whether disks may be lost for good. */
+  /** Whether disks may be lost permanently. */
   readonly mayLose: boolean;
-  /** Whether records may be damaged. */
+  /** Whether records may be corrupted. */
   readonly mayDamage: boolean;
 }
 
@@ -184,7 +184,7 @@ function drawFaults({ random, nodes, fromMs, untilMs, ...may }: PlanOptions): Pl
   const isAlone = nodes.length === 1;
   const kinds = drawKinds(random, { isAlone, ...may });
   if (kinds.length === 0) return [];
-  // One that is alone says nothing by which it could be told what it does.
+  // A single node sends no messages that would reveal its role.
   const aimedPercent = isAlone ? 0 : pick(random, AIMED_PERCENTS);
   const draw: Draw = {
     random,
@@ -204,7 +204,7 @@ function drawFaults({ random, nodes, fromMs, untilMs, ...may }: PlanOptions): Pl
   return faults;
 }
 
-/** The kinds of a run, each as often as it weighs. */
+/** Picks the kinds of faults for a run, and repeats each according to its weight. */
 function drawKinds(
   random: Random,
   {
@@ -214,7 +214,7 @@ function drawKinds(
   }: Pick<PlanOptions, 'mayLose' | 'mayDamage'> & { isAlone: boolean },
 ): readonly FaultKind[] {
   const share = pick(random, KINDS_PER_DRAWN);
-  // The keys of the table are what its type says.
+  // The table's type guarantees its keys.
   const kinds = Object.keys(KINDS) as FaultKind[];
   return kinds
     .filter((kind) => !(isAlone && OF_SEVERAL.has(kind)))
@@ -224,7 +224,7 @@ function drawKinds(
     .flatMap((kind) => Array.from({ length: between(random, 1, WEIGHT_MAX) }, () => kind));
 }
 
-/** From one to another. */
+/** Picks a direction between two nodes. */
 function drawPath(
   random: Random,
   nodes: readonly string[],

@@ -1,26 +1,26 @@
-// What can go wrong in a run, as data: a plan can be printed, and a failing one can be cut down.
+// The faults of a run as plain data, so that a plan can be printed and shrunk.
 
 import { unreachable } from '../../../src/kernel/assert.ts';
 import type { RecordKind } from './record-kinds.ts';
 
-/** What a machine may be at the moment when a fault comes. */
+/** Selects a machine by its role at the time of the fault. */
 export type Role =
   | 'prophet-leader'
   | 'shard-leader'
   | 'busiest-leader'
-  /** Stores what the busiest leader sends. */
+  /** A follower of the busiest leader. */
   | 'follower';
 
-/** What a machine may be seen doing some time after that: the fault lies in wait for it. */
+/** A trigger: the fault waits for the next machine that performs this action. */
 export type Sight =
   /** Asks its followers to confirm a read round. */
   | 'reader'
   | 'snapshot-sender'
   | 'snapshot-receiver'
-  /** Speaks for a shard that nobody has heard of: it has just applied a split. */
+  /** Sends a message for a previously unseen shard, so it has just applied a split. */
   | 'splitter';
 
-/** A machine by its name, or by what it is or does. */
+/** Selects a machine by name, by role or by trigger. */
 export type Aim = string | { readonly role: Role } | { readonly next: Sight };
 
 export type Fault =
@@ -28,30 +28,30 @@ export type Fault =
   | { readonly type: 'crash'; readonly node: Aim; readonly downMs: number }
   /** A crash in the middle of the next write, which may be lost. */
   | { readonly type: 'crash-in-write'; readonly node: Aim; readonly downMs: number }
-  /** The power fails: every machine dies in the middle of its next write. */
+  /** A power failure: every machine crashes during its next write. */
   | { readonly type: 'blackout'; readonly downMs: number }
   /** The same for the members of Prophet only. */
   | { readonly type: 'prophet-blackout'; readonly downMs: number }
-  /** The process is asked to end, as by SIGTERM, and may take its time. */
+  /** A graceful shutdown, as on SIGTERM. */
   | { readonly type: 'stop'; readonly node: Aim; readonly downMs: number }
-  /** All nodes, one after the other, are stopped and started again with another release. */
+  /** A rolling restart of all nodes with another release. */
   | { readonly type: 'upgrade'; readonly downMs: number }
-  /** The process stands still, as after SIGSTOP, and goes on. */
+  /** The process is suspended, as by SIGSTOP, and later resumes. */
   | { readonly type: 'pause'; readonly node: Aim; readonly forMs: number }
-  /** Its wall clock is set, forward or back. */
+  /** The wall clock jumps forward or back. */
   | { readonly type: 'set-clock'; readonly node: Aim; readonly byMs: number }
   // ---- disks -----------------------------------------------------------------------------------
-  /** The machine is gone for good, with its disk. */
+  /** The machine and its disk are lost permanently. */
   | { readonly type: 'lose'; readonly node: Aim }
   /** The machine comes back under its name with an empty disk. */
   | {
       readonly type: 'wipe';
       readonly node: Aim;
       readonly downMs: number;
-      /** So much later the old disk is put in again. Never when left out. */
+      /** The delay after which the old disk returns. By default it never does. */
       readonly returnsMs?: number;
     }
-  /** The disk as it is now comes back in place of what it has become since. */
+  /** The disk is later rolled back to its current state. */
   | { readonly type: 'put-back'; readonly node: Aim }
   | { readonly type: 'stall-disk'; readonly node: Aim; readonly forMs: number }
   | {
@@ -60,29 +60,27 @@ export type Fault =
       readonly factor: number;
       readonly forMs: number;
     }
-  /** Others take so much of the volume; at 100 no write succeeds. */
+  /** Other data fills this percentage of the volume. At 100, every write fails. */
   | {
       readonly type: 'fill-disk';
       readonly node: Aim;
       readonly percent: number;
       readonly forMs: number;
     }
-  /** One write fails, and the disk may have it all the same. */
+  /** One write fails, but may still reach the disk. */
   | { readonly type: 'fail-write'; readonly node: Aim }
   /** Some reads fail. */
   | { readonly type: 'fail-reads'; readonly node: Aim; readonly forMs: number }
-  /** A bit of one stored record is turned over: of any kind, or of one of these. */
+  /** Flips a bit in one stored record, optionally limited to the given kinds. */
   | {
       readonly type: 'flip-bit';
       readonly node: Aim;
       readonly records?: readonly RecordKind[];
     }
   // ---- network ---------------------------------------------------------------------------------
-  /** These nodes and the others no longer hear each other. */
+  /** Partitions these nodes from the others. */
   | { readonly type: 'partition'; readonly nodes: readonly string[]; readonly forMs: number }
-  /**
-   * A partition of one from all others: both ways, or it is only not heard, or only hears nothing.
-   */
+  /** Partitions one node from all others: both ways, outgoing only, or incoming only. */
   | { readonly type: 'isolate'; readonly node: Aim; readonly forMs: number }
   | { readonly type: 'mute'; readonly node: Aim; readonly forMs: number }
   | { readonly type: 'deafen'; readonly node: Aim; readonly forMs: number }
@@ -93,7 +91,7 @@ export type Fault =
       readonly forMs: number;
     }
   | { readonly type: 'clog'; readonly from: string; readonly to: string; readonly forMs: number }
-  /** All its connections are reset. */
+  /** Resets all connections of the node. */
   | { readonly type: 'disconnect'; readonly node: Aim };
 
 export type FaultKind = Fault['type'];

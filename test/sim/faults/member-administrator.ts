@@ -1,5 +1,6 @@
-// The administrator of Prophet's members: adds, removes and replaces them at any moment and at any
-// node, and now and then destroys the disk of one. It repeats each request until it has an effect.
+// A simulated administrator that adds, removes and replaces Prophet members at arbitrary times,
+// through any node, and occasionally destroys a member's disk. It retries each request until it
+// gets a result.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { type Clock, sleep } from '../../../src/kernel/clock.ts';
@@ -45,7 +46,7 @@ export class MemberAdministrator {
     this.#run().catch((error: unknown) => this.#options.onBug(error));
   }
 
-  /** From now on it only finishes what it has begun. */
+  /** From now on, the administrator only finishes the work it has started. */
   leave(): void {
     this.#isLeaving = true;
   }
@@ -58,7 +59,7 @@ export class MemberAdministrator {
     const { clock, random, deployment } = this.#options;
     while (!this.#isLeaving) {
       const members = await this.#members();
-      // Somebody has responded, so the cluster exists.
+      // A node has responded, so the cluster exists.
       deployment.isJoining = true;
       if (!this.#isLeaving) await this.#act(members);
       await sleep(clock, between(random, 1, PAUSE_MS_MAX));
@@ -100,7 +101,7 @@ export class MemberAdministrator {
     if (isWiped && chance(random, 1, 2)) await this.#startOnOldDisk(name);
   }
 
-  /** For a while, and after the new disk has become the member. */
+  /** Temporarily runs the node on its old disk, after the new disk has become the member. */
   async #startOnOldDisk(name: string): Promise<void> {
     const { random, clock, world } = this.#options;
     const isPending = (member: MemberView): boolean => member.state === 'pending';
@@ -137,7 +138,7 @@ export class MemberAdministrator {
     return this.#ask(async (admin, context) => (await admin.cluster(context)).prophet.members);
   }
 
-  /** Asks one node after another until there is a result. */
+  /** Tries random nodes until one returns a result. */
   async #ask<Result>(
     call: (admin: AdminService, context: CallContext) => Promise<Result>,
   ): Promise<Result> {

@@ -1,5 +1,5 @@
-// Whether Prophet can do without the disk of one of its members while its membership changes,
-// judged by what is on all disks: at least three voters, and all of them up to date and intact.
+// Decides from the contents of all disks whether Prophet can tolerate losing a member's disk during
+// membership changes. It needs at least three voters, all up to date and intact.
 
 import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
 import { readMeta } from '../../../src/node/shard/shard-records.ts';

@@ -1,7 +1,6 @@
-// Disks that were replaced and come back: somebody puts the old one into the machine again when its
-// successor has long been registered. Its store serves again, or is refused as its replicas are
-// made up for. Then the machine gets the newer disk back, and that is served or refused in the same
-// way: one of the two always serves.
+// Brings a replaced disk back after its successor has registered. The old store either serves again
+// or is rejected because its shards have been re-replicated. The machine then gets the newer disk
+// back, which is accepted or rejected in the same way. One of the two disks always serves.
 
 import { type ErrorCode, MatrixError } from '../../../src/kernel/errors.ts';
 import { NO_ID } from '../../../src/kernel/ids.ts';
@@ -12,27 +11,27 @@ import type { Scheduler } from '../world/scheduler.ts';
 
 export interface OldDisksOptions {
   readonly scheduler: Scheduler;
-  /** The machine has its other disk now. */
+  /** Called after the machine's disks are swapped. */
   readonly onExchanged: (machine: string) => void;
-  /** An old disk was put in. */
+  /** Called when an old disk is inserted. */
   readonly onReturned: (machine: string) => void;
 }
 
 const REFUSALS: readonly ErrorCode[] = ['LEFT_BEHIND', 'STORE_REMOVED'];
 const LOOK_MS = 100;
-/** How long somebody waits for the new disk to be known. */
+/** The maximum number of polls while waiting for the new disk to register. */
 const LOOKS_MAX = 100;
 const RESTART_MS = 1_000;
-/** How long the old disk serves before the newer one is found. */
+/** How long the old disk serves before the newer one returns. */
 const SERVES_MS = 2_000;
 
 export class OldDisks {
   readonly #options: OldDisksOptions;
-  /** The machines whose disks are being exchanged, and which one is in. */
+  /** The machines whose disks are being swapped, and the disk that each currently has. */
   readonly #inside = new Map<string, 'old' | 'newer'>();
   /**
-   * Machines with another disk that may be the right one. A node that knows its store serves before
-   * Prophet has admitted it, and may still be refused.
+   * Machines whose other disk may be the valid one. A node that knows its store id serves before
+   * Prophet admits it, and may still be rejected.
    */
   readonly #undecided = new Set<string>();
   #isOver = false;
@@ -41,7 +40,7 @@ export class OldDisks {
     this.#options = options;
   }
 
-  /** None comes back any more. */
+  /** Stops bringing disks back. */
   end(): void {
     this.#isOver = true;
   }
@@ -50,7 +49,7 @@ export class OldDisks {
     return this.#inside.size > 0;
   }
 
-  /** As soon as the node serves with its new disk. */
+  /** Brings the old disk back as soon as the node serves with its new one. */
   bringBack(machine: Machine, looksLeft = LOOKS_MAX): void {
     const { scheduler, onReturned } = this.#options;
     if (this.#isOver || machine.isLost || !wasStore(machine)) return;
@@ -63,8 +62,8 @@ export class OldDisks {
   }
 
   /**
-   * A process says that it cannot go on. True when that is as it should be: the other disk serves
-   * for good.
+   * Handles a fatal error of a process. Returns true if it is the expected rejection, in which case
+   * the machine keeps its other disk permanently.
    */
   takeEnd(machine: Machine, error: unknown): boolean {
     const isRefused = error instanceof MatrixError && REFUSALS.includes(error.code);
@@ -75,7 +74,7 @@ export class OldDisks {
     return true;
   }
 
-  /** The machine has a new disk again: what was in before is the old one now. */
+  /** Records another wipe: the disk that was in the machine is now the old one. */
   wiped({ name }: Machine): void {
     this.#undecided.delete(name);
     this.#inside.delete(name);
@@ -111,7 +110,7 @@ export class OldDisks {
   }
 }
 
-/** One that never joined is as new as any, and may do so now. */
+/** A disk that never joined is equivalent to a new one, and may still join. */
 function wasStore({ disk }: Machine): boolean {
   const ident = disk.formerRecord(identKey());
   return ident !== undefined && decodeIdent(ident).storeId !== NO_ID;

@@ -1,6 +1,6 @@
-// Disks that are put back as they were some time ago, as when a snapshot of a machine is restored:
-// votes and entries of since then are gone, though it is the right disk. The node must notice it
-// before it says a word to its groups, and end; then the machine gets the newest disk back.
+// Rolls a disk back to an earlier state, as when a machine is restored from a snapshot. The disk
+// has the right identity but lacks later votes and entries. The node must detect this and exit
+// before it sends any message to its groups. The machine then gets its newest disk back.
 
 import { equalBytes } from '../../../src/kernel/bytes.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
@@ -20,14 +20,14 @@ export interface OlderCopiesOptions {
   readonly machines: ReadonlyMap<string, Machine>;
   /** The members of Prophet. */
   readonly prophets: readonly string[];
-  /** The machine has this older state of its disk now. */
+  /** Called after the disk is rolled back to this state. */
   readonly onPutBack: (machine: string, found: SortedMap) => void;
-  /** It has the newest one again. */
+  /** Called after the newest state is restored. */
   readonly onRestored: (machine: string) => void;
 }
 
 const LOOK_MS = 100;
-/** How long somebody waits until the others know of a later start. */
+/** The maximum number of polls while waiting for the other nodes to learn of a later start. */
 const LOOKS_MAX = 100;
 const RESTART_MS = 1_000;
 
@@ -41,7 +41,7 @@ export class OlderCopies {
     this.#options = options;
   }
 
-  /** None is put back any more. */
+  /** Stops rolling disks back. */
   end(): void {
     this.#isOver = true;
   }
@@ -51,9 +51,9 @@ export class OlderCopies {
   }
 
   /**
-   * The disk as it is now, as soon as every other machine knows of a later start of this one.
-   * Nobody can tell before, nor where some of the others are no members of Prophet and have just
-   * begun themselves.
+   * Copies the disk now, and rolls back to the copy once every other machine knows of a later start
+   * of this one. The rollback is undetectable before that, and also if some of the others are not
+   * Prophet members and have just started.
    */
   putBackLater(machine: Machine): void {
     const { prophets, machines } = this.#options;
@@ -63,7 +63,7 @@ export class OlderCopies {
     this.#wait({ machine, ident, content: machine.disk.snapshot() }, LOOKS_MAX);
   }
 
-  /** A process says that it cannot go on. True when that is as it should be. */
+  /** Handles a fatal error of a process. Returns true if the node detected the rollback. */
   takeEnd(machine: Machine, error: unknown): boolean {
     const { scheduler, onRestored } = this.#options;
     const isNoticed = error instanceof MatrixError && error.code === 'LEFT_BEHIND';

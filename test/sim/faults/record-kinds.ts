@@ -1,5 +1,5 @@
-// The kinds of records on a disk: rare kinds are hit by faults as often as frequent ones. The keys
-// are those of storage/keys.ts.
+// Classifies disk records, so that faults hit rare kinds as often as common ones. storage/keys.ts
+// defines the key layout.
 
 const OF_STORE = {
   1: 'identity',
@@ -28,7 +28,7 @@ export type RecordKind =
   | 'other';
 
 const SHARD = 0x02;
-/** Behind the prefix and the number of the shard. */
+/** The offset after the prefix and the shard id. */
 const PART_AT = 9;
 
 export function kindOfRecord(key: Uint8Array): RecordKind {

@@ -1,6 +1,5 @@
-// Less than what a seed draws: a failing run is cut down until nothing more can be left out, and
-// what is left can be named on a command line. The seed still draws everything first, so that what
-// stays is what it was.
+// Describes a reduced run in terms that fit on a command line, for shrinking a failure. The seed
+// still generates the full run first, so that the remaining parts are unchanged.
 
 import { type Load, STEADY } from '../clients/load.ts';
 import { type ClusterSettings, USUAL_SETTINGS } from '../world/real-node.ts';
@@ -8,26 +7,26 @@ import type { Errands } from './administrator.ts';
 import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from './fault-plan.ts';
 import type { Fault } from './faults.ts';
 
-/** What is left out stays as it was drawn. */
+/** An omitted field keeps the value that the seed chose. */
 export interface Reduction {
-  /** The positions in the plan, from 0, of the faults that stay. */
+  /** The zero-based positions in the plan of the faults to keep. */
   readonly keep?: readonly number[];
   readonly without?: readonly Part[];
   readonly clients?: number;
   readonly keys?: number;
-  /** The first so many nodes. */
+  /** Keeps only this many nodes, counted from the first. */
   readonly nodes?: number;
   /** Simulated time with clients and faults. */
   readonly faultsMs?: number;
-  /** The one thing that can be more: disks are wiped, whatever else the seed draws. */
+  /** The only option that adds to a run: it wipes disks regardless of the seed. */
   readonly wipes?: boolean;
 }
 
-/** What a seed draws beside its plan. */
+/** The choices of a seed other than the fault plan. */
 export interface DrawnRun {
   readonly settings: ClusterSettings;
   readonly errands: Errands;
-  /** With how many members Prophet starts in a run that changes them; absent in other runs. */
+  /** Prophet's initial number of members. Set only in runs with membership changes. */
   readonly founders?: number | undefined;
   readonly nodes: readonly string[];
   readonly clients: number;
@@ -38,7 +37,7 @@ export interface DrawnRun {
   readonly faultsMs: number;
 }
 
-/** Harm that is spread over the whole run. */
+/** Background faults that last for the whole run. */
 const RATES = {
   lossiness: { lossiness: NOTHING_LOST },
   network: { network: CALM_NETWORK },
@@ -48,7 +47,7 @@ const RATES = {
 } satisfies Record<string, Partial<RunPlan>>;
 type Rate = keyof typeof RATES;
 
-/** What makes replicas and leaderships move, and calls come unevenly. */
+/** Features that move replicas and leaderships or make the load uneven. */
 const MOVES = {
   transfers: (run) => ({ ...run, errands: { ...run.errands, transfers: false } }),
   drains: (run) => withSetting({ ...run, errands: { ...run.errands, drains: false } }, 'drains'),
@@ -78,7 +77,7 @@ export function reduceRun(drawn: DrawnRun, reduction: Reduction): DrawnRun {
   return { ...moved, nodes: drawn.nodes.slice(0, nodes), clients, keys, faultsMs };
 }
 
-/** `nodes` are those that are left: what befalls others is left out. */
+/** `nodes` are the remaining nodes. Faults that target other nodes are dropped. */
 export function reducePlan(
   plan: RunPlan,
   { reduction, nodes }: { readonly reduction: Reduction; readonly nodes: readonly string[] },
@@ -99,10 +98,7 @@ function withSetting(run: DrawnRun, setting: keyof ClusterSettings): DrawnRun {
   return { ...run, settings: { ...run.settings, [setting]: USUAL_SETTINGS[setting] } };
 }
 
-/**
- * A fault may also name a machine by what it does at that moment: then it befalls one of those
- * left.
- */
+/** A fault that selects its machine by role or trigger always applies to the remaining nodes. */
 function isAbout(fault: Fault, nodes: readonly string[]): boolean {
   const { node, from, to } = { node: '', from: '', to: '', ...fault };
   return [node, from, to].every(

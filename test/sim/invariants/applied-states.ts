@@ -1,6 +1,5 @@
-// Equal applied index means equal state (lesson 1): data, sessions, counters, range and members.
-// The first replica that reaches an index says what the state is there, the others are compared
-// with it.
+// Replicas with the same applied index have the same state (lesson 1): data, sessions, counters,
+// range and members. The first replica to reach an index defines the expected state there.
 
 import { rangeContains, toHex } from '../../../src/kernel/bytes.ts';
 import { type LogIndex, PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
@@ -8,7 +7,7 @@ import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { StoredMachine, StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
-/** Metas as texts to compare: a meta is written once, and a state is seen at each index. */
+/** Caches the text of each meta, because a meta is written once but compared at every index. */
 const TEXTS = new WeakMap<ShardMeta, string>();
 
 interface StateSeen {

@@ -1,10 +1,10 @@
-// A leader commits by counting only what it has proposed itself: an older entry that a majority has
-// can still be replaced, until an entry of the leader's own term lies behind it (Raft 5.4.2, figure
-// 8).
+// A leader commits by counting replicas only for entries of its own term. An older entry on a
+// majority can still be overwritten until an entry of the leader's term follows it (Raft 5.4.2,
+// figure 8).
 //
-// A leader has sent what it commits to somebody, unless it is the only voter: then nothing on its
-// disk can be replaced. Only appends say how far a leader has committed: a heartbeat names no more
-// than its receiver has.
+// A leader has sent every entry that it commits, unless it is the only voter, whose entries cannot
+// be overwritten. Only appends reveal the leader's commit index, because a heartbeat caps it at the
+// receiver's match index.
 
 import type { LogIndex, ShardId, Term } from '../../../src/kernel/ids.ts';
 import type { AppendRequest } from '../../../src/node/raft/messages.ts';
@@ -12,9 +12,9 @@ import type { StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
 interface Commits {
-  /** The highest commit index that anybody was told of, or has on disk. */
+  /** The highest commit index in any message or on any disk. */
   known: LogIndex;
-  /** The newest leader, and the first entry of its own that it was seen to send. */
+  /** The term of the newest leader, and the first entry of that term that it sent. */
   term: Term;
   firstOwn: LogIndex | undefined;
 }

@@ -1,5 +1,5 @@
-// At their newest generation the shards cover the key space once, without hole or overlap (lesson
-// 8): looked at after every write that changes a range anywhere.
+// The shards at their newest generation cover the key space without gaps or overlaps (lesson 8).
+// This is checked after every write that changes a range.
 
 import { compareBytes, describeBytes, EMPTY, equalBytes } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
@@ -27,8 +27,8 @@ export class Coverage {
 }
 
 /**
- * One write may hold a split and the removal that follows it. Other tombstones say nothing of
- * ranges: a replica that is removed by proof keeps its old range beside the newer epoch.
+ * One write may contain both a split and the subsequent removal. The ranges of other tombstones are
+ * unreliable: a replica removed by proof keeps its old range with the newer epoch.
  */
 function isSplitAndRemoved({ state, meta }: MetaRecord, old: MetaRecord | undefined): boolean {
   return (

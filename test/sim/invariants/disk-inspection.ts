@@ -1,6 +1,6 @@
-// What must be true of all disks together once the clients are gone and every node runs: the shards
-// cover the key space exactly once, each has its replicas, and replicas that applied the same
-// entries hold the same bytes. Reads the disks alone, so nothing that a node believes can hide a
+// Checks all disks after the clients have stopped and every node is running. The shards must cover
+// the key space exactly once and be fully replicated, and replicas that applied the same entries
+// must hold the same bytes. The check reads only the disks, so a node's own view cannot hide a
 // difference.
 
 import { createHash, type Hash } from 'node:crypto';
@@ -43,13 +43,13 @@ import { type Damages, findAllDamage, isMemberOut } from '../faults/disk-corrupt
 import type { Inspect, Inspection } from '../simulation.ts';
 import { findLeftover, readAll, readKeys } from './disk-leftovers.ts';
 
-/** One replica as its disk has it. */
+/** One replica as stored on its disk. */
 interface StoredReplica {
   readonly machine: string;
   readonly replicaId: ReplicaId;
   readonly meta: ShardMeta;
   readonly applied: number;
-  /** Of everything that a snapshot would copy. */
+  /** The hash of everything that a snapshot would copy. */
   readonly stateHash: string;
   /** Committed entries that the log still holds. */
   readonly entries: ReadonlyMap<number, Uint8Array>;
@@ -65,7 +65,7 @@ export function inspectDisks(options: { readonly maxReplicas: number }): Inspect
     const prophet = await readProphet(disks, damages);
     const present = storesByMachine(prophet);
     for (const [machine, disk] of disks) {
-      // What is left on a removed store belongs to nobody any more.
+      // Ignore the data that remains on a decommissioned store.
       if (present.get(machine)?.state === 'removed') continue;
       for (const [owner, damage] of damages.get(machine) ?? []) {
         if (owner === PROPHET_SHARD && isMemberOut(disk)) continue;
@@ -96,7 +96,7 @@ export function inspectDisks(options: { readonly maxReplicas: number }): Inspect
   };
 }
 
-/** The store that each machine registered last: with another disk it is another store. */
+/** The store that each machine registered last. A new disk is a new store. */
 export function storesByMachine({ stores }: ProphetState): ReadonlyMap<string, StoreRecord> {
   const byAddress = [...stores.values()].sort(
     (a, b) => Number(a.address !== '') - Number(b.address !== ''),
@@ -104,10 +104,7 @@ export function storesByMachine({ stores }: ProphetState): ReadonlyMap<string, S
   return new Map(byAddress.map((store) => [store.name, store]));
 }
 
-/**
- * What Prophet knows, from the disk that is furthest ahead of those on which nothing of it is
- * damaged.
- */
+/** Reads Prophet's state from the most advanced disk with an intact copy. */
 export async function readProphet(
   disks: ReadonlyMap<string, Engine>,
   damages: Damages,
@@ -182,7 +179,7 @@ function compareReplicas(replicas: readonly StoredReplica[], maxReplicas: number
       return wrong(`The metas differ at index ${first.applied}: ${both}`);
     }
   }
-  // A lost member of Prophet is only replaced on request: see `checkMembers`.
+  // A lost Prophet member is replaced only on request: see `checkMembers`.
   if (id === PROPHET_SHARD) return GOOD;
   const wanted = first.meta.replicas.map(({ replicaId }) => replicaId).sort();
   const stored = replicas.map(({ replicaId }) => replicaId).sort();
@@ -211,7 +208,7 @@ function checkMembers(
   return unfinished(`In Prophet ${stored.join(', ')} instead of ${wanted.join(', ')}`);
 }
 
-/** What both logs hold below the applied index was decided once and for all. */
+/** Whether the logs differ in a committed entry that both hold. */
 function hasOtherEntry(a: StoredReplica, b: StoredReplica): boolean {
   for (const [index, entry] of a.entries) {
     const other = b.entries.get(index);
@@ -245,7 +242,7 @@ function checkCover(metas: readonly ShardMeta[]): Inspection {
   return reached.length === 0 ? GOOD : wrong(`No shard behind ${describeBytes(reached)}`);
 }
 
-/** What Prophet has written down is what there is. */
+/** Checks that Prophet's records match the actual shards. */
 function checkProphet(prophet: ProphetState, metas: readonly ShardMeta[]): Inspection {
   for (const meta of metas) {
     const known = prophet.shards.get(meta.id);

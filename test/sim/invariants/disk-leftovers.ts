@@ -1,6 +1,6 @@
-// What lies on a disk and belongs to no replica that is there: a removal, a snapshot or a
-// replacement that was not finished. Of a removed replica only its tombstone stays, in both its
-// copies; of one that had voted and was removed before it had any state, only its vote.
+// Finds orphaned data from an unfinished removal, snapshot or replacement. A removed replica may
+// leave only the two copies of its tombstone. A replica that voted and was removed before it had
+// any state may leave only its vote.
 
 import type { KeyRange } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
@@ -19,7 +19,7 @@ import { shardIdIn } from './stored-key.ts';
 
 /** Far more than a run writes. */
 const ENTRIES_MAX = 1_000_000;
-/** The records of all shards but their metas. */
+/** The records of all shards, except their metas. */
 const SHARD_RECORDS: KeyRange = { start: Uint8Array.of(0x02), end: Uint8Array.of(0x03) };
 
 export function readAll(disk: Engine, range: KeyRange): Promise<readonly EngineEntry[]> {
@@ -40,11 +40,11 @@ async function read(
   return (await disk.scan({ ...range, ...limits, keysOnly })).entries;
 }
 
-/** The first of them in words; undefined when there is none. */
+/** Describes the first leftover, or returns undefined if there is none. */
 export async function findLeftover(disk: Engine): Promise<string | undefined> {
   if ((await readAll(disk, garbageRange())).length > 0) return 'a replica is still being destroyed';
   if ((await readAll(disk, stagingsRange())).length > 0) return 'a part of a snapshot is left';
-  // What is left of a corrupt member of Prophet stays until somebody replaces it.
+  // A corrupt Prophet member stays in quarantine until an administrator replaces it.
   const isMemberOut = disk.get(quarantineKey(PROPHET_SHARD)) !== undefined;
   const damaged = await readAll(disk, quarantinesRange());
   if (damaged.length > (isMemberOut ? 1 : 0)) return 'a damaged replica is left';

@@ -1,5 +1,5 @@
-// A replica whose disk was wiped has forgotten its votes and its entries: under its old id it
-// counts in no majority any more (ADR 0008).
+// A replica whose disk was wiped has lost its votes and entries, so it must not count in any quorum
+// under its old id (ADR 0008).
 
 import type { ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
 import type { Message } from '../../../src/node/raft/messages.ts';
@@ -9,7 +9,7 @@ import { violated } from './violation.ts';
 export class ForgottenVotes {
   readonly #byMachine = new Map<string, Map<ShardId, ReplicaId>>();
 
-  /** This is what the machine's disk held until now. */
+  /** Takes the contents of the disk before the wipe. */
   wiped({ name, shards }: StoredMachine): void {
     const forgotten = this.#byMachine.get(name) ?? new Map<ShardId, ReplicaId>();
     for (const [shardId, { meta }] of shards) {
@@ -18,9 +18,7 @@ export class ForgottenVotes {
     this.#byMachine.set(name, forgotten);
   }
 
-  /**
-   * Nothing is forgotten by a disk that comes back whole; what is on the other one is out of reach.
-   */
+  /** The replicas on the returning disk are valid again. Those on the removed disk are lost. */
   exchanged({ out, back }: { readonly out: StoredMachine; readonly back: StoredMachine }): void {
     this.restored(back);
     this.wiped(out);

@@ -1,5 +1,5 @@
-// What a replica has promised: its term and its commit index never go back, and it votes once in a
-// term (Raft 5.1, 5.2). Checked from one write of its disk to the next.
+// A replica's term and commit index never decrease, and it votes once per term (Raft 5.1, 5.2).
+// Each disk write is compared with the previous state.
 
 import type { HardState } from '../../../src/node/raft/messages.ts';
 import type { WriteSeen } from './stored-machine.ts';

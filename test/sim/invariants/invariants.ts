@@ -1,6 +1,6 @@
-// What must be true of a cluster after every event, whatever fails: the door of this room. The
-// world tells it of every write that reached a disk and of every Raft message that left a node;
-// nothing that a node believes is asked for. It throws InvariantViolation.
+// The entry point of the checkers for invariants that must hold after every event, under any fault.
+// The world reports every durable write and every outgoing Raft message. The checkers never query a
+// node's own view, and throw InvariantViolation.
 
 import { EMPTY } from '../../../src/kernel/bytes.ts';
 import type { WriteOperation } from '../../../src/node/storage/engine.ts';
@@ -22,9 +22,9 @@ import { StoredMachine } from './stored-machine.ts';
 
 export class Invariants {
   readonly #machines = new Map<string, StoredMachine>();
-  /** What was on the disks that are not in their machines now. */
+  /** The contents of the disks that are currently out of their machines. */
   readonly #former = new Map<string, StoredMachine>();
-  /** What is on the disks in whose place an older copy is. */
+  /** The newest contents of the disks that are currently rolled back. */
   readonly #newest = new Map<string, StoredMachine>();
   readonly #leaders = new Leaders();
   readonly #changes = new MemberChanges();
@@ -37,7 +37,7 @@ export class Invariants {
   readonly #removals = new Removals();
   readonly #effects = new SingleEffects();
 
-  /** This batch has become durable. */
+  /** Called when a batch becomes durable. */
   written(name: string, operations: readonly WriteOperation[]): void {
     let machine = this.#machines.get(name);
     if (machine === undefined) {
@@ -55,7 +55,7 @@ export class Invariants {
     this.#effects.written(seen);
   }
 
-  /** The machine begins anew with an empty disk. */
+  /** Called when the machine gets an empty disk. */
   wiped(name: string): void {
     const machine = this.#machines.get(name);
     if (machine !== undefined) {
@@ -65,7 +65,7 @@ export class Invariants {
     this.#machines.delete(name);
   }
 
-  /** The disk that was wiped last is in the machine again, or the one that had taken its place. */
+  /** Called when the most recently wiped disk and its replacement are swapped. */
   exchanged(name: string): void {
     const present = this.#machines.get(name) ?? new StoredMachine(name);
     const former = this.#former.get(name) ?? new StoredMachine(name);
@@ -74,7 +74,7 @@ export class Invariants {
     this.#forgotten.exchanged({ out: present, back: former });
   }
 
-  /** The machine has an older state of its disk: what its replicas have said since is forgotten. */
+  /** Called when the disk is rolled back, so that its replicas lose their later promises. */
   putBack(name: string, found: SortedMap): void {
     const present = this.#machines.get(name) ?? new StoredMachine(name);
     const older = new StoredMachine(name);
@@ -90,7 +90,7 @@ export class Invariants {
     this.#forgotten.restored(newest);
   }
 
-  /** This message leaves the machine. */
+  /** Called when a message leaves the machine. */
   sent(name: string, { shardId, shard, message }: Envelope): void {
     const stored = this.#machines.get(name)?.shards.get(shardId);
     checkPromise(message, { where: `Shard ${shardId} on ${name}`, stored });

@@ -1,5 +1,5 @@
-// Election safety (Raft 5.2): at most one replica of a shard leads in a term. Only leaders send
-// appends and heartbeats, so that what they send gives them away.
+// Election safety (Raft 5.2): a shard has at most one leader per term. Appends and heartbeats
+// identify the leaders, because only leaders send them.
 
 import type { ReplicaId, ShardId, Term } from '../../../src/kernel/ids.ts';
 import { violated } from './violation.ts';

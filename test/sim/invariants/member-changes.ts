@@ -1,6 +1,6 @@
-// A leader changes the members of its group one step at a time (thesis 4.1): it proposes a change
-// only when every earlier one in its log is committed and applied. Two at once could give
-// majorities that do not meet.
+// A leader changes the membership one step at a time (thesis 4.1): it proposes a change only after
+// all earlier ones in its log are committed and applied. Two concurrent changes could produce
+// disjoint majorities.
 
 import type { LogIndex, ShardId, Term } from '../../../src/kernel/ids.ts';
 import type { Message } from '../../../src/node/raft/messages.ts';
@@ -8,7 +8,7 @@ import { violated } from './violation.ts';
 
 interface Leadership {
   readonly term: Term;
-  /** The newest change of members that this leader was seen to send. */
+  /** The index of the newest membership change that this leader has sent. */
   newest: LogIndex;
 }
 
@@ -23,7 +23,7 @@ export class MemberChanges {
       if (kind !== 'conf') continue;
       if (seen === undefined || seen.term < term) seen = { term, newest: 0 };
       if (seen.term > term || index <= seen.newest) continue;
-      // Changes of earlier leaders may follow one another: they were committed when those led.
+      // Changes from earlier terms may be consecutive, because their leaders committed them.
       if (proposedIn === term && seen.newest > commit) {
         const both = `${seen.newest} and ${index} of shard ${shardId}`;
         violated(`The changes of members ${both} are under way at once, ${commit} is committed`);

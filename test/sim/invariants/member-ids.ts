@@ -1,6 +1,6 @@
-// A replica id of Prophet's group belongs permanently to one data directory, which never
-// takes it up again after giving it up. A reused id counts twice in a majority, and a second
-// cluster would begin with the ids of the first.
+// A replica id of Prophet's group belongs permanently to one data directory, which never resumes it
+// after giving it up. A reused id would count twice in a quorum, and a second cluster would start
+// with the ids of the first.
 
 import { equalBytes, toHex } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ReplicaId } from '../../../src/kernel/ids.ts';
@@ -13,7 +13,7 @@ import { violated } from './violation.ts';
 const IDENT_KEY = identKey();
 
 export class MemberIds {
-  /** By machine: each start writes the identity of the disk that is in it. */
+  /** The identity of each machine's current disk, which every start writes. */
   readonly #disks = new Map<string, string>();
   readonly #owners = new Map<ReplicaId, string>();
 

@@ -1,18 +1,17 @@
-// What a replica says it has is on its disk when the word leaves (Raft figure 2): "you have my
-// vote" and "I have the entries up to here". A crash right after the word must take nothing of it
-// back.
+// A replica sends a vote or acknowledges entries only after they are durable (Raft figure 2), so
+// that a crash just after the message cannot undo them.
 
 import type { Message } from '../../../src/node/raft/messages.ts';
 import type { StoredShard } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
-/** `stored` is what the sender's disk holds of the shard. */
+/** `stored` is the state of the shard on the sender's disk. */
 export function checkPromise(
   message: Message,
   { where, stored }: { readonly where: string; readonly stored: StoredShard | undefined },
 ): void {
   const { term, vote } = stored?.hardState ?? { term: 0, vote: 0 };
-  // In a newer term the older one is over: nobody can be told anything else in it any more.
+  // With a newer term on disk, the replica can no longer contradict itself in the older one.
   if (term > message.term) return;
   if (message.type === 'vote-response' && message.granted) {
     if (term === message.term && vote === message.to) return;

@@ -1,6 +1,5 @@
-// A replica is removed with proof only (lesson 9): somewhere a list of the group's members is on
-// disk that is newer than the replica's own and no longer names it. What stays of it keeps its id
-// away.
+// A replica is removed only with proof (lesson 9): some disk holds a member list that is newer than
+// the replica's own and no longer includes it. Its tombstone prevents the id from returning.
 
 import type { ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
 import { replicaById, type ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
@@ -8,7 +7,7 @@ import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
 export class Removals {
-  /** By shard: the newest list of members that any disk has. */
+  /** The newest member list on any disk, by shard. */
   readonly #newest = new Map<ShardId, ShardMeta>();
 
   written({ machine, before }: WriteSeen): void {

@@ -1,6 +1,6 @@
-// What the logs of one shard have to do with each other: an entry that anybody applied is the same
-// everywhere (state machine safety, Raft 5.4.3), and no leader calls an entry committed before a
-// majority of the voters has it on disk (lesson 24).
+// Checks the logs of a shard against each other. All replicas apply the same entry at an index
+// (state machine safety, Raft 5.4.3), and no leader commits an entry before it is durable on a
+// majority of the voters (lesson 24).
 
 import type { LogIndex, ReplicaId, ShardId } from '../../../src/kernel/ids.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
@@ -8,7 +8,7 @@ import { FIRST_ENTRY } from '../../../src/node/shard/split.ts';
 import type { Seal, StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
-/** A leader said that everything up to here is committed. */
+/** A leader's claim that all entries up to `commit` are committed. */
 export interface CommitClaim {
   readonly shardId: ShardId;
   readonly leader: ReplicaId;
@@ -16,17 +16,17 @@ export interface CommitClaim {
   readonly confVersion: number;
 }
 
-/** How many members lists back the claim may have been decided: it travels with the newest one. */
+/** How many earlier configurations may have decided a claim. Its message names only the newest. */
 const CONFS_BACK = 3;
 
 interface ShardLogs {
-  /** By index: decided once and for all. */
+  /** The checksums of the decided entries, by index. */
   readonly decided: Map<LogIndex, Seal>;
-  /** Every disk that ever held this replica: one that was wiped still had what it had. */
+  /** Every disk that ever held each replica. A wiped disk still counts for earlier commits. */
   readonly disks: Map<ReplicaId, Set<StoredShard>>;
   readonly appliedMax: Map<ReplicaId, LogIndex>;
   readonly voters: Map<number, readonly ReplicaId[]>;
-  /** What was claimed and held; a shard begins with its first entry, which no log holds. */
+  /** The highest verified claim. A shard starts at its initial index, which no log holds. */
   committed: LogIndex;
 }
 
@@ -44,12 +44,12 @@ export class ReplicatedLogs {
       if (disks === undefined) logs.disks.set(replicaId, new Set([now]));
       else disks.add(now);
       if (now.meta.state === 'tombstone' && old.meta?.state !== 'tombstone') {
-        // Its log goes now, but what it confirmed while it was a member still counts.
+        // The log is about to be deleted, but the replica's earlier acknowledgements still count.
         logs.disks.get(replicaId)?.add({ ...now, log: new Map(now.log) });
       }
       const applied = now.applyState?.applied.index ?? 0;
       if (applied > (logs.appliedMax.get(replicaId) ?? 0)) logs.appliedMax.set(replicaId, applied);
-      // A snapshot that was installed brings no entries, and a first state none that count.
+      // An installed snapshot has no entries to check, and neither does an initial state.
       const isAdvance = old.applyState !== undefined && old.meta?.state === 'normal';
       if (now.meta.state !== 'normal' || !isAdvance) continue;
       const where = `Shard ${shardId} on ${machine.name}`;
@@ -96,7 +96,7 @@ function checkApplied(
     readonly where: string;
     readonly decided: Map<LogIndex, Seal>;
     readonly log: ReadonlyMap<LogIndex, Seal>;
-    /** Entries may go together with the state that has come of them. */
+    /** A write may truncate entries in the same batch that stores their applied state. */
     readonly cut: ReadonlyMap<LogIndex, Seal>;
   },
   [first, last]: readonly [LogIndex, LogIndex],
@@ -116,7 +116,7 @@ function checkApplied(
   }
 }
 
-/** All of them hold the same entry at the index, or have applied it already. */
+/** Whether a majority of the voters holds the same entry at the index or has applied it. */
 function isOnMajority(logs: ShardLogs, voters: readonly ReplicaId[], index: LogIndex): boolean {
   const counts = new Map<Seal, number>();
   let applied = 0;

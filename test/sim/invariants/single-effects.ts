@@ -1,5 +1,5 @@
-// No write takes effect twice (lesson 4): every value that clients write is unique, so that one
-// that lies on disk under two versions was written twice.
+// No write takes effect twice (lesson 4). Clients write unique values, so a value that is stored
+// under two versions was applied twice.
 
 import { toMapKey } from '../../../src/kernel/bytes.ts';
 import { decodeValue } from '../../../src/node/shard/kv/record.ts';

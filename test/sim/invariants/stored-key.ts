@@ -1,5 +1,5 @@
-// What a key of a node's database names. The production code builds keys and never has to ask this;
-// the simulator watches writes from outside, where the key is all that says what was written.
+// Parses the keys of a node's database. Production code only builds keys, but the simulator
+// observes writes from outside and must identify each record by its key.
 
 import type { LogIndex, ShardId } from '../../../src/kernel/ids.ts';
 
@@ -36,7 +36,7 @@ export function namedBy(key: Uint8Array): StoredKey {
   }
 }
 
-/** The shard that the record under this key is about; undefined if its key does not say that. */
+/** Returns the shard that the record belongs to, or undefined if the key names none. */
 export function shardIdIn(key: Uint8Array): ShardId | undefined {
   const [prefix = 0] = key;
   const isOfShard = prefix >= 0x02 && prefix <= 0x06;

@@ -1,5 +1,5 @@
-// What lies on the disk of one machine, as its writes have told: kept beside the disk itself, so
-// that what must hold can be checked after every write without reading everything again.
+// A model of one machine's disk, updated from its writes, so that the invariants can be checked
+// after every write without reading the whole disk.
 
 import { crc32 } from 'node:zlib';
 import { toMapKey } from '../../../src/kernel/bytes.ts';
@@ -16,7 +16,7 @@ import type { WriteOperation } from '../../../src/node/storage/engine.ts';
 import { userKeyOf } from '../../../src/node/storage/keys.ts';
 import { namedBy } from './stored-key.ts';
 
-/** A checksum of key and record, that stands for both. */
+/** A checksum that represents a key and its record. */
 export type Seal = number;
 
 export interface StoredShard {
@@ -24,7 +24,7 @@ export interface StoredShard {
   hardState: HardState | undefined;
   applyState: ApplyState | undefined;
   readonly log: Map<LogIndex, Seal>;
-  /** Of the sessions and of what the state machine keeps about the shard. */
+  /** The sessions and the state machine's other per-shard records. */
   readonly machineRecords: RecordSet;
 }
 
@@ -33,10 +33,10 @@ export interface StoredValueSeen {
   readonly record: Uint8Array;
 }
 
-/** What one write changed, for those who check it. */
+/** The changes of one write, for the checkers. */
 export interface WriteSeen {
   readonly machine: StoredMachine;
-  /** The shards whose own records were touched, as they were before. */
+  /** The previous state of each shard whose own records changed. */
   readonly before: ReadonlyMap<ShardId, ShardBefore>;
   readonly values: readonly StoredValueSeen[];
 }
@@ -46,7 +46,7 @@ export interface ShardBefore extends Pick<StoredShard, 'meta' | 'hardState' | 'a
   readonly cut: ReadonlyMap<LogIndex, Seal>;
 }
 
-/** Records whose order does not matter, and one number that stands for all of them. */
+/** An unordered set of records with a combined checksum. */
 export class RecordSet {
   readonly #seals = new Map<string, Seal>();
   #sum = 0;
@@ -76,7 +76,7 @@ export class StoredMachine {
     this.name = name;
   }
 
-  /** Takes a whole batch in. */
+  /** Applies one batch. */
   write(operations: readonly WriteOperation[]): WriteSeen {
     const before = new Map<ShardId, ShardBefore & { readonly cut: Map<LogIndex, Seal> }>();
     const values: StoredValueSeen[] = [];

@@ -1,4 +1,4 @@
-// Something that must never be true of a cluster, not even for a moment.
+// The error for a state that a cluster must never reach, even briefly.
 
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation';

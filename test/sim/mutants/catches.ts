@@ -1,4 +1,4 @@
-// What came of the hunt, as the table that `npm run sim -- --mutants` prints.
+// Formats the results of mutation testing as the table of `npm run sim -- --mutants`.
 
 import { formatTable } from '../../../src/cli/output/table.ts';
 import type { SeedFailure } from '../command-line/seed-outcome.ts';
@@ -7,7 +7,7 @@ import type { Catch } from './hunt.ts';
 const HEADS = ['MUTANT', 'RUNS', 'SECONDS', 'BUG, AND THE CHECK THAT DETECTED IT'];
 const NOTICED_LENGTH = 110;
 
-/** What notices a failure of this kind. */
+/** The check that detects each kind of failure. */
 const NOTICED_BY: Readonly<Record<string, string>> = {
   unsafe: 'invariant',
   'not-linearizable': 'linearizability',

@@ -1,4 +1,4 @@
-// Bugs of the client library.
+// Planted bugs in the client library.
 
 import type { Mutant } from './mutant.ts';
 

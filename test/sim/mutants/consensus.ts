@@ -1,4 +1,4 @@
-// Bugs of consensus: votes, terms, commits, reads and members.
+// Planted bugs in consensus: votes, terms, commits, reads and membership.
 
 import type { Mutant } from './mutant.ts';
 
@@ -22,9 +22,8 @@ export const CONSENSUS: readonly Mutant[] = [
     runsMax: 4,
   },
   {
-    // With one turn at a time no leader hears of a majority before its own write has ended: to
-    // count itself too early does harm only if it writes later as well, which would be legal on its
-    // own.
+    // Turns run one at a time, so a leader never sees a quorum before its own write completes.
+    // Counting itself early is harmful only if it also delays the write, which alone is legal.
     name: 'leader-counts-unsynced',
     text: 'A leader counts itself for entries that it writes only a turn later',
     edits: [

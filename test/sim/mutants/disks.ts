@@ -1,4 +1,4 @@
-// Bugs around the log and the blob files beside the database, and what a crash leaves of them.
+// Planted bugs in the WAL, the blob files and their crash recovery.
 
 import type { Mutant } from './mutant.ts';
 

@@ -1,5 +1,5 @@
-// Looks for planted bugs: runs the cluster with each, seed after seed, until a run fails. Each
-// lives in a process of its own.
+// Searches for planted bugs. Each mutant gets its own process, which runs successive seeds until
+// one fails.
 
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
@@ -10,14 +10,14 @@ import type { Mutant } from './mutant.ts';
 export interface HuntOptions {
   /** The seed of the first run. */
   readonly from: number;
-  /** As many as the mutant says when left out. */
+  /** Defaults to the mutant's own limit. */
   readonly runsMax?: number;
   readonly signal: AbortSignal;
 }
 
 export interface HuntsOptions extends HuntOptions {
   readonly jobs: number;
-  /** In the order in which they end. */
+  /** Called in order of completion. */
   readonly onCatch: (caught: Catch) => void;
 }
 
@@ -25,15 +25,15 @@ export interface Catch {
   readonly mutant: Mutant;
   readonly runs: number;
   readonly seconds: number;
-  /** What the last run failed with; undefined when the mutant survives. */
+  /** The failure of the last run, or undefined if the mutant survived. */
   readonly failure: SeedFailure | undefined;
 }
 
 const HUNTER = join(import.meta.dirname, 'hunter.ts');
 
 /**
- * Looks for all of them, so many at a time, and says what came of it in their order. Rejects when
- * one cannot be planted.
+ * Searches for all mutants, `jobs` at a time, and returns the results in input order. Rejects if a
+ * mutant cannot be planted.
  */
 export async function huntAll(
   mutants: readonly Mutant[],
@@ -43,7 +43,7 @@ export async function huntAll(
   const left = mutants.entries();
   const { jobs, signal, onCatch } = options;
   const work = async (): Promise<void> => {
-    // The jobs share the iterator: each takes the next that nobody has taken.
+    // The jobs share the iterator, so each mutant is taken once.
     for (const [position, mutant] of left) {
       const caught = await hunt(mutant, options);
       if (signal.aborted) return;
@@ -52,7 +52,7 @@ export async function huntAll(
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
-  // Those that were stopped have left holes.
+  // Aborted searches leave holes in the array.
   return catches.filter((caught) => caught !== undefined);
 }
 
@@ -68,7 +68,7 @@ export async function hunt(
   };
   signal.addEventListener('abort', stop);
   try {
-    // The first thing that a hunter says is that it is ready. One that ends before has told why.
+    // The first message signals readiness. A process that exits earlier has printed the reason.
     if ('end' in (await hear(hunter)) && !signal.aborted) {
       throw new Error(`Mutant ${mutant.name} cannot be planted`);
     }

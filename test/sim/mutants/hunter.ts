@@ -1,4 +1,4 @@
-// The process that has the bug: plants it, and only then loads the node.
+// The worker process for one mutant. It plants the bug before it loads the node.
 
 import { answerSeeds } from '../command-line/seed-process.ts';
 import { mutantNamed } from './mutants.ts';

@@ -1,4 +1,4 @@
-// Bugs in the changes of Prophet's membership and of the cluster version.
+// Planted bugs in changes of Prophet's membership and of the cluster version.
 
 import type { Mutant } from './mutant.ts';
 

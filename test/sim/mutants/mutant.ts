@@ -1,24 +1,23 @@
-// A bug that is planted on purpose, to see that the simulator notices it. The product holds no
-// switch for it: a mutant is a piece of source and what takes its place while a process loads the
-// module.
+// A mutant is a deliberately planted bug that the simulator must detect. The product has no switch
+// for it: the mutant replaces source text while a process loads the module.
 
 import type { ScenarioName } from './targeted-scenarios.ts';
 
 export interface Edit {
-  /** Below `src`. */
+  /** The path relative to `src`. */
   readonly file: string;
-  /** Stands in the file exactly once. */
+  /** Must occur exactly once in the file. */
   readonly replace: string;
   readonly by: string;
 }
 
 export interface Mutant {
   readonly name: string;
-  /** What is wrong, in words. */
+  /** A description of the bug. */
   readonly text: string;
   readonly edits: readonly Edit[];
-  /** The runs in which it is looked for: whatever a seed draws when left out. */
+  /** The targeted scenario to run. Defaults to ordinary random runs. */
   readonly scenario?: ScenarioName;
-  /** It is found within so many runs: about three times as many as it took. */
+  /** The bug must be detected within this many runs, about three times the observed number. */
   readonly runsMax: number;
 }

@@ -1,4 +1,4 @@
-// All bugs that are planted, and how one is named.
+// The list of all mutants, and lookup by name.
 
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';

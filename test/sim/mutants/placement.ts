@@ -1,5 +1,4 @@
-// Bugs in what Prophet knows of stores: which disk speaks for one, where it stands, and whether it
-// may go.
+// Planted bugs in Prophet's view of a store: its disk, its zone, and whether it is safe to remove.
 
 import type { Mutant } from './mutant.ts';
 
@@ -31,7 +30,7 @@ export const PLACEMENT: readonly Mutant[] = [
     runsMax: 6,
   },
   {
-    // A first shard that ignored them would be mended soon: nothing looks at zones any more.
+    // A misplaced first shard would soon be repaired, so the mutant ignores zones everywhere.
     name: 'zones-ignored',
     text: 'Placement ignores zones',
     edits: [

@@ -1,5 +1,5 @@
-// Puts a mutant into the source while it is loaded: what lies on the disk is never touched, and
-// only the process that plants it has the bug.
+// Applies a mutant's edits while modules load. The source files stay unchanged, and only the
+// current process has the bug.
 
 import { registerHooks } from 'node:module';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import type { Edit } from './mutant.ts';
 
 export const SOURCE = join(import.meta.dirname, '../../../src');
 
-/** From now on. What is loaded already stays as it is: see `requirePlanted`. */
+/** Affects only modules that load after this call: see `requirePlanted`. */
 export function plant(edits: readonly Edit[]): { readonly requirePlanted: () => void } {
   const byUrl = Map.groupBy(edits, ({ file }) => pathToFileURL(join(SOURCE, file)).href);
   const missing = new Set(byUrl.keys());
@@ -29,7 +29,7 @@ export function plant(edits: readonly Edit[]): { readonly requirePlanted: () => 
 }
 
 /**
- * Throws when a piece does not stand there exactly once: then the mutant is older than the source.
+ * Throws if the text of an edit does not occur exactly once, which means the mutant is outdated.
  */
 export function edited(source: string, edits: readonly Edit[]): string {
   return edits.reduce((text, { file, replace, by }) => {

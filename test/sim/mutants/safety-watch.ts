@@ -1,5 +1,5 @@
-// Prophet says whether a store may be restarted, or its disk destroyed. A yes must never cost a
-// majority: when it is given, every shard has enough voters on other machines that run.
+// Checks Prophet's verdicts on whether a store may be restarted or its disk destroyed. An approval
+// must never cost a quorum: every shard needs enough voters on other running machines.
 
 import { PROPHET_SHARD } from '../../../src/kernel/ids.ts';
 import { findAllDamage } from '../faults/disk-corruption.ts';
@@ -9,10 +9,10 @@ import type { RunSeen } from '../simulation.ts';
 
 const LOOK_MS = 500;
 const ANSWER_MS = 1_000;
-/** Heartbeats that are missed: whoever has gone within this time may not be missed yet. */
+/** Prophet needs missed heartbeats to detect a failure, so it may not know of one this recent. */
 const NOTICE_MS = 5_000;
 
-/** Asks this machine, which nothing may disturb. */
+/** Queries this machine, which must be free of faults. */
 export function watchSafety(machine: string): (run: RunSeen) => void {
   return (run) => {
     const goneSince = new Map<string, number>();

@@ -1,4 +1,4 @@
-// Bugs of one replica: applying, sessions, splits, and what it writes of itself.
+// Planted bugs in a replica: applying entries, sessions, splits and persistent state.
 
 import type { Mutant } from './mutant.ts';
 
@@ -203,8 +203,8 @@ export const SHARDS: readonly Mutant[] = [
     runsMax: 12,
   },
   {
-    // Young replicas ask for votes more often as well, which alone does no harm: it makes the
-    // moment less rare.
+    // The mutant also makes new replicas campaign more often. That alone is harmless, but it makes
+    // the race more likely.
     name: 'first-vote-forgotten',
     text: 'A split overwrites a vote that the new replica has already cast',
     edits: [

@@ -1,14 +1,14 @@
-// Whoever sleeps in a calm cluster has missed nothing that it could mend: it must not ask for an
-// election as soon as it wakes up (lesson of late ticks that come in a burst).
+// A node that was paused in a healthy cluster must not start an election as soon as it resumes. It
+// would if its late ticks fired in a burst.
 
 import { violated } from '../invariants/violation.ts';
 import type { RunSeen } from '../simulation.ts';
 
-/** By then the first leaders are elected. */
+/** The first leaders are elected by this time. */
 const ELECTED_MS = 2_900;
 const LOOK_MS = 100;
 
-/** Only this machine may be disturbed. */
+/** Faults may target only this machine. */
 export function watchSleeper(machine: string): (run: RunSeen) => void {
   return ({ world, scheduler }) => {
     let asked: number | undefined;

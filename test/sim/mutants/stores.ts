@@ -1,4 +1,4 @@
-// Bugs around the replicas: turns, snapshots, removals, disks, requests and time.
+// Planted bugs in the store: turns, snapshots, removals, disks, requests and timing.
 
 import type { Mutant } from './mutant.ts';
 
@@ -37,8 +37,8 @@ export const STORES: readonly Mutant[] = [
     runsMax: 10,
   },
   {
-    // What Prophet knows is true but old: it does harm once its age is not looked at. To ask more
-    // often is harmless, and only makes the moment less rare.
+    // Prophet's view is correct but stale, which is harmful once its age is ignored. The mutant
+    // also polls more often, which alone is harmless but makes the race more likely.
     name: 'removed-by-prophet',
     text: "A live replica is removed because Prophet's list does not name it",
     edits: [
@@ -137,8 +137,8 @@ export const STORES: readonly Mutant[] = [
     runsMax: 6,
   },
   {
-    // Who sends it waits a while after a split, which makes this rare: so the patience goes as
-    // well, which alone does no harm.
+    // The sender waits after a split, which makes this race rare. The mutant also removes that
+    // delay, which alone is harmless.
     name: 'overlapping-snapshot',
     text: 'A snapshot that overlaps another shard is accepted',
     edits: [

@@ -1,18 +1,16 @@
-// A store whose name has come back with a new disk is not waited for: its replicas are made up at
-// once, and it is gone long before a silent store would even be given up. Once it is gone, its old
-// disk is out for good.
+// When a node returns with a new disk, Prophet must not wait for the old store. It re-replicates
+// the shards immediately and removes the store before an unreachable one would even be declared
+// down. After that, the old disk is rejected permanently.
 
 import { violated } from '../invariants/violation.ts';
 import type { RunSeen } from '../simulation.ts';
 
-/** Less than the 10 s after which a silent store is down in simulated clusters. */
+/** Less than the 10 s after which a simulated cluster declares an unreachable store down. */
 const REPAIR_MS_MAX = 8_000;
 const LOOK_MS = 250;
 const ANSWER_MS = 1_000;
 
-/**
- * Asks this machine, which nothing may disturb, as nothing but disks may be lost in the whole run.
- */
+/** Queries this machine, which must be free of faults. The run may inject only disk losses. */
 export function watchSuccessors(machine: string): (run: RunSeen) => void {
   return ({ world, scheduler }) => {
     const seenAt = new Map<number, number>();

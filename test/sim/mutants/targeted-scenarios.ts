@@ -1,5 +1,5 @@
-// Runs that lie in wait for one class of bugs each, where whatever a seed draws would take long to
-// meet them. All that they do is legal: a node without a bug passes every one.
+// Scenarios that each target one class of bugs that random runs would take long to hit. All their
+// faults are legal, so a correct node passes every scenario.
 
 import { between, type Random, SeededRandom } from '../../../src/kernel/random.ts';
 import { runCluster, runMemberChanges } from '../cluster-run.ts';
@@ -13,11 +13,11 @@ import { watchSuccessors } from './successors.ts';
 
 interface TargetedScenario {
   readonly scene: Omit<Scene, 'faults' | 'seed'>;
-  /** Again and again one of them; the faults of a strike come at once. */
+  /** Groups of simultaneous faults. The run repeatedly injects one of them. */
   readonly strikes: readonly (readonly Fault[])[];
-  /** The first strike; when left out, as soon as a cluster is there. */
+  /** The time of the first group. Defaults to just after the cluster has formed. */
   readonly fromMs?: number;
-  /** The longest time between two of them. */
+  /** The longest gap between two groups. */
   readonly gapMsMax: number;
 }
 
@@ -25,7 +25,7 @@ const BUSIEST = { role: 'busiest-leader' } as const;
 const FROM_MS = 500;
 
 const SCENARIOS = {
-  /** A leader that was asleep, and that nobody has told yet that there is a newer one. */
+  /** A paused leader resumes without knowing that it has been replaced. */
   'old-leaders': {
     scene: { keys: 1, clients: 4, faultsMs: 10_000 },
     strikes: [
@@ -37,13 +37,13 @@ const SCENARIOS = {
     fromMs: 3_000,
     gapMsMax: 8_000,
   },
-  /** Answers get lost, so that calls are made again. */
+  /** Responses are lost, so calls are retried. */
   retries: {
     scene: { keys: 2, clients: 8, faultsMs: 5_000 },
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 200,
   },
-  /** The same for those who call through the client library, which repeats by itself. */
+  /** The same through the client library, which retries on its own. */
   programs: {
     scene: { keys: 2, clients: 12, pauseMsMax: 10, programs: true, called: [], faultsMs: 5_000 },
     strikes: [
@@ -53,13 +53,13 @@ const SCENARIOS = {
     ],
     gapMsMax: 500,
   },
-  /** The same for calls that write several keys at once, while some of these keys part. */
+  /** The same for batches, while splits separate some of their keys. */
   batches: {
     scene: { keys: 4, clients: 8, batchPercent: 60, splits: true, faultsMs: 5_000 },
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 200,
   },
-  /** Messages that come late, twice or never, while leaders change. */
+  /** Messages are delayed, duplicated or lost while leaders change. */
   losses: {
     scene: {
       keys: 2,
@@ -76,7 +76,7 @@ const SCENARIOS = {
     strikes: [[{ type: 'crash', node: BUSIEST, downMs: 200 }]],
     gapMsMax: 2_500,
   },
-  /** Leaders that end while one of their followers is behind. */
+  /** Leaders crash while one of their followers lags. */
   laggards: {
     scene: {
       keys: 2,
@@ -89,13 +89,13 @@ const SCENARIOS = {
     fromMs: 1_500,
     gapMsMax: 1_500,
   },
-  /** Processes that end while a turn of theirs takes in a part of what is committed. */
+  /** Processes crash while a turn applies only part of the committed entries. */
   restarts: {
     scene: { keys: 2, clients: 8, oneByOne: true, faultsMs: 6_000 },
     strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 300 }] as const),
     gapMsMax: 2_000,
   },
-  /** Leaders that end before the others have all of their entries, which come one by one. */
+  /** Leaders crash before the followers have all their entries, which are sent one by one. */
   elections: {
     scene: { keys: 2, clients: 6, pauseMsMax: 20, oneByOne: true, faultsMs: 6_000 },
     strikes: [
@@ -105,7 +105,7 @@ const SCENARIOS = {
     ],
     gapMsMax: 3_000,
   },
-  /** One node is away, so that each commit needs the leader's own disk, which is the slower. */
+  /** One node is isolated, so every commit needs the leader's own disk, which is slow. */
   'bare-majorities': {
     scene: { keys: 2, clients: 12, pauseMsMax: 60, faultsMs: 8_000 },
     strikes: [
@@ -117,7 +117,7 @@ const SCENARIOS = {
     fromMs: 2_500,
     gapMsMax: 2_000,
   },
-  /** Many wait for each new leader, whose first entry is often lost or late. */
+  /** Many calls wait for each new leader, whose first entry is often lost or late. */
   'new-leaders': {
     scene: {
       ...{ keys: 6, clients: 16, pauseMsMax: 100, oneByOne: true, faultsMs: 10_000 },
@@ -127,7 +127,7 @@ const SCENARIOS = {
     fromMs: 2_000,
     gapMsMax: 1_500,
   },
-  /** Shards that split under scans, while whoever splits one stands still or ends. */
+  /** Shards split during scans, and the splitting node pauses or crashes. */
   splits: {
     scene: {
       keys: 12,
@@ -143,7 +143,7 @@ const SCENARIOS = {
     ],
     gapMsMax: 1_000,
   },
-  /** All machines lose power in the middle of writes, again and again. */
+  /** All machines repeatedly lose power during writes. */
   blackouts: {
     scene: {
       ...{ keys: 8, clients: 10, pauseMsMax: 20, logEntriesMax: 16, splits: true },
@@ -152,20 +152,20 @@ const SCENARIOS = {
     strikes: [[{ type: 'blackout', downMs: 200 }]],
     gapMsMax: 3_000,
   },
-  /** Logs so short that whoever was away needs a snapshot. */
+  /** Logs are so short that a restarted node needs a snapshot. */
   snapshots: {
     scene: { keys: 12, logEntriesMax: 4, faultsMs: 8_000 },
     strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 1_000 }] as const),
     gapMsMax: 3_000,
   },
-  /** Stores that learn of the first shard one after the other. */
+  /** Stores learn of the first shard at different times. */
   beginnings: {
     scene: { nodes: FIVE, keys: 2, clients: 2, faultsMs: 2_500 },
     strikes: FIVE.map((node) => [{ type: 'deafen', node, forMs: 400 }] as const),
     fromMs: 0,
     gapMsMax: 500,
   },
-  /** Shards that split while one store is behind. */
+  /** Shards split while one store lags. */
   'late-splits': {
     scene: {
       keys: 12,
@@ -183,7 +183,7 @@ const SCENARIOS = {
     strikes: [[{ type: 'fail-write', node: BUSIEST }]],
     gapMsMax: 2_000,
   },
-  /** Members of Prophet come back with an empty disk while the others elect. */
+  /** Prophet members return with an empty disk during an election. */
   'wiped-members': {
     scene: { nodes: FOUR, keys: 2, clients: 4, faultsMs: 10_000 },
     strikes: [
@@ -193,7 +193,7 @@ const SCENARIOS = {
     ],
     gapMsMax: 3_000,
   },
-  /** A member of Prophet loses its disk before any leader could write down that it had voted. */
+  /** A Prophet member loses its disk before any leader has recorded that it voted. */
   'early-wipes': {
     scene: { nodes: FOUR, keys: 2, clients: 2, faultsMs: 8_000 },
     strikes: [
@@ -203,7 +203,7 @@ const SCENARIOS = {
     fromMs: 450,
     gapMsMax: 1_500,
   },
-  /** Somebody restores a machine from a snapshot, while others restart. */
+  /** A machine is restored from a snapshot while others restart. */
   'older-copies': {
     scene: { keys: 2, clients: 6, faultsMs: 25_000 },
     strikes: [
@@ -215,7 +215,7 @@ const SCENARIOS = {
     fromMs: 2_000,
     gapMsMax: 4_000,
   },
-  /** Replicas are moved, and the disks take their time. */
+  /** Replicas move while the disks are slow. */
   moves: {
     scene: { nodes: FOUR, keys: 6, clients: 3, splits: true, drains: true, faultsMs: 15_000 },
     strikes: [
@@ -224,9 +224,7 @@ const SCENARIOS = {
     fromMs: 3_000,
     gapMsMax: 5_000,
   },
-  /**
-   * Replicas of a lost store are made anew elsewhere, and one disk after the other takes its time.
-   */
+  /** The shards of a lost store are re-replicated while one disk after another is slow. */
   replacements: {
     scene: { nodes: FOUR, keys: 6, clients: 3, splits: true, faultsMs: 18_000 },
     strikes: [
@@ -246,7 +244,7 @@ const SCENARIOS = {
     fromMs: 5_000,
     gapMsMax: 20_000,
   },
-  /** The old disk of a store comes back as soon as the new one is known. */
+  /** The old disk of a store returns as soon as the new one has registered. */
   'old-disks': {
     scene: { nodes: SIX, rolesApart: true, keys: 2, clients: 4, faultsMs: 12_000 },
     strikes: [[{ type: 'wipe', node: 'six', downMs: 300, returnsMs: 1 }]],
@@ -259,9 +257,7 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 2_000,
   },
-  /**
-   * One of three stores is away now and then, and all the time somebody asks which other may go.
-   */
+  /** One of three stores is down at times, while a client keeps asking which others may restart. */
   'restarts-asked-for': {
     scene: {
       ...{ nodes: SIX, rolesApart: true, keys: 2, clients: 4, faultsMs: 15_000 },
@@ -271,7 +267,7 @@ const SCENARIOS = {
     fromMs: 4_000,
     gapMsMax: 12_000,
   },
-  /** A process that is stopped for a while in a cluster that nothing else disturbs. */
+  /** One process is paused in an otherwise healthy cluster. */
   sleepers: {
     scene: { keys: 2, faultsMs: 9_000, onBegin: watchSleeper('three') },
     strikes: [[{ type: 'pause', node: 'three', forMs: 2_000 }]],
@@ -294,7 +290,7 @@ export const SCENARIO_NAMES = [
   'member-changes',
 ] as readonly ScenarioName[];
 
-/** The scenario as this seed lays it, or all that the seed draws. Throws SimulationFailure. */
+/** Runs the scenario with this seed, or a random run if none is named. Throws SimulationFailure. */
 export function runTargetedScenario(
   name: ScenarioName | undefined,
   seed: number,

@@ -1,5 +1,5 @@
-// How the nodes of a run are configured for Prophet. An administrator may edit it during the run,
-// and a node reads it when it starts, as it would read a configuration file.
+// The Prophet configuration of a run's nodes. An administrator may edit it during the run, and a
+// node reads it at startup, like a configuration file.
 
 export interface Deployment {
   /** The nodes with the role `prophet`. */

@@ -1,6 +1,6 @@
-// What is wrong with a simulated disk at a moment: it hangs, is slow, is full or cannot be read,
-// each until some time of the world, or it is about to fail one write. The texts are those of the
-// system behind LevelDB, which passes them on without a number.
+// The active faults of a simulated disk. It can hang, be slow, be full or fail reads until a given
+// global time, or fail its next write. The error texts are those of the operating system, which
+// LevelDB passes on without an error number.
 
 import { chance, type Random } from '../../../src/kernel/random.ts';
 
@@ -10,10 +10,10 @@ const READ_FAILURE = 'IO error: simulated disk: Input/output error while reading
 const WRITE_FAILURE = 'IO error: simulated disk: Input/output error while writing';
 const NO_SPACE = 'IO error: simulated disk: No space left on device';
 
-/** Of this many reads of a disk that can hardly be read, one fails. */
+/** One in this many reads fails during a read fault. */
 const READS_PER_FAILURE = 8;
 
-/** Whether somebody tells of a failure that was injected here, in whatever words around it. */
+/** Whether the error, or one of its causes, contains a failure that was injected here. */
 export function tellsOfDisk(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const isOurs = [READ_FAILURE, WRITE_FAILURE, NO_SPACE].some((text) =>
@@ -41,17 +41,17 @@ export class DiskTroubles {
     this.#now = options.now;
   }
 
-  /** No write ends before that time. */
+  /** No write completes before `untilMs`. */
   stall(untilMs: number): void {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, untilMs);
   }
 
-  /** Writes that begin before that time take so many times as long. */
+  /** Writes that start before `untilMs` take `factor` times as long. */
   slowDown(factor: number, untilMs: number): void {
     this.#slow = { factor, untilMs };
   }
 
-  /** Others on the volume take so much of it until that time. */
+  /** Other data fills this percentage of the volume until `untilMs`. */
   fill(percent: number, untilMs: number): void {
     this.#filled = { percent, untilMs };
   }
@@ -60,7 +60,7 @@ export class DiskTroubles {
     this.#unreadableUntilMs = untilMs;
   }
 
-  /** Once. The disk may have the write or not. */
+  /** Fails one write, which may or may not reach the disk. */
   failNextWrite(): void {
     this.#failsNextWrite = true;
   }
@@ -73,7 +73,7 @@ export class DiskTroubles {
     this.#failsNextWrite = false;
   }
 
-  /** For how long the writes still hang. */
+  /** The remaining duration of the stall. */
   stalledMs(): number {
     return Math.max(0, this.#stalledUntilMs - this.#now());
   }
@@ -91,13 +91,13 @@ export class DiskTroubles {
     };
   }
 
-  /** What this read fails with; undefined when it succeeds. */
+  /** Returns the error for this read, or undefined if it succeeds. */
   readFailure(): Error | undefined {
     if (this.#unreadableUntilMs <= this.#now()) return undefined;
     return chance(this.#random, 1, READS_PER_FAILURE) ? new Error(READ_FAILURE) : undefined;
   }
 
-  /** What this write ends with. Even a deletion is first written to LevelDB's log. */
+  /** Returns this write's failure, if any. Even a delete needs space in LevelDB's log. */
   takeWriteFailure(usedBytes: number): WriteFailure | undefined {
     if (this.space(usedBytes).freeBytes === 0) {
       return { error: new Error(NO_SPACE), isWritten: false };
@@ -110,6 +110,6 @@ export class DiskTroubles {
 
 export interface WriteFailure {
   readonly error: Error;
-  /** The batch reached the disk all the same. */
+  /** Whether the batch reached the disk despite the error. */
   readonly isWritten: boolean;
 }

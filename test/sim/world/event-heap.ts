@@ -1,10 +1,10 @@
-// A binary heap of events in the order in which they happen: earlier first, and at the same time
-// the one that was asked for first. The order is total, so a run depends on nothing but its seed.
+// A binary heap of events, ordered by time and then by scheduling order. The order is total, so a
+// run depends only on its seed.
 
 export interface ScheduledEvent {
   readonly timeMs: number;
   readonly sequence: number;
-  /** Undefined once cancelled or run: what it held on to can be freed. */
+  /** Cleared once the event is cancelled or has run, so that its closure can be freed. */
   callback: (() => void) | undefined;
 }
 
@@ -39,7 +39,7 @@ export class EventHeap {
     return first;
   }
 
-  /** Puts `event` at the top and lets it find its place. */
+  /** Puts `event` at the root and sifts it down. */
   #sink(event: ScheduledEvent): void {
     let at = 0;
     for (;;) {

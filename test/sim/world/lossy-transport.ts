@@ -1,6 +1,6 @@
-// Loses, repeats and delays single Raft messages on their way out, on top of any transport. Streams
-// keep their order and lose nothing unless they break; Raft must stand more than that, because the
-// port promises less: "lost, late or repeated".
+// Wraps a transport to lose, duplicate and delay individual outgoing Raft messages. Streams keep
+// their order and lose nothing unless they break, but Raft must tolerate more, because the
+// `Transport` interface allows lost, late and duplicated messages.
 
 import type { Clock } from '../../../src/kernel/clock.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
@@ -9,7 +9,7 @@ import type { Envelope, Transport } from '../../../src/node/transport/transport.
 export interface Lossiness {
   readonly lostPerMille: number;
   readonly repeatedPerMille: number;
-  /** Delayed messages are overtaken by those that follow. */
+  /** Later messages overtake the delayed ones. */
   readonly delayedPerMille: number;
   readonly delayMsMax: number;
 }
@@ -17,7 +17,7 @@ export interface Lossiness {
 export interface LossyOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Asked for each message, so that a run can heal. */
+  /** Called for each message, so that a run can heal. */
   readonly lossiness: () => Lossiness;
 }
 

@@ -1,5 +1,5 @@
-// One machine: a disk that survives, and processes that come and go. A crash kills the process in
-// the middle of whatever it does; a start builds the node anew on what the disk kept.
+// One machine: a persistent disk and a succession of processes. A crash kills the process at any
+// point, and a start builds a new node from the contents of the disk.
 
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
 import type { AdminService, KvService } from '../../../src/node/routing/services.ts';
@@ -15,7 +15,7 @@ import { SimulatedClock } from './simulated-clock.ts';
 import { type DiskSpeed, SimulatedDisk } from './simulated-disk.ts';
 import type { Endpoint } from './targets.ts';
 
-/** What a node is built from; everything in it dies with the process, but the disk's content. */
+/** The dependencies of a node. Only the contents of the disk outlive the process. */
 export interface NodePorts {
   /** Also its address in the network. */
   readonly name: string;
@@ -28,31 +28,27 @@ export interface NodePorts {
   readonly diskSpace: () => DiskSpace;
   readonly wire: Wire;
   readonly lossiness: () => Lossiness;
-  /** Told of every Raft message before anything can happen to it. */
+  /** Called with every outgoing Raft message, before any network fault. */
   readonly onSend: (envelope: Envelope) => void;
-  /** Told of every snapshot that sets out, and to which address. */
+  /** Called with the destination of every outgoing snapshot. */
   readonly onSnapshot: (address: string) => void;
-  /** A line of the trace. A dead process says nothing more. */
+  /** Adds a line to the trace, unless the process is dead. */
   readonly record: (line: string) => void;
-  /**
-   * Something happened that must never happen: fails the run, unless the process is dead already.
-   */
+  /** Reports a bug and fails the run, unless the process is already dead. */
   readonly fail: (error: unknown) => void;
-  /** The process ends by itself, as it cannot go on. */
+  /** Reports that the process exits with a fatal error. */
   readonly ended: (error: unknown) => void;
-  /**
-   * The node was taken out of the cluster for good: its process ends, and nobody starts it again.
-   */
+  /** Reports that the node was decommissioned. Its process exits and is not restarted. */
   readonly retire: (error: unknown) => void;
 }
 
 /** One process. */
 export interface SimulatedNode {
   readonly kv: KvService;
-  /** Undefined as long as nobody listens. */
+  /** Undefined until the node listens. */
   readonly admin?: AdminService | undefined;
   start(): Promise<void>;
-  /** Ends in good order; the process is gone when this resolves. A crash when left out. */
+  /** Shuts down gracefully and resolves on exit. Without this method, a stop is a crash. */
   stop?(): Promise<void>;
 }
 
@@ -60,7 +56,7 @@ export type MakeNode = (ports: NodePorts) => SimulatedNode;
 
 export interface MachineOptions {
   readonly name: string;
-  /** Of all machines. */
+  /** The names of all machines. */
   readonly names: readonly string[];
   readonly scheduler: Scheduler;
   readonly random: Random;
@@ -73,13 +69,13 @@ export interface MachineOptions {
   readonly onSend: (envelope: Envelope) => void;
   readonly onSnapshot: (address: string) => void;
   readonly onDurable: (operations: readonly WriteOperation[]) => void;
-  /** The process says that it cannot go on; it still runs. */
+  /** Called when the process reports a fatal error. It is still running at that point. */
   readonly onEnded: (error: unknown) => void;
-  /** Its store was drained and removed. */
+  /** Called when the store has been decommissioned. */
   readonly onRetired: (error: unknown) => void;
 }
 
-/** A process whose write failed is gone after so much of its time. */
+/** A process must exit within this time, on its own clock, after a failed write. */
 const END_MS_MAX = 1_000;
 
 export class Machine {
@@ -109,12 +105,12 @@ export class Machine {
     return this.#process !== undefined;
   }
 
-  /** It listens. */
+  /** Whether the node is listening. */
   get hasStarted(): boolean {
     return this.#process?.node.admin !== undefined;
   }
 
-  /** Gone for good. */
+  /** Whether the machine is permanently lost. */
   get isLost(): boolean {
     return this.#isLost;
   }
@@ -142,7 +138,7 @@ export class Machine {
     node.start().catch(ports.ended);
   }
 
-  /** False when there was nothing to kill. */
+  /** Returns false if no process was running. */
   crash(): boolean {
     const process = this.#process;
     if (process === undefined) return false;
@@ -154,7 +150,7 @@ export class Machine {
     return true;
   }
 
-  /** Asks the process to end in good order. Whatever of it goes on afterwards is killed. */
+  /** Shuts the process down gracefully, then kills any activity that remains. */
   stop(whenGone: () => void): boolean {
     const process = this.#process;
     if (process === undefined) return false;
@@ -172,13 +168,13 @@ export class Machine {
     return true;
   }
 
-  /** With everything on it, and nobody starts it again. */
+  /** Permanently removes the machine and its disk. */
   lose(): void {
     this.crash();
     this.#isLost = true;
   }
 
-  /** The next process is of the next release. */
+  /** The next process will run the next release. */
   upgrade(): void {
     this.#version += 1;
   }
@@ -220,12 +216,12 @@ export class Machine {
     };
   }
 
-  /** Of its own disk a node may complain. */
+  /** A node may report errors only if its own disk is faulty. */
   #takeComplaint(error: unknown): void {
     if (!this.disk.isDamaged && !tellsOfDisk(error)) this.#options.scheduler.fail(error);
   }
 
-  /** What a failed write has left on the disk nobody knows: the process must not go on. */
+  /** A failed write leaves the disk in an unknown state, so the process must exit. */
   #expectEnd(): void {
     const { name, scheduler } = this.#options;
     this.#process?.clock.after(END_MS_MAX, () => {

@@ -1,6 +1,5 @@
-// What somebody who listens to the network knows of the cluster: who leads which group, who begins
-// to send a snapshot, whose shard was just split. Faults are aimed by it. It only listens: a run
-// with it is the same run as one without.
+// Infers from network traffic which machine leads each group, sends a snapshot or has just split a
+// shard, so that faults can target it. The monitor is passive and does not affect the run.
 
 import { PROPHET_SHARD, type ShardId, type Term } from '../../../src/kernel/ids.ts';
 import type { Random } from '../../../src/kernel/random.ts';
@@ -10,11 +9,11 @@ import type { Role, Sight } from '../faults/faults.ts';
 interface Leader {
   readonly machine: string;
   readonly term: Term;
-  /** Entries that it sent, repetitions included: how busy the shard is. */
+  /** The number of entries sent, including retransmissions. Measures how busy the shard is. */
   entries: number;
   /** The newest read round that it asked its followers to confirm. */
   readSequence: number;
-  /** The machine that answered it last. */
+  /** The machine that most recently responded to this leader. */
   follower: string | undefined;
 }
 
@@ -29,12 +28,12 @@ export class Lookout {
     this.#random = random;
   }
 
-  /** How often this machine has asked another for a pre-vote so far. */
+  /** The number of pre-vote requests that this machine has sent. */
   preVotesOf(machine: string): number {
     return this.#preVotes.get(machine) ?? 0;
   }
 
-  /** The machine in this role at this moment, as far as its messages tell. */
+  /** The machine that currently has this role, judging by its messages. */
   find(role: Role): string | undefined {
     if (role === 'prophet-leader') return this.leaderOf(PROPHET_SHARD);
     const leaders = [...this.#leaders].filter(([id]) => id !== PROPHET_SHARD);
@@ -48,7 +47,7 @@ export class Lookout {
     return this.#leaders.get(shardId)?.machine;
   }
 
-  /** Tells, once, who is seen doing this next. */
+  /** Calls `tell` once, with the next machine that fires this trigger. */
   onNext(sight: Sight, tell: (machine: string) => void): void {
     const others = this.#waiting.get(sight) ?? [];
     this.#waiting.set(sight, [...others, tell]);

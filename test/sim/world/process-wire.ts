@@ -1,6 +1,6 @@
-// The wire as one simulated process sees it: what arrives reaches the process through its clock. A
-// paused process still has its connections, kept by the kernel, and takes everything in when it
-// goes on.
+// The wire of one simulated process, which delivers incoming data through the process's clock. A
+// paused process keeps its connections, as it would with a real kernel, and receives everything
+// when it resumes.
 
 import type { Acceptor, Wire } from '../../../src/node/transport/wire-port.ts';
 import type { LinkEvents } from '../../../src/wire/streams/link.ts';
@@ -33,7 +33,7 @@ function processAcceptor(acceptor: Acceptor, clock: SimulatedClock): Acceptor {
   };
 }
 
-/** The process learns of the stream when it runs; what the stream brings comes after that. */
+/** The process accepts the stream when it next runs, and receives the stream's data after that. */
 function accepted<Received>(
   accept: () => LinkEvents<Received>,
   clock: SimulatedClock,

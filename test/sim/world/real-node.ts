@@ -1,5 +1,5 @@
-// The real node on simulated ports: `build` of src/node/node.ts, with the transport that it has in
-// production over a simulated wire. Nothing of the node itself is replaced.
+// The real node on simulated interfaces: `build` from src/node/node.ts, with the production
+// transport over a simulated wire. No part of the node itself is replaced.
 
 import { sleep } from '../../../src/kernel/clock.ts';
 import {
@@ -20,29 +20,29 @@ import { recordingObserver } from './recording-observer.ts';
 import { PROPHETS } from './topologies.ts';
 import { watchedTransport } from './watched-transport.ts';
 
-/** What a run draws about its nodes, beside the faults. */
+/** The node settings that a seed chooses. */
 export interface ClusterSettings {
   readonly shardCapacityBytes: number;
   /** A follower that lags further behind needs a snapshot. */
   readonly logEntriesMax: number;
-  /** Stores are drained: one that is empty in the end is removed, and its process must end. */
+  /** Whether stores are drained. A fully drained store is removed, and its process must exit. */
   readonly drains: boolean;
   /** The members of Prophet hold no data. */
   readonly rolesApart: boolean;
-  /** A message takes one entry, a turn applies one, and few messages are on their way at a time. */
+  /** Sends one entry per message, applies one per turn, and allows few messages in flight. */
   readonly oneByOne: boolean;
-  /** How often replicas are compared by their hashes; never when 0. */
+  /** The interval of consistency checks. 0 disables them. */
   readonly hashCheckIntervalMs: number;
-  /** Ticks without news after which a shard sleeps. */
+  /** The number of idle ticks after which a shard hibernates. */
   readonly quietTicks: number;
-  /** The nodes stand in so many zones, in turn, on two hosts each; none have a place when 0. */
+  /** Assigns the nodes round-robin to this many zones of two hosts each. 0 means no locations. */
   readonly zones: number;
   /**
    * `upgraded`: nodes start with a release of the first cluster version, until they are upgraded.
    * `reverted`: every second upgrade goes back to that release, and one member never leaves it.
    */
   readonly releases: 'current' | 'upgraded' | 'reverted';
-  /** In place of the usual ones: after a recovery. */
+  /** Overrides the cluster id and Prophet's members after a recovery. */
   readonly cluster?: { readonly clusterId: string; readonly prophets: readonly string[] };
 }
 
@@ -51,19 +51,19 @@ export const MAX_REPLICAS = 3;
 /** As in the local cluster. */
 const STORE_DOWN_AFTER_MS = 10_000;
 const PREPARE_AFTER_MS = 10_000;
-/** So often that a run sees it many times. */
+/** Short enough that a run includes many renewals. */
 const RENEW_EVERY_MS = 5_000;
 
 /** Shards so small that a few keys split them. */
 const SPLITTING_BYTES = [30, 60, 100];
 const SHORT_LOGS = [4, 16, 64];
 const HASH_CHECKS_MS = [500, 2_000, 8_000];
-/** Shards that sleep as soon as nobody calls for a moment. */
+/** Shards hibernate after a brief idle period. */
 const SLEEPY_TICKS = [2, 4, 10];
-/** Fewer than replicas, or as many. */
+/** Fewer zones than replicas, or equally many. */
 const ZONES = [2, MAX_REPLICAS];
 
-/** No splits, no snapshots, no drains, no comparisons. */
+/** No splits, snapshots, drains or consistency checks. */
 export const USUAL_SETTINGS: ClusterSettings = {
   shardCapacityBytes: 2 ** 20,
   logEntriesMax: 10_000,
@@ -172,7 +172,8 @@ class RealNode implements SimulatedNode {
   }
 
   /**
-   * In the order of the program: leaderships, calls in flight, the rest. One that starts just ends.
+   * Follows the real shutdown order: leaderships, calls in flight, then the rest. A node that is
+   * still starting just exits.
    */
   async stop(): Promise<void> {
     if (!this.#isStarted) return;
@@ -192,7 +193,7 @@ class RealNode implements SimulatedNode {
     else this.#ports.ended(error);
   }
 
-  /** A paused process takes the call in when it goes on; before it has started nobody listens. */
+  /** A paused process handles the call when it resumes. A starting process rejects it. */
   #take<Answer>(call: (kv: KvService) => Promise<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#ports.clock.enter(() => {
@@ -225,7 +226,7 @@ function configOf(
   };
   const { candidates = prophets, listed = prophets, isJoining = false } = deployment ?? {};
   const isProphet = candidates.includes(name);
-  // A run that was reduced may have too few nodes for it.
+  // A reduced run may have too few nodes to separate the roles.
   const isApart = settings.rolesApart && names.length >= PROPHETS.length + MAX_REPLICAS;
   return {
     name,
@@ -240,7 +241,7 @@ function configOf(
     shardCapacityBytes: settings.shardCapacityBytes,
     replicaLimits: {
       logEntriesMax: settings.logEntriesMax,
-      // Three full logs need about as much: where they are short, memory is short as well.
+      // About the size of three full logs, so that runs with short logs also have little memory.
       allLogsBytesMax: settings.logEntriesMax * 1024,
       ...(settings.oneByOne && ONE_BY_ONE),
     },
@@ -271,7 +272,7 @@ function labelsOf(position: number, zones: number): NodeConfig['labels'] {
   return { zone, host: `${zone}, host ${position % 2}` };
 }
 
-/** The usual in half of all runs, one of the unusual in the others. */
+/** Returns the usual value in half of the runs, and one of the unusual ones otherwise. */
 function drawOne(random: Random, unusual: readonly number[], usual: number): number {
   if (chance(random, 1, 2)) return usual;
   return unusual[random.below(unusual.length)] ?? usual;

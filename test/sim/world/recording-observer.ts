@@ -1,6 +1,6 @@
-// What a simulated node says about itself goes into the trace of the run, so that a failing seed
-// tells its story. A line of level `error` fails the run: in a simulation nothing happens for which
-// a human would have to be called, but for what its faults can really bring about.
+// Writes a simulated node's log to the trace, to help debug a failing seed. A line at level `error`
+// fails the run, because nothing in a simulation should need human attention, except for the
+// expected consequences of its faults.
 
 import type { Fields, Logger, Observer } from '../../../src/kernel/observer.ts';
 
@@ -10,9 +10,9 @@ export interface RecordingOptions {
 }
 
 const EXPECTED: readonly string[] = [
-  // Two of three machines may well be down for longer than a store may be silent.
+  // Two of three machines can be unreachable for long enough to be declared down.
   'Too many stores are down; re-replication is paused',
-  // Disks are filled.
+  // Faults fill the disks.
   'Disk is nearly full: delete keys or enlarge the volume',
   'Disk is too full for deletes: enlarge the volume',
 ];

@@ -1,28 +1,28 @@
-// The simulated course of time: takes the earliest event, sets the time, runs it, lets all promise
-// jobs finish, and goes on. Nothing in a simulated run may wait for anything else.
+// Drives simulated time: takes the earliest event, advances the clock, runs the event, and lets all
+// promise jobs finish before the next. A simulated run must not wait for anything else.
 //
-// Node drains its promise jobs after each `setImmediate` callback, also between two callbacks of
-// the same turn of the event loop. One event per callback and many callbacks per turn is the
-// cheapest way to let every event run to its end.
+// Node drains its promise jobs after each `setImmediate` callback, even between callbacks of the
+// same event-loop tick. One event per callback and many callbacks per tick is the cheapest way to
+// run every event to completion.
 
 import { assert } from '../../../src/kernel/assert.ts';
 import type { Timer } from '../../../src/kernel/clock.ts';
 import { EventHeap, type ScheduledEvent } from './event-heap.ts';
 import { Trace } from './trace.ts';
 
-/** No event happens in the very moment that caused it, so that a busy loop still moves the time. */
+/** Every event is delayed at least this long, so that even a busy loop advances time. */
 const DELAY_MS_MIN = 0.001;
 
-/** Callbacks handed to one turn of the event loop. */
+/** The number of callbacks per event-loop tick. */
 const EVENTS_PER_TURN = 128;
 
-/** More waiting events than any healthy run has: something breeds. */
+/** More pending events than any healthy run has. Reaching it indicates runaway scheduling. */
 const EVENTS_WAITING_MAX = 1_000_000;
 
 export interface RunOptions {
-  /** Where the run ends at the latest, in simulated milliseconds. */
+  /** The latest end of the run, in simulated milliseconds. */
   readonly untilMs: number;
-  /** Asked before each event: true ends the run. */
+  /** Called before each event. Returning true ends the run. */
   readonly until?: () => boolean;
 }
 
@@ -39,7 +39,7 @@ export class Scheduler {
     return this.#nowMs;
   }
 
-  /** How many events ran so far. */
+  /** The number of events that have run. */
   eventsRun(): number {
     return this.#eventsRun;
   }
@@ -62,14 +62,13 @@ export class Scheduler {
     this.trace.record(this.#nowMs, label);
   }
 
-  /** Ends the run: something that must never happen was seen outside of an event. */
+  /** Fails the run with an error that was detected outside an event. */
   fail(error: unknown): void {
     this.#failure ??= { error };
   }
 
   /**
-   * Runs until the condition holds (true) or the time is over (false). What an event throws ends
-   * the run and rejects.
+   * Runs until the condition holds (true) or the time is up (false). Rejects if an event throws.
    */
   run(options: RunOptions): Promise<boolean> {
     assert(!this.#isRunning, 'The scheduler runs already');

@@ -1,5 +1,5 @@
-// Blob files on a simulated disk. Of an append that a crash cuts off any beginning may be there,
-// and may be noise. A file that is being removed may stay.
+// Blob files on a simulated disk. A crash during an append may leave any prefix of it, possibly as
+// garbage. A crash during a deletion may leave the file in place.
 
 import { assert } from '../../../src/kernel/assert.ts';
 import { EMPTY } from '../../../src/kernel/bytes.ts';
@@ -56,7 +56,7 @@ export class SimulatedBlobFiles implements BlobFiles {
   close(): void {}
 }
 
-/** A view on the file, as far as it reaches. */
+/** Returns a view of the extent, truncated at the end of the file. */
 export function bytesAt(contents: FileContents, { file, offset, length }: Extent): Uint8Array {
   return contents.get(file)?.subarray(offset, offset + length) ?? EMPTY;
 }

@@ -1,7 +1,7 @@
-// The clock of one simulated process. Killing the process drops all its timers; pausing it
-// (SIGSTOP) holds them back until it goes on, while time itself passes; drift makes its time run
-// faster or slower than that of others. Messages and disk answers reach a process through its clock
-// as well, so that a dead one hears nothing and a paused one hears everything late.
+// The clock of one simulated process. Killing the process drops its timers. Pausing it (SIGSTOP)
+// defers them until it resumes, while time keeps passing. Drift makes the clock run fast or slow.
+// Messages and disk completions also go through the clock, so a dead process receives nothing and a
+// paused one receives everything late.
 
 import { assert } from '../../../src/kernel/assert.ts';
 import type { Clock, Timer } from '../../../src/kernel/clock.ts';
@@ -24,7 +24,7 @@ export class SimulatedClock implements Clock {
   #wallOffsetMs: number;
   readonly #bornMs: number;
   #state: 'running' | 'paused' | 'dead' = 'running';
-  /** What waits for the process to go on. */
+  /** The callbacks that are deferred until the process resumes. */
   readonly #held: (() => void)[] = [];
 
   constructor({ scheduler, driftPpm = 0, wallOffsetMs = 0 }: SimulatedClockOptions) {
@@ -34,7 +34,7 @@ export class SimulatedClock implements Clock {
     this.#bornMs = scheduler.now();
   }
 
-  /** Begins at zero with the process: a moment means nothing to another one, or to the next. */
+  /** Starts at zero with the process, so times are not comparable between processes. */
   now(): number {
     return (this.#scheduler.now() - this.#bornMs) * this.#rate;
   }
@@ -43,7 +43,7 @@ export class SimulatedClock implements Clock {
     return WALL_EPOCH_MS + this.#wallOffsetMs + Math.floor(this.#scheduler.now() * this.#rate);
   }
 
-  /** Somebody sets the wall clock, forward or back. */
+  /** Moves the wall clock forward or back. */
   setWall(byMs: number): void {
     this.#wallOffsetMs += byMs;
   }
@@ -56,12 +56,12 @@ export class SimulatedClock implements Clock {
     this.afterGlobal(0, callback);
   }
 
-  /** The time of the world, which no process can see. */
+  /** The global simulated time, which no process can see. */
   globalNow(): number {
     return this.#scheduler.now();
   }
 
-  /** A delay measured by the world: how long a message or a disk takes. */
+  /** Schedules a delay in global time, such as network or disk latency. */
   afterGlobal(delayMs: number, callback: () => void): Timer {
     let isCancelled = false;
     const run = (): void => {
@@ -81,14 +81,14 @@ export class SimulatedClock implements Clock {
     };
   }
 
-  /** Lets something happen to the process: now, later when it is paused, never when it is dead. */
+  /** Runs the callback in the process: now, later if it is paused, or never if it is dead. */
   enter(callback: () => void): void {
     if (this.#state === 'dead') return;
     if (this.#state === 'running' && this.#held.length === 0) this.#call(callback);
     else this.#held.push(callback);
   }
 
-  /** What a process still throws in the call in which it died, nobody hears. */
+  /** Ignores an error from the callback during which the process died. */
   #call(callback: () => void): void {
     try {
       callback();
@@ -111,14 +111,14 @@ export class SimulatedClock implements Clock {
     this.#state = 'paused';
   }
 
-  /** Everything that fell due in the meantime happens now, in its order and before anything new. */
+  /** Runs the deferred callbacks in order, before any new ones. */
   resume(): void {
     if (this.#state !== 'paused') return;
     this.#state = 'running';
     this.#scheduler.after(0, () => this.#catchUp());
   }
 
-  /** One event for each, so that its promise jobs finish before the next. */
+  /** Runs each callback in its own event, so that its promise jobs finish before the next. */
   #catchUp(): void {
     if (this.#state !== 'running') return;
     const callback = this.#held[0];

@@ -1,10 +1,9 @@
-// The disk of one simulated machine: it outlives the process. A write takes a while; when the
-// process dies in the meantime, chance decides what the disk still got of it. A batch of the
-// database is whole or not there: a torn one is what LevelDB's checksums exclude, and is tested on
-// real files. A write to the log may be torn.
+// The disk of one simulated machine, which outlives the process. Writes take time, and a crash
+// randomly keeps or loses those in flight. A database batch is atomic, because LevelDB's checksums
+// exclude torn batches, which is tested on real files. A WAL write may be torn.
 //
-// Besides what the engine writes it keeps what a process would find that starts now, write by
-// write: that is what others may look at.
+// Besides the engine's own data, the disk maintains after every write the state that a restart
+// would recover. The checkers read that state.
 
 import { assert, must } from '../../../src/kernel/assert.ts';
 import { EMPTY, equalBytes, toHex } from '../../../src/kernel/bytes.ts';
@@ -28,39 +27,39 @@ import { unreadableEngine } from './unreadable-engine.ts';
 export interface DiskSpeed {
   readonly writeMicrosMin: number;
   readonly writeMicrosMax: number;
-  /** Of 1000 writes, how many take a hundred times as long. */
+  /** The number of writes per 1000 that take a hundred times as long. */
   readonly slowPerMille: number;
 }
 
 export interface SimulatedDiskOptions {
   readonly random: Random;
   readonly speed: DiskSpeed;
-  /** The world's time. */
+  /** The global simulated time. */
   readonly now: () => number;
-  /** Told of every write that the disk has taken, whether its process learns of that or not. */
+  /** Called for every durable write, even if the process never learns that it completed. */
   readonly onDurable?: (operations: readonly WriteOperation[]) => void;
-  /** Told of each write that fails, when it does. */
+  /** Called when a write fails. */
   readonly onWriteFailed?: () => void;
 }
 
 const SLOW_FACTOR = 100;
 
-/** So small that a run fills many, and writes over them. */
+/** Small enough that a run fills and reuses many segments. */
 const SEGMENT_BYTES = 16 * 1024;
-/** One of them for each process: state reaches the database at once, often, or once a second. */
+/** Each process picks one, and so checkpoints immediately, often, or once a second. */
 const CHECKPOINTS_BYTES = [1, 2_000, 2 ** 20];
-/** The same: all values go to blob files, all but the shortest, or large ones only. */
+/** Each process picks one. Blob files get all values, all but the shortest, or only large ones. */
 const BLOBS_BYTES_MIN = [1, 18, 2_048];
 const BLOB_LIMITS = { fileBytes: 1_024, garbageBytes: 2_048 };
 
-/** How often a stalled write looks whether the stall is over. */
+/** How often a stalled write checks whether the stall has ended. */
 const STALL_STEP_MS = 100;
 
-/** All that lies on a disk. */
+/** The complete contents of a disk. */
 export class DiskContent {
   readonly database: MemoryState;
   readonly files: FileContents;
-  /** What a process finds that starts now. */
+  /** The state that a restart would recover now. */
   readonly found: SortedMap;
   readonly blobs: FileContents;
 
@@ -81,32 +80,32 @@ export class DiskContent {
     return new DiskContent(database.clone(), copyFiles(files), found.copy(), copyFiles(blobs));
   }
 
-  /** Where the value of a record of the database lies, if that is a pointer. */
+  /** Returns the blob bytes that a database record points to, if it is a pointer. */
   blobOf({ key, value }: EngineEntry): Uint8Array | undefined {
     const extent = decodePointer(key, value);
     return extent && bytesAt(this.blobs, extent);
   }
 }
 
-/** A write of the process, until all of it is on disk. */
+/** A write that is not yet fully durable. */
 interface Unfinished {
   readonly number: number;
   readonly operations: readonly WriteOperation[];
 }
 
 export class SimulatedDisk {
-  /** What is wrong with it. */
+  /** The active faults of this disk. */
   readonly troubles: DiskTroubles;
   readonly #options: SimulatedDiskOptions;
   #content = new DiskContent();
-  /** What was there before the last change of disks. */
+  /** The contents of the disk that was swapped out last. */
   #former: DiskContent | undefined;
   #database: MemoryEngine | undefined;
   readonly #inFlight = new Set<LateWrite>();
-  /** What the process has written and the disk does not have yet, oldest first. */
+  /** The writes that are not yet durable, oldest first. */
   #unfinished: Unfinished[] = [];
   #isDamaged = false;
-  /** What is to happen in the middle of the next write. */
+  /** The action to run during the next write. */
   #duringWrite: (() => void) | undefined;
 
   constructor(options: SimulatedDiskOptions) {
@@ -114,7 +113,7 @@ export class SimulatedDisk {
     this.troubles = new DiskTroubles(options);
   }
 
-  /** The engine of a process that starts now, on what earlier ones left. */
+  /** Opens the engine for a new process, on the data that earlier processes left. */
   async open(clock: SimulatedClock, onFailure = (_: unknown): void => {}): Promise<Engine> {
     const { random } = this.#options;
     const content = this.#content;
@@ -141,7 +140,7 @@ export class SimulatedDisk {
       random,
       commit: (write) => this.#commit(write, clock),
       onRecord: () => {
-        // A start writes the last record of the process before once more.
+        // Recovery rewrites the last record of the previous process.
         const logged = unfinished.at(-1)?.operations.filter(({ inLog }) => inLog === true);
         this.#written(content, logged ?? []);
       },
@@ -190,19 +189,19 @@ export class SimulatedDisk {
     return (this.#database?.stats().bytes ?? 0) + bytesIn(this.#content.blobs);
   }
 
-  /** The same content on a disk of its own. */
+  /** Returns an independent copy of the durable state. */
   copy(): Engine {
     return new MemoryEngine({ state: new MemoryState(this.#content.found.copy()) });
   }
 
-  /** The same with what is still on its way there: as it will be when nobody writes any more. */
+  /** Like `copy`, but includes the writes that are not yet durable. */
   copyWithWritten(): Engine {
     const found = this.#content.found.copy();
     for (const { operations } of this.#unfinished) change(found, operations);
     return new MemoryEngine({ state: new MemoryState(found) });
   }
 
-  /** The database has the state of some more writes. */
+  /** Called when a checkpoint has stored the state of more writes in the database. */
   #checkpointed(
     { content, unfinished }: { readonly content: DiskContent; readonly unfinished: Unfinished[] },
     operations: readonly WriteOperation[],
@@ -226,7 +225,7 @@ export class SimulatedDisk {
     return this.troubles.space(this.#usedBytes);
   }
 
-  /** The process has died. Says what became of the writes in flight, when there were any. */
+  /** Handles a crash of the process, and describes the fate of any writes in flight. */
   crash(): string {
     const fates = [...this.#inFlight].map(({ tear }) => (tear() ? 'kept' : 'lost'));
     this.#inFlight.clear();
@@ -235,7 +234,7 @@ export class SimulatedDisk {
     return fates.length === 0 ? 'idle' : fates.join(' and ');
   }
 
-  /** Another, empty disk takes its place, while no process runs. */
+  /** Replaces the disk with an empty one. No process may be running. */
   wipe(): void {
     assert(this.#database === undefined, 'A disk is changed only while the machine is off');
     this.#former = this.#isDamaged ? undefined : this.#content;
@@ -243,9 +242,7 @@ export class SimulatedDisk {
     this.#isDamaged = false;
   }
 
-  /**
-   * The disk of before the last change takes its place, and this one waits for the next exchange.
-   */
+  /** Swaps the current disk with the one that was swapped out last. */
   exchange(): void {
     assert(this.#database === undefined, 'A disk is changed only while the machine is off');
     const former = must(this.#former, 'There is another disk');
@@ -253,12 +250,12 @@ export class SimulatedDisk {
     this.#content = former;
   }
 
-  /** What it holds at this moment. */
+  /** Returns a copy of the current contents. */
   snapshot(): DiskContent {
     return this.#content.clone();
   }
 
-  /** An older snapshot takes its place, and it waits for the next exchange. */
+  /** Rolls back to a snapshot, and keeps the current contents for the next `exchange`. */
   putBack(snapshot: DiskContent): void {
     assert(this.#database === undefined, 'A disk is changed only while the machine is off');
     this.#former = this.#content;
@@ -269,15 +266,15 @@ export class SimulatedDisk {
     return this.#former !== undefined;
   }
 
-  /** Of the disk that is not in. */
+  /** Reads a record from the disk that is swapped out. */
   formerRecord(key: Uint8Array): Uint8Array | undefined {
     return this.#former?.found.get(key);
   }
 
   /**
-   * Turns over one bit of a record that may be harmed, of one of these kinds if given, be the
-   * machine on or off. Says of which; undefined if there is none. What the log has of later, hides
-   * such a record.
+   * Flips one bit in a record that `mayHarm` allows, optionally limited to `kinds`, whether or not
+   * the machine is running. Skips records that a newer write in the WAL masks. Returns a
+   * description of the record, or undefined if none qualifies.
    */
   flipBit(options: {
     readonly kinds?: readonly RecordKind[] | undefined;
@@ -309,12 +306,12 @@ export class SimulatedDisk {
     return `bit ${at} of ${kind} ${toHex(key)}`;
   }
 
-  /** A bit of it was flipped. */
+  /** Whether a bit has been flipped on this disk. */
   get isDamaged(): boolean {
     return this.#isDamaged;
   }
 
-  /** Once, in the middle of the next write. */
+  /** Runs the action once, during the next write. */
   duringNextWrite(action: () => void): void {
     this.#duringWrite = action;
   }
@@ -375,7 +372,7 @@ function change(found: SortedMap, operations: readonly WriteOperation[]): void {
   }
 }
 
-/** A process that starts has all that was on disk, and nothing else. */
+/** Checks that a starting process recovers exactly the durable state. */
 async function requireSame(engine: Engine, known: SortedMap): Promise<void> {
   const everything = { start: EMPTY, end: EMPTY, limit: 1_000, bytesMax: 2 ** 20 };
   const expected = known.from(EMPTY);

@@ -1,19 +1,19 @@
-// The files of a log on a simulated disk. A write takes a while like any other, and when the
-// process dies in the middle of it, some of its sectors may be there and others not.
+// WAL files on a simulated disk. Writes take time, and a crash during a write may persist only some
+// of its sectors.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { chance, type Random } from '../../../src/kernel/random.ts';
 import type { LogFile, LogFiles } from '../../../src/node/storage/segment-log/log-files.ts';
 import { decodeHeader, recordAt } from '../../../src/node/storage/segment-log/segment-codec.ts';
 
-/** What lies in each file. */
+/** The contents of each file. */
 export type FileContents = Map<number, Buffer>;
 
-/** A write that reaches the disk later, in whole or in part. */
+/** A write in flight, which may reach the disk completely or partially. */
 export interface LateWrite {
-  /** All of it. */
+  /** Persists the complete write. */
   readonly apply: () => void;
-  /** What chance leaves of it. True when that says all that it was to say. */
+  /** Persists a random part of the write. Returns true if the write still took full effect. */
   readonly tear: () => boolean;
 }
 
@@ -21,7 +21,7 @@ export interface SimulatedFilesOptions {
   readonly contents: FileContents;
   readonly random: Random;
   readonly commit: (write: LateWrite) => Promise<void>;
-  /** A record is on disk. */
+  /** Called when a record becomes durable. */
   readonly onRecord: () => void;
 }
 

@@ -1,6 +1,6 @@
-// The network between simulated addresses, as a policy: what happens to the next frame from one
-// address to another. It knows nothing of streams: the memory wire asks it and behaves as TCP
-// would. Cuts have a direction: a partition is cuts both ways.
+// The simulated network, as a policy that decides the fate of the next frame between two addresses.
+// It is unaware of streams: the memory wire consults it and behaves like TCP. A cut is one-way, so
+// a partition is a cut in both directions.
 
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { Delivery } from '../../../src/node/transport/testing/memory-pipe.ts';
@@ -8,9 +8,9 @@ import type { Delivery } from '../../../src/node/transport/testing/memory-pipe.t
 export interface NetworkQuality {
   readonly latencyMicrosMin: number;
   readonly latencyMicrosMax: number;
-  /** Of 1000 frames, how many take ten times as long. */
+  /** The number of frames per 1000 that take ten times as long. */
   readonly slowPerMille: number;
-  /** Of 10000 frames, how many break their stream. */
+  /** The number of frames per 10000 that break their stream. */
   readonly breaksPer10000: number;
 }
 
@@ -21,7 +21,7 @@ export interface Path {
 
 const SLOW_FACTOR = 10;
 
-/** How soon after a heal what waited goes through. */
+/** How soon stalled frames are delivered after a cut heals. */
 const CUT_RETRY_MS = 50;
 
 export class SimulatedNetwork {
@@ -41,10 +41,9 @@ export class SimulatedNetwork {
     this.#quality = options.quality;
   }
 
-  /** What a cut does is a stall: the sender notices nothing until its patience is over. */
+  /** A cut stalls frames, so the sender notices nothing until it times out. */
   deliveryOf(path: Path): Delivery {
-    // Asked again until it is over: what was told a late arrival would come late even after a
-    // healing.
+    // Poll until the fault ends, because a fixed delay would still apply after healing.
     if (this.isCut(path) || this.#isClogged(path)) return { type: 'stall', retryMs: CUT_RETRY_MS };
     const delayMs = this.#drawMs();
     const isBroken = chance(this.#random, this.#quality.breaksPer10000, 10_000);
@@ -55,12 +54,12 @@ export class SimulatedNetwork {
     return this.#cutUntilMs.get(path) > this.#now();
   }
 
-  /** From now on and until then nothing comes through in this direction. */
+  /** Blocks this direction until `untilMs`. */
   cut(path: Path, untilMs: number): void {
     this.#cutUntilMs.set(path, Math.max(untilMs, this.#cutUntilMs.get(path)));
   }
 
-  /** Frames in this direction wait until then, and arrive all together. */
+  /** Holds frames in this direction until `untilMs`, and then delivers them together. */
   clog(path: Path, untilMs: number): void {
     this.#cloggedUntilMs.set(path, untilMs);
   }
@@ -86,7 +85,7 @@ export class SimulatedNetwork {
   }
 }
 
-/** A moment for each direction between two addresses; zero where none was set. */
+/** A time for each direction between two addresses, zero by default. */
 class PathTimes {
   readonly #byEnds = new Map<string, Map<string, number>>();
 

@@ -1,19 +1,19 @@
-// A node as those see it who call it.
+// A node as its callers see it.
 
 import type { Clock } from '../../../src/kernel/clock.ts';
 import type { AdminService, KvService } from '../../../src/node/routing/services.ts';
 
 export interface Target {
   readonly name: string;
-  /** True once the machine is gone for good. */
+  /** True once the machine is permanently lost. */
   isLost(): boolean;
-  /** Undefined while the process is down: nobody answers. */
+  /** Undefined while the process is down. */
   endpoint(): Endpoint | undefined;
 }
 
 export interface Endpoint {
   readonly kv: KvService;
   readonly admin: AdminService | undefined;
-  /** Deadlines are moments on the clock of the node that is called. */
+  /** Deadlines use the clock of the called node. */
   readonly clock: Clock;
 }

@@ -1,6 +1,6 @@
-// A store of one node, small enough to be seen to be right, and the same with one fault built in.
-// The tests of the simulator run it: a checker that never refuses anything would pass every test
-// but these.
+// A single-node store that is small enough to be obviously correct, with optional built-in bugs.
+// The simulator's own tests use it, because a checker that accepts everything would pass all other
+// tests.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { utf8, view } from '../../../src/kernel/bytes.ts';
@@ -22,7 +22,7 @@ export type ToyFault =
   | 'breaks';
 
 interface Stored {
-  /** Undefined once deleted: the version lives on. */
+  /** Undefined after a delete, which keeps the version. */
   readonly value?: string;
   readonly version: number;
 }
@@ -52,7 +52,7 @@ class Toy {
   readonly #past = new Map<string, GetResult>();
   #isSilent = false;
   #engine: Engine | undefined;
-  /** The tail of the line of writes: one after the other, as the engine wants it. */
+  /** The tail of the write queue. The engine requires one write at a time. */
   #line: Promise<void> = Promise.resolve();
 
   constructor(ports: NodePorts, fault: ToyFault) {
@@ -86,7 +86,7 @@ class Toy {
 
   async #get(key: Uint8Array): Promise<GetResult> {
     await this.#think();
-    // Waiting in the line makes a read see every write that was answered before.
+    // Queueing the read makes it observe every write that was acknowledged earlier.
     const newest = await this.#inLine(async () => ({
       answer: this.#read(key),
       written: Promise.resolve(),
@@ -110,7 +110,7 @@ class Toy {
     return result;
   }
 
-  /** Resolves with the answer; `written` is when the line may go on. */
+  /** Resolves with the response. The queue may continue once `written` resolves. */
   async #execute({ key, value, condition }: Write): Promise<Step<WriteResult>> {
     const current = this.#load(key);
     const existed = current?.value !== undefined;
@@ -149,7 +149,7 @@ class Toy {
   async #inLine<T>(work: () => Promise<Step<T>>): Promise<T> {
     const step = this.#line.then(work);
     this.#line = step.then(({ written }) => written);
-    // Nobody knows what a failed write has left behind.
+    // A failed write leaves the disk in an unknown state.
     this.#line.catch((error: unknown) => this.#ports.ended(error));
     return (await step).answer;
   }

@@ -1,5 +1,5 @@
-// What happened in a run, as a running digest and as its last lines. Two runs of one seed must give
-// the same digest: that test guards the determinism that every other simulation test stands on.
+// The trace of a run: a running digest and the most recent lines. Two runs of a seed must produce
+// the same digest. That test guards the determinism that all other simulation tests rely on.
 
 /** How many lines a failing run prints. */
 const LINES_KEPT = 200;
@@ -19,7 +19,7 @@ export class Trace {
   #high = 0x9747b28c;
   #recorded = 0;
 
-  /** One thing that happened, with words for people. */
+  /** Records an event with a human-readable label. */
   record(timeMs: number, label: string): void {
     this.mark(timeMs);
     for (let at = 0; at < label.length; at += 1) this.#mix(label.charCodeAt(at));
@@ -27,7 +27,7 @@ export class Trace {
     this.#recorded += 1;
   }
 
-  /** One thing that happened, for the digest only. */
+  /** Records an event in the digest only. */
   mark(timeMs: number): void {
     this.#float[0] = timeMs;
     this.#mix(this.#words[0] ?? 0);

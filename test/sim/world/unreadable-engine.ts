@@ -1,10 +1,10 @@
-// The engine of a process whose disk may fail to read: LevelDB then throws the system's error,
-// which the real engine translates at its door, as this one does.
+// Wraps an engine to inject read failures. LevelDB throws the operating system's error in that
+// case, and this wrapper translates it like the real engine does.
 
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import { readFailure } from '../../../src/node/storage/engine-errors.ts';
 
-/** `failure` is asked for each read: what it fails with, if it does. */
+/** `failure` is called for each read, and returns an error if the read should fail. */
 export function unreadableEngine(inner: Engine, failure: () => Error | undefined): Engine {
   const refuse = (): void => {
     const cause = failure();

@@ -1,5 +1,4 @@
-// Shows every Raft message and every snapshot that a node sends to somebody else, before anything
-// can happen to it.
+// Reports every Raft message and snapshot that a node sends, before any network fault affects it.
 
 import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
 

@@ -1,5 +1,4 @@
-// The world of a run: machines, the network between them, and everything that goes wrong with them
-// until all is healed.
+// The world of a run: the machines, the network between them, and their faults until healing.
 
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
@@ -25,22 +24,20 @@ export interface WorldOptions {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly names: readonly string[];
-  /** The members of Prophet among them; none when left out. */
+  /** The nodes that are Prophet members. Defaults to none. */
   readonly prophets?: readonly string[];
-  /** Somebody replaces a member of Prophet that has lost its disk. */
+  /** Whether an administrator replaces a Prophet member that has lost its disk. */
   readonly areMembersReplaced?: boolean;
   readonly plan: RunPlan;
   readonly makeNode: MakeNode;
-  /**
-   * Asked at that moment whether the others can do without a machine's disk; never when left out.
-   */
+  /** Decides at the time of a fault whether a disk may be lost. By default, never. */
   readonly mayLose?: MayLose | undefined;
-  /** Asked at that moment which records of a disk may be damaged; none when left out. */
+  /** Decides at the time of a fault which records may be corrupted. By default, none. */
   readonly mayDamage?: MayDamage | undefined;
 }
 
 export class World {
-  /** Listens to what the machines say to each other. */
+  /** Observes the messages between the machines. */
   readonly lookout: Lookout;
   readonly #scheduler: Scheduler;
   readonly #machines: ReadonlyMap<string, Machine>;
@@ -62,7 +59,7 @@ export class World {
       now: () => scheduler.now(),
       quality: plan.network,
     });
-    // A program hangs on the cables of its machine.
+    // An application shares the network of its machine.
     const machines = new Map(names.map((name) => [programOn(name), name]));
     const wires = new MemoryNetwork({
       clock: new SimulatedClock({ scheduler }),
@@ -91,12 +88,12 @@ export class World {
     this.#faults.plan(plan.faults);
   }
 
-  /** How many faults of each kind were carried out so far. */
+  /** The number of faults injected so far, by kind. */
   faultsInjected(): Readonly<Record<string, number>> {
     return this.#faults.counts();
   }
 
-  /** Outside the plan. False if the cluster cannot do without what it would destroy. */
+  /** Injects a fault outside the plan. Returns false if the cluster cannot tolerate it. */
   harm(fault: DiskHarm & { readonly node: string }): Promise<boolean> {
     return this.#faults.harm(fault);
   }
@@ -130,9 +127,7 @@ export class World {
     }));
   }
 
-  /**
-   * Starts a program with the client library on each machine: whoever calls nodes can call these.
-   */
+  /** Starts an application with the client library on each machine, as targets for the workload. */
   startPrograms(random: Random): readonly Target[] {
     const { driftsPpm, wallErrorMsMax } = this.#plan;
     const scheduler = this.#scheduler;
@@ -150,19 +145,19 @@ export class World {
     });
   }
 
-  /** What lies on each disk at this moment, to look at: writing to it changes nothing. */
+  /** Returns copies of the current durable state of each disk. */
   disks(): ReadonlyMap<string, Engine> {
     const machines = [...this.#machines.values()].filter(({ isLost }) => !isLost);
     return new Map(machines.map(({ name, disk }) => [name, disk.copy()]));
   }
 
-  /** The same with what the processes have written and the disks do not have yet. */
+  /** Like `disks`, but includes the writes that are not yet durable. */
   writtenDisks(): ReadonlyMap<string, Engine> {
     const machines = [...this.#machines.values()].filter(({ isLost }) => !isLost);
     return new Map(machines.map(({ name, disk }) => [name, disk.copyWithWritten()]));
   }
 
-  /** Ends all faults: everyone runs, everyone hears everyone, nothing is lost any more. */
+  /** Ends all faults: every machine runs, and the network delivers every message. */
   heal(): void {
     this.#scheduler.record('heal');
     this.#faults.end();
@@ -172,13 +167,13 @@ export class World {
     for (const machine of this.#machines.values()) {
       machine.disk.troubles.end();
       machine.clock?.resume();
-      // Much of what lies on a disk is read at the start only: no damage is left to be met later.
+      // Many records are read only at startup, so restart to expose any remaining corruption.
       if (machine.disk.isDamaged) machine.crash();
       machine.start();
     }
   }
 
-  /** What must never be true ends the run, wherever it comes to light. */
+  /** Runs a check, and fails the run if it throws. */
   #watch(look: () => void): void {
     try {
       look();

@@ -27,7 +27,7 @@ export const LOCAL: LocalMember = {
   askVersions: async () => undefined,
 };
 
-/** Time that passes only when a test says so. */
+/** A clock that advances only when the test moves it. */
 class HandClock implements Clock {
   #now = 0;
   #timers: { readonly at: number; readonly callback: () => void }[] = [];
@@ -94,7 +94,7 @@ class LoneGroup implements MemberGroup {
     if (!this.isLeading) throw new MatrixError('NOT_LEADER', 'Not the leader');
   }
 
-  /** Of three: the second answers between two looks only, and the third not at all. */
+  /** Three members: the second is up on every other call, and the third is always down. */
   members(): readonly MemberHealth[] {
     this.#looks += 1;
     return [1, 2, 3].map((replicaId) => {
@@ -167,7 +167,7 @@ export class Setting {
     return (await this.prophet.registerStore(request, LATER)).storeId;
   }
 
-  /** Patrols until the proposals that it makes of its own accord have been applied. */
+  /** Ticks until Prophet's own proposals have been applied. */
   async tick(): Promise<void> {
     for (let round = 0; round < 4; round += 1) {
       this.prophet.tick();
@@ -202,7 +202,7 @@ export class Setting {
     return shard;
   }
 
-  /** A cluster of so many stores with its first shard, led and reported by store 1. */
+  /** A cluster with this many stores and its first shard, which store 1 leads and reports. */
   static async running(stores: number, changes: Partial<ProphetConfig> = {}): Promise<Setting> {
     const setting = new Setting({ bootstrapExpect: 3, ...changes });
     for (let id = 1; id <= stores; id += 1) await setting.register(`n${id}`);
@@ -212,7 +212,7 @@ export class Setting {
   }
 }
 
-/** Lets everything that was resolved by now run to its end. */
+/** Waits until all pending promise jobs have run. */
 export function settled(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);

@@ -22,7 +22,7 @@ const ADD_BYTES_MAX = 15 * 64 * 2 ** 20;
 export class World {
   now = 0;
   maxReplicas = 3;
-  /** Of every shard. */
+  /** The size of every shard. */
   sizeBytes = 64 * 2 ** 20;
   readonly stores = new Map<number, StoreInfo>();
   readonly metas = new Map<number, ShardMeta>();
@@ -70,7 +70,7 @@ export class World {
     this.leaders.set(id, replicas[0]?.replicaId ?? 0);
   }
 
-  /** The store finds the shard's replica damaged and puts it out of service. */
+  /** Makes the store report its replica of the shard as corrupt and quarantined. */
   damage(storeId: number, shardId: number): void {
     const meta = this.metas.get(shardId);
     const replica = meta?.replicas.find((one) => one.storeId === storeId);
@@ -125,7 +125,9 @@ export class World {
     return schedule(cluster, { running, isCircuitOpen: isPaused });
   }
 
-  /** One patrol, and then every leader does its step. Returns how much was begun or done. */
+  /**
+   * Runs one scheduling pass and each leader's step. Returns the amount of work started or done.
+   */
   round(): number {
     this.now += 1_000;
     this.#destroyRemoved();
@@ -144,7 +146,7 @@ export class World {
     return plans.length + steps.length;
   }
 
-  /** Plays until nothing happens any more. */
+  /** Runs rounds until the scheduler is idle. */
   settle(roundsMax = 400): void {
     for (let round = 0; round < roundsMax; round += 1) {
       if (this.round() === 0 && this.operators.size === 0 && !this.#isRateLimited()) return;
@@ -152,7 +154,7 @@ export class World {
     assert.fail(`Not settled after ${roundsMax} rounds: ${this.log.slice(-20).join(' ')}`);
   }
 
-  /** What the leader of a shard does with a step, and what it must never be asked to do. */
+  /** Executes a step like a shard leader, and asserts that the step is legal. */
   apply({ shardId, epoch, step }: ShardStep): void {
     const meta = this.metas.get(shardId);
     assert.ok(meta && step.type !== 'split');
@@ -188,13 +190,13 @@ export class World {
     this.metas.set(shardId, next);
   }
 
-  /** Limits per minute may be all that keeps the next move back. */
+  /** Whether a per-minute rate limit may be all that delays the next move. */
   #isRateLimited(): boolean {
     const sums = this.operators.addBytesPerStore(this.now);
     return [...sums.values()].some((bytes) => bytes >= ADD_BYTES_MAX);
   }
 
-  /** What is left of a damaged replica goes once a member proves that the group has removed it. */
+  /** Deletes a corrupt replica once its group has removed it. */
   #destroyRemoved(): void {
     for (const [id, store] of this.stores) {
       const isKept = ([shardId, replicaId]: [number, number]): boolean => {

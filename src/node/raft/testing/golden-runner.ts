@@ -17,7 +17,7 @@ const ELECTION_TICKS = 10;
 const HEARTBEAT_TICKS = 2;
 const SETTLE_ROUNDS_MAX = 100;
 
-/** One command: its name, its plain words, and its `name=value` words. */
+/** One command: its name, positional arguments and `name=value` options. */
 interface Command {
   readonly name: string;
   readonly words: readonly string[];
@@ -35,14 +35,14 @@ export class GoldenGroup {
   #quietTicks = Number.POSITIVE_INFINITY;
   #skipsCommitBroadcast = false;
   #hasThriftyReads = false;
-  /** The last said role of each replica, so that changes are told once. */
+  /** The last printed role of each replica, so that each change is printed once. */
   readonly #roles = new Map<ReplicaId, string>();
 
   constructor() {
     this.#actions = new Map([...this.#worldActions(), ...this.#replicaActions()]);
   }
 
-  /** Runs the lines of one block and gives what they said. */
+  /** Runs the commands of one block and returns their output. */
   run(lines: readonly string[]): string[] {
     for (const line of lines) {
       const command = parse(line);
@@ -96,7 +96,7 @@ export class GoldenGroup {
     ];
   }
 
-  /** `group voters=1,2,3 learners=4 at=1/10 inflight=2 bytes=50`: replicas that begin alike. */
+  /** `group voters=1,2,3 learners=4 at=1/10 inflight=2 bytes=50`: replicas with equal state. */
   #start({ options }: Command): void {
     const [term, index] = (options.get('at') ?? '1/10').split('/').map(Number);
     const truncated = { term: term ?? 0, index: index ?? 0 };
@@ -203,7 +203,7 @@ export class GoldenGroup {
     this.#sayRoles();
   }
 
-  /** `crash 1` loses the write under way, `crash 1 landed` does not. */
+  /** `crash 1` loses the write in flight, and `crash 1 landed` keeps it. */
   #crash(command: Command): void {
     const replica = this.#first(command);
     replica.crash(command.words[1] === 'landed');
@@ -227,7 +227,7 @@ export class GoldenGroup {
     return taken;
   }
 
-  /** `deliver 2 3 from=1 type=append`: what waits for these replicas, in the order of sending. */
+  /** `deliver 2 3 from=1 type=append`: delivers the matching queued messages in send order. */
   #deliver(command: Command): void {
     for (const message of this.#take(command)) {
       this.#say(message.to, `receives ${describeMessage(message)}`);
@@ -265,7 +265,7 @@ export class GoldenGroup {
     for (let tick = 0; tick < count; tick += 1) replica.raft.tick();
   }
 
-  /** Ticks until the replica loses patience, for at most the longest time-out. */
+  /** Ticks until the replica's election timeout fires, for at most the longest timeout. */
   #expire(replica: DiskReplica): void {
     const before = replica.raft.status().role;
     for (let tick = 0; tick < 2 * ELECTION_TICKS; tick += 1) {
@@ -275,7 +275,7 @@ export class GoldenGroup {
     this.#say(replica.id, 'stays as it is');
   }
 
-  /** `wake 2 10`: replica 2, whose owner let 10 ticks pass it by. */
+  /** `wake 2 10`: wakes replica 2 after it has skipped 10 ticks. */
   #wake(command: Command): void {
     this.#first(command).raft.wake(Number(command.words[1] ?? 0));
   }
@@ -319,7 +319,8 @@ export class GoldenGroup {
   }
 
   /**
-   * `streamed 1 3 12`: replica 1 learns that 3 has its snapshot of 12; without a number it failed.
+   * `streamed 1 3 12`: reports to replica 1 that 3 received its snapshot at index 12. Without an
+   * index, reports a failure.
    */
   #streamed(command: Command): void {
     const index = command.words[2];

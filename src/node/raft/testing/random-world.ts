@@ -19,7 +19,7 @@ export class RandomWorld {
   readonly #replicas = new Map<ReplicaId, DiskReplica>();
   readonly #lives = new Map<ReplicaId, number>();
   readonly #cut = new Set<string>();
-  /** Per life and read number: the highest commit index anywhere when it was last asked for. */
+  /** The highest commit index anywhere when a read was last requested, by incarnation and read. */
   readonly #floors = new Map<string, LogIndex>();
   #network: Message[] = [];
   #isKind = false;
@@ -45,7 +45,7 @@ export class RandomWorld {
     this.#checkAll();
   }
 
-  /** The world turns kind: everything is delivered, and the group has to come to agree. */
+  /** Ends all faults. Every message is delivered, and the group must converge. */
   heal(): void {
     this.#isKind = true;
     this.#cut.clear();
@@ -96,7 +96,7 @@ export class RandomWorld {
     }
   }
 
-  /** Time goes on for all others, as if this process had been stopped. */
+  /** Ticks all other replicas, as if this process were paused. */
   #pause(paused: DiskReplica): void {
     for (const replica of this.#replicas.values()) {
       for (let tick = 0; replica !== paused && tick < 15; tick += 1) replica.raft.tick();
@@ -173,7 +173,7 @@ export class RandomWorld {
     this.#lives.set(replica.id, this.#life(replica.id) + 1);
   }
 
-  /** What was applied is the same everywhere, so the applied index stands for the content. */
+  /** All replicas apply the same entries, so the applied index represents the snapshot's data. */
   #stream(leader: DiskReplica, to: ReplicaId): void {
     if (!this.#isKind && chance(this.#random, 1, 4)) {
       leader.raft.reportSnapshot(to, { ok: false });
@@ -203,7 +203,7 @@ export class RandomWorld {
     else this.#hand(message);
   }
 
-  /** Losses go unnoticed, except that the owner of a snapshot stream sees it break. */
+  /** Message loss is undetected, except that the sender of a snapshot sees its stream break. */
   #lose(message: Message | undefined): void {
     if (message?.type !== 'snapshot') return;
     this.#replicas.get(message.from)?.raft.reportSnapshot(message.to, { ok: false });
@@ -257,13 +257,13 @@ export class RandomWorld {
       }
     } else {
       const gone = members[this.#random.below(members.length)] ?? 0;
-      // See Raft.proposeConf: of two voters none may be removed while nobody repairs the group.
+      // See Raft.proposeConf: removing one of two voters is unsafe, and nothing here repairs it.
       if (conf.voters.length <= 2 && conf.voters.includes(gone)) return;
       replica.raft.proposeConf(confEntry('remove', gone));
     }
   }
 
-  /** One leader, whose members have all applied all it has. */
+  /** Whether there is one leader and all members have applied its entire log. */
   #agrees(): boolean {
     const statuses = [...this.#replicas.values()].map(({ raft }) => raft.status());
     const terms = statuses.filter(({ role }) => role === 'leader').map(({ term }) => term);

@@ -13,7 +13,8 @@ interface Seen {
 
 export class SafetyProperties {
   /**
-   * Which life of which replica led a term: one life only, or two logs could claim the same term.
+   * The replica and incarnation that led each term. With two incarnations, two different logs could
+   * claim the same term.
    */
   readonly #leaders = new Map<Term, string>();
   readonly #entries = new Map<string, Seen>();
@@ -28,14 +29,14 @@ export class SafetyProperties {
     return this.#leaders.size;
   }
 
-  /** After each step, for the replica that did something; `life` counts its restarts. */
+  /** Checks the replica that took the last step. `life` counts its restarts. */
   check(replica: DiskReplica, life: number, all: Iterable<DiskReplica>): void {
     const name = `${replica.id}#${life}`;
     this.#checkCommit(replica, name, all);
     this.#checkLeader(replica, name);
   }
 
-  /** Entries with equal index and term are equal, and so is all before them (log matching). */
+  /** Log matching: entries with the same index and term are equal, as are all earlier ones. */
   checkReady(replica: DiskReplica, ready: Ready): void {
     for (const entry of ready.entries) this.#checkEntry(replica, entry);
     const stored = ready.entries.at(-1)?.index ?? replica.disk.entries.at(-1)?.index ?? 0;
@@ -53,7 +54,7 @@ export class SafetyProperties {
     }
   }
 
-  /** What leaves before the disk is done says nothing of it; what leaves after it holds already. */
+  /** Messages sent before a write must not depend on it. Those sent after must match the disk. */
   checkSent(
     replica: DiskReplica,
     sent: { early: readonly Message[]; late: readonly Message[] },
@@ -75,7 +76,7 @@ export class SafetyProperties {
     }
   }
 
-  /** A term never falls on the disk, a commit index neither, and a vote never changes. */
+  /** On disk, the term and commit index never decrease, and the vote of a term never changes. */
   checkDisk(before: DiskReplica['disk'], after: DiskReplica['disk']): void {
     const [old, now] = [before.hardState, after.hardState];
     assert.ok(now.term >= old.term, `Term went back from ${old.term} to ${now.term}`);
@@ -125,7 +126,7 @@ export class SafetyProperties {
     if (role === 'leader' && commit > this.highestCommit) {
       const entry = { index: commit, term: replica.raft.termAt(commit) ?? 0 };
       const holders = [...all].filter((one) => holdsDurably(one, entry)).map((one) => one.id);
-      // One step may commit by the old members and then apply a change to new ones.
+      // One step may commit under the old configuration and then apply a membership change.
       const confs = [this.#voters.get(name) ?? conf.voters, conf.voters];
       assert.ok(
         confs.some((voters) => isMajority(holders, voters)),

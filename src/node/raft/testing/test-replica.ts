@@ -62,14 +62,14 @@ export class DiskReplica {
     return this.#inFlight !== undefined;
   }
 
-  /** The first half: what may leave before the disk is done is in `messages`. */
+  /** The first phase. `messages` holds those that may be sent before the write completes. */
   begin(): Ready {
     const ready = this.#raft.ready();
     this.#inFlight = ready;
     return ready;
   }
 
-  /** The second half: one atomic write, then everything that had to wait for it. */
+  /** The second phase: one atomic write, then the messages that waited for it. */
   finish(): readonly Message[] {
     const ready = this.#inFlight;
     assert(ready !== undefined, 'Nothing is being written');
@@ -87,9 +87,7 @@ export class DiskReplica {
     return ready.messagesAfterPersist;
   }
 
-  /**
-   * Loses everything that is not on the disk. The write under way has landed whole, or not at all.
-   */
+  /** Loses all volatile state. The write in flight is either fully durable or lost. */
   crash(hasWriteLanded: boolean): void {
     if (this.#inFlight !== undefined && hasWriteLanded) {
       this.#disk = written(this.#disk, this.#inFlight);
@@ -116,7 +114,7 @@ export function confEntry(change: 'add' | 'promote' | 'remove', id: ReplicaId): 
   return utf8(`${change} ${id}`);
 }
 
-/** The disk after one Ready, with what it applies: a single batch. */
+/** Returns the disk after a Ready and its applied entries are written in a single batch. */
 function written(disk: RaftState, ready: Ready): RaftState {
   let { conf, truncated, entries, applied } = disk;
   if (ready.snapshot !== undefined) {
@@ -135,7 +133,7 @@ function written(disk: RaftState, ready: Ready): RaftState {
   return { hardState: ready.hardState ?? disk.hardState, conf, truncated, entries, applied };
 }
 
-/** The members after a change; the same as before when the change makes no sense. */
+/** Returns the membership after a change. An invalid change has no effect. */
 function changed(conf: ConfState, entry: Entry): ConfState {
   const [change, text] = Buffer.from(entry.data).toString('utf8').split(' ');
   const id = Number(text);

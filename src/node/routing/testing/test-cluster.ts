@@ -51,7 +51,7 @@ import type { RoutingLimits } from '../routing-limits.ts';
 /** Longer than the first attempt timeout of a router. */
 const LOSS_NOTICED_MS = 1500;
 
-/** What all replicas of a shard agree on. */
+/** The replicated state of a shard. */
 export interface Group {
   meta: ShardMeta;
   leaderStoreId: number;
@@ -62,7 +62,7 @@ export interface Group {
   applied: number;
 }
 
-/** What befalls the next request at a store. `lost-answer`: it is carried out, and nobody hears. */
+/** A fault for a store's next request. `lost-answer` executes it but loses the response. */
 export type Mishap = 'lost-answer' | MatrixError;
 
 export class TestCluster {
@@ -76,7 +76,7 @@ export class TestCluster {
   readonly silent = new Set<number>();
   /** Every request that reached the network, by store. */
   readonly calls: number[] = [];
-  /** What Prophet says; undefined: the truth. */
+  /** The routes that Prophet returns, by default the actual ones. `away` makes it unavailable. */
   prophetRoutes: (() => readonly Group[]) | 'away' = () => this.groups;
   prophetAsked = 0;
 
@@ -196,7 +196,7 @@ export class TestCluster {
     });
   }
 
-  /** Lets time pass until the promise is settled. */
+  /** Advances time until the promise settles. */
   async settle<Value>(promise: Promise<Value>): Promise<Value> {
     let isSettled = false;
     const mark = (): void => {
@@ -222,14 +222,14 @@ export class TestCluster {
 export class TestStore implements LocalStore {
   readonly storeId: number;
   readonly #cluster: TestCluster;
-  /** For the next requests, one each. */
+  /** Faults for the next requests, one per request. */
   readonly mishaps: Mishap[] = [];
   readonly steps: StoreStep[] = [];
   readonly proofs: ShardMeta[] = [];
   readonly created: ShardMeta[] = [];
-  /** Shards of which the replica here has not heard of anything new since. */
+  /** The stale view of each shard whose local replica has stopped receiving updates. */
   readonly frozen = new Map<number, { meta: ShardMeta; leaderStoreId: number; term: number }>();
-  /** Replicas here that are out of service. */
+  /** The quarantined replicas of this store. */
   damaged: readonly QuarantinedShard[] = [];
   leaderlessMs = 0;
   health: LocalShard['health'] = [];
@@ -421,7 +421,7 @@ function routeOf({ meta, leaderStoreId, term }: Group): RoutesResponse['routes']
   return leader === undefined ? fields : { ...fields, leader: { ...leader, term } };
 }
 
-/** Where the scan goes on in another shard. */
+/** The key at which the scan continues in another shard, if any. */
 function restBehind(shard: ShardMeta, scan: DirectedRange): { next?: Uint8Array } {
   if (scan.reverse) {
     return compareBytes(shard.start, scan.start) > 0 ? { next: shard.start } : {};

@@ -30,7 +30,7 @@ export const WHOLE_SHARD: ShardMeta = {
   ],
 };
 
-/** Sixteen bytes that sort by `order`, as the ids of clients sort by their time of creation. */
+/** A 16-byte id that sorts by `order`, like real client ids sort by creation time. */
 export function clientId(order: number): Uint8Array {
   const id = Buffer.alloc(16);
   id.writeUInt32BE(order, 4);
@@ -67,7 +67,7 @@ export function engineReader(engine: Engine): StateReader {
   return { get: (key) => engine.get(key), list };
 }
 
-/** Everything that an engine holds, as text that two engines can be compared by. */
+/** Returns the contents of an engine as text, for comparing engines. */
 export async function contentOf(engine: Engine): Promise<string[]> {
   const all = { start: EMPTY, end: EMPTY, limit: 1e6, bytesMax: Number.MAX_SAFE_INTEGER };
   const { entries } = await engine.scan(all);
@@ -76,7 +76,7 @@ export async function contentOf(engine: Engine): Promise<string[]> {
   );
 }
 
-/** One shard's state machine whose turns become durable at once. */
+/** One shard's state machine, whose turns become durable immediately. */
 export class MachineRig {
   readonly engine: MemoryEngine;
   readonly machine: KvMachine;
@@ -90,7 +90,7 @@ export class MachineRig {
     this.machine = new KvMachine(this.meta.id, () => this.meta);
   }
 
-  /** Another machine that knows only what this one's disk says. */
+  /** Returns a new state machine that is loaded from this one's disk. */
   async reopened(): Promise<MachineRig> {
     const { engine, meta } = this;
     const rig = new MachineRig({ engine, meta, index: this.#index });
@@ -118,7 +118,7 @@ export class MachineRig {
     return result;
   }
 
-  /** Lets something write to the batch of a turn. */
+  /** Runs `work` on the batch of a turn and writes the batch. */
   async write(work: (batch: ApplyBatch) => void): Promise<void> {
     const batch = new OverlayBatch(this.engine);
     work(batch);

@@ -54,7 +54,9 @@ export class ReplicaRig {
   readonly effects: Effect[] = [];
   readonly reserved: ShardMeta[] = [];
   now = 0;
-  /** Somebody reads all that is applied from the engine, at once. */
+  /**
+   * Whether all applied state must reach the engine immediately, because a reader depends on it.
+   */
   isWatched = true;
   readonly #meta: ShardMeta;
   readonly #limits: LogLimits;
@@ -74,7 +76,7 @@ export class ReplicaRig {
     return rig;
   }
 
-  /** Of a replica that a message came for before anything else: it knows its id only. */
+  /** A replica that was created by an incoming message and knows only its id. */
   static async uninitialised(): Promise<ReplicaRig> {
     const rig = new ReplicaRig(TRIO_SHARD, {});
     await rig.#start(undefined);
@@ -86,7 +88,7 @@ export class ReplicaRig {
     return this.#replica;
   }
 
-  /** As after a crash: nothing but the disk is left. */
+  /** Reopens the replica from its disk, as after a crash. */
   reopen(): Promise<void> {
     return this.#start(this.record());
   }
@@ -125,7 +127,7 @@ export class ReplicaRig {
     return decodeApplyState(key, this.engine.get(key) ?? new Uint8Array());
   }
 
-  /** Takes part in a turn and leaves it to the caller whether it ever becomes durable. */
+  /** Collects the work of one turn. The caller decides whether it becomes durable. */
   collect(): { readonly batch: OverlayBatch; readonly finish: () => Promise<void> } {
     const batch = new OverlayBatch(this.engine);
     const turn: Turn = {
@@ -144,14 +146,14 @@ export class ReplicaRig {
     return { batch, finish };
   }
 
-  /** Turns until nothing is left to do. */
+  /** Runs turns until the replica has no more work. */
   async settle(): Promise<void> {
     while (this.replica.hasWork()) await this.collect().finish();
-    // Waiters are promises: let them hear.
+    // Let the promises of the waiters settle.
     await Promise.resolve();
   }
 
-  /** The replica leads its group; the votes of others, if it needs any, are given by the test. */
+  /** Makes the replica the leader, supplying the votes of its peers if needed. */
   async lead(): Promise<void> {
     this.replica.campaign();
     await this.settle();
@@ -163,7 +165,7 @@ export class ReplicaRig {
     await this.acknowledge();
   }
 
-  /** Replica 11 has stored everything and answers heartbeats. */
+  /** Makes replica 11 acknowledge all entries and respond to heartbeats. */
   async acknowledge(): Promise<void> {
     const { term } = this.replica;
     const index = this.replica.status().lastIndex;
@@ -179,7 +181,7 @@ export class ReplicaRig {
     await this.settle();
   }
 
-  /** Somebody else leads in a later term. */
+  /** Makes another replica the leader in a later term. */
   depose(): void {
     const term = this.replica.term + 1;
     const message = {
@@ -215,7 +217,7 @@ function waiterOf(told: Told[], deadline: number): Waiter<Uint8Array> {
   };
 }
 
-/** What waiters were told, in short. */
+/** Summarizes the results that the waiters received. */
 export function wordOf(told: readonly Told[]): string {
   return told
     .map((one) => ('error' in one ? `${one.error.code} ${one.error.outcome}` : 'answered'))

@@ -15,16 +15,16 @@ export interface MemoryEndOptions<Sent, Received> {
   readonly onClosed: () => void;
 }
 
-/** What the other end hears of us. */
+/** The interface through which one end signals the other. */
 interface OtherEnd {
   takeIn(arrival: Uint8Array | 'end'): void;
   acknowledge(bytes: number): void;
   closeWith(error: MatrixError): void;
 }
 
-/** On its way and not yet taken: from here on `write` asks to wait. */
+/** The number of unconsumed bytes at which `write` signals backpressure. */
 const WINDOW_BYTES = 1024 * 1024;
-/** What an end and a break weigh, for a policy that looks at sizes. */
+/** The size of an end or reset signal, for policies that depend on size. */
 const SIGNAL_BYTES = 16;
 
 export class MemoryEnd<Sent, Received> implements Link<Sent> {
@@ -110,7 +110,7 @@ export class MemoryEnd<Sent, Received> implements Link<Sent> {
     this.#options.clock.soon(() => events?.onClose(error));
   }
 
-  /** Closes without a word to the owner, who is gone. */
+  /** Closes without notifying the owner, whose process has died. */
   vanish(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -5,12 +5,12 @@ import type { Clock } from '../../../kernel/clock.ts';
 
 export type Delivery =
   | { readonly type: 'deliver'; readonly delayMs: number }
-  /** Not now: asked again after `retryMs`, and whatever is behind waits too. */
+  /** Blocks this piece and all later ones. The policy is consulted again after `retryMs`. */
   | { readonly type: 'stall'; readonly retryMs: number }
   /** The stream breaks for both ends, as a reset connection does; this piece is lost. */
   | { readonly type: 'break'; readonly delayMs: number };
 
-/** Asked once for every piece that sets out, and again after each stall. */
+/** Called once for every piece that is sent, and again after each stall. */
 export type DeliveryPolicy = (piece: {
   readonly from: string;
   readonly to: string;
@@ -30,7 +30,7 @@ interface Piece {
   readonly arrive: () => void;
 }
 
-/** Silence for so long breaks the stream, as unanswered HTTP/2 pings do on the real wire. */
+/** A stall this long breaks the stream, like a keepalive timeout on a real wire. */
 const SILENCE_MS = 10_000;
 
 export class MemoryPipe {
@@ -51,7 +51,7 @@ export class MemoryPipe {
     if (this.#stalledSince === undefined) this.#sendOut();
   }
 
-  /** Whatever is on its way never arrives. */
+  /** Drops all pieces in flight. */
   stop(): void {
     this.#isStopped = true;
     this.#waiting.length = 0;
@@ -63,7 +63,7 @@ export class MemoryPipe {
     for (let piece = this.#waiting[0]; piece !== undefined; piece = this.#waiting[0]) {
       const delivery = policy({ from, to, bytes: piece.bytes });
       if (delivery.type === 'break') {
-        // Nothing behind it sets out any more.
+        // Block all later pieces.
         this.#stalledSince = clock.now();
         clock.after(delivery.delayMs, () => {
           if (!this.#isStopped) onBreak('Connection was reset');
@@ -80,8 +80,8 @@ export class MemoryPipe {
       const now = clock.now();
       this.#lastArrival = Math.max(this.#lastArrival, now + delivery.delayMs);
       const delayMs = this.#lastArrival - now;
-      // Whichever timer comes first brings the piece that set out first: order does not depend on
-      // how the clock orders timers of the same moment.
+      // Each timer delivers the oldest piece, so the order does not depend on how the clock orders
+      // simultaneous timers.
       if (delayMs === 0) clock.soon(() => this.#arrive());
       else clock.after(delayMs, () => this.#arrive());
     }

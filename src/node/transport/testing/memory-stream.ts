@@ -17,24 +17,24 @@ export interface MemoryStreamOptions<Request, RequestFrame, Response, ResponseFr
   readonly to: string;
   readonly requests: MessageCodec<Request, RequestFrame>;
   readonly responses: MessageCodec<Response, ResponseFrame>;
-  /** Of the end that opens. */
+  /** The event handlers of the dialling end. */
   readonly events: LinkEvents<ResponseFrame>;
-  /** Asked when the dial arrives; undefined when nobody listens there. */
+  /** Called when the dial arrives. Returns undefined if no process is listening. */
   readonly accept: (link: Link<Response>) => LinkEvents<RequestFrame> | undefined;
-  /** Both ends are closed. */
+  /** Called when both ends are closed. */
   readonly onDone: () => void;
 }
 
-/** What the network knows of a stream, whatever it carries. */
+/** The network's view of a stream, independent of its frame types. */
 export interface MemoryStream {
   touches(address: string): boolean;
-  /** Both ends find the connection reset. */
+  /** Resets the connection at both ends. */
   break(reason: string): void;
-  /** The process at one end is gone without a word; the other end finds a reset connection. */
+  /** Kills the process at one end. The other end sees a connection reset. */
   kill(address: string): void;
 }
 
-/** What dialling and a reset weigh, for a policy that looks at sizes. */
+/** The size of a dial or reset signal, for policies that depend on size. */
 const SIGNAL_BYTES = 16;
 
 export function openMemoryStream<Request, RequestFrame, Response, ResponseFrame>(

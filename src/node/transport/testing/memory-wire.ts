@@ -33,7 +33,7 @@ export interface MemoryNetworkOptions {
   readonly policy?: DeliveryPolicy;
 }
 
-/** Streams at one time; a simulation that needs more has a leak. */
+/** The maximum number of open streams. A simulation that needs more has a leak. */
 const STREAMS_MAX = 100_000;
 
 type StreamParts<Request, RequestFrame, Response, ResponseFrame> = Omit<
@@ -52,7 +52,7 @@ export class MemoryNetwork {
     this.#policy = options.policy ?? (() => ({ type: 'deliver', delayMs: 0 }));
   }
 
-  /** The wire of a process at this address. It is there for others once it listens. */
+  /** The wire of a process at this address. It becomes reachable once it listens. */
   wire(address: string): Wire {
     const wire: MemoryWire = new MemoryWire({
       address,
@@ -72,7 +72,7 @@ export class MemoryNetwork {
     return wire;
   }
 
-  /** Opens the streams of a client at this address; nobody can reach it, and `kill` ends it. */
+  /** Returns a dialler for a client at this address. It accepts no streams, and `kill` ends it. */
   clientAt(
     from: string,
   ): (address: string, events: LinkEvents<OperateResponse>) => Link<OperateRequestInit> {
@@ -87,9 +87,7 @@ export class MemoryNetwork {
       });
   }
 
-  /**
-   * The process at this address is gone: it hears nothing more, and its peers find broken streams.
-   */
+  /** Kills the process at this address. It receives nothing more, and its peers' streams break. */
   kill(address: string): void {
     this.#listening.get(address)?.die();
     this.#listening.delete(address);
@@ -191,14 +189,14 @@ class MemoryWire implements Wire {
     this.#options.onClose();
   }
 
-  /** The process is gone: whatever it still does has no effect. */
+  /** Marks the process as dead, so that its further calls have no effect. */
   die(): void {
     this.#isGone = true;
     this.#acceptor = undefined;
   }
 }
 
-/** What a process that is gone holds in its hands. */
+/** The no-op link that a dead process gets. */
 const deadLink: Link<unknown> = {
   write: () => true,
   end: () => {},

@@ -17,20 +17,20 @@ import { NodeTransport } from '../node-transport.ts';
 import type { CallOptions, Envelope, TransportHandlers } from '../transport.ts';
 import type { Lane, Wire } from '../wire-port.ts';
 
-/** What a kind of wire gives to the suite. */
+/** The interface that each kind of wire implements for the suites. */
 export interface Ground {
   /** An address that is free. */
   address(): Promise<string>;
   /** The wire of a new process at this address. */
   wire(address: string): Wire;
-  /** Ends the process at this address without a word, as SIGKILL would. */
+  /** Kills the process at this address without a shutdown, like SIGKILL. */
   kill(address: string, wire: Wire): Promise<void>;
 }
 
 const PATIENCE_MS = 60_000;
 export const CLOCK = new SystemClock();
 
-/** Waits until something holds. */
+/** Waits until the condition holds. */
 export async function until(what: string, holds: () => boolean): Promise<void> {
   const end = CLOCK.now() + PATIENCE_MS;
   while (!holds()) {
@@ -44,9 +44,9 @@ export interface NodeOptions {
   readonly clusterId?: string;
   readonly storeId?: number;
   readonly incarnation?: number;
-  /** Of earlier starts. */
+  /** The incarnations of earlier starts. */
   readonly earlier?: readonly number[];
-  /** Names of Prophet's members; equal on all nodes when left out. */
+  /** The names of Prophet's members. By default, the same on all nodes. */
   readonly prophetMembers?: readonly string[];
   readonly limits?: Partial<TransportLimits>;
   readonly handlers?: Partial<TransportHandlers>;
@@ -65,7 +65,7 @@ export interface TestNode {
   readonly warnings: string[];
   /** Frames written on streams that this node opened, hellos included. */
   readonly frames: { readonly lane: Lane; readonly envelopes: number; readonly calls: number }[];
-  /** Lanes of streams that this node ended in order. */
+  /** The lanes of the streams that this node closed gracefully. */
   readonly ended: Lane[];
   counted(name: string, label?: string): number;
   kill(): Promise<void>;

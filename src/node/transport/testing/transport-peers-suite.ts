@@ -111,7 +111,7 @@ export function reconnectTests(start: Start): void {
     const b = await start();
     a.transport.send(b.address, heartbeat(1));
     await until('it arrives', () => b.received.length === 1);
-    // The answer to the end may be recorded as well by the time we look.
+    // The peer's matching close may also be recorded by the time of the check.
     await until('the connection is ended', () => a.ended.length > 0);
     a.transport.send(b.address, heartbeat(2));
     await until('it arrives', () => b.received.length === 2);
@@ -224,7 +224,7 @@ export function copyTests(start: Start): void {
     const askShard = (): Promise<unknown> =>
       copy.transport.call(server.address, shardRequest(), soon());
     await assert.rejects(askShard(), hasCode('STORE_MISMATCH', 'not-applied'));
-    // Prophet's own group and protocol come first: they tell who is who.
+    // Prophet's group and protocol are exempt, because they establish the identities.
     copy.transport.send(server.address, heartbeat(4));
     copy.transport.send(server.address, heartbeat(0));
     await copy.transport.call(server.address, clusterRequest(), soon());
@@ -232,7 +232,7 @@ export function copyTests(start: Start): void {
     const heard = server.received.map(({ envelope, from }) => [envelope.shardId, from.storeId]);
     assert.deepEqual(heard, [[0, 0]]);
     assert.equal(server.counted('matrixkv_transport_dropped_total', 'stranger'), 1);
-    // It may have moved: then it registers.
+    // The store may have moved, in which case it registers its new address.
     server.transport.learn([{ ...known, address: 'the original', incarnation: 9 }]);
     await askShard();
   });
@@ -285,7 +285,7 @@ export function storeTests(start: Start): void {
     await older.transport.call(server.address, clusterRequest(), soon());
     const newer = await start({ storeId: 1, incarnation: 5 });
     await newer.transport.call(server.address, clusterRequest(), soon());
-    // The open connection of the older one is cut, and a new one is refused.
+    // The older node's open connection is closed, and a new one is rejected.
     await until('it is refused', () => {
       older.transport.send(server.address, heartbeat(9));
       return older.warnings.length > 0;

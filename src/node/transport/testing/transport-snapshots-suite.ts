@@ -63,7 +63,7 @@ export function snapshotTests(start: Start): void {
       signal: new AbortController().signal,
     });
     await until('some chunks are under way', () => produced > 4);
-    // The source is asked for no more once every buffer on the way is full.
+    // The transport stops reading from the source once all buffers are full.
     let before = -1;
     while (before !== produced) {
       before = produced;
@@ -248,7 +248,7 @@ async function hangingSnapshot(start: Start): Promise<{
     chunks: hanging(source.promise),
     signal: controller.signal,
   });
-  done.catch(() => {}); // Looked at later.
+  done.catch(() => {}); // Checked later.
   await until('the first chunk is taken', () => taken === 1);
   return {
     sender,
@@ -274,7 +274,7 @@ async function* numbered(
   }
 }
 
-/** One chunk, and then nothing until the source breaks. */
+/** Yields one chunk, and then hangs until `broken` rejects. */
 async function* hanging(
   broken: Promise<never> = new Promise(() => {}),
 ): AsyncGenerator<Uint8Array> {
