@@ -1,4 +1,4 @@
-// On what a benchmark ran: without it, its figures mean nothing.
+// Describes the machine that runs a benchmark, which is needed to interpret the results.
 
 import { mkdtemp, open, rm } from 'node:fs/promises';
 import { availableParallelism, cpus, loadavg, release, tmpdir, totalmem } from 'node:os';
@@ -14,9 +14,9 @@ export interface Machine {
   readonly memoryBytes: number;
   readonly system: string;
   readonly node: string;
-  /** Of the last minute, before the benchmark began: on a quiet machine it is near 0. */
+  /** The one-minute load average before the benchmark. It is near 0 on an idle machine. */
   readonly load: number;
-  /** How often the disk of the temporary directory stores 512 bytes for good. */
+  /** The rate of fsynced 512-byte writes on the disk of the temporary directory. */
   readonly diskSyncsPerSecond: number;
 }
 
@@ -32,7 +32,7 @@ export async function describeMachine(): Promise<Machine> {
   };
 }
 
-/** Every acknowledged write waits for the disk: this is what no store can do without. */
+/** Every acknowledged write waits for an fsync, so this is a baseline for any store. */
 async function countDiskSyncs(): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), 'matrixkv-disk-'));
   const file = await open(join(directory, 'syncs'), 'w');

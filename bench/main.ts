@@ -1,5 +1,5 @@
-// `npm run bench`: what MatrixKV does in a second, beside others. A program to run on a quiet
-// machine, not a test.
+// `npm run bench`: measures MatrixKV's performance and compares it with other systems. This is not
+// a test; run it on an idle machine.
 
 import { performance } from 'node:perf_hooks';
 import { listenForInterrupts } from '../src/cli/interrupts.ts';

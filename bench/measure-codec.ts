@@ -1,6 +1,5 @@
-// How many microseconds frames between nodes take to be written and read, beside
-// @bufbuild/protobuf, which works from descriptors. Run as `node bench/measure-codec.ts`; ADR
-// 0021 has figures.
+// Measures the microseconds needed to encode and decode peer messages, compared with the
+// descriptor-based @bufbuild/protobuf. Run `node bench/measure-codec.ts`; ADR 0021 has results.
 
 import { create, createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema, FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
@@ -88,7 +87,7 @@ const file = fileDescriptorsOf(Peer.file).map((descriptor) =>
 );
 const registry = createFileRegistry(create(FileDescriptorSetSchema, { file }));
 
-/** The shortest time of many rounds, as others use the machine too. */
+/** Takes the fastest of many rounds, to filter out noise from other processes. */
 function microseconds(run: () => unknown): string {
   let shortest = Number.POSITIVE_INFINITY;
   for (let round = 0; round < ROUNDS; round += 1) {

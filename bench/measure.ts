@@ -1,5 +1,6 @@
-// Measures what a local cluster takes and gives, and prints it: a program to run on a quiet
-// machine, not a test. `npm run measure` does all, `npm run measure -- idle` the named parts only.
+// Measures and prints the start-up time and resource usage of a local cluster. This is not a test;
+// run it on an idle machine. `npm run measure` runs all parts, and `npm run measure -- idle` only
+// the named ones.
 
 import { cpus, loadavg } from 'node:os';
 import { performance } from 'node:perf_hooks';
@@ -26,7 +27,7 @@ function list(values: readonly number[]): string {
   return values.map((value) => Math.round(value)).join(', ');
 }
 
-/** A new cluster for the time of one measurement. */
+/** Runs one measurement on a new cluster. */
 async function withCluster(measure: (cluster: LocalCluster) => Promise<void>): Promise<void> {
   const cluster = await LocalCluster.prepare();
   try {

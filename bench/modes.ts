@@ -1,5 +1,4 @@
-// What `npm run bench` can measure. Each mode gives what it found as text for people and as data
-// for programs.
+// The modes of `npm run bench`. Each returns its results both as text and as structured data.
 
 import { unreachable } from '../src/kernel/assert.ts';
 import { makeDirectory, removeDirectory } from '../test/process/temporary-directory.ts';

@@ -1,10 +1,10 @@
-// What the nodes of a cluster say of themselves, and what they take of memory and disk.
+// Reads the metrics and the disk usage of a cluster's nodes.
 
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { call } from '../test/process/http-calls.ts';
 
-/** By the name of the sample with its labels, as it stands on the page. */
+/** Keyed by sample name and labels, exactly as `/metrics` prints them. */
 export type Metrics = ReadonlyMap<string, number>;
 
 export async function readMetrics(url: string): Promise<Metrics> {
@@ -20,10 +20,7 @@ export async function readMetrics(url: string): Promise<Metrics> {
 
 const WRITE_BUCKET = /^matrixkv_store_write_seconds_bucket\{le="(?<seconds>[^"]+)"\}$/;
 
-/**
- * Within how many milliseconds all disk writes of a node were done between two looks at its
- * metrics.
- */
+/** Returns an upper bound in milliseconds on a node's disk writes between two metric scrapes. */
 export function slowestWriteMs(before: Metrics, after: Metrics): number {
   const buckets = [...after].flatMap(([name, count]) => {
     const seconds = WRITE_BUCKET.exec(name)?.groups?.['seconds'];
@@ -43,7 +40,7 @@ export async function directoryBytes(directory: string): Promise<number> {
     files.map(({ parentPath, name }) =>
       stat(join(parentPath, name)).then(
         ({ size }) => size,
-        () => 0, // The database has removed it meanwhile.
+        () => 0, // The database has since deleted the file.
       ),
     ),
   );

@@ -12,7 +12,7 @@ import { ASKED, type Asked } from './systems/bench-system.ts';
 
 export interface BenchOptions {
   readonly mode: 'load' | (typeof SPECIAL_MODES)[number];
-  /** What the load on MatrixKV speaks beside etcd. */
+  /** The API that the load uses for MatrixKV in a comparison with etcd. */
   readonly api: Api;
   readonly ask: Asked | undefined;
   readonly output: 'table' | 'json';
@@ -22,11 +22,11 @@ export interface BenchOptions {
   readonly shards: ShardsPlan;
 }
 
-/** The client library, or one that any program has. */
+/** The client library, or a standard protocol. */
 const APIS = ['client', 'http', 'grpc'] as const;
 export type Api = (typeof APIS)[number];
 
-/** Each is asked for by an option of its own. */
+/** Each of these modes is selected by its own option. */
 const SPECIAL_MODES = ['etcd', 'http', 'recover', 'grow', 'shards'] as const;
 const SECONDS = { load: '1.5', etcd: '1.5', http: '1.5', recover: '1.5', grow: '5', shards: '30' };
 const ALL_WORKLOADS = Object.keys(WORKLOADS).filter(isWorkload);
@@ -130,7 +130,7 @@ function readAsk(text: string | undefined, api: Api): Asked | undefined {
   throw new UsageError('--ask needs --api http or grpc: the client library always asks leaders');
 }
 
-/** Ascending. Only a cluster that grows has several sizes. */
+/** Returns the sizes in ascending order. Only `--grow` accepts more than one. */
 function readData(values: Values, mode: BenchOptions['mode']): readonly number[] {
   const usual = mode === 'grow' ? '100MB,1GB,4GB' : '1GB';
   const sizes = listOf(values.data ?? (values.quick ? '100MB' : usual)).map(readDataSize);
@@ -185,7 +185,7 @@ function readGrid(values: Values): Omit<ComparisonPlan, 'rounds' | 'seconds'> {
   };
 }
 
-/** Each once. */
+/** Splits a comma-separated list and removes duplicates. */
 function listOf(text: string): readonly string[] {
   return [...new Set(text.split(',').map((part) => part.trim()))];
 }

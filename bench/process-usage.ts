@@ -1,17 +1,17 @@
-// Memory and processor time of processes, as Linux tells in /proc. Elsewhere all figures are NaN.
+// Reads the memory usage and CPU time of processes from /proc. Outside Linux, all values are NaN.
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
 import { pause } from '../test/process/until.ts';
 
-/** Of the kernel's clock that /proc counts in; 100 on every Linux that is in use. */
+/** The clock tick rate of /proc, which is 100 on all current Linux systems. */
 const TICKS_PER_SECOND = 100;
-/** Fields of /proc/PID/stat behind the name, which may hold spaces: state is the first. */
+/** Field indexes in /proc/PID/stat after the name, which may contain spaces. The state is 0. */
 const USER_TICKS_FIELD = 11;
 const SYSTEM_TICKS_FIELD = 12;
 
 export interface IdleUsage {
-  /** Of one core: 1 is all of it. */
+  /** 1 means one full core. */
   readonly processorShare: number;
   readonly residentBytes: number;
 }
@@ -20,12 +20,12 @@ export async function readResidentBytes(pid: number): Promise<number> {
   return await readMemory(pid, 'VmRSS');
 }
 
-/** Without files that are mapped into memory, as a database does with what it reads. */
+/** Excludes memory-mapped files, which databases use for reads. */
 export async function readOwnBytes(pid: number): Promise<number> {
   return await readMemory(pid, 'RssAnon');
 }
 
-/** The highest resident size since the process began, or since `resetPeakBytes`. */
+/** The peak resident size since the process started, or since `resetPeakBytes`. */
 export async function readPeakBytes(pid: number): Promise<number> {
   return await readMemory(pid, 'VmHWM');
 }
@@ -34,7 +34,7 @@ export async function resetPeakBytes(pid: number): Promise<void> {
   if (process.platform === 'linux') await writeFile(`/proc/${pid}/clear_refs`, '5');
 }
 
-/** Since the process began, in all its threads. */
+/** The CPU time of all threads since the process started. */
 export async function readProcessorSeconds(pid: number): Promise<number> {
   const stat = await readProcess(pid, 'stat');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -42,7 +42,7 @@ export async function readProcessorSeconds(pid: number): Promise<number> {
   return ticks / TICKS_PER_SECOND;
 }
 
-/** What each process takes while nobody asks anything of it. */
+/** Measures the CPU and memory usage of each process while it receives no requests. */
 export async function watchIdle(
   pids: readonly number[],
   milliseconds: number,

@@ -1,5 +1,5 @@
-// How far a long run is, for who waits: one line that is written again and again on a terminal, and
-// a line per step elsewhere. It goes to the error output, so that the results can go into a file.
+// Shows the progress of a long run: one updating line on a terminal, and one line per step
+// otherwise. It writes to stderr, so that the results can be redirected to a file.
 
 import { performance } from 'node:perf_hooks';
 import { formatDuration } from '../src/kernel/quantity.ts';
@@ -13,7 +13,7 @@ export class Progress {
     this.#steps = steps;
   }
 
-  /** Begins a step; the one before is done. */
+  /** Completes the previous step and begins the next. */
   step(what: string): void {
     const elapsedMs = performance.now() - this.#start;
     const leftMs = (elapsedMs / this.#done) * (this.#steps - this.#done);
@@ -23,7 +23,7 @@ export class Progress {
     this.#write(`${String(percent).padStart(3)} %${left}: ${what}`);
   }
 
-  /** Takes the line away. */
+  /** Clears the progress line. */
   close(): void {
     if (process.stderr.isTTY) process.stderr.write('\r\u001b[K');
   }

@@ -1,5 +1,6 @@
-// Systems side by side: the same cells for each, in turn, several rounds. A machine changes its
-// mind from minute to minute, so that only what was measured in turn can be compared.
+// Compares systems by running the same cells on each of them in turn, for several rounds. A
+// machine's performance varies from minute to minute, so only interleaved measurements are
+// comparable.
 
 import { counted, formatSize } from '../../src/kernel/quantity.ts';
 import { countOf, percentile } from '../load/latencies.ts';
@@ -11,26 +12,26 @@ import { type Cell, cellsOf, type Grid, WORKLOADS } from './workloads.ts';
 
 export interface ComparisonPlan extends Grid {
   readonly rounds: number;
-  /** Of each measurement, without its warm-up. */
+  /** The duration of each measurement, excluding the warm-up. */
   readonly seconds: number;
   readonly keys: number;
 }
 
-/** What a system did in one cell and one round. */
+/** The result of one system for one cell in one round. */
 export interface Measurement extends Cell, Figures {
   readonly system: string;
   readonly round: number;
   readonly operations: number;
   readonly failures: number;
-  /** What one of the failures said, or empty. */
+  /** The message of one of the failures, or empty. */
   readonly failureSample: string;
 }
 
-/** With at least 64 clients, so that caches have seen the load when the measurement begins. */
+/** The warm-up uses at least 64 clients, so that caches are warm when the measurement begins. */
 const WARMUP_MS = 1_500;
 /**
- * Compilers take longer: members that have just been started work for so long first, or for six
- * measurements.
+ * JIT compilers need a longer warm-up. Newly started members first run under load for this long, or
+ * for the duration of six measurements if that is shorter.
  */
 const FIRST_LOAD_MS_MAX = 10_000;
 const FIRST_LOAD_CLIENTS = 64;
@@ -41,7 +42,7 @@ export async function compare(
   stop: AbortSignal,
 ): Promise<readonly Measurement[]> {
   const { rounds, valueBytes } = plan;
-  // Each visit to a system begins with writing the keys and a first load.
+  // Each visit to a system has two extra steps: writing the keys and the initial load.
   const steps = cellsOf(plan).length + 2 * valueBytes.length;
   const progress = new Progress(steps * rounds * systems.length);
   const measurements: Measurement[] = [];
@@ -64,14 +65,14 @@ export async function compare(
 interface Visit {
   readonly system: BenchSystem;
   readonly round: number;
-  /** All with values of one size. */
+  /** All cells have the same value size. */
   readonly cells: readonly Cell[];
   readonly valueBytes: number;
   readonly plan: ComparisonPlan;
   readonly progress: Progress;
 }
 
-/** On empty disks, so that no measurement bears the rubbish of another round. */
+/** Starts from empty disks, so that garbage from an earlier round cannot affect a measurement. */
 async function measureSystem(visit: Visit, stop: AbortSignal): Promise<readonly Measurement[]> {
   const { system, round, cells, valueBytes, plan, progress } = visit;
   const place = `${system.name}, round ${round} of ${plan.rounds}`;

@@ -1,19 +1,19 @@
-// The figures of a measurement, their medians and their ratios.
+// The metrics of a measurement, and their medians and ratios.
 
 export interface Figures {
-  /** A scan or a batch is one operation. */
+  /** A scan or a batch counts as one operation. */
   readonly operationsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
   readonly p999Ms: number;
-  /** Processor time per operation, of all members; NaN where the system does not tell it. */
+  /** CPU time per operation, summed over all members. NaN if the OS does not report it. */
   readonly memberMicroseconds: number;
   readonly clientMicroseconds: number;
-  /** Of all members together, after the measurement; NaN where the system does not tell it. */
+  /** The memory of all members after the measurement. NaN if the OS does not report it. */
   readonly memberBytes: number;
 }
 
-/** Each figure by itself. */
+/** Computes each metric independently. */
 function figuresBy(figure: (name: keyof Figures) => number): Figures {
   return {
     operationsPerSecond: figure('operationsPerSecond'),
@@ -34,7 +34,7 @@ export function ratiosOf(ours: Figures, theirs: Figures): Figures {
   return figuresBy((name) => ours[name] / theirs[name]);
 }
 
-/** Of an even number of values, the mean of the two in the middle. */
+/** Returns the mean of the two middle values if the count is even. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const low = sorted[Math.floor((sorted.length - 1) / 2)] ?? Number.NaN;

@@ -1,5 +1,5 @@
-// What came out, for people: the medians of the rounds for each cell and system, and how they
-// compare.
+// Formats a comparison as a table: the medians over all rounds for each cell and system, and their
+// ratios.
 
 import { formatTable } from '../../src/cli/output/table.ts';
 import { counted, formatSize } from '../../src/kernel/quantity.ts';
@@ -21,7 +21,7 @@ interface SystemMedians {
   readonly medians: Figures;
 }
 
-/** In the order in which the systems were measured. */
+/** Returns the systems in the order in which they were measured. */
 export function mediansIn(
   { workload, valueBytes, clients }: Cell,
   measurements: readonly Measurement[],
@@ -65,7 +65,7 @@ function wordsFor(figures: Figures): readonly string[] {
   return [...numbersOf(figures).slice(0, -1).map(formatNumber), formatMemory(memberBytes)];
 }
 
-/** In the order of the heads. */
+/** Returns the numbers in column order. */
 function numbersOf(figures: Figures): readonly number[] {
   const { operationsPerSecond, p50Ms, p99Ms, p999Ms } = figures;
   const { memberMicroseconds, clientMicroseconds, memberBytes } = figures;
@@ -79,7 +79,7 @@ export function formatMemory(bytes: number): string {
   return Number.isNaN(bytes) ? '-' : formatSize(bytes);
 }
 
-/** Three digits are more than a measurement is worth. */
+/** Three significant digits already exceed the precision of a measurement. */
 export function formatNumber(value: number): string {
   if (!Number.isFinite(value)) return '-';
   return value.toLocaleString('en', { maximumSignificantDigits: 3 });

@@ -1,4 +1,4 @@
-// What is measured: each workload with each size of values and each number of clients.
+// The benchmark grid. A cell is one combination of workload, value size and client count.
 
 import type { Workload } from '../load/load-plan.ts';
 
@@ -31,7 +31,7 @@ export interface Cell {
   readonly clients: number;
 }
 
-/** In the order of the table; cells with values of one size are neighbours. */
+/** Returns the cells in table order, grouped by value size. */
 export function cellsOf({ workloads, valueBytes, clients }: Grid): readonly Cell[] {
   return valueBytes.flatMap((bytes) =>
     workloads.flatMap((workload) =>

@@ -12,11 +12,11 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// grpcStore asks a node of MatrixKV by unary calls, as generated code would. The few messages are written
-// by hand (proto/matrixkv/v1/kv.proto), so that no compiler is needed.
+// grpcStore sends unary calls to a MatrixKV node, as generated code would. It encodes the few
+// messages (proto/matrixkv/v1/kv.proto) manually, so that no protobuf compiler is needed.
 type grpcStore struct{ connection *grpc.ClientConn }
 
-// openGRPC spreads the clients over these nodes, with as many connections as etcd gets.
+// openGRPC spreads the clients over the nodes, using the same number of connections as for etcd.
 func openGRPC(endpoints []string, clients int) ([]store, error) {
 	shared := make([]grpcStore, connections)
 	for i := range shared {
@@ -76,13 +76,13 @@ func putRequest(write write) []byte {
 	return field(field(nil, 1, write.key), 2, write.value)
 }
 
-// field appends a field of bytes.
+// field appends a length-delimited field.
 func field[Value string | []byte](message []byte, number protowire.Number, value Value) []byte {
 	message = protowire.AppendTag(message, number, protowire.BytesType)
 	return append(protowire.AppendVarint(message, uint64(len(value))), value...)
 }
 
-// bytesCodec passes messages on as they are.
+// bytesCodec passes encoded messages through unchanged.
 type bytesCodec struct{}
 
 var _ encoding.Codec = bytesCodec{}

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// httpStore speaks HTTP/1.1 with one node of MatrixKV, over a connection of its own that is kept. The pool
-// of http.Client would take half of the processor time that the nodes need for the same requests.
+// httpStore sends HTTP/1.1 requests to one MatrixKV node over a dedicated keep-alive connection.
+// The pool of http.Client would use half as much CPU time as the nodes need to serve the requests.
 type httpStore struct {
 	host       string
 	connection net.Conn
@@ -22,7 +22,7 @@ type httpStore struct {
 	answers    *bufio.Reader
 }
 
-// openHTTP spreads the clients over these nodes.
+// openHTTP spreads the clients over the nodes.
 func openHTTP(endpoints []string, clients int) ([]store, error) {
 	stores := make([]store, clients)
 	for i := range stores {

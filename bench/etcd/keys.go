@@ -7,20 +7,20 @@ import (
 	"sort"
 )
 
-// The exponent of YCSB: of 10,000 keys, the hottest takes one access in ten.
+// YCSB's exponent. With 10,000 keys, the hottest key gets 10% of the accesses.
 const zipfExponent = 0.99
 
-// Spreads the hot keys over all: a prime, so that no two ranks meet.
+// Spreads the hot keys over the key space. It is prime, so no two ranks map to the same key.
 const scatter = 1<<31 - 1
 
 func keyOf(number int) string {
 	return fmt.Sprintf("bench-%08d", number)
 }
 
-// keyChoice draws numbers of keys, as bench/load/key-choice.ts does.
+// keyChoice picks random key numbers, like bench/load/key-choice.ts.
 type keyChoice struct {
 	keys int
-	// For each rank, the share of accesses that go to it or to a hotter one; nil when all keys are alike.
+	// The cumulative share of accesses by rank, hottest first. Nil for a uniform distribution.
 	shares []float64
 }
 

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// latencies counts operations by how long they took, as bench/load/latencies.ts does: in microseconds,
-// rounded down so that the error is below one in 64.
+// latencies is a latency histogram like that of bench/load/latencies.ts. Values are in
+// microseconds, rounded down with a relative error below 1/64.
 type latencies map[uint64]uint64
 
 func (l latencies) add(took time.Duration) {
@@ -23,7 +23,7 @@ func (l latencies) addAll(others latencies) {
 	}
 }
 
-// MarshalJSON gives pairs of microseconds and count, the fastest first.
+// MarshalJSON returns pairs of microseconds and count, in ascending order of latency.
 func (l latencies) MarshalJSON() ([]byte, error) {
 	pairs := make([][2]uint64, 0, len(l))
 	for microseconds, count := range l {

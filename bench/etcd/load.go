@@ -14,17 +14,17 @@ import (
 
 const operationTimeout = 10 * time.Second
 
-// Who is refused does not ask again at once.
+// The backoff of a client after a failed operation.
 const failurePause = 10 * time.Millisecond
 
-// As many as in bench/load/closed-loop.ts, where the reason is.
+// The same number as in bench/load/closed-loop.ts, which explains it.
 const warmupClients = 64
 
-// loadPlan is LoadPlan of bench/load/load-plan.ts, which explains the fields.
+// loadPlan mirrors LoadPlan in bench/load/load-plan.ts, which documents the fields.
 type loadPlan struct {
 	// Empty for etcd; "http" or "grpc" for MatrixKV.
 	API string `json:"api"`
-	// "leader" or "all". Without it etcd is asked at its leader, and MatrixKV at all nodes.
+	// "leader" or "all". By default, requests go to etcd's leader and to all MatrixKV nodes.
 	Ask        string   `json:"ask"`
 	Endpoints  []string `json:"endpoints"`
 	Operation  string   `json:"operation"`
@@ -38,7 +38,7 @@ type loadPlan struct {
 	MeasureMs  float64  `json:"measureMs"`
 }
 
-// loadResult is LoadResult of bench/load/load-plan.ts.
+// loadResult mirrors LoadResult in bench/load/load-plan.ts.
 type loadResult struct {
 	Seconds       float64   `json:"seconds"`
 	CPUSeconds    float64   `json:"cpuSeconds"`
@@ -53,9 +53,9 @@ type load struct {
 	stores []store
 	keys   keyChoice
 	values []byte
-	// The warm-up is over.
+	// True once the warm-up has ended.
 	hasBegun atomic.Bool
-	// After the warm-up, until the time is over.
+	// True during the measurement window.
 	isCounting atomic.Bool
 }
 
@@ -72,7 +72,7 @@ func runLoad(plan loadPlan) error {
 	return json.NewEncoder(os.Stdout).Encode(l.measure())
 }
 
-// Values that no compression makes smaller: each is a piece of these.
+// randomBytes returns the pool from which values are sliced, so that they are incompressible.
 func randomBytes(plan loadPlan) []byte {
 	bytes := make([]byte, plan.ValueBytes+1<<20)
 	for i := range bytes {
@@ -107,8 +107,8 @@ func (l *load) fill() error {
 	return <-failures
 }
 
-// measure lets each client do one operation after the other. What ends between the end of the warm-up and
-// the end of the time counts.
+// measure runs each client in a closed loop, and counts the operations that complete within the
+// measurement window.
 func (l *load) measure() loadResult {
 	ctx, cancel := context.WithCancel(context.Background())
 	results := make([]loadResult, len(l.stores))

@@ -1,11 +1,11 @@
-// The etcd side of `npm run bench -- --against etcd`: one program that is either a member of an etcd
-// cluster or the load generator for one, so that each is a process whose time and memory can be counted.
-// The load can be put on MatrixKV, too, over HTTP or gRPC.
+// The etcd side of `npm run bench -- --against etcd`. The program runs either as an etcd member or
+// as the load generator, so that each is a separate process whose CPU time and memory can be
+// measured. The load generator can also target MatrixKV over HTTP or gRPC.
 //
 //	etcd-bench member '{"name": "m0", ...}'
 //	etcd-bench load '{"endpoints": [...], ...}'
 //
-// It ends when its standard input does, so that nothing outlives the benchmark that started it.
+// It exits when its standard input closes, so that it cannot outlive the benchmark.
 package main
 
 import (

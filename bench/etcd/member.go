@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 )
 
-// What a member may hold; etcd's default of 2 GiB is soon full of old versions.
+// The storage quota of a member. Old revisions quickly fill etcd's default of 2 GiB.
 const quotaBytes = 8 << 30
 
 const readyWithin = time.Minute
@@ -19,12 +19,12 @@ type memberPlan struct {
 	Directory string `json:"directory"`
 	ClientURL string `json:"clientUrl"`
 	PeerURL   string `json:"peerUrl"`
-	// All members, as etcd writes them: m0=http://127.0.0.1:2380,m1=...
+	// All members, in etcd's syntax: m0=http://127.0.0.1:2380,m1=...
 	Cluster string `json:"cluster"`
 }
 
-// runMember serves until the process is ended. Everything that is not named here is as etcd has it by
-// default; above all, each write is synced to the disk.
+// runMember serves until the process is terminated. All other settings keep etcd's defaults; in
+// particular, every write is fsynced.
 func runMember(plan memberPlan) error {
 	client, err := url.Parse(plan.ClientURL)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"net/http"
 )
 
-// findShardLeader returns the endpoint of the node of MatrixKV that leads the first shard, as any program can
-// learn it. That shard has all keys while they are few and small.
+// findShardLeader uses the public API to find the endpoint of the MatrixKV node that leads the
+// first shard. That shard holds all keys as long as the data set is small.
 func findShardLeader(endpoint string) (string, error) {
 	var cluster struct {
 		Shards []struct{ LeaderStoreID uint64 }

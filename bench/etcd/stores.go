@@ -7,20 +7,20 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// store is what the load asks. Each client has one, and does one operation after the other.
+// store is the system under test. Each client has one and runs its operations sequentially.
 type store interface {
-	// get fails when the key is not there.
+	// get fails if the key does not exist.
 	get(ctx context.Context, key string) error
 	put(ctx context.Context, key, value string) error
-	// scan reads so many keys in a row, and fails when there are fewer.
+	// scan reads size consecutive keys, and fails if there are fewer.
 	scan(ctx context.Context, first string, size int) error
-	// batch writes all of these or none.
+	// batch applies the writes atomically.
 	batch(ctx context.Context, writes []write) error
 }
 
 type write struct{ key, value string }
 
-// openStores gives a store to each client.
+// openStores returns one store for each client.
 func openStores(plan loadPlan, clients int) ([]store, error) {
 	endpoints, err := askedEndpoints(plan)
 	if err != nil {
@@ -36,7 +36,7 @@ func openStores(plan loadPlan, clients int) ([]store, error) {
 	}
 }
 
-// askedEndpoints are those that the clients are spread over.
+// askedEndpoints returns the endpoints that the clients are spread over.
 func askedEndpoints(plan loadPlan) ([]string, error) {
 	switch {
 	case plan.API == "" && plan.Ask != "all":
@@ -50,7 +50,7 @@ func askedEndpoints(plan loadPlan) ([]string, error) {
 	}
 }
 
-// With one connection, HTTP/2 would be the limit before the store is.
+// With a single connection, HTTP/2 would be the bottleneck instead of the store.
 const connections = 8
 
 type etcdStore struct{ client *clientv3.Client }
@@ -71,8 +71,8 @@ func openEtcd(endpoints []string, clients int) ([]store, error) {
 	return stores, nil
 }
 
-// findLeader returns the endpoint of the leader. What goes there is not passed on by another member, which
-// makes etcd up to twice as fast; the client of MatrixKV finds leaders by itself.
+// findLeader returns the leader's endpoint. Requests to the leader need no forwarding, which makes
+// etcd up to twice as fast. The MatrixKV client finds leaders automatically.
 func findLeader(endpoints []string) (string, error) {
 	client, err := connect(endpoints...)
 	if err != nil {

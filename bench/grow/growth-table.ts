@@ -1,4 +1,4 @@
-// The findings about growth, for people.
+// Formats the results of the growth benchmark as a table.
 
 import { formatTable } from '../../src/cli/output/table.ts';
 import { formatMemory, formatNumber } from '../compare/summary.ts';

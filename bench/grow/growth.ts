@@ -1,6 +1,5 @@
-// What a cluster does with more and more data: how fast it is at each size, how long a client ever
-// waited, and what its nodes need. They have little memory, so that what grows without bound ends
-// them.
+// Measures a cluster as its data grows: throughput, maximum latency and resource usage at each
+// size. The nodes have a small heap, so unbounded memory growth crashes them.
 
 import { readShards } from '../../test/process/cluster-views.ts';
 import { PlainNodes } from '../../test/process/plain-nodes.ts';
@@ -17,37 +16,37 @@ import { MemoryWatch } from './memory-watch.ts';
 const VALUE_BYTES = 4 * 1024;
 const CLIENTS = 64;
 const WARMUP_MS = 1_500;
-/** Written by one load generator: how far a long run is, is told between them. */
+/** The amount that one load generator writes. Progress is reported between portions. */
 const PORTION_BYTES = 250e6;
 export const HEAP_MEGABYTES = 512;
 const MEASURED = ['put', 'get', 'scan'] as const;
 
 export interface GrowthPlan {
-  /** Ascending: what the cluster holds when it is measured. */
+  /** The data sizes at which the cluster is measured, in ascending order. */
   readonly sizes: readonly number[];
-  /** Of each measurement, without its warm-up. */
+  /** The duration of each measurement, excluding the warm-up. */
   readonly seconds: number;
 }
 
-/** Of nodes, the one that needs most counts. */
+/** Per-node values are the maximum over all nodes. */
 export interface GrowthStage {
   readonly dataBytes: number;
   readonly loadedBytesPerSecond: number;
   readonly putsPerSecond: number;
   readonly getsPerSecond: number;
-  /** Of 100 keys each. */
+  /** Each scan reads 100 keys. */
   readonly scansPerSecond: number;
-  /** The longest that a client waited for a call, since the stage before. */
+  /** The maximum client latency since the previous stage. */
   readonly longestCallMs: number;
-  /** Calls without an answer in their time: writes are then repeated. */
+  /** Calls that timed out. Writes are then retried. */
   readonly failures: number;
-  /** What one of the failures said, or empty. */
+  /** The message of one of the failures, or empty. */
   readonly failureSample: string;
-  /** All disk writes of all nodes were done within, since the stage before. */
+  /** An upper bound on the latency of all disk writes on all nodes since the previous stage. */
   readonly slowestWriteMs: number;
-  /** Without mapped files. */
+  /** Excludes memory-mapped files. */
   readonly memoryBytes: number;
-  /** Since the start of the nodes. */
+  /** The peak since the nodes started. */
   readonly memoryBytesMax: number;
   readonly diskBytes: number;
   readonly shards: number;

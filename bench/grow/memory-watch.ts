@@ -1,5 +1,5 @@
-// How much memory processes take at most, while something else goes on. Files that they have mapped
-// do not count: the system takes their pages back when it needs room.
+// Samples the peak memory usage of processes in the background. Memory-mapped files are excluded,
+// because the OS reclaims their pages under memory pressure.
 
 import { readOwnBytes } from '../process-usage.ts';
 
@@ -15,16 +15,14 @@ export class MemoryWatch {
     this.#timer = setInterval(() => void this.look().catch(() => {}), LOOK_MS);
   }
 
-  /**
-   * Of the process that takes most at the moment, as each has a machine of its own in real life.
-   */
+  /** Returns the usage of the largest process, because in production each has its own machine. */
   async look(): Promise<number> {
     const bytes = Math.max(...(await Promise.all(this.#pids.map(readOwnBytes))));
     this.#bytesMax = Math.max(this.#bytesMax, bytes);
     return bytes;
   }
 
-  /** The most that any of them has taken. */
+  /** The highest usage of any process so far. */
   get bytesMax(): number {
     return this.#bytesMax;
   }

@@ -1,5 +1,5 @@
-// Clients that each do one operation after the other, and how long each took. bench/etcd/load.go
-// does the same.
+// Closed-loop clients: each runs one operation at a time and records its latency.
+// bench/etcd/load.go is the Go equivalent.
 
 import { performance } from 'node:perf_hooks';
 import type { Client } from '../../src/client/connect.ts';
@@ -9,12 +9,12 @@ import type { LoadPlan, LoadResult } from './load-plan.ts';
 import { MeasuredTime } from './measured-time.ts';
 import { valueChoice } from './value-choice.ts';
 
-/** Who is refused does not ask again at once. */
+/** The backoff of a client after a failed operation. */
 const FAILURE_PAUSE_MS = 10;
-/** Of one write that must be there in the end; each may take ten seconds. */
+/** The attempts for a write that must succeed. Each can take ten seconds. */
 const ATTEMPTS_MAX = 6;
 
-/** Writes every key once, in their order. */
+/** Writes every key once, in key order. */
 export async function fill(client: Client, plan: LoadPlan): Promise<LoadResult> {
   const drawValue = valueChoice(plan.valueBytes);
   const time = new MeasuredTime();
@@ -31,7 +31,7 @@ export async function fill(client: Client, plan: LoadPlan): Promise<LoadResult> 
   return await time.during(() => Promise.all(Array.from({ length: plan.clients }, work)));
 }
 
-/** A client that got no answer in its time asks again: it has waited all the longer. */
+/** Retries after a failure. The recorded latency includes all attempts. */
 async function untilTaken(write: () => Promise<unknown>, time: MeasuredTime): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -46,13 +46,14 @@ async function untilTaken(write: () => Promise<unknown>, time: MeasuredTime): Pr
 }
 
 /**
- * Compilers and caches on both sides must have seen the load before it is measured. One client
- * alone would need minutes for that, so that others run beside it until then.
+ * JIT compilers and caches on both sides must be warm before the measurement. A single client would
+ * need minutes to warm them, so extra clients run during the warm-up.
  */
 const WARMUP_CLIENTS = 64;
 
 /**
- * What ends in the measured time counts. The clients go on afterwards: they end with the process.
+ * Counts the operations that complete within the measurement window. The clients keep running until
+ * the process exits.
  */
 export async function measure(client: Client, plan: LoadPlan): Promise<LoadResult> {
   const operate = operationOf(client, plan);

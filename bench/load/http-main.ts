@@ -1,5 +1,5 @@
-// The load generator for the HTTP API: autocannon, which others wrote and which knows nothing of
-// MatrixKV. Started with a LoadPlan as JSON; the endpoints are the URLs of the nodes.
+// The load generator for the HTTP API. It uses autocannon, a third-party tool with no knowledge of
+// MatrixKV. The argument is a LoadPlan as JSON, whose endpoints are the nodes' URLs.
 
 import autocannon from 'autocannon';
 import { keyChoice, keyOf } from './key-choice.ts';
@@ -7,7 +7,7 @@ import type { LoadPlan, LoadResult } from './load-plan.ts';
 import { MeasuredTime } from './measured-time.ts';
 import { valueChoice } from './value-choice.ts';
 
-/** It is stopped by hand, long before. */
+/** Never reached, because the process exits after the measurement. */
 const FOREVER_SECONDS = 86_400;
 
 function requestsOf(plan: LoadPlan): () => autocannon.Request {
@@ -40,16 +40,16 @@ function requestsOf(plan: LoadPlan): () => autocannon.Request {
   };
 }
 
-/** What is answered in the measured time counts. */
+/** Counts the responses that arrive within the measurement window. */
 async function measure(plan: LoadPlan): Promise<LoadResult> {
   const { endpoints, clients } = plan;
   const time = new MeasuredTime();
   const drawRequest = requestsOf(plan);
-  // It would send the headers of one request with the next: a length without a body.
+  // autocannon would reuse the previous request's headers, and send a length without a body.
   const setupRequest = (host: object): object => ({ ...host, headers: {}, ...drawRequest() });
   const requests = [{ setupRequest }];
   for (const [index, url] of endpoints.slice(0, clients).entries()) {
-    // Of 64 clients, three nodes have 22, 21 and 21.
+    // For example, 64 clients are spread over three nodes as 22, 21 and 21.
     const connections = Math.ceil((clients - index) / endpoints.length);
     const instance = autocannon(
       { url, connections, duration: FOREVER_SECONDS, requests },
@@ -65,7 +65,7 @@ async function measure(plan: LoadPlan): Promise<LoadResult> {
   return await time.pass(plan);
 }
 
-// Our own benchmark has written the plan.
+// The cast is safe because the benchmark wrote the plan.
 const result = await measure(JSON.parse(process.argv[2] ?? '') as LoadPlan);
 console.log(JSON.stringify(result));
 process.exit(0);

@@ -1,22 +1,22 @@
-// Which keys a load generator uses. bench/etcd/keys.go does the same.
+// The key distribution of a load generator. bench/etcd/keys.go is the Go equivalent.
 
-/** The exponent of YCSB: of 10,000 keys, the hottest takes one access in ten. */
+/** YCSB's exponent. With 10,000 keys, the hottest key gets 10% of the accesses. */
 const ZIPF_EXPONENT = 0.99;
-/** Spreads the hot keys over all: a prime, so that no two ranks meet. */
+/** Spreads the hot keys over the key space. It is prime, so no two ranks map to the same key. */
 const SCATTER = 2 ** 31 - 1;
 
 export function keyOf(number: number): string {
   return `bench-${String(number).padStart(8, '0')}`;
 }
 
-/** Draws the number of a key. */
+/** Returns a function that picks a random key number. */
 export function keyChoice(keys: number, { isZipfian }: { readonly isZipfian: boolean }) {
   if (!isZipfian) return (): number => Math.floor(Math.random() * keys);
   const shares = sharesByRank(keys);
   return (): number => (rankAt(shares, Math.random()) * SCATTER) % keys;
 }
 
-/** For each rank, the share of accesses that go to it or to a hotter one. */
+/** The cumulative share of accesses by rank, hottest first. */
 function sharesByRank(keys: number): Float64Array {
   const shares = new Float64Array(keys);
   let sum = 0;
@@ -27,7 +27,7 @@ function sharesByRank(keys: number): Float64Array {
   return shares.map((share) => share / sum);
 }
 
-/** The first rank whose share is not below this one. */
+/** Returns the first rank whose cumulative share is at least `share`. */
 function rankAt(shares: Float64Array, share: number): number {
   let low = 0;
   let high = shares.length - 1;

@@ -1,8 +1,7 @@
-// Operations counted by how long they took: in microseconds, rounded down so that the error is
-// below one in 64. So a run of any length stays small, and two load generators in two languages
-// tell the same.
+// A latency histogram in microseconds, rounded down with a relative error below 1/64. It stays
+// small for a run of any length, and the TypeScript and Go load generators use the same buckets.
 
-/** Pairs of microseconds and count, the fastest first. */
+/** Pairs of microseconds and count, in ascending order of latency. */
 export type Latencies = readonly (readonly [microseconds: number, count: number])[];
 
 const STEPS = 64;
@@ -26,9 +25,7 @@ export function countOf(latencies: Latencies): number {
   return latencies.reduce((sum, [, count]) => sum + count, 0);
 }
 
-/**
- * The milliseconds within which this share of the operations was done; NaN when there were none.
- */
+/** Returns the latency in milliseconds at the quantile `share`, or NaN without operations. */
 export function percentile(latencies: Latencies, share: number): number {
   let left = Math.ceil(countOf(latencies) * share);
   for (const [microseconds, count] of latencies) {

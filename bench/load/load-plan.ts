@@ -1,20 +1,20 @@
-// What a load generator is asked for and what it answers, as JSON: for MatrixKV it is main.ts here,
-// for etcd the Go program in bench/etcd, which can ask MatrixKV over HTTP and gRPC, too. Both write
-// the line `measuring` when the warm-up is over, and their result as the last line.
+// The JSON input and output of a load generator. MatrixKV's generator is main.ts. etcd's is the Go
+// program in bench/etcd, which can also target MatrixKV over HTTP and gRPC. Both print the line
+// `measuring` after the warm-up, and their result as the last line.
 
 import type { Latencies } from './latencies.ts';
 
 export interface Workload {
   /**
-   * `point`: one key, read or written; `scan`: a row of keys; `batch`: a row of keys, all written
-   * or none.
+   * `point` reads or writes one key, `scan` reads consecutive keys, and `batch` writes consecutive
+   * keys atomically.
    */
   readonly operation: 'point' | 'scan' | 'batch';
-  /** Of point operations, how many are reads: from 0 to 1. */
+  /** The fraction of point operations that are reads, from 0 to 1. */
   readonly getShare: number;
-  /** A few keys take most of the load; otherwise all are alike. */
+  /** If true, a few keys get most of the load. Otherwise the distribution is uniform. */
   readonly isZipfian: boolean;
-  /** How many keys a scan or a batch has. */
+  /** The number of keys in a scan or a batch. */
   readonly size: number;
 }
 
@@ -24,25 +24,25 @@ export interface KeySpace {
 }
 
 export interface LoadPlan extends KeySpace, Omit<Workload, 'operation'> {
-  /** `fill` writes every key once. Only the generator of MatrixKV has a result for it. */
+  /** `fill` writes every key once. Only MatrixKV's generator reports a result for it. */
   readonly operation: Workload['operation'] | 'fill';
-  /** Where `fill` begins: the keys before are there already. */
+  /** The first key that `fill` writes. The earlier keys already exist. */
   readonly firstKey?: number;
   readonly endpoints: readonly string[];
-  /** Each does one operation after the other. */
+  /** Each client runs one operation at a time. */
   readonly clients: number;
   readonly warmupMs: number;
   readonly measureMs: number;
 }
 
 export interface LoadResult {
-  /** That were measured: what ended in this time counts. */
+  /** The length of the measurement window. Operations that complete within it are counted. */
   readonly seconds: number;
-  /** Of the load generator itself, in this time. */
+  /** The load generator's own CPU time in the window. */
   readonly cpuSeconds: number;
-  /** Of the operations that succeeded; a failed one counts only as a failure. */
+  /** Covers successful operations only. */
   readonly latencies: Latencies;
   readonly failures: number;
-  /** What one of the failures said, or empty. */
+  /** The message of one of the failures, or empty. */
   readonly failureSample: string;
 }

@@ -1,4 +1,4 @@
-// Load generators at work on a running system, and what its members used meanwhile.
+// Runs a load generator against a system, and measures the resource usage of its members.
 
 import { must } from '../../src/kernel/assert.ts';
 import type { Started } from '../../test/process/started-processes.ts';
@@ -8,11 +8,11 @@ import type { RunningSystem } from '../systems/bench-system.ts';
 import type { KeySpace, LoadPlan, LoadResult } from './load-plan.ts';
 
 const FILL_CLIENTS = 64;
-/** Beside the warm-up: the generator starts, and members may be busy with what came before. */
+/** Allowed on top of the warm-up: the generator must start, and members may still be busy. */
 const BEGIN_MS_MAX = 60_000;
 const POLL_MS = 5;
 
-/** Of all members together; NaN where there is no /proc to tell it. */
+/** Summed over all members. NaN on systems without /proc. */
 export interface MemberUsage {
   readonly cpuSeconds: number;
   readonly residentBytes: number;
@@ -31,7 +31,7 @@ export async function fillKeys(
   await untilEnded(startFill(system, { ...space, firstKey: 0 }), stop);
 }
 
-/** Writes the keys from `firstKey` on, once each, and tells how that went: with MatrixKV only. */
+/** Writes each key from `firstKey` onwards once, and returns the result. MatrixKV only. */
 export async function addKeys(
   system: RunningSystem,
   added: KeySpace & { readonly firstKey: number },
@@ -74,17 +74,17 @@ export async function runLoad(
 
 function resultOf(generator: Started): LoadResult {
   const line = must(generator.output().trimEnd().split('\n').at(-1), 'A text has a last line');
-  // Our own generators have written it.
+  // The cast is safe because our own generators wrote the line.
   return JSON.parse(line) as LoadResult;
 }
 
-/** The first thing that a generator writes is that it measures now. */
+/** A generator's first output marks the start of the measurement. */
 async function untilMeasuring(generator: Started, { warmupMs }: { readonly warmupMs: number }) {
   const wait = { what: 'the warm-up is over', withinMs: warmupMs + BEGIN_MS_MAX, pollMs: POLL_MS };
   await until(wait, () => (generator.output() === '' && generator.isRunning() ? 'a word' : ''));
 }
 
-/** Throws when it failed, and ends it when `stop` is aborted. */
+/** Throws if the generator fails. Kills it when `stop` is aborted. */
 async function untilEnded(generator: Started, stop: AbortSignal): Promise<void> {
   const end = (): void => generator.signal('SIGKILL');
   stop.addEventListener('abort', end);

@@ -1,14 +1,14 @@
-// The load generator for MatrixKV, as a process of its own: its time is not that of whoever
-// measures. Started with a LoadPlan as JSON.
+// The load generator for MatrixKV. It runs as a separate process, so that its CPU time is not mixed
+// with the benchmark's. The argument is a LoadPlan as JSON.
 
 import { connect } from '../../src/client/connect.ts';
 import { fill, measure } from './closed-loop.ts';
 import type { LoadPlan } from './load-plan.ts';
 
-// Our own benchmark has written it.
+// The cast is safe because the benchmark wrote the plan.
 const plan = JSON.parse(process.argv[2] ?? '') as LoadPlan;
 const client = await connect({ endpoints: plan.endpoints });
 const result = await (plan.operation === 'fill' ? fill(client, plan) : measure(client, plan));
 console.log(JSON.stringify(result));
-// Nobody waits for what is still on its way.
+// Do not wait for operations that are still in flight.
 process.exit(0);

@@ -1,4 +1,4 @@
-// The time in which operations count, and what became of them.
+// The measurement window, and the results of the operations that complete within it.
 
 import { performance } from 'node:perf_hooks';
 import { pause } from '../../test/process/until.ts';
@@ -13,12 +13,12 @@ export class MeasuredTime {
   #failures = 0;
   #failureSample = '';
 
-  /** The warm-up is over. */
+  /** True once the warm-up has ended. */
   get hasBegun(): boolean {
     return this.#hasBegun;
   }
 
-  /** False before it and after it. */
+  /** True only during the window. */
   get isNow(): boolean {
     return this.#isNow;
   }
@@ -34,18 +34,18 @@ export class MeasuredTime {
     this.#firstEnd.resolve();
   }
 
-  /** Begins after the warm-up, which is told to who started this process. */
+  /** Waits for the warm-up, reports its end to the parent process, and then measures. */
   async pass(plan: LoadPlan): Promise<LoadResult> {
     await pause(plan.warmupMs);
     console.log('measuring');
     return await this.during(async () => {
       await pause(plan.measureMs);
-      // Operations that are slower than the plan is long still have a rate.
+      // Wait for at least one operation, so that very slow operations still yield a rate.
       await this.#firstEnd.promise;
     });
   }
 
-  /** As long as this work takes. */
+  /** Keeps the window open while `work` runs. */
   async during(work: () => Promise<unknown>): Promise<LoadResult> {
     const start = performance.now();
     const cpuBefore = process.cpuUsage();

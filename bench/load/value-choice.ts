@@ -1,10 +1,10 @@
-// The values that a load generator writes. bench/etcd/load.go does the same.
+// The values that a load generator writes. bench/etcd/load.go has the Go equivalent.
 
 import { randomBytes } from 'node:crypto';
 
 const POOL_BYTES = 2 ** 20;
 
-/** Values that no compression makes smaller: each is a piece of the same random bytes. */
+/** Values are slices of one pool of random bytes, so they are incompressible. */
 export function valueChoice(valueBytes: number): () => Uint8Array {
   const pool = randomBytes(POOL_BYTES + valueBytes);
   return () => {

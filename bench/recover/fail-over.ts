@@ -1,4 +1,4 @@
-// How long nobody can write when the leader of a shard is killed, as a client sees it.
+// Measures the write outage that a client sees when the leader of a shard is killed.
 
 import { performance } from 'node:perf_hooks';
 import { type Client, connect } from '../../src/client/connect.ts';
@@ -8,10 +8,10 @@ import { pause } from '../../test/process/until.ts';
 
 const KEY = 'fail-over';
 const BEFORE_MS = 200;
-/** Then the new leader serves for good. */
+/** After this many writes, the new leader is considered stable. */
 const WRITES_AFTER = 50;
 
-/** In milliseconds. The killed node is started again. */
+/** Returns the outage in milliseconds, and restarts the killed node. */
 export async function measureFailOver(nodes: PlainNodes, members: readonly number[]) {
   const leader = await leaderNameOf(nodes.url(0), KEY);
   const index = Number(leader.replace('node', ''));
@@ -27,7 +27,7 @@ export async function measureFailOver(nodes: PlainNodes, members: readonly numbe
   }
 }
 
-/** The longest time from one write to the next, from the beginning until some after `disturb`. */
+/** Returns the longest gap between two writes. Writing continues briefly after `disturb`. */
 async function longestGap(client: Client, disturb: () => Promise<void>): Promise<number> {
   let writesLeft = Number.POSITIVE_INFINITY;
   const disturbed = disturb().then(() => {

@@ -1,4 +1,4 @@
-// The findings about recovery, for people.
+// Formats the results of the recovery benchmark as a table.
 
 import { formatTable } from '../../src/cli/output/table.ts';
 import { formatSize } from '../../src/kernel/quantity.ts';

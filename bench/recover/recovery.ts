@@ -1,5 +1,5 @@
-// How soon a cluster is itself again: after a leader was killed, after a node was restarted with
-// much data, and after a node was lost for good, when its replicas are made up on another one.
+// Measures recovery times: failover after a leader is killed, the restart of a node with a lot of
+// data, and re-replication to another node after a node is permanently lost.
 
 import { performance } from 'node:perf_hooks';
 import { readShards, storeIdOf } from '../../test/process/cluster-views.ts';
@@ -13,13 +13,13 @@ import { measureFailOver } from './fail-over.ts';
 
 const VALUE_BYTES = 16 * 1024;
 const PATIENCE_MS = 600_000;
-/** How long a lost node is waited for: by default minutes, which is nothing to measure. */
+/** The time until a lost node counts as down. The default of minutes would only add waiting. */
 const STORE_DOWN = '5s';
-/** It comes when another one is lost. */
+/** The spare node, which starts when another node is lost. */
 const SPARE = MEMBERS;
 
 export interface RecoveryPlan {
-  /** How often a leader is killed, and how often a node is restarted. */
+  /** The number of leader kills, and also of node restarts. */
   readonly rounds: number;
   readonly dataBytes: number;
 }
@@ -27,7 +27,7 @@ export interface RecoveryPlan {
 export interface Recovery {
   readonly failOverMs: readonly number[];
   readonly restartMs: readonly number[];
-  /** From the first replica on the new node to the last. */
+  /** The time from the first to the last replica on the new node. */
   readonly replicationMs: number;
   readonly dataBytes: number;
 }
@@ -70,7 +70,7 @@ export async function measureRecovery(plan: RecoveryPlan, stop: AbortSignal): Pr
   }
 }
 
-/** From the start of the process until it is ready. */
+/** Returns the time from process start to readiness. */
 async function measureRestart(nodes: PlainNodes, index: number): Promise<number> {
   await nodes.kill(index);
   const start = performance.now();

@@ -1,13 +1,12 @@
-// A bar chart as SVG: for each row, a bar for each system. A row is scaled to its longest bar, as
-// the slowest row and the fastest are a thousand times apart. All colours can be read on white and
-// on black.
+// Draws an SVG bar chart with one bar per system in each row. Each row is scaled to its longest
+// bar, because rows can differ by a factor of 1,000. All colours are legible on white and on black.
 
 import { escapeText } from '../../src/verify/report/markup.ts';
 import { formatNumber } from '../compare/summary.ts';
 
 export interface Bar {
   readonly system: string;
-  /** NaN: it is left out. */
+  /** A bar with NaN is omitted. */
   readonly value: number;
 }
 

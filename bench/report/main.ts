@@ -1,5 +1,5 @@
-// Turns the result of `npm run bench -- --output json` into a page: Markdown on the standard
-// output, charts as SVG files beside the page.
+// Converts the result of `npm run bench -- --output json` into a page. It prints Markdown to
+// stdout, and writes the charts as SVG files next to the page.
 //
 //   node bench/report/main.ts result.json docs/reference/performance > tables.md
 

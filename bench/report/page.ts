@@ -1,4 +1,4 @@
-// A result for a page of documentation: tables and charts.
+// Renders a result as tables and charts for a documentation page.
 
 import { counted, formatSize } from '../../src/kernel/quantity.ts';
 import type { Measurement } from '../compare/comparison.ts';
@@ -35,7 +35,7 @@ const CHARTS = [
   { name: 'p99', figure: 'p99Ms', title: 'p99 latency in ms (lower is better)' },
 ] as const;
 
-/** `chartsAt`: where the charts lie, as seen from the page. */
+/** `chartsAt` is the directory of the charts, relative to the page. */
 export function describeResult(result: Result, { chartsAt }: { readonly chartsAt: string }): Page {
   const { measurements = [], recovery, growth, idleShards, options } = result;
   const parts = [describeMachine(result)];

@@ -1,4 +1,4 @@
-// The result of a benchmark as `--output json` writes it.
+// The result file that `--output json` writes.
 
 import type { Measurement } from '../compare/comparison.ts';
 import type { GrowthStage } from '../grow/growth.ts';
@@ -7,14 +7,14 @@ import type { BenchOptions } from '../options.ts';
 import type { Recovery } from '../recover/recovery.ts';
 import type { IdleShards } from '../shards/many-shards.ts';
 
-/** Grows when older readers would misunderstand a result. */
+/** Increment this when older readers would misinterpret a result. */
 const RESULT_FORMAT = 1;
 
 export interface Result {
   readonly startedAt: string;
   readonly machine: Machine;
   readonly options: BenchOptions;
-  /** Of the systems that were measured, by name. */
+  /** The versions of the measured systems, by name. */
   readonly versions: Readonly<Record<string, string>>;
   readonly measurements?: readonly Measurement[];
   readonly recovery?: Recovery;
@@ -27,7 +27,7 @@ export function writeResult(result: Result): string {
 }
 
 export function readResult(text: string): Result {
-  // JSON has no NaN: it stands for what a system does not tell, and is written as null.
+  // NaN marks a value that is unavailable. JSON has no NaN, so it is written as null.
   const result = JSON.parse(text, (_, value: unknown) => (value === null ? Number.NaN : value));
   if (result?.format !== RESULT_FORMAT) {
     throw new Error(`The file is not a result in format ${RESULT_FORMAT} of \`npm run bench\``);

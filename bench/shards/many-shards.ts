@@ -1,5 +1,5 @@
-// What thousands of shards cost in which nothing happens (ADR 0018). They come from splits, as all
-// shards do: the nodes split at so few bytes that each key gets a shard of its own.
+// Measures the cost of thousands of idle shards (ADR 0018). Like all shards, they are created by
+// splits: the shard capacity is so small that each key gets its own shard.
 
 import { performance } from 'node:perf_hooks';
 import { connect } from '../../src/client/connect.ts';
@@ -12,30 +12,30 @@ import { Progress } from '../progress.ts';
 import { MEMBERS } from '../systems/bench-system.ts';
 import { startMembers } from '../systems/matrixkv.ts';
 
-/** The lowest that a node takes. A value of this size leaves no room for a second one. */
+/** The smallest capacity that a node accepts. One value of this size fills a shard. */
 const CAPACITY_BYTES = 512;
 /**
- * Made at a time: new shards are awake, and thousands of them would keep the nodes busy with one
- * another.
+ * The number of shards created at a time. New shards are awake, and the Raft traffic of thousands
+ * would overload the nodes.
  */
 const PORTION = 500;
 const PATIENCE_MS = 600_000;
 const POLL_MS = 1_000;
-/** Prophet's group never sleeps, and sleeping leaders take turns at a heartbeat. */
+/** Prophet's group never hibernates, and hibernating leaders take turns to send a heartbeat. */
 const AWAKE_MAX = 1;
 const AWAKE_SHARE_MAX = 0.02;
 
 export interface ShardsPlan {
   readonly shards: number;
-  /** How long the idle nodes are watched. */
+  /** How long the idle nodes are measured. */
   readonly seconds: number;
 }
 
 export interface IdleShards {
   readonly shards: number;
-  /** Until all were there and slept. */
+  /** The time until all shards existed and hibernated. */
   readonly madeMs: number;
-  /** One after the other. */
+  /** In node order. */
   readonly nodes: readonly IdleUsage[];
 }
 
@@ -71,9 +71,9 @@ export async function measureShards(
 }
 
 /**
- * Keys behind all others, so that they lie in one shard: the last one, which is cut at each of
- * them. They are written together or not at all: one of them tells whether a call without an answer
- * was carried out.
+ * Writes keys that sort after all others, so that they belong to the last shard, which then splits
+ * at each of them. The batch is atomic, so reading one key shows whether a call without a response
+ * was applied.
  */
 async function addShards(
   nodes: PlainNodes,
@@ -95,7 +95,7 @@ async function addShards(
   }
 }
 
-/** Every node holds so many shards, and nearly all of them sleep. */
+/** Waits until every node has the wanted number of shards, and nearly all of them hibernate. */
 async function untilThere(
   nodes: PlainNodes,
   wanted: { readonly shards: number; readonly awakeMax: number },
@@ -113,7 +113,7 @@ async function untilThere(
   stop.throwIfAborted();
 }
 
-/** The gauges are some seconds old. They count Prophet's group too. */
+/** The gauges lag by a few seconds, and they include Prophet's group. */
 async function countShards(url: string) {
   const metrics = await readMetrics(url);
   const replicas = metrics.get('matrixkv_store_shards') ?? 0;

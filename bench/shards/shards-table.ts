@@ -1,4 +1,4 @@
-// The findings about idle shards, for people.
+// Formats the results of the idle-shards benchmark as a table.
 
 import { formatTable } from '../../src/cli/output/table.ts';
 import { formatDuration } from '../../src/kernel/quantity.ts';

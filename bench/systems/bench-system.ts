@@ -1,5 +1,5 @@
-// A store that is measured: three members on empty disks, each a process of its own, and a load
-// generator that speaks its language.
+// A system under test: three members on empty disks, each in its own process, and a load generator
+// for its protocol.
 
 import type { Started } from '../../test/process/started-processes.ts';
 import type { LoadPlan } from '../load/load-plan.ts';
@@ -9,18 +9,18 @@ export const MEMBERS = 3;
 export interface BenchSystem {
   readonly name: string;
   readonly version: string;
-  /** Resolves when all members serve. */
+  /** Resolves when all members are serving. */
   start(): Promise<RunningSystem>;
 }
 
 export interface RunningSystem {
-  /** Of the members. */
+  /** The process ids of the members. */
   readonly pids: readonly number[];
   startLoad(plan: Omit<LoadPlan, 'endpoints'>): Started;
-  /** Ends the members and removes what they stored. */
+  /** Stops the members and deletes their data. */
   close(): Promise<void>;
 }
 
-/** Whom the load in Go asks. By default the leader of etcd, and all nodes of MatrixKV. */
+/** The targets of the Go load generator. The defaults are etcd's leader and all MatrixKV nodes. */
 export const ASKED = ['leader', 'all'] as const;
 export type Asked = (typeof ASKED)[number];

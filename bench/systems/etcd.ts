@@ -1,4 +1,4 @@
-// etcd as it is by default, built from the Go program beside this room (bench/etcd).
+// etcd with default settings, built from the Go program in bench/etcd.
 
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -19,18 +19,18 @@ const READY_MS_MAX = 60_000;
 const run = promisify(execFile);
 
 export interface BuildOptions {
-  /** Where the program goes. */
+  /** The output directory of the build. */
   readonly directory: string;
   readonly stop: AbortSignal;
   readonly ask?: Asked | undefined;
 }
 
 export interface BuiltEtcd extends BenchSystem {
-  /** Its load generator can ask MatrixKV, too. */
+  /** The binary, whose load generator can also target MatrixKV. */
   readonly program: string;
 }
 
-/** The first time, this downloads etcd's modules and takes some minutes. */
+/** The first build downloads etcd's modules and takes a few minutes. */
 export async function buildEtcd({ directory, stop, ask }: BuildOptions): Promise<BuiltEtcd> {
   const program = join(directory, 'etcd-bench');
   const goVersion = await findGo();

@@ -1,4 +1,4 @@
-// MatrixKV as it is by default: three nodes with both roles, and the client library.
+// MatrixKV with default settings: three nodes with both roles, and the client library.
 
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -22,12 +22,12 @@ export const MATRIXKV: BenchSystem = {
   start: async () => await startMembers(await PlainNodes.prepare({ nodes: MEMBERS })),
 };
 
-/** Under the load of autocannon. */
+/** MatrixKV with autocannon as the load generator. */
 export const MATRIXKV_HTTP: BenchSystem = underOtherLoad('MatrixKV over HTTP', (plan) =>
   startProgram([HTTP_LOAD_PROGRAM, JSON.stringify(plan)]),
 );
 
-/** Under the load of the program that asks etcd (bench/etcd). */
+/** MatrixKV with the same load generator as etcd (bench/etcd). */
 export function matrixkvOver(api: 'http' | 'grpc', program: string, ask?: Asked): BenchSystem {
   const name = api === 'http' ? 'MatrixKV over HTTP' : 'MatrixKV over gRPC';
   return underOtherLoad(name, (plan) =>
@@ -35,7 +35,7 @@ export function matrixkvOver(api: 'http' | 'grpc', program: string, ask?: Asked)
   );
 }
 
-/** Its keys are written by the client library; all else is asked by `start`, at the URLs. */
+/** The client library writes the initial keys. `start` sends all other load to the nodes' URLs. */
 function underOtherLoad(name: string, start: (plan: LoadPlan) => Started): BenchSystem {
   return {
     name,
@@ -54,7 +54,7 @@ function underOtherLoad(name: string, start: (plan: LoadPlan) => Started): Bench
   };
 }
 
-/** Starts the first three nodes; all are closed with what is returned, or when it fails. */
+/** Starts the first three nodes. Closing the result, or a failed start, closes all of `nodes`. */
 export async function startMembers(nodes: PlainNodes): Promise<RunningSystem> {
   try {
     const indexes = Array.from({ length: MEMBERS }, (_, index) => index);
@@ -73,7 +73,7 @@ export async function startMembers(nodes: PlainNodes): Promise<RunningSystem> {
   }
 }
 
-/** Every shard has a leader and three replicas, all on these nodes. */
+/** Waits until every shard has a leader and three replicas on these nodes. */
 export async function untilReplicated(
   nodes: PlainNodes,
   { members, withinMs }: { readonly members: readonly number[]; readonly withinMs: number },

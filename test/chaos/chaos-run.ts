@@ -1,5 +1,6 @@
-// One run from its first node to its verdict: load and faults together for as long as wanted; then
-// no more faults, and the cluster must be whole again in bounded time, while the load goes on.
+// One chaos run, from start-up to the verdict. Load and faults run together for the requested
+// duration. Then the faults stop, and the cluster must become healthy within a time limit while the
+// load continues.
 
 import { performance } from 'node:perf_hooks';
 import { fork, type Random, SeededRandom } from '../../src/kernel/random.ts';
@@ -25,13 +26,11 @@ import type { Surroundings } from './surroundings.ts';
 export interface ChaosRunOptions {
   readonly options: ChaosOptions;
   readonly surroundings: Surroundings;
-  /** A line for people. */
+  /** Prints a line for the user. */
   readonly say: (line: string) => void;
-  /** Aborted when the run is to end early. */
+  /** Aborted to end the run early. */
   readonly stop: AbortSignal;
-  /**
-   * Where the clients ask instead of at the node itself: for tests that put something in between.
-   */
+  /** Maps a node's URL to the one that clients use, for tests that insert a proxy. */
   readonly clientUrl?: (url: string) => string;
 }
 
@@ -42,11 +41,11 @@ export interface ChaosReport {
   readonly keysJudged: number;
   readonly operationsJudged: number;
   /**
-   * Milliseconds from the last fault until the cluster was whole; undefined when it was not waited
-   * for.
+   * The time from the last fault until the cluster was healthy. Undefined if the run did not wait
+   * for that.
    */
   readonly wholeAfterMs: number | undefined;
-  /** What must not be, one text each; of histories the first few. */
+  /** One message per violation. Only the first few are kept. */
   readonly findings: readonly string[];
   readonly wasInterrupted: boolean;
 }
@@ -54,22 +53,22 @@ export interface ChaosReport {
 const SLOTS = 12;
 const ROAMERS = 8;
 const START_MS_MAX = 60_000;
-/** Down is noticed after 10 s; then shards are copied, some at a time. */
+/** A store counts as down after 10 s. Its shards are then re-replicated, a few at a time. */
 const WHOLE_MS_MAX = 120_000;
-/** Later nobody is blamed any more: other faults have kept it from being made up for. */
+/** After this time a lost disk is no longer blamed: other faults have delayed re-replication. */
 const LOST_MS_MAX = 60_000;
 const PROGRESS_MS = 10_000;
 const FINDINGS_MAX = 20;
-/** Gaps are shorter than this, or reported with the faults of this time only. */
+/** How long faults are remembered. A longer gap is attributed only to the faults in this window. */
 const MEMORY_MS = 600_000;
 const FLAGS = [
-  // Small shards that split, short logs so that whoever was away needs a snapshot, and an early
-  // "down".
+  // Small shards force splits, short logs force snapshots to lagging replicas, and stores count as
+  // down quickly.
   ...['--shard-capacity', `${SHARD_BYTES / 1024}KiB`],
   ...['--log-entries-max', '50'],
   ...['--store-down-after', '10s'],
   ...['--prepare-after', '1s'],
-  // Replicas that differ are noticed at once, and not after a day.
+  // Detect diverged replicas within seconds instead of a day.
   ...['--hash-check-interval', '10s'],
 ];
 
@@ -96,7 +95,7 @@ export class ChaosRun {
     this.#run = run;
     const { options, surroundings, clientUrl = (url) => url } = run;
     const random = new SeededRandom(options.seed);
-    // Each has its own share of chance, so that nothing but the options changes the plan.
+    // Separate random streams ensure that only the options affect the plan.
     this.#planRandom = fork(random);
     const loadRandom = fork(random);
     const onFinding = (sentence: string): void => this.#find(sentence);
@@ -128,7 +127,7 @@ export class ChaosRun {
     this.#bulk = new BulkLoad(bulk);
   }
 
-  /** Whatever happens, nothing runs any more afterwards. */
+  /** Stops everything before it returns, even on failure. */
   async run(): Promise<ChaosReport> {
     try {
       return await this.#perform();
@@ -146,7 +145,7 @@ export class ChaosRun {
     const plan = this.#drawPlan();
     say(`Plan of ${plan.length} faults:\n${describePlan(plan)}\n`);
     await this.#keeper.startAll();
-    // Everybody is ready, and the first shard is there.
+    // Wait until all nodes are ready and the first shard exists.
     await until({ what: 'the cluster', withinMs: START_MS_MAX }, () => this.#findWound());
     say(`The cluster is ready: ${this.#nodes.urls().join(' ')}`);
     this.#startedMs = performance.now();
@@ -180,7 +179,7 @@ export class ChaosRun {
     const { nodes, durationMs } = options;
     const kinds = options.kinds.filter((kind: FaultKind) => !surroundings.leftOut.has(kind));
     const fillable = surroundings.small;
-    // A member of Prophet that lost its disk does not come back (ADR 0008).
+    // A Prophet member that lost its disk does not rejoin on its own (ADR 0008).
     const wipeable = this.#nodes.urls().flatMap((_, node) => (node < 3 ? [] : [node]));
     const random = this.#planRandom;
     return drawPlan({ random, nodes, kinds, durationMs, fillable, wipeable });
@@ -208,7 +207,7 @@ export class ChaosRun {
     );
   }
 
-  /** A lost disk is to blame until its replicas are made up for. */
+  /** Unavailability is attributed to a lost disk until its replicas are re-replicated. */
   async #untilOver(fault: Fault): Promise<void> {
     if (fault.kind !== 'wipe') return;
     const wait = { what: 'the replicas of a lost disk', withinMs: LOST_MS_MAX };
@@ -229,7 +228,7 @@ export class ChaosRun {
     }
   }
 
-  /** Nobody waits any more when the run is stopped. */
+  /** Reports no problem once the run is stopped, which ends any wait. */
   async #findWound(): Promise<string> {
     return this.#run.stop.aborted ? '' : await findWound(this.#nodes);
   }
@@ -259,7 +258,7 @@ export class ChaosRun {
     );
   }
 
-  /** Or until the run is stopped. */
+  /** Returns early if the run is stopped. */
   async #sleepUntil(ms: number): Promise<void> {
     const { stop } = this.#run;
     const leftMs = ms - this.#now();

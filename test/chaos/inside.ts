@@ -1,4 +1,4 @@
-// The inner process of a run: everything but making room for it and clearing up behind it.
+// The inner process of a run. It does everything except set up and clean up the sandbox.
 
 import { performance } from 'node:perf_hooks';
 import { listenForInterrupts } from '../../src/cli/interrupts.ts';
@@ -8,16 +8,16 @@ import { type ChaosOptions, commandFor } from './options.ts';
 import { describeReport, EXIT, exitCodeOf } from './report.ts';
 import { Surroundings } from './surroundings.ts';
 
-/** What the outer process has prepared. */
+/** The sandbox that the outer process has prepared. */
 export interface Room {
   readonly directory: string;
   readonly ownsNetwork: boolean;
   readonly ownsMounts: boolean;
-  /** Why the room is not larger; empty when it is all that can be. */
+  /** Why the isolation is incomplete, or '' if it is complete. */
   readonly missing: string;
 }
 
-/** The outer process hands the room over in this variable, as JSON. */
+/** The outer process passes the `Room` in this environment variable, as JSON. */
 export const ROOM_VARIABLE = 'CHAOS_ROOM';
 
 export async function runInside(options: ChaosOptions, room: Room): Promise<number> {
@@ -47,7 +47,7 @@ export async function runInside(options: ChaosOptions, room: Room): Promise<numb
   return code;
 }
 
-/** Ctrl-C, or the end of the outer process, which holds the other end of the standard input. */
+/** Aborts on Ctrl-C, or when standard input closes because the outer process has exited. */
 function listenForStop(): AbortSignal {
   const stop = new AbortController();
   const interrupts = listenForInterrupts(process, () => performance.now());

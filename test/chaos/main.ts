@@ -1,6 +1,6 @@
-// `npm run chaos`. Two processes: the outer one makes a directory and a world for the run
-// (`own-world.ts`), starts this program again inside of it, and clears up behind it, however it
-// ends. The inner one runs.
+// `npm run chaos` uses two processes. The outer one creates a directory and namespaces
+// (`own-world.ts`), starts this program again inside them, and cleans up however it exits. The
+// inner one performs the run.
 
 import { randomInt } from 'node:crypto';
 import { leaveSignalsToOthers } from '../process/started-processes.ts';
@@ -18,7 +18,7 @@ try {
   const room = process.env[ROOM_VARIABLE];
   if (options === 'help') process.stdout.write(HELP);
   else if (room === undefined) process.exitCode = await runOutside(options);
-  // The outer process has written it.
+  // The cast is safe because the outer process wrote the value.
   else process.exit(await runInside(options, JSON.parse(room) as Room));
 } catch (error) {
   console.error(error instanceof UsageError ? `chaos: ${error.message}` : error);

@@ -1,5 +1,5 @@
-// Keeps the nodes of a run running, unless a fault keeps them down, and notices those that end
-// without being told to. A node may end by itself only while it is excused: its disk is full.
+// Keeps the nodes of a run running unless a fault holds them down, and detects unexpected exits. A
+// node may exit on its own only while it is excused because its disk is full.
 
 import type { PlainNodes } from '../process/plain-nodes.ts';
 import type { Ended } from '../process/started-processes.ts';
@@ -7,23 +7,23 @@ import { pause } from '../process/until.ts';
 
 export interface NodeKeeperOptions {
   readonly nodes: PlainNodes;
-  /** A node did what no node may do. */
+  /** Called when a node misbehaves. */
   readonly onFinding: (sentence: string) => void;
 }
 
-/** Ends what was begun. */
+/** Ends a fault. */
 export type Lift = () => Promise<void>;
 
 interface Kept {
-  /** How many faults want it to be down. */
+  /** The number of active faults that hold the node down. */
   downs: number;
-  /** How many faults are reason enough to end. */
+  /** The number of active faults that allow the node to exit. */
   excuses: number;
 }
 
-/** One that ended by itself is started again after a moment, as Kubernetes would. */
+/** A node that exits on its own is restarted after this delay, as on Kubernetes. */
 const RESTART_MS = 500;
-/** An end may be noticed a little later than its reason is gone. */
+/** An exit may be detected shortly after its cause was lifted. */
 const EXCUSE_AFTER_MS = 3_000;
 
 export class NodeKeeper {
@@ -42,7 +42,7 @@ export class NodeKeeper {
     await Promise.all(this.#kept.map((_, node) => this.#start(node)));
   }
 
-  /** Down until lifted. `whileDown` is done when its process is gone. */
+  /** Keeps the node down until the fault is lifted. Runs `whileDown` after the process exits. */
   async takeDown(
     node: number,
     how: { readonly politely: boolean },
@@ -51,7 +51,7 @@ export class NodeKeeper {
     const kept = this.#of(node);
     kept.downs += 1;
     const gone = this.#end(node, how.politely).then(whileDown);
-    gone.catch(() => {}); // Whoever lifts it hears of it.
+    gone.catch(() => {}); // The returned function rethrows it.
     return async () => {
       await gone;
       kept.downs -= 1;
@@ -59,13 +59,13 @@ export class NodeKeeper {
     };
   }
 
-  /** Stands still until lifted. */
+  /** Pauses the node until the fault is lifted. */
   async freeze(node: number): Promise<Lift> {
     this.#nodes.signal(node, 'SIGSTOP');
     return async () => this.#nodes.signal(node, 'SIGCONT');
   }
 
-  /** Whatever it does, it may end by itself. */
+  /** Allows the node to exit on its own until the fault is lifted. */
   excuse(node: number): Lift {
     const kept = this.#of(node);
     kept.excuses += 1;
@@ -75,7 +75,7 @@ export class NodeKeeper {
     };
   }
 
-  /** Nothing is started any more; what ends now was told to. */
+  /** Stops restarting nodes. All later exits are expected. */
   close(): void {
     this.#isClosing = true;
   }

@@ -11,7 +11,7 @@ export interface ChaosOptions {
   readonly nodes: number;
   readonly kinds: readonly FaultKind[];
   readonly network: 'auto' | 'proxies';
-  /** Where the history goes; nowhere without it. */
+  /** The path of the history file. Without it, no history is written. */
   readonly history: string | undefined;
   readonly isKept: boolean;
 }
@@ -61,7 +61,7 @@ export function parseOptions(
   };
 }
 
-/** The command that repeats a plan, whatever is possible on the machine where it is repeated. */
+/** Returns the command that repeats a plan, regardless of which faults another machine supports. */
 export function commandFor({ durationMs, seed, nodes, kinds, network }: ChaosOptions): string {
   const parts = [
     `--duration ${durationText(durationMs)}`,
@@ -73,7 +73,7 @@ export function commandFor({ durationMs, seed, nodes, kinds, network }: ChaosOpt
   return `npm run chaos -- ${parts.join(' ')}`;
 }
 
-/** Exact, in the largest unit that is. */
+/** Formats a duration in the largest unit that represents it exactly. */
 function durationText(milliseconds: number): string {
   if (milliseconds % 60_000 === 0) return `${milliseconds / 60_000}m`;
   return milliseconds % 1_000 === 0 ? `${milliseconds / 1_000}s` : `${milliseconds}ms`;
@@ -104,7 +104,7 @@ function readDuration(text: string): number {
 }
 
 /**
- * In the order of the table, each once: the same kinds are the same plan, however they are named.
+ * Deduplicates the kinds and sorts them like `FAULT_KINDS`, so their order cannot change a plan.
  */
 function readKinds(text: string): readonly FaultKind[] {
   const names = text.split(',').map((name) => name.trim());

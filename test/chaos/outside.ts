@@ -1,5 +1,5 @@
-// The outer process of a run: makes a directory and a world, starts the inner process in it, and
-// clears up behind it, however it ends.
+// The outer process of a run. It creates a directory and namespaces, starts the inner process in
+// them, and cleans up however that process exits.
 
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -29,7 +29,7 @@ export async function runOutside(options: ChaosOptions): Promise<number> {
     missing: world.missing,
   };
   const code = await runInner(world.launcher, room);
-  // Whoever looks for the cause of a failure needs what is on the disks.
+  // The data and logs are needed to investigate a failure.
   if (options.isKept || code === EXIT.bad) {
     await keepRunDirectory(directory);
     console.log(`Kept: ${directory}`);
@@ -46,9 +46,9 @@ async function runInner(launcher: readonly string[], room: Room): Promise<number
     stdio: ['pipe', 'inherit', 'inherit'],
     env: { ...process.env, [ROOM_VARIABLE]: JSON.stringify(room) },
   });
-  inner.stdin.on('error', () => {}); // It has ended, as its code tells.
+  inner.stdin.on('error', () => {}); // It has exited; its exit code reports why.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    // The end of its input tells it to stop. A terminal tells it itself, too.
+    // Closing its standard input stops it. A terminal also signals it directly.
     process.on(signal, () => inner.stdin.end());
   }
   return await new Promise((resolve, reject) => {

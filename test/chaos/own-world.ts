@@ -1,16 +1,16 @@
-// A run has a world of its own where the machine allows it: own process ids, own mounts and an own
-// network, made by `unshare`. Whatever happens to the run, even kill -9, the kernel then ends all
-// its processes, stopped ones too, and takes mounts and network away; the machine's own are never
-// touched. Root may do so, and on many machines everybody, as root of a user namespace.
+// Where the machine allows it, `unshare` gives a run its own PID, mount and network namespaces.
+// However the run ends, even by kill -9, the kernel then kills all its processes, including paused
+// ones, and removes its mounts and network. The host's are never changed. This requires root, or
+// unprivileged user namespaces, which many machines allow.
 
 import { runTool } from './tools.ts';
 
 export interface World {
-  /** Starts a program in it; nothing without a world. */
+  /** The command prefix that starts a program in the namespaces. Empty if there are none. */
   readonly launcher: readonly string[];
-  /** Also the network is its own. */
+  /** Whether the run also has its own network namespace. */
   readonly hasNetwork: boolean;
-  /** What is missing, and why; empty when all is there. */
+  /** Which isolation is unavailable and why, or '' if all is available. */
   readonly missing: string;
 }
 
@@ -18,7 +18,7 @@ const UNSHARE = [
   ...['unshare', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'],
 ] as const;
 const AS_ROOT = ['--user', '--map-root-user'] as const;
-/** What `namespace-network.ts` needs. */
+/** Probes the features that `namespace-network.ts` needs. */
 const TRY_NETWORK = [
   'ip link set lo up',
   'ip link add one type veth peer name two',

@@ -1,4 +1,4 @@
-// A finished run in words and tables.
+// Formats the report of a finished run.
 
 import { formatTable } from '../../src/cli/output/table.ts';
 import type { ChaosReport } from './chaos-run.ts';

@@ -1,7 +1,6 @@
-// The directory of a run: data, logs, and who owns it. What a run could not clear up itself,
-// because it was killed, is found by its directory and removed by the next one: processes that
-// stand still and so cannot notice that their parent is gone, and files. Other runs, and all else,
-// are left alone.
+// The directory of a run, which holds data, logs and an owner file. If a run is killed before it
+// can clean up, the next run finds the directory and removes its files and its paused processes,
+// which cannot notice that their parent has exited. Active runs and all other files are left alone.
 
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -21,7 +20,7 @@ export async function makeRunDirectory(parent = tmpdir()): Promise<string> {
   return directory;
 }
 
-/** It has no owner any more, and stays until somebody removes it. */
+/** Removes the owner file, so that the directory stays until the user deletes it. */
 export async function keepRunDirectory(directory: string): Promise<void> {
   await endProcessesOf(directory);
   await rm(join(directory, OWNER), { force: true });
@@ -32,7 +31,7 @@ export async function removeRunDirectory(directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });
 }
 
-/** The directories of runs whose process is gone; they are gone now. */
+/** Removes the directories of runs whose process has exited, and returns their paths. */
 export async function removeLeftovers(parent = tmpdir()): Promise<readonly string[]> {
   const removed: string[] = [];
   for (const name of await readdir(parent)) {
@@ -44,18 +43,18 @@ export async function removeLeftovers(parent = tmpdir()): Promise<readonly strin
   return removed;
 }
 
-/** False also when it is kept, or somebody else's. */
+/** Also false for a directory that was kept, or that belongs to another user. */
 async function isOrphaned(directory: string): Promise<boolean> {
   try {
     const owner = parseObject(await readFile(join(directory, OWNER), 'utf8'));
-    // A process id is used again; together with the time of its start it is not.
+    // Process ids are reused, but the pair of id and start time is unique.
     return (await startOf(numberIn(owner, 'pid'))) !== stringIn(owner, 'started');
   } catch {
-    return false; // No owner that can be read.
+    return false; // The owner file is missing or unreadable.
   }
 }
 
-/** Nodes name their data directory on their command line. Nothing else does. */
+/** Identifies nodes by the data directory on their command line, which no other process has. */
 async function endProcessesOf(directory: string): Promise<void> {
   const names = await readdir('/proc').catch((): string[] => []);
   for (const pid of names.filter((name) => /^\d+$/.test(name)).map(Number)) {
@@ -65,12 +64,9 @@ async function endProcessesOf(directory: string): Promise<void> {
   }
 }
 
-/**
- * When a process started, in the words of its system; empty when there is none, or no such
- * knowledge.
- */
+/** Returns a process's start time from /proc, or '' if the process or /proc does not exist. */
 async function startOf(pid: number): Promise<string> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
-  // The name before it stands in parentheses and may hold anything.
+  // The name is in parentheses and may contain any character, so count fields after it.
   return stat.slice(stat.lastIndexOf(')')).split(' ')[20] ?? '';
 }

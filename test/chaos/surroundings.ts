@@ -1,5 +1,5 @@
-// What a run can do to its nodes on this machine: cut their lines always, and fill disks, slow them
-// and set clocks wrong where that is possible. What is not possible is left out, and said.
+// The fault injection that this machine supports. Partitions always work; full disks, slow disks
+// and clock errors depend on the machine. Unsupported faults are skipped and reported.
 
 import { join } from 'node:path';
 import type { Random } from '../../src/kernel/random.ts';
@@ -12,7 +12,7 @@ import { NamespaceNetwork } from './network/namespace-network.ts';
 import type { Network } from './network/network.ts';
 import { ProxyNetwork } from './network/proxy-network.ts';
 
-/** The other nodes share the disk of somebody's machine: how full it is says nothing about them. */
+/** Nodes without a tmpfs share the host's disk, whose usage is unrelated to the run. */
 const SHARED_DISK_FLAGS = [
   ...['--disk-crowded-percent', '97'],
   ...['--disk-full-percent', '98'],
@@ -21,8 +21,8 @@ const SHARED_DISK_FLAGS = [
 ];
 
 /**
- * A node whose memory grows with its work, or while others are away, ends within the hour (lesson
- * 18).
+ * With this heap, a node crashes within an hour if its memory grows with its load or while peers
+ * are down (lesson 18).
  */
 const HEAP_MEGABYTES = 512;
 
@@ -30,18 +30,18 @@ export interface SurroundingsOptions {
   readonly directory: string;
   readonly nodes: number;
   readonly random: Random;
-  /** This process has a network of its own, for namespaces. */
+  /** This process has its own network namespace, in which it can create more. */
   readonly ownsNetwork: boolean;
-  /** This process has mounts of its own. */
+  /** This process has its own mount namespace. */
   readonly ownsMounts: boolean;
 }
 
 export class Surroundings {
   readonly network: Network;
   readonly places: readonly NodePlace[];
-  /** What the nodes write. */
+  /** The log files of the nodes. */
   readonly logs: readonly NodeLog[];
-  /** Nodes with a disk that can be filled. */
+  /** The nodes whose disk can be filled. */
   readonly small: readonly number[];
   readonly preload: Preload | undefined;
   readonly leftOut: ReadonlyMap<FaultKind, string>;
@@ -76,7 +76,7 @@ export class Surroundings {
         launcher,
         heapMegabytes: HEAP_MEGABYTES,
         environment: {
-          // As in the local cluster: nodes that start again and again start in half the time.
+          // As in the local cluster, the compile cache halves the time of a restart.
           NODE_COMPILE_CACHE: join(directory, 'compile-cache'),
           ...environment,
           ...preload?.environment(node),
@@ -89,7 +89,7 @@ export class Surroundings {
     return new Surroundings({ network, places, logs, small: disks.small, preload, leftOut });
   }
 
-  /** When no node runs any more. */
+  /** Call this only after all nodes have stopped. */
   async close(options: { readonly isKept: boolean }): Promise<void> {
     await this.network.close();
     await this.preload?.close();
@@ -100,7 +100,7 @@ export class Surroundings {
   }
 }
 
-/** Every second node has a small disk, so that both kinds of disks are there. */
+/** Every second node gets a small disk, so that a run covers both kinds of disk. */
 async function mountDisks({
   directory,
   nodes,

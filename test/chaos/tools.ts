@@ -1,11 +1,11 @@
-// Small programs of the system that a run makes use of, where they are there.
+// Runs the system tools that a chaos run uses if they are installed.
 
 import { spawn } from 'node:child_process';
 
 export interface Done {
-  /** Undefined when the program is not there or was ended by a signal. */
+  /** Undefined if the program is missing or was killed by a signal. */
   readonly code: number | undefined;
-  /** Both streams. */
+  /** Both stdout and stderr. */
   readonly output: string;
 }
 
@@ -15,7 +15,7 @@ export interface ToolOptions {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** Runs one to its end. Never rejects: whoever probes wants to know, and not to catch. */
+/** Runs a tool to completion. Never rejects, because callers use it to probe for features. */
 export function runTool(command: readonly string[], options: ToolOptions = {}): Promise<Done> {
   const [file = '', ...args] = command;
   return new Promise((resolve) => {
@@ -29,14 +29,14 @@ export function runTool(command: readonly string[], options: ToolOptions = {}): 
     };
     child.stdout.on('data', keep);
     child.stderr.on('data', keep);
-    child.stdin.on('error', () => {}); // It did not want to read; its code tells.
+    child.stdin.on('error', () => {}); // It did not read its input; check the exit code.
     child.stdin.end(options.input ?? '');
     child.once('error', (error) => resolve({ code: undefined, output: error.message }));
     child.once('close', (code) => resolve({ code: code ?? undefined, output }));
   });
 }
 
-/** Runs one that must succeed. */
+/** Runs a tool, and throws unless it succeeds. */
 export async function mustRun(
   command: readonly string[],
   options: ToolOptions = {},

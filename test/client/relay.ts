@@ -1,4 +1,4 @@
-// A TCP relay that stands for a slow link or a NAT. It buffers without limit, so a sender learns
+// A TCP relay that simulates a slow link or a NAT. It buffers without limit, so a sender learns
 // nothing about its progress from its own socket.
 
 import { once } from 'node:events';
@@ -40,7 +40,7 @@ export class Relay implements Disposable {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** The open connections carry nothing from now on, and neither end is told. New ones work. */
+  /** Silently drops all further traffic on the open connections. New connections work. */
   dropConnections(): void {
     for (const socket of this.#sockets) this.#dropped.add(socket);
   }

@@ -166,7 +166,7 @@ export class ApiServer {
     };
   }
 
-  /** One binary contains all Kubernetes programs, and the name that it is called by selects one. */
+  /** One binary contains all Kubernetes programs, and selects one by the name of its symlink. */
   async #run(kube: string, name: string, flags: Readonly<Record<string, string>>) {
     const link = join(this.#directory, name);
     await symlink(kube, link);

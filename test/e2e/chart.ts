@@ -1,4 +1,4 @@
-// The operator, as its users have it: installed by its chart.
+// Installs the operator from its Helm chart, as users do.
 
 import { fileURLToPath } from 'node:url';
 import { until } from '../process/until.ts';
@@ -38,7 +38,7 @@ export async function uninstallChart(): Promise<void> {
 /** Also deletes the CRD, which outlives the release, and with it all clusters. */
 export async function purgeChart(): Promise<void> {
   await uninstallChart();
-  // The API server enforces the chart's protection of the CRD for another moment.
+  // The API server briefly continues to enforce the chart's deletion protection for the CRD.
   await until({ what: 'the CRD is deleted', withinMs: PURGE_MS }, async () => {
     await run(['kubectl', 'delete', 'crd', 'matrixkvclusters.matrixkv.io', '--ignore-not-found']);
     return '';

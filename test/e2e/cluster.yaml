@@ -1,8 +1,9 @@
-# The kind cluster of `npm run e2e`. Four workers: four stores never share a machine, so one spare is left when one dies.
+# The kind cluster of `npm run e2e`. With four workers, each of the four stores has its own
+# Node, so a spare is left when one fails.
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 networking:
-  kubeProxyMode: nftables # The image of kube-proxy holds nothing else.
+  kubeProxyMode: nftables # The kube-proxy image supports no other mode.
 featureGates:
   PodTopologyLabelsAdmission: true # Pods get the zone label of their node, as they do by default from 1.35 on.
 nodes:

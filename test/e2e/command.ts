@@ -1,6 +1,5 @@
-// Programs that the end-to-end tests start. Each has a process group of its own, so that Ctrl-C in
-// a terminal ends the run and not what clears up behind it; whoever may stop a program hands in a
-// signal.
+// Runs external programs for the end-to-end tests. Each gets its own process group, so that Ctrl-C
+// stops the run but not its clean-up commands. To make a program cancellable, pass a signal.
 
 import { spawn } from 'node:child_process';
 import { must } from '../../src/kernel/assert.ts';
@@ -10,11 +9,11 @@ export interface CommandOptions {
   readonly input?: string;
   /** Its working directory. */
   readonly directory?: string;
-  /** Ends it, and what it has started. */
+  /** Terminates the program and its children. */
   readonly signal?: AbortSignal | undefined;
-  /** Beside the environment of this process. */
+  /** Added to the environment of this process. */
   readonly environment?: Readonly<Record<string, string>>;
-  /** What it says is shown while it works, and not handed back. */
+  /** Shows the output live instead of returning it. */
   readonly isShown?: boolean;
 }
 
@@ -22,7 +21,7 @@ export class CommandFailure extends Error {
   override readonly name = 'CommandFailure';
 }
 
-/** Its standard output. Throws with what it complained about when it does not end well. */
+/** Returns the program's standard output. If it fails, throws an error with its error output. */
 export async function run(command: readonly string[], options: CommandOptions = {}) {
   const { input = '', directory, signal, environment = {}, isShown = false } = options;
   signal?.throwIfAborted();
@@ -38,7 +37,7 @@ export async function run(command: readonly string[], options: CommandOptions = 
   };
   signal?.addEventListener('abort', endGroup);
   const [result, complaints] = [keep(child.stdout), keep(child.stderr)];
-  child.stdin?.on('error', () => {}); // It did not want to read; its code tells.
+  child.stdin?.on('error', () => {}); // It did not read its input; check the exit code.
   child.stdin?.end(input);
   const code = await new Promise<number | null>((resolve, reject) => {
     child.once('error', reject);
@@ -50,7 +49,7 @@ export async function run(command: readonly string[], options: CommandOptions = 
   throw new CommandFailure(`${command.slice(0, 6).join(' ')} exited with ${code}: ${reason}`);
 }
 
-/** Whether it ends well; a program that is not there does not. */
+/** Returns false if the program fails or is not installed. */
 export async function succeeds(command: readonly string[]): Promise<boolean> {
   return await run(command).then(
     () => true,

@@ -21,13 +21,13 @@ export const NAMESPACE = 'kv';
 export const NAME = 'demo';
 export const PROPHET_PODS = 3;
 export const DATA_PODS = 4;
-/** Short, so that a test need not wait for long until a lost machine counts as lost. */
+/** Short, so that tests do not wait long for a lost Node to count as down. */
 export const DOWN_AFTER_MS = 20_000;
 const REPLICATION = 3;
 const CLUSTERS = `/apis/matrixkv.io/v1alpha1/namespaces/${NAMESPACE}/matrixkvclusters`;
 const SELECTOR = `app.kubernetes.io/instance=${NAME}`;
 const POLL_MS = 500;
-/** For a cluster that is to be whole already. */
+/** The timeout for an existing cluster, which should already be healthy. */
 const LOOK_MS = 180_000;
 const MAKE_MS = 180_000;
 
@@ -61,8 +61,8 @@ export interface Shard {
 }
 
 /**
- * Small shards, so that there are several; and all volumes lie on the disk of one machine, which
- * may be quite full.
+ * Small shards ensure that there are several. The disk thresholds are high because all volumes
+ * share the host's disk, which may be almost full.
  */
 const CONFIG = {
   'shard-capacity': '1MiB',
@@ -72,7 +72,7 @@ const CONFIG = {
   ballast: '0',
 };
 
-/** How a scenario's cluster differs from the usual one. */
+/** Overrides of the default cluster spec. */
 export interface Variant {
   readonly image?: Image;
   readonly prophetPods?: number;
@@ -101,10 +101,7 @@ function manifest(variant: Variant = {}): object {
   };
 }
 
-/**
- * Makes the cluster, or brings its description back to what it was. One that cannot be mended is
- * made anew.
- */
+/** Creates the cluster or restores its spec. Recreates it if it does not become healthy. */
 export async function wholeDatabase(): Promise<void> {
   if (await exists(`${CLUSTERS}/${NAME}`)) {
     await apply(manifest());
@@ -129,12 +126,12 @@ export async function deleteDatabase(): Promise<void> {
   await kubectl('delete', 'namespace', NAMESPACE, '--ignore-not-found', '--timeout=120s');
 }
 
-/** Resolves with the milliseconds that it took. */
+/** Resolves with the elapsed milliseconds. */
 export function untilWhole(withinMs: number): Promise<number> {
   return until({ what: `${NAME} is healthy`, withinMs, pollMs: POLL_MS }, whatIsMissing);
 }
 
-/** Resolves with the milliseconds that it took; `problem` answers in the words of a failed test. */
+/** Resolves with the elapsed milliseconds. `problem` returns a failure message, or '' when done. */
 export function untilTrue(
   what: string,
   { withinMs, problem }: { readonly withinMs: number; readonly problem: () => Promise<string> },
@@ -150,7 +147,7 @@ export function conditionOf({ status }: Cluster, type: string): Condition | unde
   return status?.conditions?.find((condition) => condition.type === type);
 }
 
-/** What the database itself says, through its Service. */
+/** Queries the database's HTTP API through its Service. */
 export function ask<Answer>(path: string): Promise<Answer> {
   return look<Answer>(`/api/v1/namespaces/${NAMESPACE}/services/${NAME}:http/proxy${path}`);
 }
@@ -183,7 +180,7 @@ export async function deleteWithVolume(...pods: readonly string[]): Promise<void
   await kubectl('delete', 'pod', ...pods, ...options);
 }
 
-/** The one that leads most shards; `notOn` is a machine that must go on. */
+/** Returns the store that leads the most shards, excluding the one on the Node `notOn`. */
 export async function busiestStore({ notOn = '' } = {}): Promise<Store> {
   const pods = await dataPods();
   const spared = pods.find(({ spec }) => spec.nodeName === notOn)?.metadata.name;
@@ -194,28 +191,26 @@ export async function busiestStore({ notOn = '' } = {}): Promise<Store> {
   return must(busiest, 'A healthy cluster has a store that is up');
 }
 
-/** Where a data pod runs. */
+/** Returns the Node that runs a data pod. */
 export async function machineOf(pod: string): Promise<string> {
   const found = (await dataPods()).find(({ metadata }) => metadata.name === pod);
   return must(found?.spec.nodeName, `${pod} is not scheduled on a Node`);
 }
 
-/**
- * Changes an option that pods read when they start, and that makes no other difference to anybody.
- */
+/** Toggles a harmless option that pods read only at start-up. */
 export async function changeOption(...parts: readonly ('prophet' | 'data')[]): Promise<void> {
   const { config } = (await readCluster()).spec.data;
   const other = { config: { 'log-level': config?.['log-level'] === 'debug' ? 'info' : 'debug' } };
   await changeCluster(Object.fromEntries(parts.map((part) => [part, other])));
 }
 
-/** Changes some fields of its description, and no others. */
+/** Patches only the given fields of the spec. */
 export async function changeCluster(spec: object): Promise<void> {
   const patch = ['--type=merge', '--patch', JSON.stringify({ spec })];
   await kubectl('patch', 'mkv', NAME, '-n', NAMESPACE, ...patch);
 }
 
-/** Of what makes a cluster whole; empty when nothing is missing. */
+/** Returns why the cluster is not healthy, or '' if it is. */
 async function whatIsMissing(): Promise<string> {
   const cluster = await readCluster();
   const ready = conditionOf(cluster, 'Ready');
@@ -228,7 +223,7 @@ async function whatIsMissing(): Promise<string> {
   return await missingReplicas(cluster.spec.data.replicas);
 }
 
-/** Each shard has all its replicas on stores that are up, and there are no others. */
+/** Returns '' if exactly `storesWanted` stores exist, all are up, and no shard lacks a replica. */
 export async function missingReplicas(storesWanted: number): Promise<string> {
   const stores = (await readStores()).filter(({ state }) => state !== 'removed');
   const up = stores.filter(({ state }) => state === 'up');

@@ -1,5 +1,5 @@
-// A Docker that answers and can run nodes of kind. Where none is there it is installed (Debian's)
-// and started, and who started it stops it.
+// Provides a Docker daemon that can run kind nodes. If there is none, this module installs Debian's
+// package and starts it. A run stops only a daemon that it started.
 
 import { spawn } from 'node:child_process';
 import { openSync } from 'node:fs';
@@ -9,9 +9,7 @@ import { until } from '../process/until.ts';
 import { run, succeeds } from './command.ts';
 import { say, step } from './progress.ts';
 
-/**
- * A program, and the Debian package that brings it; tried in this order, as one may bring the next.
- */
+/** Programs and their Debian packages. Order matters, because one package may pull in the next. */
 const PROGRAMS = [
   ['dockerd', 'docker.io'],
   ['docker', 'docker-cli'],
@@ -24,11 +22,11 @@ const LOG = '/var/log/dockerd.log';
 const SETTINGS = '/etc/docker/daemon.json';
 const WRAPPER = '/usr/local/sbin/runc-nores';
 const WRAPPER_SOURCE = fileURLToPath(new URL('node-image/runc-nores', import.meta.url));
-/** Of the kernel's numbers for capabilities. */
+/** The kernel's number for this capability. */
 const CAP_SYS_RESOURCE = 24n;
 
 export interface Docker {
-  /** Stops it, if this run has started it. */
+  /** Stops the daemon if this run started it. */
   stop(): Promise<void>;
 }
 
@@ -48,7 +46,7 @@ export async function findDocker(): Promise<Docker> {
   };
 }
 
-/** Throws a sentence that says what is missing and cannot be installed. */
+/** Throws an error that names a missing program if it cannot be installed. */
 async function installMissing(programs: readonly (readonly [string, string])[]): Promise<void> {
   let isFresh = false;
   for (const [program, name] of programs) {
@@ -69,7 +67,7 @@ async function installMissing(programs: readonly (readonly [string, string])[]):
 async function startDaemon(): Promise<number> {
   const log = openSync(LOG, 'a');
   const child = spawn('dockerd', { stdio: ['ignore', log, log], detached: true });
-  child.on('error', () => {}); // The wait below ends with a sentence.
+  child.on('error', () => {}); // The wait below reports the failure.
   child.unref();
   const what = `dockerd responds (its log is ${LOG})`;
   await until({ what, withinMs: START_MS }, async () => {
@@ -80,9 +78,9 @@ async function startDaemon(): Promise<number> {
 }
 
 /**
- * Nodes of kind are privileged containers, which ask for each capability there is. In some
- * containers and virtual machines CAP_SYS_RESOURCE cannot be had; then Docker starts them through a
- * wrapper that does not ask for it.
+ * kind nodes are privileged containers, which request every capability. Some containers and virtual
+ * machines lack CAP_SYS_RESOURCE. There, Docker starts the nodes through a wrapper that does not
+ * request it.
  */
 async function allowPrivileged(): Promise<void> {
   const status = await readFile('/proc/self/status', 'utf8').catch(() => '');

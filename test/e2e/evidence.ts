@@ -1,5 +1,5 @@
-// What helps to understand a failure, saved before anything is cleared up: objects, events, and the
-// logs of all pods of ours, of the container before the last restart, too.
+// Saves diagnostics of a failure before the clean-up: objects, events, and the logs of all our
+// pods, including those of the previous container after a restart.
 
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ async function save(directory: string, file: string, args: readonly string[]): P
   if (text !== '') await writeFile(join(directory, file), text);
 }
 
-/** A cluster in trouble answers only some questions. */
+/** Ignores errors, because an unhealthy cluster may fail some requests. */
 async function ask(args: readonly string[]): Promise<string> {
   return await run(['kubectl', '--request-timeout=20s', ...args]).catch(() => '');
 }

@@ -1,5 +1,4 @@
-// A Kubernetes cluster on this machine, made by `kind` out of the node image that lies in
-// `node-image`.
+// A local Kubernetes cluster, which `kind` creates from the node image defined in `node-image`.
 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +11,7 @@ const BUILD = fileURLToPath(new URL('node-image/node-image.sh', import.meta.url)
 const CONFIG = fileURLToPath(new URL('cluster.yaml', import.meta.url));
 const FIRST_NAME = 'matrixkv-e2e';
 
-/** Where the node image is built, and where its programs stay. */
+/** The build directory of the node image, which also caches its programs. */
 export const WORK = process.env['WORK'] ?? '/var/tmp/kind-node';
 export const PROGRAMS = join(WORK, 'bin');
 
@@ -21,7 +20,7 @@ export interface KindCluster {
   readonly kubeconfig: string;
 }
 
-/** Builds what is not there. `signal` ends it; it goes on from there the next time. */
+/** Builds the missing parts. `signal` cancels the build, and the next call resumes it. */
 export async function buildNodeImage(signal: AbortSignal): Promise<void> {
   const build = { isShown: true, signal, environment: { WORK } };
   if (await succeeds(['docker', 'image', 'inspect', NODE_IMAGE])) {
@@ -42,7 +41,7 @@ export async function createCluster(signal: AbortSignal): Promise<KindCluster> {
     try {
       const create = ['kind', 'create', 'cluster', '--name', name, ...flags, '--wait', '120s'];
       await run(create, { signal });
-      // What kind waits for is the control plane alone.
+      // kind waits only for the control plane.
       const wait = ['kubectl', '--kubeconfig', kubeconfig, 'wait', '--for=condition=Ready'];
       await run([...wait, 'node', '--all', '--timeout=120s'], { signal });
       await run([...wait, 'pod', '-A', '--all', '--timeout=120s'], { signal });
@@ -54,7 +53,7 @@ export async function createCluster(signal: AbortSignal): Promise<KindCluster> {
   return cluster;
 }
 
-/** One that `--keep` has left, perhaps with machines that a broken run had stopped. */
+/** Finds a cluster left by `--keep`, and restores any Nodes that a failed run left down. */
 export async function findCluster(name: string): Promise<KindCluster> {
   const names = await clusterNames();
   if (!names.includes(name)) {
@@ -62,7 +61,7 @@ export async function findCluster(name: string): Promise<KindCluster> {
   }
   for (const machine of await machinesOf(name)) {
     await startMachine(machine);
-    await reconnect(machine).catch(() => {}); // It was not cut off.
+    await reconnect(machine).catch(() => {}); // The Node was not partitioned.
   }
   return clusterOf(name);
 }
@@ -74,7 +73,7 @@ export async function deleteCluster({ name, kubeconfig }: KindCluster): Promise<
   await run(['rm', '-f', kubeconfig]);
 }
 
-/** The workers get them; nothing of ours runs on the control plane. */
+/** Loads images only into the workers, because none of our pods run on the control plane. */
 export async function loadImages({ name }: KindCluster, images: readonly string[]): Promise<void> {
   const workers = (await machinesOf(name)).filter((node) => !node.endsWith('control-plane'));
   await step(`Loading ${images.join(' and ')} into ${workers.length} workers`, () =>

@@ -1,6 +1,5 @@
-// The Kubernetes cluster under test. What changes it goes through `kubectl`, as users do it; what
-// only looks, again and again, asks the API server through `kubectl proxy`, since a new process for
-// each look costs more than the look.
+// Access to the Kubernetes cluster under test. Changes use `kubectl`, as users do. Reads are
+// frequent, so they go through `kubectl proxy`: starting a process would cost more than the read.
 
 import { request } from 'node:http';
 import { run } from './command.ts';
@@ -50,13 +49,13 @@ export async function kubectl(...args: readonly string[]): Promise<string> {
   return await run(['kubectl', ...args]);
 }
 
-/** Server-side, so that doing it twice is doing it once. */
+/** Uses server-side apply, which is idempotent. */
 export async function apply(manifest: object): Promise<void> {
   const command = ['kubectl', 'apply', '--server-side', '--force-conflicts', '-f', '-'];
   await run(command, { input: JSON.stringify(manifest) });
 }
 
-/** What the API server answers to a path, which must be there. */
+/** Reads a path from the API server as JSON. Throws if it does not exist. */
 export async function look<Answer>(path: string): Promise<Answer> {
   return JSON.parse(await readText(path)) as Answer;
 }

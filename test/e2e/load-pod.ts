@@ -11,7 +11,7 @@ import { apply, kubectl, look, type Pod, readText } from './kubernetes.ts';
 const NAME = 'load';
 const PROGRAM = 'markers.mts';
 const SOURCE = fileURLToPath(new URL('markers.ts', import.meta.url));
-/** Its path in the image. */
+/** The path of the client library in the image. */
 const LIBRARY = '/app/dist/client/connect.js';
 const START_MS = 60_000;
 const JUDGE_MS = 120_000;
@@ -20,7 +20,7 @@ const LOG_TAIL = 500;
 
 export interface LoadPodOptions {
   readonly namespace: string;
-  /** The Service, as a URL. */
+  /** The URL of the Service. */
   readonly service: string;
   /** Provides `mkv` and the client library. */
   readonly image: Image;
@@ -28,7 +28,7 @@ export interface LoadPodOptions {
 
 export class LoadPod {
   readonly #namespace: string;
-  /** Where it runs. Who stops machines leaves this one alone. */
+  /** The Node that runs the pod. Scenarios must not stop it. */
   readonly machine: string;
 
   private constructor(namespace: string, machine: string) {
@@ -53,7 +53,7 @@ export class LoadPod {
     return new LoadPod(namespace, must(spec.nodeName, 'A pod that runs has a machine'));
   }
 
-  /** Asks one of the two to come to an end, and resolves with the JSON that it prints then. */
+  /** Stops one container gracefully, and resolves with the JSON report that it prints. */
   async finish<Report>(container: 'verify' | 'markers'): Promise<Report> {
     const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
     const name = [NAME, '-n', this.#namespace, '-c', container];
@@ -61,7 +61,7 @@ export class LoadPod {
     let report = '';
     await until({ what: `${container} ends`, withinMs: JUDGE_MS, pollMs: POLL_MS }, async () => {
       const log = await readText(`${pathIn(this.#namespace)}/log?container=${container}`);
-      // What it told on its way stands before, in lines that begin otherwise.
+      // Progress lines precede the report, but none of them starts with a brace.
       report = /^\{[\s\S]*\}$/m.exec(log)?.[0] ?? '';
       return report === '' ? `its report behind: ${log.slice(-LOG_TAIL)}` : '';
     });
@@ -85,7 +85,7 @@ function specFor(service: string, image: Image): object {
   const shared = {
     image: nameOf(image),
     imagePullPolicy: 'IfNotPresent',
-    // `mkv verify` writes its evidence into the directory where it is started.
+    // `mkv verify` writes its evidence to the working directory.
     workingDir: '/evidence',
     volumeMounts: [
       { name: 'evidence', mountPath: '/evidence' },

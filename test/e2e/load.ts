@@ -19,9 +19,9 @@ interface Verdict {
 }
 
 export interface Surroundings {
-  /** Where the load runs: who stops machines leaves this one alone. */
+  /** The Node that runs the load. Scenarios must not stop it. */
   readonly loadMachine: string;
-  /** Puts a figure into the report of the test. */
+  /** Adds a measurement to the test report. */
   readonly tell: (figure: string) => void;
 }
 
@@ -31,7 +31,7 @@ export interface LoadOptions {
   readonly noFailuresAt?: readonly ('http' | 'library')[];
   /** Provides the cluster; by default the shared one. */
   readonly setUp?: () => Promise<void>;
-  /** Of the clients; by default the current one. */
+  /** The image of the clients; by default the current one. */
   readonly image?: Image;
 }
 

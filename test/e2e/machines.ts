@@ -1,9 +1,9 @@
-// What can be done to the machines of a kind cluster, which are containers: one is stopped, or cut
-// off while all goes on in it. Whatever was done is undone by whoever did it.
+// Faults for the Nodes of a kind cluster, which are containers: a Node can be stopped, or
+// partitioned while it keeps running. The caller must undo each fault.
 
 import { run } from './command.ts';
 
-/** All packets of one machine are lost, to both sides. */
+/** Drops all incoming and outgoing packets of a Node. */
 const CUT = `table inet cut {
   chain in { type filter hook prerouting priority -400; iifname "eth*" drop; }
   chain out { type filter hook postrouting priority 400; oifname "eth*" drop; }
@@ -25,7 +25,7 @@ export async function reconnect(name: string): Promise<void> {
   await run(['docker', 'exec', name, 'nft', 'delete', 'table', 'inet', 'cut']);
 }
 
-/** SIGKILL for the program of a container, as the kernel does it when memory runs out. */
+/** Sends SIGKILL to a container's process, like the OOM killer. */
 export async function killProgram(machine: string, containerId: string): Promise<void> {
   const kill = ['ctr', '--namespace', 'k8s.io', 'task', 'kill', '--signal', 'SIGKILL'];
   await run(['docker', 'exec', machine, ...kill, containerId.replace('containerd://', '')]);

@@ -60,7 +60,7 @@ async function runEndToEnd(options: EndToEndOptions): Promise<number> {
     const hasPassed = await runScenarios(options, { ...place, api, evidence: directory });
     signal.throwIfAborted();
     if (!hasPassed) return EXIT.bad;
-    await rm(directory, { recursive: true }); // There is no evidence in it.
+    await rm(directory, { recursive: true }); // It contains no diagnostics.
     return EXIT.good;
   } catch (error) {
     await saveEvidence(join(directory, 'end'));
@@ -68,13 +68,13 @@ async function runEndToEnd(options: EndToEndOptions): Promise<number> {
   }
 }
 
-/** `kubectl proxy` at a socket that only this user can open. */
+/** Runs `kubectl proxy` on a Unix socket that only this user can open. */
 async function serveApi(socket: string): Promise<() => void> {
   const proxy = spawn('kubectl', ['proxy', '--unix-socket', socket], {
     stdio: 'ignore',
     detached: true,
   });
-  proxy.on('error', () => {}); // The wait below ends with a sentence.
+  proxy.on('error', () => {}); // The wait below reports the failure.
   const what = 'kubectl proxy listens';
   await until({ what, withinMs: PROXY_MS }, async () =>
     (await succeeds(['test', '-S', socket])) ? '' : socket,

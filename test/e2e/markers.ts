@@ -21,11 +21,11 @@ export interface MarkersReport {
 }
 
 const PACE_MS = 50;
-/** Enough for shards to be split while a scenario is tested. */
+/** Large enough to make shards split during a scenario. */
 const VALUE = 'x'.repeat(8_192);
 const CALL_MS = 2_000;
 const PAGE_KEYS = 1_000;
-/** For reading back: the cluster may still be busy with what was done to it. */
+/** The timeout for reading the keys back. The cluster may still be recovering. */
 const READ_MS = 60_000;
 const LISTED_MAX = 10;
 

@@ -1,4 +1,4 @@
-// The programs of the operator, and which of them leads.
+// The operator's pods and their leader.
 
 import { must } from '../../src/kernel/assert.ts';
 import { OPERATOR_NAMESPACE, RELEASE } from './chart.ts';
@@ -11,13 +11,13 @@ export function operatorPods(): Promise<readonly Pod[]> {
   return podsOf(OPERATOR_NAMESPACE, `app.kubernetes.io/name=${RELEASE}`);
 }
 
-/** Begins with the name of the pod. */
+/** Returns the identity of the Lease holder, which starts with its pod name. */
 export async function holder(): Promise<string> {
   return (await look<{ readonly spec: { readonly holderIdentity: string } }>(LEASE)).spec
     .holderIdentity;
 }
 
-/** Answers who led. */
+/** Returns the identity of the killed leader. */
 export async function killLeader(): Promise<string> {
   const leader = await holder();
   const pod = (await operatorPods()).find(({ metadata }) => leader.startsWith(metadata.name));

@@ -1,10 +1,10 @@
-// Tells what the set-up does, and how long each step took.
+// Prints the set-up steps and their durations.
 
 import { performance } from 'node:perf_hooks';
 
 export type Step = <Result>(what: string, work: () => Promise<Result>) => Promise<Result>;
 
-/** From the beginning of the run on. */
+/** The time since the start of the run. */
 function now(): string {
   return `${Math.round(performance.now() / 1_000)} s`.padStart(7);
 }

@@ -28,7 +28,7 @@ export function readReport(): Promise<ClusterReport> {
   return ask<ClusterReport>('/v1/cluster');
 }
 
-/** Asks one pod instead of the Service. */
+/** Queries one pod instead of the Service. */
 export function readReportOf(pod: string): Promise<ClusterReport> {
   return look<ClusterReport>(`/api/v1/namespaces/${NAMESPACE}/pods/${pod}:8080/proxy/v1/cluster`);
 }

@@ -5,17 +5,17 @@ import { must } from '../../src/kernel/assert.ts';
 const VARIABLE = 'MATRIXKV_E2E_SESSION';
 
 export interface Session {
-  /** A socket where `kubectl proxy` answers for the API server. */
+  /** The socket on which `kubectl proxy` serves the Kubernetes API. */
   readonly api: string;
-  /** What clusters run. */
+  /** The MatrixKV image under test. */
   readonly image: { readonly repository: string; readonly version: string };
-  /** Whether the machines of the cluster are containers here, which can be stopped. */
+  /** Whether the Nodes are local containers that tests can stop. */
   readonly ownsMachines: boolean;
   /** The directory for the diagnostics of a failed scenario. */
   readonly evidence: string;
 }
 
-/** For the environment of these processes. */
+/** Encodes the session as an environment variable for the scenario processes. */
 export function sessionVariable(session: Session): Readonly<Record<string, string>> {
   return { [VARIABLE]: JSON.stringify(session) };
 }
@@ -28,7 +28,7 @@ export function readSession(): Session {
   return JSON.parse(text) as Session;
 }
 
-/** For tests that stop a machine, or a program on it. */
+/** Skips a test that stops a Node or kills a process on it, unless the Nodes are local. */
 export function needsMachines(): { readonly skip?: string } {
   if (readSession().ownsMachines) return {};
   return { skip: 'The test cannot stop the Nodes of an external cluster' };

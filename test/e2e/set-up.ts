@@ -1,5 +1,5 @@
-// The Kubernetes cluster of a run: the one that KUBECONFIG names, or one that is made here.
-// Whatever is started is handed to `undo`, which takes it away again however the run ends.
+// Provides the Kubernetes cluster of a run: the one that KUBECONFIG names, or a new local one.
+// Everything that is started is registered with `undo`, which cleans up however the run ends.
 
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -20,7 +20,7 @@ import { say, step } from './progress.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const BUILD = fileURLToPath(new URL('../../scripts/build-image.ts', import.meta.url));
-/** What it names its result. */
+/** The name of the image that the build script produces. */
 const LOCAL_IMAGE = 'localhost/matrixkv';
 
 export interface SetUp {
@@ -34,7 +34,7 @@ export interface Place {
   readonly ownsMachines: boolean;
 }
 
-/** Sets KUBECONFIG and PATH of this process for all that it starts. */
+/** Sets KUBECONFIG and PATH in this process, so that all child processes inherit them. */
 export async function findPlace(setUp: SetUp): Promise<Place> {
   const { image, reuse } = setUp.options;
   if (process.env['KUBECONFIG'] === undefined || reuse !== undefined) return await ownPlace(setUp);
@@ -48,7 +48,7 @@ export async function findPlace(setUp: SetUp): Promise<Place> {
   return { image: imageOf(image), ownsMachines: false };
 }
 
-/** What takes long, and stays for later runs. */
+/** Builds the slow prerequisites, which are cached for later runs. */
 export async function prepare({ undo, signal }: Omit<SetUp, 'options'>): Promise<void> {
   process.env['PATH'] = `${PROGRAMS}:${process.env['PATH']}`;
   if (!(await succeeds(['go', 'version']))) throw new Error('Go is missing: install 1.26 or newer');
@@ -61,7 +61,7 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   const { isKept, reuse } = options;
   await using docker = new AsyncDisposableStack();
   await prepare({ undo: docker, signal });
-  // The cluster lives in Docker: who keeps one keeps both.
+  // The cluster runs in Docker, so keeping the cluster also keeps the daemon.
   const started = docker.move();
   if (!isKept) undo.use(started);
   const image = options.image ?? `${LOCAL_IMAGE}:${await ownVersion()}`;

@@ -1,6 +1,6 @@
-// All keys of a cluster with their values and versions, as its HTTP API tells them.
+// Reads all keys of a cluster, with their values and versions, through the HTTP API.
 
-/** In the archive, beside the data. */
+/** Stored in the archive next to the data. */
 export const EXPECTED_FILE = 'expected.json';
 
 export type Content = readonly {

@@ -1,6 +1,6 @@
-// Upgrades a cluster of an earlier release to this one, node by node, while programs with the
-// client libraries of both write and read. No call may fail, and every value has to be there in the
-// end. Needs a checkout of that release with its packages (docs/compatibility.md names commits):
+// Upgrades a cluster from an earlier release to this one, node by node, while the client libraries
+// of both releases write and read. No call may fail, and no value may be lost. Needs a checkout of
+// that release with its packages installed (docs/compatibility.md lists the commits):
 //
 //   node test/formats/rolling-upgrade.ts CHECKOUT
 
@@ -20,7 +20,7 @@ const KEYS_PER_WRITER = 100;
 const VALUE_BYTES = [20, 1_000, 5_000];
 const WRITES_PER_STAGE = 5_000;
 
-/** Writers with keys of their own, who read each key before they write it again. */
+/** Each writer has its own keys, and reads each key before overwriting it. */
 class Load {
   readonly values = new Map<string, string>();
   readonly failures: string[] = [];
@@ -35,7 +35,7 @@ class Load {
     }
   }
 
-  /** Goes on for a while, with the nodes as they are. */
+  /** Runs the load for a fixed number of writes against the current mix of nodes. */
   async pass(stage: string): Promise<void> {
     const goal = this.writes + WRITES_PER_STAGE;
     await until({ what: stage, withinMs: PATIENCE_MS }, () =>

@@ -16,7 +16,7 @@ import { contentOf, EXPECTED_FILE } from './content.ts';
 
 const [format = '', checkout = '', archive = ''] = process.argv.slice(2);
 const KEYS = 60;
-/** What has another name or place in each of these releases. */
+/** The names and paths that differ between these releases. */
 const NAMES = must(
   {
     1: { tombstone: 'buryReplica', staging: 'node/store/staging.ts' },
@@ -36,7 +36,7 @@ async function ask(url: string, init: RequestInit = {}): Promise<Response> {
 async function write(cluster: LocalCluster, round: number): Promise<void> {
   for (let at = 0; at < KEYS; at += 1) {
     const url = `${cluster.url(at % 3)}/v1/kv/key-${String(at).padStart(2, '0')}`;
-    // Since format 3 the large ones lie in blob files, between those that they have replaced.
+    // Since format 3, large values are stored in blob files, among the values that they replaced.
     const length = at % 20 === 7 ? 3_000 : (at * 7) % 90;
     const value = `round ${round}, ${'x'.repeat(length)}`;
     await ask(url, at % 9 === round ? { method: 'DELETE' } : { method: 'PUT', body: value });
@@ -51,7 +51,7 @@ async function write(cluster: LocalCluster, round: number): Promise<void> {
   await ask(`${cluster.url(0)}/v1/batch`, { method: 'POST', headers, body });
 }
 
-/** Afterwards the members have other ids, and are fewer, than `--initial-prophet` says. */
+/** Leaves fewer members than `--initial-prophet` lists, and with different ids. */
 async function changeMembers(cluster: LocalCluster): Promise<void> {
   await cluster.local('stop', 'node1', '--force');
   rmSync(join(cluster.directory, 'node1'), { recursive: true });
@@ -65,7 +65,7 @@ async function changeMembers(cluster: LocalCluster): Promise<void> {
   });
 }
 
-/** With the functions of that release, as what lasts for a moment only is hard to catch. */
+/** Writes transient records with that release's own functions, because they are hard to capture. */
 async function leaveUnfinished(directory: string): Promise<void> {
   const load = (path: string): Promise<Record<string, never>> =>
     import(pathToFileURL(join(resolve(checkout), 'src', path)).href);
@@ -97,7 +97,7 @@ async function leave(release: Record<string, any>, directory: string): Promise<v
     replicas: [{ replicaId: id + 1, storeId: 4, role: 'voter' }],
   });
   const batch = new release['OverlayBatch'](engine);
-  // A removed replica whose state is still to be deleted, and a snapshot that was cut off.
+  // A removed replica whose state is not yet deleted, and an interrupted snapshot.
   release['putTombstone'](batch, { meta: shard(9_000, 'zy'), replicaId: 9_002 });
   const last = { term: 6, index: 40 };
   const staging = release['putStaging']({ meta: shard(9_100, 'zz'), last, chunks: 1 });
@@ -115,7 +115,7 @@ try {
   await until({ what: 'shards are split', withinMs: 60_000 }, async () =>
     (await shards()) >= 4 ? '' : `${await shards()} shards`,
   );
-  // Its replicas move to the others, and leave tombstones.
+  // Draining node3 moves its replicas to the other nodes and leaves tombstones.
   const { stores } = (await (await ask(`${cluster.url(0)}/v1/stores`)).json()) as {
     stores: { id: number; name: string; state: string }[];
   };

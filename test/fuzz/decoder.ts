@@ -1,6 +1,6 @@
-// What every decoder owes: it gives a value that survives being encoded and decoded again, or it
-// throws the error that it names. Never another one, and never more memory than the input accounts
-// for: a length of 2^31 in ten bytes must not be believed.
+// The contract of every decoder: it returns a value that survives an encode and decode round trip,
+// or throws its documented error. It throws nothing else, and its memory use is proportional to the
+// input: it must not trust a length of 2^31 in a ten-byte input.
 
 import assert from 'node:assert/strict';
 import { getHeapStatistics } from 'node:v8';
@@ -14,19 +14,17 @@ import { type Target, target } from './target.ts';
 export interface Decoder<Input, Value> {
   readonly samples: readonly Input[];
   readonly decode: (input: Input) => Value;
-  /** Left out where nothing writes what is read. */
+  /** Omitted if the format has no encoder. */
   readonly encode?: (value: Value) => Input;
   readonly isRejection: (error: unknown) => boolean;
-  /** Default: the samples, changed unit by unit. */
+  /** Defaults to mutations of the samples. */
   readonly input?: Arbitrary<Input>;
 }
 
 const RUNS = 1000;
-/**
- * Objects take more room than the bytes that they are read from, an empty byte string above all.
- */
+/** Decoded objects are larger than their encoding, especially empty byte strings. */
 const MEMORY_PER_UNIT = 400;
-/** For what is thrown away again at once. Little beside a length of 2^31 that is believed. */
+/** An allowance for short-lived garbage. It is small compared with an allocation of 2^31 bytes. */
 const MEMORY_SPARE = 2 ** 24;
 
 export function bytesDecoder<Value>(name: string, decoder: Decoder<Uint8Array, Value>): Target {

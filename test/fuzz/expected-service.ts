@@ -1,5 +1,5 @@
-// What a cluster owes its users whatever some peer has sent: writes and reads through every node,
-// after a pause that is bounded.
+// Whatever a peer has sent, a cluster must serve writes and reads through every node again within a
+// bounded time.
 
 import assert from 'node:assert/strict';
 import type { ExchangeRequest } from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
@@ -7,7 +7,7 @@ import type { NodeCluster } from '../node/node-cluster.ts';
 
 export const NODES: readonly string[] = ['n1', 'n2', 'n3'];
 
-/** Elections, a Prophet leader that has to be found again, and the longest back-off. */
+/** Covers elections, rediscovery of the Prophet leader, and the longest backoff. */
 const PATIENCE_MS = 30_000;
 
 export async function expectService(cluster: NodeCluster): Promise<void> {
@@ -23,9 +23,8 @@ export async function expectService(cluster: NodeCluster): Promise<void> {
 }
 
 /**
- * Who knows the random bytes of a store's disk and counts more starts than it, is its later
- * process, and the store has to give way (lesson 12): nothing in the frame would tell that it is
- * none.
+ * A sender with a store's disk nonce and a higher incarnation is indistinguishable from a newer
+ * process of that store, so the store must yield to it (lesson 12).
  */
 export function isOfLaterProcess({ calls }: Pick<ExchangeRequest, 'calls'>): boolean {
   return calls.some(({ request }) => {

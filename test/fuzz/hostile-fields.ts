@@ -1,6 +1,6 @@
-// Messages that are sound but for the values of a few fields. Changed bytes seldom survive
-// protobuf's own lengths; this way a term of 2^53 - 1 or a name of half a character arrives exactly
-// where it hurts.
+// Generates well-formed messages with hostile values in a few fields. Byte mutations rarely survive
+// protobuf's length checks, whereas this delivers a term of 2^53 - 1 or a name with a lone
+// surrogate to the code that uses it.
 
 import fc from 'fast-check';
 import type { MessageCodec } from '../../src/wire/protobuf/message-codec.ts';
@@ -8,7 +8,7 @@ import { mutatedBytes } from './mutations.ts';
 
 const CHANGES_MAX = 3;
 
-/** Frames of one kind as bytes: some with hostile fields, some simply damaged. */
+/** Generates encoded frames of one type: some with hostile fields, and some with corrupt bytes. */
 export function mutatedFrames<Init, Frame extends Init & object>(
   codec: MessageCodec<Init, Frame>,
   samples: readonly Uint8Array[],
@@ -27,7 +27,7 @@ export function mutatedFrames<Init, Frame extends Init & object>(
   );
 }
 
-/** Undefined for what no wire can carry, such as a negative number in a field without sign. */
+/** Returns undefined if encoding fails, as for a negative number in an unsigned field. */
 function encoded<Init>(codec: MessageCodec<Init, unknown>, frame: Init): Uint8Array | undefined {
   try {
     return codec.encode(frame);
@@ -41,7 +41,7 @@ interface Place {
   readonly put: (value: unknown) => void;
 }
 
-/** Gives one field another value: which one, and what, the numbers choose. */
+/** Sets one field to a hostile value. `place` selects the field, and `value` the value. */
 export function spoil(frame: object, place: number, value: number): void {
   const places = [...placesIn(frame)];
   const chosen = places[place % places.length];
@@ -50,10 +50,10 @@ export function spoil(frame: object, place: number, value: number): void {
   chosen.put(values[value % values.length]);
 }
 
-/** Every field, however deep, and every item of a list. */
+/** Yields every field and list item, recursively. */
 function* placesIn(holder: object): Generator<Place> {
   for (const [name, value] of Object.entries(holder)) {
-    // How the kind of a body is called is not on the wire, nor is what is absent.
+    // Neither the case name of a oneof nor an absent field is transmitted.
     if (name === 'case' || value === undefined) continue;
     yield { value, put: (next) => Reflect.set(holder, name, next) };
     if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array)) {

@@ -1,5 +1,4 @@
-// `npm run fuzz`: round after round of every target, each with a seed of its own, until the time is
-// over.
+// `npm run fuzz`: runs all targets in rounds, each round with a new seed, until the time is up.
 
 import { randomInt } from 'node:crypto';
 import { counted } from '../../src/kernel/quantity.ts';
@@ -26,11 +25,11 @@ try {
 
 async function hunt({ seed, durationMs, roundsMax, targets }: HuntOptions): Promise<void> {
   const end = performance.now() + durationMs;
-  /** Whoever was found out once is left alone: it would be found out again in each round. */
+  /** A target is dropped after its first failure, because it would fail again in every round. */
   const sound = new Set(targets);
   let inputs = 0;
   let current = '';
-  // What nobody caught ends this process as it would end a node, and is a finding all the same.
+  // An uncaught exception crashes this process as it would crash a node, and counts as a finding.
   process.on('uncaughtExceptionMonitor', () => {
     process.stdout.write(`\nThe process crashed\nRepeat: ${current}\n\n`);
   });

@@ -1,7 +1,6 @@
-// Inputs that are nearly right: samples of what a decoder takes, changed in a few places. Pure
-// noise is refused at its first byte and reaches nothing; what was cut, repeated or given an
-// extreme number in one place gets far. Works on lists of units, so that bytes and the characters
-// of a text are alike.
+// Generates almost valid inputs by mutating valid samples in a few places. A decoder rejects random
+// noise at the first byte, whereas a sample with a truncation, a repetition or an extreme number
+// reaches deep code paths. Mutations work on lists of units, which are bytes or characters.
 
 import fc from 'fast-check';
 
@@ -10,14 +9,14 @@ type Mutation = (units: readonly number[]) => readonly number[];
 
 interface Material {
   readonly samples: readonly (readonly number[])[];
-  /** What one unit can be: below this number. */
+  /** The exclusive upper bound of a unit. */
   readonly unitMax: number;
-  /** Short runs of units that are known to hurt. */
+  /** Short sequences of units that are known to trigger bugs. */
   readonly morsels: readonly (readonly number[])[];
 }
 
 const MUTATIONS_MAX = 4;
-/** Repeating makes inputs long; longer than this says nothing new. */
+/** Repetition makes inputs grow, and longer inputs than this add no coverage. */
 const UNITS_MAX = 64 * 1024;
 
 export function mutatedBytes(samples: readonly Uint8Array[]): fc.Arbitrary<Uint8Array> {
@@ -27,7 +26,7 @@ export function mutatedBytes(samples: readonly Uint8Array[]): fc.Arbitrary<Uint8
   );
 }
 
-/** May hold what is no whole character. */
+/** The text may contain lone surrogates. */
 export function mutatedText(samples: readonly string[]): fc.Arbitrary<string> {
   const lists = samples.map(unitsOf);
   return mutated({ samples: lists, unitMax: 0x1_0000, morsels: TEXT_MORSELS.map(unitsOf) }).map(
@@ -73,7 +72,7 @@ function cutOff(at: number): Mutation {
   return (units) => units.slice(0, placeIn(units, at));
 }
 
-/** The head of one, the tail of another. */
+/** Joins the head of one input with the tail of another. */
 function joined([at, other, from]: readonly [number, readonly number[], number]): Mutation {
   return (units) => [...cutOff(at)(units), ...other.slice(placeIn(other, from))];
 }
@@ -94,7 +93,7 @@ function unitsOf(text: string): readonly number[] {
   return Array.from({ length: text.length }, (_, at) => text.charCodeAt(at));
 }
 
-/** At the borders of what four and eight bytes hold, and of what a number holds exactly. */
+/** Boundary values of 32-bit, 64-bit and safe integers. */
 const BORDERS = [
   ...[0n, 1n, 2n ** 31n - 1n, 2n ** 31n, 2n ** 32n - 1n, 2n ** 32n],
   ...[2n ** 53n - 1n, 2n ** 53n, 2n ** 63n, 2n ** 64n - 1n],
@@ -107,7 +106,7 @@ const BYTE_MORSELS = [
   ...[Number.NaN, -1, Number.POSITIVE_INFINITY].map((double) => [
     ...new Uint8Array(Float64Array.of(double).buffer),
   ]),
-  // Half a surrogate pair, a zero in two bytes, and a character that ends early: none is UTF-8.
+  // Invalid UTF-8: a lone surrogate, an overlong zero and a truncated character.
   ...[
     [0xed, 0xa0, 0x80],
     [0xc0, 0x80],

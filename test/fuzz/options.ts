@@ -6,7 +6,7 @@ import { orUsageError, UsageError } from '../usage-error.ts';
 import type { Target } from './target.ts';
 
 export interface HuntOptions {
-  /** Of the first round; each round takes the next. */
+  /** The seed of the first round. Each round increments it. */
   readonly seed: number;
   readonly durationMs: number;
   readonly roundsMax: number;
@@ -82,7 +82,7 @@ function chosen(targets: readonly Target[], text: string): readonly Target[] {
   });
 }
 
-/** A list that goes on under its own beginning. */
+/** Wraps a list with a hanging indent. */
 function wrapped(names: readonly string[]): string {
   const lines = [''];
   for (const name of names) {

@@ -1,6 +1,6 @@
-// What the nodes of a simulated cluster really say to each other, from their first hello on:
-// elections, registration, heartbeats, writes, reads. The same run every time, so that the frames
-// fit into another cluster that began in the same way: its shards, replicas and terms are theirs.
+// Records the real traffic of a simulated cluster from the first hello: elections, registration,
+// heartbeats, writes and reads. The run is deterministic, so the frames match the shards, replicas
+// and terms of any other cluster that started in the same way.
 
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import {
@@ -13,13 +13,13 @@ import { NodeCluster } from '../node/node-cluster.ts';
 import { tappedWire } from './tapped-wire.ts';
 
 interface RecordedFrames {
-  /** One envelope, one call or the heartbeats of one frame each. */
+  /** Each holds one envelope, one call, or the heartbeats of one frame. */
   readonly requests: readonly Uint8Array[];
-  /** One answer each. */
+  /** Each holds one response. */
   readonly responses: readonly Uint8Array[];
 }
 
-/** Of frames that say the same kind of thing, so many are enough. */
+/** The number of frames to keep of each kind. */
 const ALIKE_MAX = 2;
 
 async function recordFrames(): Promise<RecordedFrames> {

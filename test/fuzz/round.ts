@@ -1,5 +1,5 @@
-// One round of one target: so many inputs, all drawn from one seed. A wrong answer is reduced to
-// the fewest changes of a sample that still bring it about.
+// Runs one round of one target, with all inputs generated from one seed. A failing input is shrunk
+// to the fewest mutations that still reproduce the failure.
 
 import fc from 'fast-check';
 import type { Target } from './target.ts';
@@ -11,10 +11,10 @@ export interface Finding {
   readonly error: unknown;
 }
 
-/** Far beyond a round that finds nothing: an input that hangs is reduced no further after it. */
+/** Far longer than a passing round. It stops the shrinking of an input that hangs. */
 const ROUND_MS_MAX = 90_000;
 
-/** Undefined when every input was answered as it should be. */
+/** Returns undefined if the target handled every input correctly. */
 export async function runRound(target: Target, seed: number): Promise<Finding | undefined> {
   const trial = await target.open();
   try {
@@ -32,7 +32,7 @@ export async function runRound(target: Target, seed: number): Promise<Finding | 
   }
 }
 
-/** For people, with the way to see it again. */
+/** Formats a finding with the command that reproduces it. */
 export function describeFinding({ target, seed, input, error }: Finding): string {
   const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
   const again = commandOf(target, seed);

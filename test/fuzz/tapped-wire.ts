@@ -1,4 +1,4 @@
-// A wire that shows what its node sends on the streams of exchange, and lets it be changed.
+// Wraps a `Wire` so that a test can observe and modify what a node sends on its exchange streams.
 
 import type { Wire } from '../../src/node/transport/wire-port.ts';
 import type {
@@ -7,7 +7,7 @@ import type {
 } from '../../src/wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Link } from '../../src/wire/streams/link.ts';
 
-/** What is sent in the place of each frame. */
+/** Each function returns the frame to send instead of the original. */
 export interface Taps {
   readonly request: (frame: ExchangeRequestInit) => ExchangeRequestInit;
   readonly response: (frame: ExchangeResponseInit) => ExchangeResponseInit;

@@ -1,26 +1,26 @@
-// What can be fuzzed: something that takes input which others wrote, and says whether it behaved.
+// A fuzz target passes untrusted input to a component and checks its behaviour.
 
 import type { Arbitrary } from 'fast-check';
 
 export interface Target<Input = unknown> {
-  /** For `--only`. */
+  /** The name that `--only` selects. */
   readonly name: string;
   readonly input: Arbitrary<Input>;
-  /** Inputs in one round: more where one costs little. */
+  /** The number of inputs per round, which is higher for cheap targets. */
   readonly runs: number;
-  /** Gets ready for a round. What it opens, `close` of the trial closes. */
+  /** Prepares a round. The trial's `close` releases whatever this opens. */
   open(): Promise<Trial<Input>> | Trial<Input>;
-  /** The input as somebody can use it elsewhere. */
+  /** Formats an input so that it can be reused elsewhere. */
   show(input: Input): string;
 }
 
 export interface Trial<Input> {
-  /** Throws when the answer to this input is wrong, with the reason. */
+  /** Throws with the reason if the component mishandles the input. */
   take(input: Input): Promise<void> | void;
   close?(): Promise<void>;
 }
 
-/** Keeps the kind of input to itself, so that targets of all kinds fit into one list. */
+/** Erases the input type, so that all targets fit into one list. */
 export function target<Input>(of: Target<Input>): Target {
   return of as unknown as Target;
 }

@@ -1,4 +1,4 @@
-// Everything that is fuzzed.
+// The list of all fuzz targets.
 
 import type { Target } from './target.ts';
 import { CLI } from './targets/cli.ts';

@@ -1,5 +1,5 @@
-// Whole nodes, as `build` makes them, in one simulated time: on memory engines, joined by a memory
-// network. The ground for tests of what Prophet, stores and APIs do together.
+// A cluster of complete nodes from `build`, running in simulated time on in-memory engines and an
+// in-memory network. It is the fixture for integration tests of Prophet, stores and APIs.
 
 import { Client, type ClientOptions } from '../../src/client/client.ts';
 import type { ClientLimits } from '../../src/client/limits.ts';
@@ -23,7 +23,7 @@ import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 import { FaultyDisk, type WriteFate } from '../store/faulty-disk.ts';
 
 const CAPACITY_BYTES = 400 * 2 ** 20;
-/** Members of Prophet, and replicas of a shard, where there are as many nodes. */
+/** The number of Prophet members and of replicas per shard, if there are enough nodes. */
 const REPLICAS = 3;
 const NETWORK_MS = 0.2;
 const CUT_RETRY_MS = 20;
@@ -33,24 +33,24 @@ export interface TestMember {
   readonly node: Node;
   readonly clock: SimulatedClock;
   readonly disk: FaultyDisk;
-  /** What lies on the disk. */
+  /** The contents of the disk. */
   readonly state: MemoryState;
-  /** What is used of the disk beside the ballast, in percent. */
+  /** The disk usage in percent, excluding the ballast. */
   usedPercent: number;
   ballastPercent: number;
 }
 
 export interface NodeClusterOptions {
-  /** Kept on each disk, in percent of it. */
+  /** The size of the ballast, as a percentage of each disk. */
   readonly ballastPercent?: number;
   readonly storeDownAfterMs?: number;
   readonly shardCapacityBytes?: number;
-  /** Of each disk when the nodes start. */
+  /** The initial usage of each disk. */
   readonly usedPercent?: number;
   readonly observer?: Observer;
-  /** What stands between each node and the network. */
+  /** Wraps the wire between each node and the network. */
   readonly wireOf?: (wire: Wire, name: string) => Wire;
-  /** Its disk lost synced writes before the start: all that it knows is that. */
+  /** A node that starts with only a record that its disk lost synced writes. */
   readonly forgetful?: string;
   /** Overrides the usual settings at each start of a node. */
   readonly configOf?: (name: string) => Partial<NodeConfig>;
@@ -60,9 +60,9 @@ export class NodeCluster {
   readonly scheduler = new Scheduler();
   readonly members = new Map<string, TestMember>();
   readonly failures: unknown[] = [];
-  /** What becomes of a node's n-th write since its start. */
+  /** Decides the outcome of a node's n-th write since it started. */
   fate: (write: { readonly name: string; readonly number: number }) => WriteFate = () => 'done';
-  /** Where nothing comes through, and nobody is told. */
+  /** Selects the paths on which traffic silently stalls. */
   isCut: (path: { readonly from: string; readonly to: string }) => boolean = () => false;
   readonly #names: readonly string[];
   readonly #options: NodeClusterOptions;
@@ -81,7 +81,7 @@ export class NodeCluster {
     });
   }
 
-  /** Starts nodes, the first of which are the members of Prophet. They need not be ready. */
+  /** Starts nodes without waiting for readiness. The first ones are Prophet's members. */
   static async open(nodes: number, options: NodeClusterOptions = {}): Promise<NodeCluster> {
     const cluster = new NodeCluster(nodes, options);
     await cluster.settle(Promise.all(cluster.#names.map((name) => cluster.#add(name))));
@@ -94,12 +94,12 @@ export class NodeCluster {
     return cluster;
   }
 
-  /** A place on the network for somebody who is none of the nodes. */
+  /** Returns a wire for a peer that is not one of the nodes. */
   strangerAt(address: string): Wire {
     return this.#network.wire(address);
   }
 
-  /** A client that knows these nodes; it lives at an address of its own. */
+  /** Creates a client with its own address and these endpoints. */
   client(
     address: string,
     endpoints: readonly string[],
@@ -112,7 +112,7 @@ export class NodeCluster {
     return new Client({ clock, random, dial }, { endpoints, ...options }, limits);
   }
 
-  /** How a client at this address connects. */
+  /** Returns the dial function for a client at this address. */
   dialFrom(address: string): Dial {
     return this.#network.clientAt(address);
   }
@@ -133,7 +133,7 @@ export class NodeCluster {
     return member;
   }
 
-  /** How a put or a delete through this node ended: `done`, or the code of its error. */
+  /** Puts or deletes a key through this node. Returns `done` or the error code. */
   async write(name: string, key: string, value?: string): Promise<string> {
     const { node, clock } = this.member(name);
     const context = { deadline: clock.now() + 5000 };
@@ -152,7 +152,7 @@ export class NodeCluster {
     return found.found ? Buffer.from(found.value).toString() : undefined;
   }
 
-  /** Turns over a bit of what the disk of this node has under the key. */
+  /** Flips a bit in the record under `key` on this node's disk. */
   flip(name: string, key: Uint8Array): void {
     const { state, disk } = this.member(name);
     const record = disk.engine.get(key);
@@ -160,13 +160,13 @@ export class NodeCluster {
     state.decay(key, record.with(-1, (record.at(-1) ?? 0) ^ 1));
   }
 
-  /** The cluster as Prophet knows it, asked through this node. */
+  /** Reads Prophet's view of the cluster through this node. */
   view(name: string): Promise<ClusterView> {
     const { node, clock } = this.member(name);
     return this.settle(node.admin.cluster({ deadline: clock.now() + 5000 }));
   }
 
-  /** All stores as Prophet knows them, asked through this node. */
+  /** Reads Prophet's view of all stores through this node. */
   stores(name: string): Promise<readonly StoreView[]> {
     const { node, clock } = this.member(name);
     return this.settle(node.admin.stores({ deadline: clock.now() + 5000 }));
@@ -176,7 +176,7 @@ export class NodeCluster {
     return (await this.stores(name)).map(({ diskLevel }) => diskLevel);
   }
 
-  /** The node that leads the only shard, by its own word. */
+  /** Returns the node that reports itself as the leader of the only shard. */
   async leader(): Promise<TestMember> {
     for (let round = 0; round < 1000; round += 1) {
       for (const member of this.members.values()) {
@@ -211,7 +211,7 @@ export class NodeCluster {
     return promise;
   }
 
-  /** Ends a node politely and starts it again on the same disk, with empty caches. */
+  /** Shuts a node down gracefully and restarts it on the same disk, with empty caches. */
   async restart(name: string): Promise<TestMember> {
     const { node, state } = this.member(name);
     await this.settle(node.stop());
@@ -221,8 +221,7 @@ export class NodeCluster {
   }
 
   /**
-   * The process is killed, and starts again on this disk: its own, or another one. Rejects as the
-   * start does.
+   * Kills a node and restarts it on `state`, by default its own disk. Rejects if the start fails.
    */
   async killAndRestart(name: string, state = this.member(name).state): Promise<void> {
     this.#network.kill(name);

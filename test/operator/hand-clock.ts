@@ -34,7 +34,7 @@ export class HandClock implements Clock {
     return this.#alarms.size;
   }
 
-  /** The time until the next timer fires, if one is pending. */
+  /** The time until the next timer fires, or 0 if none is pending. */
   get nextAlarmMs(): number {
     const times = [...this.#alarms].map(({ at }) => at);
     return times.length === 0 ? 0 : Math.min(...times) - this.#now;

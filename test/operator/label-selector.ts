@@ -1,4 +1,4 @@
-// `a=b,c!=d,e,!f`: the label selectors that the operator writes.
+// Evaluates the label selector forms that the operator uses: `a=b,c!=d,e,!f`.
 
 import type { KubeObject } from '../../src/operator/kube/objects.ts';
 

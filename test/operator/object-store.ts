@@ -61,7 +61,7 @@ const STATEFUL_SET_MAY_CHANGE: readonly string[] = [
 
 export class ObjectStore {
   readonly #objects = new Map<string, KubeObject>();
-  /** By object and manager. */
+  /** The applied fields, by object and manager. */
   readonly #named = new Map<string, Map<string, readonly string[]>>();
   readonly #watchers = new Set<(change: StoredChange) => void>();
   #changes: StoredChange[] = [];

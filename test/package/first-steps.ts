@@ -1,5 +1,5 @@
-// What a new user does with the installed package: `mkv local`, a program that calls the client
-// library, and `mkv` for one key. All of it runs on the Node that is named.
+// A new user's first steps with the installed package: `mkv local`, a program that uses the client
+// library, and `mkv get`. All of them run on the given Node.js binary.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,13 +19,13 @@ await kv.close();
 `;
 
 export interface FirstSteps {
-  /** What the cluster printed until it was ready, then what its user was told. */
+  /** The output of the cluster until it was ready, followed by that of the two clients. */
   readonly local: string;
   readonly client: string;
   readonly get: string;
 }
 
-/** `project` is where the package is installed; a cluster of one node lies there for a moment. */
+/** `project` has the package installed, and temporarily holds a single-node cluster. */
 export async function takeFirstSteps(project: string, node: string): Promise<FirstSteps> {
   const mkv = join(project, 'node_modules', '.bin', 'mkv');
   const port = await findFreePorts(1);

@@ -1,6 +1,6 @@
-// The files of the work tree as a git repository of their own, for `npm install git+file://...`.
-// npm installs all packages for development before it compiles, so that this repository names only
-// those that compiling takes.
+// Copies the work tree into a separate Git repository, for `npm install git+file://...`. npm
+// installs all dev dependencies before it compiles, so the copy lists only those that compilation
+// needs.
 
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,12 +12,12 @@ const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 const COMPILING = ['@types/node', 'typescript'];
 const AUTHOR = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
 
-/** Makes the repository in this new folder, and returns its address as npm takes it. */
+/** Creates the repository in a new directory, and returns its URL for npm. */
 export async function makeGitSource(directory: string): Promise<string> {
   const list = ['git', '-C', REPOSITORY, 'ls-files', '-z', '--cached', '--others'];
   const names = await mustRun([...list, '--exclude-standard']);
   for (const name of names.split('\0').filter((found) => found !== '')) {
-    // A file that is deleted and not committed yet is still listed.
+    // Git still lists a file whose deletion is not yet committed.
     await cp(join(REPOSITORY, name), join(directory, name)).catch(() => {});
   }
   const file = join(directory, 'package.json');

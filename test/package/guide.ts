@@ -1,5 +1,5 @@
-// The examples of docs/develop/client.md as one program, with what it must print: that is what its
-// comments say.
+// Joins the examples of docs/develop/client.md into one program. Their comments give the expected
+// output.
 
 import { readFile } from 'node:fs/promises';
 

@@ -1,6 +1,5 @@
-// An empty project that has installed the packed package. What the package depends on is linked
-// from the repository, and nothing else is: so it takes no network, and a dependency that is not
-// declared is missing.
+// Installs the packed package into an empty project. Only its declared dependencies are linked from
+// the repository, so no network is needed and an undeclared dependency causes a failure.
 
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -17,7 +16,7 @@ export interface InstalledPackage {
   readonly files: readonly string[];
 }
 
-/** Packs what is there now, as `npm publish` does, and makes the project in this directory. */
+/** Packs the work tree as `npm publish` does, and creates the project in `directory`. */
 export async function installPackage(directory: string): Promise<InstalledPackage> {
   const pack = ['npm', 'pack', REPOSITORY, '--silent', '--pack-destination', directory];
   const tarball = join(directory, (await mustRun(pack)).trim());
@@ -25,7 +24,7 @@ export async function installPackage(directory: string): Promise<InstalledPackag
   await mkdir(home, { recursive: true });
   const files = await mustRun(['tar', '-xvzf', tarball, '-C', home, '--strip-components=1']);
   const manifest = parseObject(await readFile(join(home, 'package.json'), 'utf8'));
-  // Whoever writes TypeScript for Node has its types.
+  // TypeScript projects for Node.js always have `@types/node`.
   const packages = [...Object.keys(objectIn(manifest, 'dependencies')), '@types/node'];
   for (const name of packages) await link(directory, name);
   await writeFile(join(directory, 'package.json'), '{ "private": true, "type": "module" }');

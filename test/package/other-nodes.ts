@@ -1,11 +1,9 @@
-// Other versions of Node than the one that runs the tests, from where npm gets its packages.
+// Installs other versions of Node.js from the npm registry.
 
 import { join } from 'node:path';
 import { mustRun } from '../chaos/tools.ts';
 
-/**
- * Installs the newest Node of this major version into the folder, and says where its program is.
- */
+/** Installs the newest Node.js of this major version into `directory`, and returns its binary. */
 export async function installNode(major: number, directory: string): Promise<string> {
   const { platform, arch } = process;
   const family = platform === 'darwin' && arch === 'arm64' ? 'node-bin' : 'node';

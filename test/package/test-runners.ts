@@ -1,5 +1,5 @@
-// Jest, Vitest and jsdom, as users' projects have them. They have a lock file of their own, because
-// 350 more packages would slow down every `npm ci` and every installation from a git address.
+// Installs Jest, Vitest and jsdom as in a user's project. They have their own lock file, because
+// 350 more packages would slow down every `npm ci` and every installation from a Git URL.
 
 import { cp } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +7,7 @@ import { mustRun } from '../chaos/tools.ts';
 
 const MANIFESTS = fileURLToPath(new URL('runners', import.meta.url));
 
-/** Makes a CommonJS project with the test runners in this new folder. */
+/** Creates a CommonJS project with the test runners in a new directory. */
 export async function installTestRunners(project: string): Promise<void> {
   await cp(MANIFESTS, project, { recursive: true });
   const options = ['--prefix', project, '--include=dev', '--prefer-offline', '--ignore-scripts'];

@@ -1,5 +1,5 @@
-// A client that writes a few keys of its own, again and again, through one node. It remembers what
-// was acknowledged, so that what it was promised can be checked, and how long it was without
+// A client that repeatedly overwrites its own few keys through one node. It records the
+// acknowledged writes, so that tests can check their durability, and the longest time without a
 // success.
 
 import { performance } from 'node:perf_hooks';
@@ -14,7 +14,7 @@ export class AcknowledgedWrites {
   readonly #node: string;
   readonly #prefix: string;
   /**
-   * For each key, what it may hold: the value acknowledged last, and those of unknown fate since.
+   * The allowed values of each key: the last acknowledged one, and later ones of unknown outcome.
    */
   readonly #expected = new Map<string, readonly string[]>();
   readonly #failures: string[] = [];
@@ -24,13 +24,13 @@ export class AcknowledgedWrites {
   #isStopped = false;
   #done: Promise<void> = Promise.resolve();
 
-  /** `prefix` tells the keys of this client from those of others. */
+  /** `prefix` separates this client's keys from those of other clients. */
   constructor(node: string, prefix: string) {
     this.#node = node;
     this.#prefix = prefix;
   }
 
-  /** How many writes were acknowledged. */
+  /** The number of acknowledged writes. */
   get count(): number {
     return this.#acknowledged;
   }
@@ -58,7 +58,7 @@ export class AcknowledgedWrites {
     await this.#done;
   }
 
-  /** The keys that do not hold what they should, read through a node. */
+  /** Reads all keys through a node, and returns those with an unexpected value. */
   async findLost(node: string): Promise<readonly string[]> {
     const lost: string[] = [];
     for (const [key, values] of this.#expected) {
@@ -94,7 +94,7 @@ export class AcknowledgedWrites {
     return true;
   }
 
-  /** Empty when it was acknowledged. */
+  /** Returns '' if the write was acknowledged, or else the failure. */
   async #send(key: string, value: string): Promise<string> {
     try {
       const { status, body } = await call(`${this.#node}/set`, {

@@ -1,4 +1,4 @@
-// Outputs that accept nothing, made of real pipes, devices and terminals. Linux only.
+// Outputs that accept no data, built from real pipes, devices and terminals. Linux only.
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ export interface BlockedOutput extends BrokenOutput {
   read(): string;
 }
 
-/** A launcher that runs its arguments in its own place, with these shell redirections. */
+/** Returns a launcher that execs its arguments with these shell redirections. */
 export function redirecting(redirections: string): readonly string[] {
   return ['sh', '-c', `exec "$@" ${redirections}`, 'sh'];
 }

@@ -1,5 +1,5 @@
-// What the nodes tell about the cluster, read and checked: stores, shards, and whether every shard
-// is where it should be.
+// Reads the stores and shards that the nodes report, and checks that all shards are fully
+// replicated.
 
 import { must } from '../../src/kernel/assert.ts';
 import { isObject } from '../../src/kernel/json-reader.ts';
@@ -12,7 +12,7 @@ export interface StoreView {
   readonly id: number;
   readonly name: string;
   readonly state: string;
-  /** Since its last heartbeat. */
+  /** The time since the store's last heartbeat. */
   readonly silentMs: number;
 }
 
@@ -24,7 +24,7 @@ export interface ShardView {
   readonly replicas: readonly { readonly storeId: number; readonly role: string }[];
 }
 
-/** `node` is the HTTP address of the node that is asked, as in all functions here. */
+/** In all these functions, `node` is the HTTP address of the node to query. */
 export async function readStores(node: string): Promise<readonly StoreView[]> {
   return listIn(await callJson(`${node}/v1/stores`), 'stores').map((store) => ({
     id: Number(store['id']),
@@ -47,7 +47,7 @@ export async function readShards(node: string): Promise<readonly ShardView[]> {
   }));
 }
 
-/** The ids of the shards that the node itself has a replica of, by the published route. */
+/** Returns the ids of the shards with a replica on this node, using the public route. */
 export async function readLocalShardIds(node: string): Promise<readonly number[]> {
   const json = await callJson(`${node}/shards?local=true`);
   return listIn(json, 'shards').map((shard) => Number(shard['shard-id']));
@@ -62,9 +62,8 @@ export async function storeIdOf(node: string, name: string): Promise<number> {
 }
 
 /**
- * The name of the node that leads the shard which holds the key, as soon as the cluster knows it:
- * the news travels with the heartbeats, so that a shard may serve before Prophet has heard who
- * leads it.
+ * Returns the name of the node that leads the key's shard. It waits until Prophet knows the leader,
+ * because a shard can serve before a heartbeat has reported its leader.
  */
 export async function leaderNameOf(node: string, key: string): Promise<string> {
   let name: string | undefined;
@@ -79,8 +78,8 @@ export async function leaderNameOf(node: string, key: string): Promise<string> {
 }
 
 /**
- * Empty when every shard has `replicas` voters on live stores and a leader among them. One more,
- * which is on its way for the sake of balance, does no harm.
+ * Returns '' if every shard has `replicas` voters on live stores, including its leader. An extra
+ * replica from a rebalance in progress is allowed.
  */
 export async function replicationProblem(
   node: string,

@@ -1,5 +1,5 @@
-// A row of free ports with the peers' ports 1000 above, as the local cluster uses them. Below
-// 32768, from where Linux takes the ports of outgoing connections.
+// Finds a block of free ports with the peer ports 1000 higher, as the local cluster uses them. All
+// are below 32768, where Linux's ephemeral port range starts.
 
 import { rmSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
@@ -13,7 +13,7 @@ const ROW = 20;
 const PEER_OFFSET = 1_000;
 const TRIES_MAX = 50;
 
-/** Files that say which rows this process has. */
+/** The lock files of the blocks that this process has reserved. */
 const reservations = new Set<string>();
 
 process.once('exit', () => {
@@ -21,8 +21,8 @@ process.once('exit', () => {
 });
 
 /**
- * The first of `count` ports. Tests that run beside this one take no row that it has; another
- * program may take a port in the next moment, and then a start fails loudly.
+ * Returns the first of `count` ports. Concurrent tests respect the reservation. Another program may
+ * still take a port, in which case a node fails to start with a clear error.
  */
 export async function findFreePorts(count: number): Promise<number> {
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
@@ -36,9 +36,7 @@ export async function findFreePorts(count: number): Promise<number> {
   throw new Error(`No row of ${count} free ports in ${TRIES_MAX} tries`);
 }
 
-/**
- * Whoever found them needs them no more: a program that starts many clusters would run out of rows.
- */
+/** Releases a block, so that a program that starts many clusters does not run out of ports. */
 export async function giveBackPorts(first: number): Promise<void> {
   for (const path of [first, first + PEER_OFFSET].map(reservationOf)) {
     reservations.delete(path);
@@ -51,8 +49,8 @@ function reservationOf(first: number): string {
 }
 
 /**
- * Until it is given back or this process ends. A file says so, as tests run in processes of their
- * own.
+ * Tries to reserve a block until it is released or this process exits. It uses a lock file because
+ * tests run in separate processes.
  */
 async function isReserved(first: number): Promise<boolean> {
   const path = reservationOf(first);
@@ -61,7 +59,7 @@ async function isReserved(first: number): Promise<boolean> {
     reservations.add(path);
     return true;
   } catch {
-    // The process of another test has it. What a killed one left behind is free with the next try.
+    // Another test holds the block. If that process is dead, free the block for a later attempt.
     const owner = Number(await readFile(path, 'utf8').catch(() => '0'));
     if (owner > 0 && !isAlive(owner)) await rm(path, { force: true });
     return false;

@@ -1,5 +1,5 @@
-// Clients that ask a node for more than it should hold at once, over each protocol: some read their
-// responses, some never do, and some send requests far past the limits.
+// Clients that request more data than a node should buffer, over each protocol. Some read their
+// responses, some never do, and some send requests far beyond the limits.
 
 import { once } from 'node:events';
 import { request } from 'node:http';
@@ -58,7 +58,7 @@ export async function resultOf(stream: ClientHttp2Stream): Promise<GrpcResult> {
   return { status: String(fields['grpc-status']), message, bytes };
 }
 
-/** All connect to one node, and only to that one. */
+/** All clients connect to the same single node. */
 export class HeavyClients {
   readonly #port: number;
   readonly #closers: (() => unknown)[] = [];
@@ -94,7 +94,7 @@ export class HeavyClients {
     return this.socket(`GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`.repeat(count));
   }
 
-  /** Opens a stream of the client library's protocol, and sends these bytes on it. */
+  /** Opens a native protocol stream, and sends these bytes on it. */
   frames(bytes: Uint8Array): Socket {
     const open = smallFrame(FRAME_KINDS.open, utf8(OPERATE_PATH));
     return this.socket(Buffer.concat([FRAMES_PREFACE, open, bytes]));

@@ -1,5 +1,5 @@
-// Plain HTTP calls over kept connections, as a careful client makes them: it knows whether a call
-// that failed had reached the node or not.
+// HTTP calls over keep-alive connections. A failure reports whether the request may have reached
+// the node.
 
 import { Agent, type IncomingHttpHeaders, request } from 'node:http';
 
@@ -9,10 +9,10 @@ export interface Reply {
   readonly body: string;
 }
 
-/** No answer: the connection failed, or the answer took too long. */
+/** There was no response, because the connection failed or the call timed out. */
 export class CallFailure extends Error {
   override readonly name = 'CallFailure';
-  /** False: the node cannot have seen the call. */
+  /** False if the node cannot have received the request. */
   readonly mayHaveHappened: boolean;
 
   constructor(text: string, mayHaveHappened: boolean) {
@@ -41,7 +41,7 @@ export function call(url: string, options: Call = {}): Promise<Reply> {
     }, timeoutMs);
     const fail = (error: Error): void => {
       clearTimeout(timer);
-      // Refused means that nobody listened; everything else may have been read.
+      // Only a refused connection proves that the node did not read the request.
       const isRefused = 'code' in error && error.code === 'ECONNREFUSED';
       reject(new CallFailure(`${method} ${url}: ${error.message}`, !isRefused));
     };
@@ -61,7 +61,7 @@ export function call(url: string, options: Call = {}): Promise<Reply> {
   });
 }
 
-/** The answer's JSON, which must come with status 200. */
+/** Returns the JSON body. Throws unless the status is 200. */
 export async function callJson(url: string, options: Call = {}): Promise<unknown> {
   const { status, body } = await call(url, options);
   if (status !== 200) throw new Error(`${url} answered ${status}: ${body.slice(0, 300)}`);

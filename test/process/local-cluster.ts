@@ -1,5 +1,5 @@
-// `mkv local` as a user runs it: the command line program as a process of its own, with its nodes
-// below it. For tests of every kind that need a real cluster.
+// Runs `mkv local` as a user does: as a separate process that supervises its nodes. It is the
+// fixture for any test that needs a real cluster.
 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -18,7 +18,7 @@ export interface CommandResult extends Ended {
   readonly output: string;
 }
 
-/** Runs one `mkv` command to its end. */
+/** Runs one `mkv` command to completion. */
 export async function mkv(...args: readonly string[]): Promise<CommandResult> {
   return await runToEnd([MKV, ...args]);
 }
@@ -30,12 +30,12 @@ async function runToEnd(command: readonly string[]): Promise<CommandResult> {
 }
 
 export class LocalCluster {
-  /** Holds the cluster's directory and nothing else. */
+  /** Contains only the cluster's directory. */
   readonly #parent: string;
   readonly directory: string;
   readonly port: number;
   readonly nodes: number;
-  /** The command line program that runs it. */
+  /** The `mkv` program that runs the cluster. */
   readonly #mkv: string;
   #supervisor: Started | undefined;
 
@@ -47,7 +47,7 @@ export class LocalCluster {
     this.#mkv = options.mkv;
   }
 
-  /** A place for a cluster; nothing runs yet. */
+  /** Allocates a directory and ports without starting anything. */
   static async prepare(nodes = 4, mkv = MKV): Promise<LocalCluster> {
     const [parent, port] = await Promise.all([makeDirectory(), findFreePorts(nodes)]);
     return new LocalCluster({ parent, port, nodes, mkv });
@@ -66,7 +66,7 @@ export class LocalCluster {
     return this.url(Number(name.replace('node', '')));
   }
 
-  /** Resolves with what was printed once the cluster says that it is ready. */
+  /** Resolves with the output once the cluster reports that it is ready. */
   async start(...options: readonly string[]): Promise<string> {
     const size = this.nodes === 4 ? [] : [`--nodes=${this.nodes}`];
     const args = ['local', '--dir', this.directory, '--port', String(this.port), ...size];
@@ -80,29 +80,29 @@ export class LocalCluster {
     return supervisor.output();
   }
 
-  /** What the supervisor printed in this run. */
+  /** The supervisor's output since the last start. */
   output(): string {
     return this.#supervisor?.output() ?? '';
   }
 
-  /** `mkv local <command>` for this cluster. */
+  /** Runs `mkv local <command>` for this cluster. */
   async local(...command: readonly string[]): Promise<CommandResult> {
     return await runToEnd([this.#mkv, 'local', ...command, '--dir', this.directory]);
   }
 
-  /** Node names with the ids of their processes. */
+  /** Maps node names to process ids. */
   async pids(): Promise<Readonly<Record<string, number>>> {
-    // What a killed supervisor has left behind names processes that are gone.
+    // The state file of a killed supervisor lists processes that no longer exist.
     if (this.#supervisor?.isRunning() !== true) return {};
     return (await readRunState(this.directory))?.nodes ?? {};
   }
 
-  /** Kills a node as a crash would. */
+  /** Kills a node to simulate a crash. */
   async kill(name: string): Promise<void> {
     kill(must((await this.pids())[name], `${name} runs`), 'SIGKILL');
   }
 
-  /** Kills the supervisor and all nodes in one moment, and waits until they are gone. */
+  /** Kills the supervisor and all nodes at once, and waits until they have exited. */
   async killAll(): Promise<void> {
     const pids = Object.values(await this.pids());
     for (const pid of pids) kill(pid, 'SIGKILL');
@@ -113,14 +113,14 @@ export class LocalCluster {
     );
   }
 
-  /** Ctrl-C, and how the program ended. */
+  /** Sends SIGINT like Ctrl-C, and returns the exit status. */
   async interrupt(): Promise<Ended> {
     const supervisor = must(this.#supervisor, 'The cluster was started');
     supervisor.signal('SIGINT');
     return await supervisor.ended;
   }
 
-  /** Ends everything and removes the data, whatever state it is in. */
+  /** Kills all processes and deletes the data, regardless of the cluster's state. */
   async close(): Promise<void> {
     await this.killAll();
     await removeDirectory(this.#parent);

@@ -1,5 +1,5 @@
-// One HTTP/1.1 connection, which stays the same for all its requests and may send many before it
-// reads the first answer. It understands just the answers that a node gives: with Content-Length.
+// A single HTTP/1.1 connection that pipelines requests. It parses only responses with a
+// Content-Length, which is what nodes send.
 
 import { connect, type Socket } from 'node:net';
 
@@ -7,7 +7,7 @@ const HEAD_END = Buffer.from('\r\n\r\n');
 
 interface Batch {
   answersLeft: number;
-  /** The first answer that was no success. */
+  /** The first unsuccessful response. */
   problem: string;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -19,7 +19,7 @@ export interface HttpRequest {
   readonly body?: string;
 }
 
-/** Keys and values are ASCII here: a character is a byte. */
+/** Keys and values must be ASCII, so that each character is one byte. */
 export function encodeRequest({ method, path, body = '' }: HttpRequest): string {
   const length = method === 'PUT' ? `Content-Length: ${body.length}\r\n` : '';
   return `${method} ${path} HTTP/1.1\r\nHost: node\r\n${length}\r\n${body}`;
@@ -47,7 +47,7 @@ export class PipelinedConnection {
     });
   }
 
-  /** Sends encoded requests in one piece; resolves when each was answered with success. */
+  /** Sends encoded requests in one write, and resolves when all have succeeded. */
   send(requests: readonly string[]): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#batch = { answersLeft: requests.length, problem: '', resolve, reject };
@@ -68,7 +68,7 @@ export class PipelinedConnection {
     }
   }
 
-  /** The length of the first answer, 0 as long as it is not whole. */
+  /** Returns the length of the first response, or 0 while it is incomplete. */
   #takeAnswer(bytes: Buffer): number {
     const headEnd = bytes.indexOf(HEAD_END);
     if (headEnd < 0) return 0;

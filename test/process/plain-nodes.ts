@@ -1,5 +1,5 @@
-// Nodes started one by one with the flags of the node program, without a supervisor: in any order,
-// with other options than the local cluster has.
+// Starts nodes individually, without a supervisor, so that tests can choose the start order and use
+// options that the local cluster does not offer.
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,20 +16,20 @@ const NODE_PROGRAM = fileURLToPath(new URL('../../src/node/main.ts', import.meta
 const PEER_OFFSET = 1_000;
 const PROPHETS_MAX = 3;
 
-/** Where a node lives and how its program is started. */
+/** A node's addresses, data directory and start options. */
 export interface NodePlace {
   readonly host: string;
   readonly httpPort: number;
   readonly peerPort: number;
   readonly dataDirectory: string;
   readonly start?: StartOptions;
-  /** Beside those that all nodes have. */
+  /** Added to the flags that all nodes share. */
   readonly flags?: readonly string[];
 }
 
 export interface PlainOptions {
   readonly nodes: number;
-  /** Beside those that every node needs. */
+  /** Added to the required flags. */
   readonly flags?: readonly string[];
   readonly start?: StartOptions;
 }
@@ -37,7 +37,7 @@ export interface PlainOptions {
 export class PlainNodes {
   readonly #places: readonly NodePlace[];
   readonly #flags: readonly string[];
-  /** Removed in the end, when these nodes made it. */
+  /** Set only if this instance created the directory, which `close` then deletes. */
   readonly #directory: string | undefined;
   readonly #running: (Started | undefined)[];
 
@@ -52,7 +52,7 @@ export class PlainNodes {
     this.#running = options.places.map(() => undefined);
   }
 
-  /** On loopback, with a directory of their own. Nothing runs yet. */
+  /** Allocates loopback ports and a directory without starting anything. */
   static async prepare({ nodes, flags = [], start = {} }: PlainOptions): Promise<PlainNodes> {
     const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(nodes)]);
     const places = Array.from({ length: nodes }, (_, index) => ({
@@ -65,7 +65,7 @@ export class PlainNodes {
     return new PlainNodes({ places, flags, directory });
   }
 
-  /** Where others have made room for them. */
+  /** Uses addresses and directories that the caller has prepared. */
   static at(places: readonly NodePlace[], flags: readonly string[]): PlainNodes {
     return new PlainNodes({ places, flags, directory: undefined });
   }
@@ -83,7 +83,7 @@ export class PlainNodes {
     return this.#places.map((_, index) => this.url(index));
   }
 
-  /** Where it takes gRPC, from its peers and from clients. */
+  /** The address of the peer port, which also accepts clients. */
   peerAddress(index: number): string {
     const { host, peerPort } = this.#place(index);
     return `${host}:${peerPort}`;
@@ -97,20 +97,20 @@ export class PlainNodes {
     return this.#running[index]?.isRunning() === true;
   }
 
-  /** What the node's present or last process wrote. */
+  /** The output of the node's current or most recent process. */
   output(index: number): string {
     return this.#running[index]?.output() ?? '';
   }
 
   /**
-   * Later flags win over the usual ones. Whoever sees that it does not run can start it: nothing is
-   * waited for.
+   * `flags` override the defaults. The process is spawned synchronously, so a caller can check
+   * `isRunning` and start it without a race.
    */
   async start(index: number, ...flags: readonly string[]): Promise<Started> {
     return this.startRelease(NODE_PROGRAM, index, flags);
   }
 
-  /** The same with the `src/node/main.ts` of any release. */
+  /** Like `start`, but runs the `src/node/main.ts` of any release. */
   startRelease(main: string, index: number, flags: readonly string[] = []): Started {
     assert(!this.isRunning(index), `node${index} runs already`);
     mkdirSync(this.dataDirectory(index), { recursive: true });
@@ -125,17 +125,17 @@ export class PlainNodes {
     return await this.#end(index, 'SIGKILL');
   }
 
-  /** Asks it to stop. */
+  /** Shuts the node down gracefully. */
   async stop(index: number): Promise<Ended> {
     return await this.#end(index, 'SIGTERM');
   }
 
-  /** Freezes it, or lets it go on. Nothing happens to one that does not run. */
+  /** Pauses or resumes the node. Does nothing if it is not running. */
   signal(index: number, signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#running[index]?.signal(signal);
   }
 
-  /** Ready nodes serve; the time that it took. */
+  /** Waits until the nodes are ready, and returns the elapsed milliseconds. */
   async untilReady(indexes: readonly number[], withinMs: number): Promise<number> {
     const what = `${indexes.map((index) => `node${index}`).join(', ')} ready`;
     const took = await until({ what, withinMs }, async () => {
@@ -147,7 +147,7 @@ export class PlainNodes {
     return took;
   }
 
-  /** A living node answers, also when it cannot serve. */
+  /** Waits for the liveness probe, which succeeds even if the node cannot serve. */
   async untilAlive(index: number, withinMs: number): Promise<void> {
     await until({ what: `node${index} lives`, withinMs }, () =>
       this.isRunning(index) ? this.#problem(index, '/livez') : '',
@@ -160,7 +160,7 @@ export class PlainNodes {
     await Promise.all(running.map((index) => this.kill(index)));
   }
 
-  /** Ends everything and removes the data. */
+  /** Kills all nodes and deletes the data. */
   async close(): Promise<void> {
     await this.killAll();
     if (this.#directory === undefined) return;
@@ -202,7 +202,7 @@ export class PlainNodes {
       ...['--initial-prophet', members.join(',')],
       ...['--max-replicas', String(prophets)],
       ...['--log-format', 'json'],
-      // Whatever machine runs the tests, its disk is not what they are about.
+      // The disk usage of the test machine must not affect the tests.
       ...['--disk-crowded-percent', '98', '--disk-full-percent', '99'],
       ...['--disk-exhausted-percent', '100', '--ballast', '0'],
       '--exit-with-parent',

@@ -1,4 +1,4 @@
-// `mkv prophet` against real nodes. It runs in this process, which saves a start each time.
+// Runs `mkv prophet` against real nodes. It runs in this process to avoid the start-up cost.
 
 import assert from 'node:assert/strict';
 import { enableCompileCache } from 'node:module';
@@ -44,7 +44,7 @@ export async function untilVoters(cluster: Cluster, indexes: readonly number[]):
   });
 }
 
-/** Prophet replaces a member only once it has noticed its silence. */
+/** Prophet replaces a member only after it has detected that the member is unreachable. */
 export async function replaceLost(cluster: Cluster, name: string): Promise<string> {
   await until({ what: `${name} is silent`, withinMs: PATIENCE_MS }, async () => {
     const member = (await listMembers(cluster)).find((other) => other.name === name);

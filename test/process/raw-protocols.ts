@@ -59,12 +59,12 @@ export class GrpcConnection {
     this.#session.on('error', () => {}); // Each open call reports it.
   }
 
-  /** An error without the trailer of MatrixKV is reported as `status N`. */
+  /** An error without MatrixKV's trailer is reported as `status N`. */
   call(path: string, message: Uint8Array, { isCompressed = false } = {}): Promise<string> {
     return this.send(path, framed(message, { isCompressed }));
   }
 
-  /** The same for a message that has its prefix. */
+  /** Like `call`, for a message that already has its length prefix. */
   send(path: string, body: Buffer): Promise<string> {
     const stream = this.#session.request({
       ':method': 'POST',
@@ -108,7 +108,7 @@ export interface Operate {
   readonly answerCount: number;
 }
 
-/** Resolves with the number of answers for each `id code`. Rejects when the stream breaks. */
+/** Resolves with the number of responses for each `id code`. Rejects if the stream breaks. */
 export function operate(options: Operate): Promise<Record<string, number>> {
   const counts: Record<string, number> = {};
   let left = options.answerCount;

@@ -1,23 +1,23 @@
-// One operation of a history as one HTTP call to /v1/kv, and its answer as the history wants it:
-// what happened, that nothing happened, or that nobody knows.
+// Performs one operation of a history as an HTTP call to /v1/kv, and classifies the outcome as a
+// result, a definite failure, or unknown.
 
 import type { Precondition } from '../../src/kernel/kv-types.ts';
 import type { Action, Ending, Result } from '../../src/verify/history.ts';
 import { CallFailure, call, type Reply } from './http-calls.ts';
 
 export interface RecordedCall {
-  /** The HTTP address of the node that is asked. */
+  /** The HTTP address of the target node. */
   readonly node: string;
   readonly key: string;
   readonly action: Action;
   readonly timeoutMs: number;
-  /** How much later than its deadline an answer may come before the connection is given up. */
+  /** How long to wait for a response after the deadline before the connection is closed. */
   readonly patienceMs?: number;
 }
 
 const PATIENCE_MS = 1_000;
 
-/** Throws on an answer that the API does not allow: a bug. */
+/** Throws on a response that the API does not allow, which indicates a bug. */
 export async function performCall(recorded: RecordedCall): Promise<Ending> {
   const { node, key, action, timeoutMs, patienceMs = PATIENCE_MS } = recorded;
   const url = `${node}/v1/kv/${key}?timeout=${timeoutMs}`;
@@ -60,7 +60,7 @@ function conditionHeaders(precondition: Precondition | undefined): Record<string
   }
 }
 
-/** Undefined for an error. */
+/** Returns undefined for an error response. */
 function resultOf(action: Action, { status, headers, body }: Reply): Result | undefined {
   const tag = Number(headers.etag?.replaceAll('"', '') ?? '0');
   if (action.type === 'get') {

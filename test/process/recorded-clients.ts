@@ -1,5 +1,5 @@
-// Clients that read, write, delete and compare-and-set a few keys through random nodes, while nodes
-// die. Everything they asked and heard goes into one history, for the judge of linearizability.
+// Clients that read, write, delete and compare-and-set a few keys through random nodes while nodes
+// crash. All requests and responses go into one history for the linearizability checker.
 
 import { performance } from 'node:perf_hooks';
 import { must } from '../../src/kernel/assert.ts';
@@ -15,14 +15,14 @@ export interface RecordedClientsOptions {
   readonly random: Random;
   readonly clients: number;
   readonly keys: number;
-  /** Longest pause of a client between two calls. */
+  /** A client's longest pause between two calls. */
   readonly pauseMsMax: number;
   readonly valueBytes: number;
 }
 
 const TIMEOUT_MS_MIN = 300;
 const TIMEOUT_MS_MAX = 5_000;
-/** A client that was refused takes a breath: what is down stays down for a moment. */
+/** The backoff after a failure, because a node that is down needs time to recover. */
 const RETRY_MS = 50;
 
 export class RecordedClients {
@@ -38,7 +38,7 @@ export class RecordedClients {
     this.#options = options;
   }
 
-  /** How many calls ended how. */
+  /** The number of calls by outcome. */
   get endings(): { readonly ok: number; readonly fail: number; readonly unknown: number } {
     return this.#endings;
   }
@@ -46,10 +46,10 @@ export class RecordedClients {
   start(): void {
     const { clients, random } = this.#options;
     this.#done = Promise.all(Array.from({ length: clients }, () => this.#run(fork(random))));
-    this.#done.catch(() => {}); // `stop` tells it.
+    this.#done.catch(() => {}); // `stop` rethrows it.
   }
 
-  /** Resolves when each client has its last answer; rejects when one was no proper answer. */
+  /** Resolves when all calls have completed. Rejects if any response was invalid. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#done;
@@ -86,7 +86,7 @@ export class RecordedClients {
   }
 }
 
-/** Undefined when the key is absent, as far as the answer tells. */
+/** Returns undefined if the response shows no version, which is taken as an absent key. */
 function versionIn(result: Result): number | undefined {
   return result.type === 'absent' || result.version === 0 ? undefined : result.version;
 }

@@ -1,6 +1,6 @@
-// Stands before one node and lies now and then, to who speaks HTTP/1: a read is answered with what
-// the key was when it was first seen. All else goes through as it is. The node need not run yet. To
-// who speaks gRPC, `stale-proxy.ts` lies.
+// An HTTP/1 proxy for one node that occasionally returns a stale read: the first value that it saw
+// for the key. It forwards everything else unchanged. The node need not be running yet.
+// `stale-proxy.ts` is the equivalent for gRPC.
 
 import { createServer, type IncomingHttpHeaders, request, type ServerResponse } from 'node:http';
 
@@ -15,7 +15,7 @@ interface StaleHttpProxy {
   close(): Promise<void>;
 }
 
-/** Of the reads of a key that has changed, each so many is a lie. */
+/** Every n-th read of a key that has changed returns the stale value. */
 const LIE_EVERY = 5;
 
 export async function startStaleHttpProxy(node: string): Promise<StaleHttpProxy> {

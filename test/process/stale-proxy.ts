@@ -1,5 +1,5 @@
-// Stands before one node and lies now and then: a read is answered with what the key was when it
-// was first seen. All else goes through as it is, over HTTP and over gRPC.
+// A proxy for one node that occasionally returns a stale read: the first value that it saw for the
+// key. It forwards everything else unchanged, over HTTP and gRPC.
 
 import { createServer, request } from 'node:http';
 import { type Client, connect } from '../../src/client/connect.ts';
@@ -19,12 +19,12 @@ import { NOOP_EVENTS } from '../../src/wire/streams/link.ts';
 
 export interface StaleProxy {
   readonly url: string;
-  /** How often it has lied. */
+  /** The number of stale reads so far. */
   lies(): number;
   close(): Promise<void>;
 }
 
-/** Of the reads of a key that has changed, each so many is a lie. */
+/** Every n-th read of a key that has changed returns the stale value. */
 const LIE_EVERY = 5;
 
 export async function startStaleProxy(node: string): Promise<StaleProxy> {
@@ -75,7 +75,7 @@ async function clusterIdOf(node: string): Promise<string> {
   return String(clusterId);
 }
 
-/** The keys of the node, as the proxy tells of them. */
+/** Forwards calls to the node, and injects the stale reads. */
 class Liar implements KvService {
   readonly #kv: Client;
   readonly #first = new Map<string, GetResult>();

@@ -1,5 +1,5 @@
-// Every process that these tests start. Whatever happens to a test, its processes do not outlive
-// it: they are ended when the test's own process goes, and nodes end when their supervisor is gone.
+// Starts and tracks the child processes of tests, so that none outlives its test. They are killed
+// when the test process exits, and nodes exit when their supervisor does.
 
 import { type ChildProcess, type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createWriteStream } from 'node:fs';
@@ -19,10 +19,10 @@ function exitNow(): void {
   process.exit(1);
 }
 
-// The test runner ends a file that takes too long with SIGTERM, a person with SIGINT.
+// The test runner sends SIGTERM to a file that times out, and Ctrl-C sends SIGINT.
 for (const signal of STOP_SIGNALS) process.once(signal, exitNow);
 
-/** For a program that has more to clear up, and listens to these signals itself. */
+/** For a program that handles these signals itself because it has more to clean up. */
 export function leaveSignalsToOthers(): void {
   for (const signal of STOP_SIGNALS) process.off(signal, exitNow);
 }
@@ -34,9 +34,7 @@ export interface Ended {
 
 export interface Started {
   readonly pid: number;
-  /**
-   * All that it wrote until now, both streams together; only the end of it where a file has it all.
-   */
+  /** Returns stdout and stderr so far, combined. With `outputFile`, it returns only the tail. */
   output(): string;
   readonly ended: Promise<Ended>;
   isRunning(): boolean;
@@ -44,22 +42,22 @@ export interface Started {
 }
 
 export interface StartOptions {
-  /** Beside the environment of this process. */
+  /** Added to the environment of this process. */
   readonly environment?: NodeJS.ProcessEnv;
-  /** A program, with its arguments, that starts this Node in its own place. */
+  /** A command prefix that execs Node.js. */
   readonly launcher?: readonly string[];
-  /** JavaScript may keep so much; a process that needs more ends. */
+  /** The JavaScript heap limit. A process that exceeds it crashes. */
   readonly heapMegabytes?: number;
-  /** All output is appended to it. */
+  /** A file to which all output is appended. */
   readonly outputFile?: string;
-  /** Ctrl-C in a terminal does not reach it. */
+  /** If true, Ctrl-C in a terminal does not reach the process. */
   readonly isDetached?: boolean;
 }
 
-/** What is kept in memory of output that a file has. */
+/** How much output stays in memory when it is also written to a file. */
 const TAIL_LENGTH = 16_384;
 
-/** Starts this Node with a program. */
+/** Starts a script with the current Node.js binary. */
 export function startProgram(args: readonly string[], options: StartOptions = {}): Started {
   const { launcher = [], heapMegabytes } = options;
   const limits = heapMegabytes === undefined ? [] : [`--max-old-space-size=${heapMegabytes}`];
@@ -79,11 +77,11 @@ export function startCommand(
   });
   started.add(child);
   const output = keepOutput(child, options.outputFile);
-  child.stdin.on('error', () => {}); // It ended; `ended` says how.
+  child.stdin.on('error', () => {}); // It has exited; `ended` reports how.
   let isRunning = true;
   const ended = new Promise<Ended>((resolve, reject) => {
     child.once('error', reject);
-    // `close` comes after `exit`, when all output is read.
+    // `close` fires after `exit`, once all output has been read.
     child.once('close', (code, signal) => {
       started.delete(child);
       isRunning = false;
@@ -120,7 +118,7 @@ export function kill(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It is gone already, which is what was wanted.
+    // The process has already exited.
   }
 }
 

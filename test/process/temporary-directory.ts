@@ -1,5 +1,5 @@
-// Directories of real clusters. MATRIXKV_KEEP=1 leaves them, with their logs, for whoever looks for
-// the cause of a failure; a diagnostic says where they are.
+// Temporary directories for real clusters. To investigate a failure, set MATRIXKV_KEEP=1, which
+// keeps them with their logs and prints their paths.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

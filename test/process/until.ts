@@ -1,12 +1,11 @@
-// Waiting for a condition, never for luck: asked again and again until it holds or its time is
-// over.
+// Polls a condition until it holds or times out, so that tests need no fixed sleeps.
 
 import { performance } from 'node:perf_hooks';
 
 const POLL_MS = 50;
 
 export interface Wait {
-  /** What is waited for, in the words of a failed test. */
+  /** Describes the condition in the timeout error. */
   readonly what: string;
   readonly withinMs: number;
   readonly pollMs?: number;
@@ -17,9 +16,9 @@ export function pause(milliseconds: number): Promise<void> {
 }
 
 /**
- * Resolves with the milliseconds that it took until `probe` returned the empty string; anything
- * else is what is still missing. A throwing probe counts as missing: nodes come and go in these
- * tests.
+ * Polls until `probe` returns '', and resolves with the elapsed milliseconds. Any other string
+ * describes what is still missing. A probe that throws is retried, because nodes restart during
+ * these tests.
  */
 export async function until(
   { what, withinMs, pollMs = POLL_MS }: Wait,

@@ -1,6 +1,6 @@
-// What the surviving replicas had applied before a recovery, and whether it is still there
-// afterwards. Versions of a key only grow, and so does the counter that they are drawn from, over
-// splits as well.
+// Records what the surviving replicas had applied before a recovery, and checks that it is
+// preserved. A key's version only increases, and so does the shard's version counter, even across
+// splits.
 
 import assert from 'node:assert/strict';
 import { describeBytes, type KeyRange, rangeContains } from '../../src/kernel/bytes.ts';
@@ -19,7 +19,7 @@ interface Seen {
   readonly where: string;
 }
 
-/** What a replica would be after its whole log. */
+/** The state of a replica after it has applied its entire log. */
 interface Outcome {
   readonly range: KeyRange;
   /** The version of its newest write. */
@@ -57,7 +57,7 @@ export class AppliedKeys {
     return new AppliedKeys(seen, outcomes);
   }
 
-  /** Some survivor knows of a later state without the key. */
+  /** True if a surviving replica has a later state without the key. */
   #wasDeleted(key: Uint8Array, version: number): boolean {
     return this.#outcomes.some(
       ({ range, counter, has }) => rangeContains(range, key) && counter >= version && !has(key),
@@ -73,7 +73,7 @@ export class AppliedKeys {
       const engine = disks.get(node);
       assert.ok(engine);
       for (const { meta } of replicas) {
-        // Its range holds what is still to be deleted of removed replicas.
+        // Prophet's range contains the undeleted data of removed replicas.
         if (meta.id === PROPHET_SHARD) continue;
         for (const { key, version } of await versionsIn(engine, meta)) {
           const text = describeBytes(key);

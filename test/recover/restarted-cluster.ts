@@ -1,5 +1,5 @@
-// Starts real nodes on disks that were recovered, with the configuration that the plan asks for,
-// and sees them serve the whole key space.
+// Starts real nodes on recovered disks with the configuration that the plan requires, and checks
+// that they serve the entire key space.
 
 import assert from 'node:assert/strict';
 import { must } from '../../src/kernel/assert.ts';
@@ -21,10 +21,10 @@ const DISK = { capacityBytes: 2 ** 30, freeBytes: 2 ** 29 };
 const NETWORK_MS = 1;
 const PAGE = { end: EMPTY, limit: 1000, reverse: false, keysOnly: true };
 
-/** What to do through each node. */
+/** The operations to run through each node. */
 type Use = (kv: KvService, context: CallContext) => Promise<void>;
 
-/** Rejects when a node ends, or when not all of them serve in time. */
+/** Rejects if a node exits, or if any node fails to serve in time. */
 export async function restart(
   disks: ReadonlyMap<string, Engine>,
   plan: Plan,
@@ -67,7 +67,7 @@ export async function restart(
   }
 }
 
-/** Reads all keys, page by page over all shards, and writes one at each end. */
+/** Writes and reads keys across the key space, then scans all shards page by page. */
 async function useAll(kv: KvService, context: CallContext): Promise<void> {
   for (const text of ['', 'a', 'key-05', 'z']) {
     const key = Buffer.from(`${text}!`);

@@ -1,5 +1,6 @@
-// A LevelDB whose whole content is known, as a killed process leaves it: old and new values of a
-// key lie in different tables, the newest in the log. Copies of it are damaged and opened.
+// A LevelDB with known contents, in the state that a killed process leaves: a key's old and new
+// values are in different tables, and the newest are in the log. Tests corrupt and open copies of
+// it.
 
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,7 +13,7 @@ import { identKey } from '../../src/node/storage/keys.ts';
 
 export type Damage = 'cut' | 'flip';
 
-/** Opens a database in the way that is to be tried. */
+/** Opens a database with the code under test. */
 export type OpenDatabase = (directory: string) => Promise<Engine>;
 
 const KEYS = 1500;
@@ -34,20 +35,20 @@ export class KnownDatabase {
     return database;
   }
 
-  /** A copy as the killed process left it. */
+  /** Returns an intact copy. */
   async copy(): Promise<string> {
     const directory = await mkdtemp(join(this.#parent, 'copy-'));
     await cp(join(this.#parent, 'killed'), directory, { recursive: true });
     return directory;
   }
 
-  /** The files that hold something; the others are LevelDB's own diary and lock. */
+  /** Lists the data and metadata files, which excludes LevelDB's info log and lock file. */
   async files(pattern = /\.ldb$|\.log$|^MANIFEST|^CURRENT/): Promise<readonly string[]> {
     const names = await readdir(join(this.#parent, 'killed', 'db'));
     return names.filter((name) => pattern.test(name)).sort();
   }
 
-  /** What is wrong in what the engine reads; empty when everything is as it was written. */
+  /** Lists the keys for which the engine does not return the written value. */
   mistakesOf(engine: Engine): readonly string[] {
     return [...this.#values].flatMap(([key, value]) => {
       const found = engine.get(utf8(key));
@@ -71,7 +72,8 @@ export class KnownDatabase {
     await engine.close();
     engine = await this.#open(directory);
     await this.#write(engine, { random, every: 4 });
-    // LevelDB leaves its last writes in the log when it is closed: the files are those of a kill.
+    // LevelDB leaves its last writes in the log on close, so the files look as they do after a
+    // kill.
     await engine.close();
   }
 
@@ -91,7 +93,7 @@ export class KnownDatabase {
   }
 }
 
-/** Cuts a file off there, or flips one bit. */
+/** Truncates the file at offset `at`, or flips one bit there. */
 export async function damageFile(
   path: string,
   { damage, at }: { readonly damage: Damage; readonly at: number },

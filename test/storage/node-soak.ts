@@ -1,5 +1,5 @@
-// One real node takes overwrites and deletes while hash checks and splits hold snapshots. The keys
-// at LevelDB's table borders are read back all the time, and every key at the end.
+// Sends overwrites and deletes to one real node while consistency checks and splits hold snapshots.
+// It continuously reads back the keys at LevelDB's table boundaries, and all keys at the end.
 
 import assert from 'node:assert/strict';
 import { SeededRandom } from '../../src/kernel/random.ts';

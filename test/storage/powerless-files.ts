@@ -1,5 +1,5 @@
-// Files of a log on a disk that may lose power at any moment: of a write in flight any sectors are
-// there and any not.
+// WAL files on a simulated disk that can lose power at any moment. Any subset of the sectors of a
+// write in flight may persist.
 
 import { must } from '../../src/kernel/assert.ts';
 import type { Random } from '../../src/kernel/random.ts';
@@ -10,7 +10,7 @@ const SECTOR_BYTES = 512;
 export class PowerlessFiles implements LogFiles {
   readonly files = new Map<number, Buffer>();
   readonly #random: Random;
-  /** After so many writes power is lost, in the middle of the next one. */
+  /** The number of writes that succeed. Power fails during the next one. */
   writesLeft = Number.POSITIVE_INFINITY;
 
   constructor(random: Random) {
@@ -50,7 +50,7 @@ export class PowerlessFiles implements LogFiles {
 
   async close(): Promise<void> {}
 
-  /** False when power is lost now. */
+  /** Counts one write, and returns false if power fails during it. */
   spend(): boolean {
     this.writesLeft -= 1;
     return this.writesLeft >= 0;

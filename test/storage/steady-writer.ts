@@ -1,6 +1,6 @@
-// A process that writes to a storage without a pause until it is killed: `node steady-writer.ts
-// <directory>`. After each write it prints its number. Small tables and logs, so that a kill meets
-// every moment of their life.
+// `node steady-writer.ts <directory>` writes continuously until it is killed, and prints the number
+// of each completed write. Tables and logs are small, so that kills hit every stage of their
+// lifecycle.
 
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';

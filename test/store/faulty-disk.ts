@@ -1,5 +1,5 @@
-// The disk of one store process under test: each write and each read ends as the test says. What
-// became durable lives on in the MemoryState, which the next process of the store opens.
+// The disk of one store process under test. The test decides the outcome of each write and read.
+// Durable data stays in the MemoryState, which the store's next process opens.
 
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { readFailure } from '../../src/node/storage/engine-errors.ts';
@@ -7,8 +7,8 @@ import { MemoryEngine, type MemoryState } from '../../src/node/storage/testing/m
 import type { SimulatedClock } from '../sim/world/simulated-clock.ts';
 
 /**
- * `hang` ends with `release`. The two crashes end the process: without the write, or right behind
- * it, before anybody could know.
+ * `hang` blocks until `release`. `crash-before` kills the process without the write, and
+ * `crash-after` kills it after the write is durable but before it is reported as complete.
  */
 export type WriteFate = 'done' | 'fail' | 'hang' | 'crash-before' | 'crash-after';
 
@@ -51,13 +51,13 @@ export class FaultyDisk {
     };
   }
 
-  /** LevelDB passes the text of the system's error on, and its door translates it. */
+  /** LevelDB passes on the text of the OS error, and its adapter translates it like this. */
   #read(): void {
     const cause = this.#options.readFailure();
     if (cause !== undefined) throw readFailure('in memory', cause);
   }
 
-  /** Writes begun since the start of the process. */
+  /** The number of writes begun since the process started. */
   get writes(): number {
     return this.#writes;
   }
@@ -66,7 +66,7 @@ export class FaultyDisk {
     return this.#release !== undefined;
   }
 
-  /** The write that hangs goes through after all. */
+  /** Lets the hung write complete. */
   release(): void {
     const release = this.#release;
     this.#release = undefined;

@@ -1,4 +1,4 @@
-// Messages and snapshots of peers that a test plays itself.
+// Builds messages and snapshots for tests that act as a peer.
 
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import type { EntryId } from '../../src/kernel/ids.ts';
@@ -10,7 +10,7 @@ import type { EngineEntry } from '../../src/node/storage/engine.ts';
 import { dataKey } from '../../src/node/storage/keys.ts';
 import type { Envelope } from '../../src/node/transport/transport.ts';
 
-/** A shard over a range of keys with replicas given as `replicaId@storeId`. */
+/** Builds the metadata of a shard. Replicas are given as `replicaId@storeId`. */
 export function shardMeta(
   id: number,
   replicas: readonly string[],
@@ -48,7 +48,7 @@ export interface HandMadeSnapshot {
   readonly chunks: readonly Uint8Array[];
 }
 
-/** A snapshot of these keys, one chunk for each. */
+/** Builds a snapshot with one chunk per key. */
 export function handMadeSnapshot(snapshot: {
   readonly meta: ShardMeta;
   readonly from: number;
@@ -75,7 +75,7 @@ export function dataEntry(text: string, value: string): EngineEntry {
   return { key, value: encodeValue(key, { version: 1, value: utf8(value) }) };
 }
 
-/** Chunks that pass one by one as the test says. */
+/** Chunks that are held back until the test releases them. */
 export class HeldChunks implements AsyncIterable<Uint8Array> {
   readonly #chunks: readonly Uint8Array[];
   readonly #gates: PromiseWithResolvers<void>[];

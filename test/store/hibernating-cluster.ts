@@ -6,7 +6,7 @@ import { createShards } from './many-shards.ts';
 import { StoreCluster } from './store-cluster.ts';
 
 export const MINUTE_MS = 60_000;
-/** One or two elections: what losing a leader costs a shard that is awake. */
+/** One or two elections, which is the failover time of a shard that is awake. */
 export const FAIL_OVER_MS = 5_000;
 
 /** Three stores whose shards all hibernate. */

@@ -1,15 +1,15 @@
-// Many small shards over all stores of a cluster, to see what they cost.
+// Creates many small shards across the stores of a cluster, to measure their cost.
 
 import type { ShardMeta } from '../../src/node/shard/model/shard-meta.ts';
 import type { StoreCluster } from './store-cluster.ts';
 
-/** Makes this many shards next to one another, each with a replica on every store. */
+/** Creates `count` adjacent shards, each with a replica on every store. */
 export async function createShards(cluster: StoreCluster, count: number): Promise<void> {
   const storeIds = [...cluster.nodes.keys()];
   await createShardsOn(cluster, Array<readonly number[]>(count).fill(storeIds));
 }
 
-/** Makes shards next to one another, with replicas on the stores that are named for each. */
+/** Creates adjacent shards. `homes` lists the stores of each shard's replicas. */
 export async function createShardsOn(
   cluster: StoreCluster,
   homes: readonly (readonly number[])[],
@@ -36,7 +36,7 @@ function metaOf(storeIds: readonly number[], position: number, count: number): S
   };
 }
 
-/** The first key of a shard that `createShards` made, and a key of no other. */
+/** Returns the first key of the shard that `createShards` created at this position. */
 export function keyOf(position: number): Buffer {
   return Buffer.from(String(position).padStart(6, '0'));
 }

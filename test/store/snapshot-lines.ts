@@ -1,5 +1,5 @@
-// The streams on which stores of a test send snapshots to each other. A test sees every chunk pass
-// and may hold it or cut the line; a line breaks by itself when the process at either end dies.
+// The snapshot streams between the stores of a test. A test sees every chunk, and can delay it or
+// break the stream. A stream also breaks when the process at either end dies.
 
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { Store } from '../../src/node/store/store.ts';
@@ -7,7 +7,7 @@ import type { Store } from '../../src/node/store/store.ts';
 export interface ChunkOnLine {
   readonly from: number;
   readonly to: number;
-  /** Beginning with 1, within its stream. */
+  /** The position in the stream, starting at 1. */
   readonly number: number;
   readonly bytes: Uint8Array;
 }
@@ -24,16 +24,16 @@ interface Line {
   readonly broken: PromiseWithResolvers<never>;
 }
 
-/** The node that runs a store, while it runs. */
+/** Returns the node of a store, or undefined if it is not running. */
 type FindReceiver = (
   storeId: number,
 ) => { readonly store: Pick<Store, 'receiveSnapshot'> } | undefined;
 
 export class SnapshotLines {
-  /** Streams begun and streams taken in whole, between whom. */
+  /** The endpoints of the streams that were started, and of those that were fully received. */
   readonly begun: { readonly from: number; readonly to: number }[] = [];
   readonly delivered: { readonly from: number; readonly to: number }[] = [];
-  /** Called for each chunk before it arrives: it may wait, or throw to cut the line. */
+  /** Called before each chunk is delivered. It can wait, or throw to break the stream. */
   onChunk: (chunk: ChunkOnLine) => Promise<void> | void = () => {};
   readonly #find: FindReceiver;
   readonly #open = new Set<Line>();
@@ -50,7 +50,7 @@ export class SnapshotLines {
     const receiver = this.#find(to);
     if (receiver === undefined) throw new MatrixError('UNAVAILABLE', `Store ${to} is gone`);
     const line: Line = { from, to, broken: Promise.withResolvers() };
-    line.broken.promise.catch(() => {}); // Either end looks when it needs the line.
+    line.broken.promise.catch(() => {}); // Each end awaits it when it uses the stream.
     const abort = (): void => line.broken.reject(new MatrixError('UNAVAILABLE', 'Aborted'));
     signal.addEventListener('abort', abort, { once: true });
     this.#open.add(line);
@@ -64,7 +64,7 @@ export class SnapshotLines {
     }
   }
 
-  /** The process of this store is gone. */
+  /** Breaks all streams of a store whose process has died. */
   broken(storeId: number): void {
     for (const line of this.#open) {
       if (line.from !== storeId && line.to !== storeId) continue;

@@ -1,5 +1,5 @@
-// Stores of several nodes in one simulated time, joined by a plain message bus: the ground for
-// tests of shards, splits, membership and snapshots without router, transport or Prophet.
+// Several stores in simulated time, connected by a simple message bus. It is the fixture for tests
+// of shards, splits, membership and snapshots without a router, transport or Prophet.
 
 import type { SpaceAccount } from '../../src/kernel/disk-level.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
@@ -36,7 +36,7 @@ export interface ClusterOptions {
   readonly shardCapacityBytes?: number;
   readonly seed?: number;
   readonly limits?: Partial<LogLimits>;
-  /** The disks are unlimited when left out. */
+  /** If omitted, the disks are unlimited. */
   readonly spaceOf?: (storeId: number) => SpaceAccount;
 }
 
@@ -51,15 +51,15 @@ export class StoreCluster {
   readonly nodes = new Map<number, TestNode>();
   readonly failures: unknown[] = [];
   readonly maybeStale: { storeId: number; shardId: number }[] = [];
-  /** The snapshots on their way, which a test may cut or hold. */
+  /** The snapshots in flight, which a test can interrupt or delay. */
   readonly lines: SnapshotLines;
-  /** False drops the envelope. */
+  /** Return false to drop the envelope. */
   allow: (envelope: Envelope) => boolean = () => true;
-  /** What becomes of a store's n-th write since its start, beginning with 1. */
+  /** Decides the outcome of a store's n-th write since it started, counting from 1. */
   fate: (write: { readonly storeId: number; readonly number: number }) => WriteFate = () => 'done';
-  /** What a read of a store's disk fails with, if it does. */
+  /** Returns the error with which a read of a store's disk fails, if any. */
   readFailure: (read: { readonly storeId: number }) => Error | undefined = () => undefined;
-  /** What Prophet does for splits. */
+  /** Allocates ids for splits in place of Prophet. */
   allocateIds = async (count: number): Promise<number> => {
     const first = this.#nextId;
     this.#nextId += count;
@@ -123,14 +123,14 @@ export class StoreCluster {
     const started = store.start();
     started.then(end, end);
     await this.until(() => isOver || clock.isDead(), `store ${storeId} has started`);
-    // A process that dies while it starts says nothing more.
+    // If the process dies during start-up, `started` never settles.
     if (clock.isDead()) return node;
     await started;
     this.#started.add(node);
     return node;
   }
 
-  /** kill -9: nothing of the process goes on; what was durable stays. */
+  /** Like kill -9: the process stops immediately, and only durable data remains. */
   kill(storeId: number): void {
     const node = this.nodes.get(storeId);
     node?.clock.kill();
@@ -139,7 +139,8 @@ export class StoreCluster {
   }
 
   /**
-   * `kill`, once both followers have stored what the leader proposed, and before it hears of that.
+   * Kills the leader after both followers have stored its proposal, but before it receives their
+   * responses.
    */
   async killUnanswered(storeId: number): Promise<void> {
     let stored = 0;
@@ -152,13 +153,13 @@ export class StoreCluster {
     this.allow = () => true;
   }
 
-  /** As `kill`, and the disk is lost with it. */
+  /** Like `kill`, but the disk is lost too. */
   wipe(storeId: number): void {
     this.kill(storeId);
     this.#states.delete(storeId);
   }
 
-  /** The whole applied state of a shard on one disk, as text that can be compared. */
+  /** Returns the complete applied state of a shard on one disk, as comparable text. */
   async stateOf(storeId: number, meta: ShardMeta): Promise<string> {
     const { engine } = this.#known(storeId);
     const lines: string[] = [];
@@ -171,14 +172,14 @@ export class StoreCluster {
     return lines.join('\n');
   }
 
-  /** Of snapshots that come in, or were left behind. */
+  /** Counts the staged keys of incoming or abandoned snapshots. */
   async stagedKeys(storeId: number): Promise<number> {
     const { engine } = this.#known(storeId);
     const page = await engine.scan({ ...stagingsRange(), limit: 1e6, bytesMax: 1e12 });
     return page.entries.length;
   }
 
-  /** Flips a byte in the newest log entry of a shard on one disk. */
+  /** Flips a bit in the newest log entry of a shard on one disk. */
   async damage(storeId: number, shardId: number): Promise<void> {
     const { engine } = this.#known(storeId);
     const range = logRange(shardId, 0, Number.MAX_SAFE_INTEGER);
@@ -188,7 +189,7 @@ export class StoreCluster {
     await this.flip(storeId, entry.key);
   }
 
-  /** Flips a bit of the record under this key, on the disk of a store that runs or is down. */
+  /** Flips a bit in the record under `key`. The store may be running or down. */
   async flip(storeId: number, key: Uint8Array): Promise<void> {
     const running = this.nodes.get(storeId);
     const engine = running?.engine ?? this.#atRest(storeId);
@@ -199,20 +200,17 @@ export class StoreCluster {
     await this.settle(running?.store.writeDurably(operations) ?? engine.write(operations));
   }
 
-  /** Takes the record under this key away, on the disk of a store that is down. */
+  /** Deletes the record under `key` from the disk of a store that is down. */
   async lose(storeId: number, key: Uint8Array): Promise<void> {
     await this.settle(this.#atRest(storeId).write([{ type: 'delete', key }]));
   }
 
-  /** What lies on the disk of a store now, for `goBack`. */
+  /** Copies the current contents of a store's disk, for `goBack`. */
   keep(storeId: number): MemoryState {
     return this.#stateOf(storeId).clone();
   }
 
-  /**
-   * The disk of a store that is down has lost every write since then, and was found to have done
-   * so.
-   */
+  /** Rolls the disk of a stopped store back to `kept`, and records that it lost writes. */
   async goBack(storeId: number, kept: MemoryState): Promise<void> {
     this.#states.set(storeId, kept);
     const record = lossRecord({ reason: 'the log was cut', before: NO_ID });
@@ -229,7 +227,7 @@ export class StoreCluster {
     return state;
   }
 
-  /** Everything that lies on the disk of a store, as text that can be compared. */
+  /** Returns the entire contents of a store's disk, as comparable text. */
   async diskOf(storeId: number): Promise<string> {
     const { engine } = this.#known(storeId);
     const all = { start: Buffer.alloc(0), end: Buffer.alloc(0), limit: 1e6, bytesMax: 1e12 };
@@ -242,9 +240,7 @@ export class StoreCluster {
       .join('\n');
   }
 
-  /**
-   * Asks whoever leads for this change until it is taken: an earlier one may not be durable yet.
-   */
+  /** Retries until the leader accepts the change, because an earlier one may not be durable yet. */
   changeMembers(shardId: number, change: MemberChange): Promise<void> {
     return this.until(() => {
       const leader = this.leader(shardId);
@@ -259,7 +255,7 @@ export class StoreCluster {
     return this.scheduler.run({ untilMs: this.scheduler.now() + ms });
   }
 
-  /** Runs until every engine has all that is in the log. */
+  /** Runs until every replica has flushed its entire log to the engine. */
   flushed(): Promise<void> {
     return this.until(
       () =>
@@ -283,7 +279,7 @@ export class StoreCluster {
     if (!isReached) throw new Error(`Not within a minute: ${what}`);
   }
 
-  /** Runs the simulated time until the promise is settled. */
+  /** Advances simulated time until the promise settles. */
   async settle<Value>(promise: Promise<Value>): Promise<Value> {
     let isSettled = false;
     const end = (): void => {
@@ -352,7 +348,10 @@ export class StoreCluster {
       : { type: 'put', ...base, value: Buffer.from(value) };
   }
 
-  /** Writes through whoever leads the shard that holds the key. */
+  /**
+   * Writes through the leader of the key's shard. Like the router, it retries while the shard is
+   * overloaded.
+   */
   /** A shard that has too much to do refuses for the moment: repeated, as a router does it. */
   async put(key: string, value: string): Promise<WriteResult> {
     for (;;) {

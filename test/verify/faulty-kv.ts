@@ -1,5 +1,5 @@
-// A store in memory behind the real APIs of a node that is wrong in one way, so that `mkv verify`
-// can be seen to find it.
+// An in-memory store with one deliberate bug, served through a node's real APIs. Tests use it to
+// show that `mkv verify` detects the bug.
 
 import { type KeyRange, toMapKey } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
@@ -30,7 +30,7 @@ export const BUGS = [
 
 export type Bug = (typeof BUGS)[number];
 
-/** Each so many calls it shows its bug; the others are right. */
+/** The bug affects every n-th call. All other calls are correct. */
 const EVERY = 20;
 
 export class FaultyKv implements KvService {

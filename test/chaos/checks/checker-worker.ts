@@ -1,4 +1,4 @@
-// The thread that judges: a hard search must not keep the run from noticing what happens.
+// Runs the linearizability checker in a worker thread, so that a long search cannot block the run.
 
 import { parentPort } from 'node:worker_threads';
 import type { Operation } from '../../../src/verify/history.ts';

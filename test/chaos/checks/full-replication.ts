@@ -1,5 +1,5 @@
-// Whether a cluster is whole: every node is ready and serves, every shard has three live replicas,
-// and no node holds a replica that nobody knows of.
+// Checks that a cluster is healthy: every node is ready and serves requests, every shard has three
+// live replicas, and no node holds an orphaned replica.
 
 import {
   readLocalShardIds,
@@ -13,15 +13,15 @@ import type { PlainNodes } from '../../process/plain-nodes.ts';
 
 const REPLICAS = 3;
 /**
- * Stores send a heartbeat once a second. The cluster itself waits longer before it calls one
- * disconnected.
+ * Stores send a heartbeat every second. The cluster itself waits longer than this before it marks a
+ * store as disconnected.
  */
 export const SILENT_MS_MAX = 3_000;
 const CALL_MS = 3_000;
-/** No key of the load: see `live-keys.ts`. */
+/** Distinct from the keys of the load (see `live-keys.ts`). */
 const KEY = 'served-by';
 
-/** Empty when it is whole; else what is missing. Throws while nobody can say. */
+/** Returns the problem, or '' if the cluster is healthy. Throws if a node does not respond. */
 export async function findWound(nodes: PlainNodes): Promise<string> {
   const problems = await Promise.all(nodes.urls().map(problemOfNode));
   const wounded = problems.filter((problem) => problem !== '').join('; ');
@@ -30,14 +30,14 @@ export async function findWound(nodes: PlainNodes): Promise<string> {
   return missing === '' ? await findOrphans(nodes) : missing;
 }
 
-/** The same for the data alone, as one node tells it. */
+/** Checks only the replication, as one node reports it. */
 export async function findMissingReplicas(node: string): Promise<string> {
   const stores = await readStores(node);
   const live = stores.filter((store) => isLive(store, stores)).map(({ id }) => id);
   return await replicationProblem(node, { live, replicas: REPLICAS });
 }
 
-/** Replicas that were removed while their node was away must go, too. */
+/** A node must also delete the replicas that were removed while it was down. */
 async function findOrphans(nodes: PlainNodes): Promise<string> {
   const shards = await readShards(nodes.url(0));
   const stores = await readStores(nodes.url(0));
@@ -51,7 +51,7 @@ async function findOrphans(nodes: PlainNodes): Promise<string> {
   return orphans.length === 0 ? '' : `orphaned replicas: ${orphans.join(', ')}`;
 }
 
-/** Of several stores of one name only the newest has a disk. */
+/** If several stores have the same name, only the newest still has a disk. */
 function isLive({ id, name, state, silentMs }: StoreView, stores: readonly StoreView[]): boolean {
   const isReplaced = stores.some((other) => other.name === name && other.id > id);
   return state === 'up' && silentMs <= SILENT_MS_MAX && !isReplaced;
@@ -65,7 +65,7 @@ async function problemOfNode(node: string): Promise<string> {
   return written === '' ? await ask(key) : written;
 }
 
-/** Empty for a good answer. */
+/** Returns '' for a successful response. */
 async function ask(url: string, value?: string): Promise<string> {
   const put = value === undefined ? {} : ({ method: 'PUT', body: value } as const);
   const { status, body } = await call(url, { ...put, timeoutMs: CALL_MS });

@@ -1,5 +1,5 @@
-// Judges the histories of retired keys, one after the other, beside the run. Only "linearizable" is
-// good.
+// Checks the histories of retired keys one at a time, in the background. Any verdict other than
+// "linearizable" is a failure.
 
 import { Worker } from 'node:worker_threads';
 import type { Operation } from '../../../src/verify/history.ts';
@@ -25,13 +25,13 @@ export class Judge {
     });
   }
 
-  /** All operations on one key. */
+  /** Submits all operations on one key. */
   submit(operations: readonly Operation[]): void {
     this.#pending += 1;
     this.#worker.postMessage(operations);
   }
 
-  /** Every verdict is told. Rejects when the judge itself has failed. */
+  /** Resolves when all verdicts are delivered. Rejects if the checker itself failed. */
   async finish(): Promise<void> {
     while (this.#pending > 0 && this.#failure === undefined) {
       await new Promise<void>((resolve) => {

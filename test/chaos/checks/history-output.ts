@@ -1,4 +1,4 @@
-// The history of a run as a file, written while it is made. Without a path it goes nowhere.
+// Streams the history of a run to a file. Without a path, it discards the history.
 
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { finished } from 'node:stream/promises';

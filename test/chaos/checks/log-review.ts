@@ -1,5 +1,4 @@
-// What the nodes themselves said that a human should look at: their errors. Some belong to the
-// faults.
+// Finds errors in the nodes' logs that the injected faults do not explain.
 
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -10,18 +9,18 @@ export interface NodeLog {
   readonly path: string;
 }
 
-/** Beginnings of what nodes rightly say under these faults. */
+/** Prefixes of the errors that the faults are expected to cause. */
 const EXPECTED = [
   'Too many stores are down',
   'Disk is ',
-  // Its process ends: the keeper of the nodes knows whether it may.
+  // `NodeKeeper` decides whether the exit was allowed.
   'Fatal error; the node is exiting',
 ];
-/** The last words of a node that may end, which are no JSON. */
+/** The exit message of a node, which is not JSON. */
 const LAST_WORDS = /^(?:Cannot (?:open|write)|\[?[A-Z_]+\] )/;
 const EXAMPLE_LENGTH_MAX = 1_000;
 
-/** One sentence for each kind of problem, with how often and the first example. */
+/** Returns one message per kind of problem, with its count and the first example. */
 export async function reviewLogs(logs: readonly NodeLog[]): Promise<readonly string[]> {
   const found = new Map<string, { count: number; readonly example: string }>();
   for (const { node, path } of logs) {
@@ -39,7 +38,7 @@ export async function reviewLogs(logs: readonly NodeLog[]): Promise<readonly str
   return [...found].map(([name, { count, example }]) => `${name} (${count} times)\n    ${example}`);
 }
 
-/** What is wrong, without what differs from case to case; empty when nothing is. */
+/** Returns the problem without its variable details, or '' if the line shows none. */
 function problemIn(line: string): string {
   const entry = entryIn(line);
   if (entry === undefined) {
@@ -54,6 +53,6 @@ function entryIn(line: string): JsonObject | undefined {
   try {
     return parseObject(line);
   } catch {
-    return undefined; // No JSON, as the last words of a process.
+    return undefined; // Not JSON, such as an exit message.
   }
 }

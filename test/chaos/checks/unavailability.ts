@@ -1,6 +1,6 @@
-// How long keys that were asked for could not be had: from the moment of asking, or from the last
-// success if others were still asking then, to the next success, at whichever node. What the
-// clients themselves wait for, such as a node that stands still, is part of it.
+// Measures how long requested keys were unavailable. A gap starts with a request, or with the last
+// success if other requests were still pending, and ends with the next success on any node. It
+// includes the time that clients spend waiting, for example on a paused node.
 
 export interface Gap {
   readonly slot: number;
@@ -10,7 +10,7 @@ export interface Gap {
 
 interface Wanted {
   pending: number;
-  /** Undefined while nobody waits: a key that nobody wants is not missed. */
+  /** Undefined while no client waits, because a key that is not requested has no gap. */
   since: number | undefined;
 }
 
@@ -29,7 +29,7 @@ export class Unavailability {
     wanted.since ??= nowMs;
   }
 
-  /** After a failure the key is still wanted. */
+  /** After a failure, the gap stays open. */
   ended(
     slot: number,
     { nowMs, isSuccess }: { readonly nowMs: number; readonly isSuccess: boolean },
@@ -42,7 +42,7 @@ export class Unavailability {
     wanted.since = wanted.pending > 0 ? nowMs : undefined;
   }
 
-  /** The end of the run: what nobody got until now. */
+  /** Reports the gaps that are still open at the end of the run. */
   close(nowMs: number): void {
     for (const [slot, { since }] of this.#slots) {
       if (since !== undefined) this.#onGap({ slot, fromMs: since, toMs: nowMs });

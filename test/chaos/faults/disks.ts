@@ -1,19 +1,17 @@
-// Disks so small that they can be filled: a tmpfs as the data directory of a node. A file takes the
-// room from outside, as another program on the same volume would.
+// Disks that are small enough to fill: a tmpfs as a node's data directory. A filler file consumes
+// the space, as another program on the same volume would.
 
 import { cp, mkdir, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mustRun, runTool } from '../tools.ts';
 
-/**
- * LevelDB and the logs of all shards stay well below it. It takes memory only as far as it is used.
- */
+/** Well above the size of LevelDB and all Raft logs. A tmpfs uses memory only for its contents. */
 export const DISK_BYTES = 256 * 2 ** 20;
-/** The node has a ballast of its own, which it gives up. */
+/** Separate from the node's own ballast file, which the node releases. */
 const FILLER = 'filler';
 const PIECE = Buffer.alloc(2 ** 20, 0xba);
 
-/** Empty when it is mounted; else why that is not possible. */
+/** Returns '' on success, or the reason why the mount failed. */
 export async function mountSmallDisk(directory: string, bytes = DISK_BYTES): Promise<string> {
   await mkdir(directory, { recursive: true });
   const options = ['-t', 'tmpfs', '-o', `size=${bytes}`];
@@ -21,7 +19,7 @@ export async function mountSmallDisk(directory: string, bytes = DISK_BYTES): Pro
   return code === 0 ? '' : `mount: ${output.trim()}`;
 }
 
-/** What was on it stays in the directory if it is to be kept. */
+/** If `isKept` is set, the contents remain in the directory. */
 export async function unmountSmallDisk(directory: string, isKept: boolean): Promise<void> {
   const copy = `${directory}.copy`;
   if (isKept) await cp(directory, copy, { recursive: true });
@@ -31,7 +29,7 @@ export async function unmountSmallDisk(directory: string, isKept: boolean): Prom
   await rm(copy, { recursive: true });
 }
 
-/** Takes room until so much of the disk is used, or nothing is left. */
+/** Consumes space until disk usage reaches `percent`, or until the disk is full. */
 export async function fill(directory: string, percent: number): Promise<void> {
   const { blocks, bavail, bsize, frsize = bsize } = await statfs(directory);
   let left = Math.floor((blocks * percent) / 100) * frsize - (blocks - bavail) * frsize;
@@ -43,7 +41,7 @@ export async function fill(directory: string, percent: number): Promise<void> {
       left -= bytesWritten;
     }
   } catch (error) {
-    // Full is what was wanted.
+    // A full disk is the goal.
     if (!(error instanceof Error && 'code' in error && error.code === 'ENOSPC')) throw error;
   } finally {
     await file.close();

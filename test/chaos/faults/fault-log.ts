@@ -1,9 +1,9 @@
-// Which faults were there when, how many of each, and the longest gap that each is to blame for. A
-// gap that meets several faults belongs to none of them alone.
+// Records when each fault was active, the count of each kind, and the longest unavailability gap
+// attributed to it. A gap that overlaps several faults is not attributed to any single one.
 
 import type { Gap } from '../checks/unavailability.ts';
 
-/** So long after its end a fault is still blamed: elections, restarts, copies. */
+/** How long a fault is still blamed after it ends, to cover elections, restarts and snapshots. */
 const AFTERMATH_MS = 3_000;
 const NO_FAULT = 'no fault';
 const TOGETHER = 'several at once';
@@ -11,7 +11,7 @@ const TOGETHER = 'several at once';
 interface Spell {
   readonly label: string;
   readonly fromMs: number;
-  /** Infinite while it lasts. */
+  /** Infinity while the fault is active. */
   toMs: number;
 }
 
@@ -20,16 +20,16 @@ export interface FaultFigures {
   count: number;
   skipped: number;
   longest: Gap | undefined;
-  /** The longest part of a gap that came after the end of the fault. */
+  /** The longest part of a gap after the fault ended. */
   longestAfterMs: number;
 }
 
 export class FaultLog {
   readonly #figures = new Map<string, FaultFigures>();
-  /** Those that a gap which ends now may meet. */
+  /** The faults that a gap ending now could overlap. */
   #spells: Spell[] = [];
 
-  /** Sorted by name; what belongs to no fault alone comes last. */
+  /** Sorted by label. Gaps that belong to no single fault come last. */
   figures(): readonly FaultFigures[] {
     const last = [TOGETHER, NO_FAULT];
     const rank = ({ label }: FaultFigures): number => last.indexOf(label);
@@ -38,7 +38,7 @@ export class FaultLog {
     );
   }
 
-  /** The function that is returned ends it. */
+  /** Returns a function that records the end of the fault. */
   begin(label: string, nowMs: number): (nowMs: number) => void {
     this.#of(label).count += 1;
     const spell: Spell = { label, fromMs: nowMs, toMs: Number.POSITIVE_INFINITY };
@@ -63,7 +63,7 @@ export class FaultLog {
     figures.longestAfterMs = Math.max(figures.longestAfterMs, gap.toMs - endMs);
   }
 
-  /** No gap that is still open began before this moment: what was over by then can be forgotten. */
+  /** Drops the faults that ended before `nowMs`. No open gap may have begun earlier than that. */
   forgetBefore(nowMs: number): void {
     this.#spells = this.#spells.filter(({ toMs }) => toMs + AFTERMATH_MS >= nowMs);
   }

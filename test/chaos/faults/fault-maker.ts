@@ -1,4 +1,4 @@
-// Carries faults out. Each is begun, and gives back how to end it.
+// Injects faults. Each injection returns a function that lifts the fault.
 
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,11 +13,11 @@ import { fill, free } from './disks.ts';
 import type { Fault } from './fault.ts';
 import { transferLeaders } from './transfer.ts';
 
-/** Ends the fault; or the reason why it was left out. */
+/** The function that lifts the fault, or the reason why the fault was skipped. */
 export type Begun = { readonly lift: Lift } | { readonly skipped: string };
 
 const NOTHING: Lift = async () => {};
-/** Of the sentence on why a disk is spared. */
+/** Limits the message that explains why a wipe was skipped. */
 const WOUND_LENGTH_MAX = 200;
 const GOOD_LINE = { delayMs: 0, lossPercent: 0 };
 const RIGHT_CLOCK = { jumpMs: 0, driftPpm: 0 };
@@ -77,7 +77,7 @@ export class FaultMaker {
     }
   }
 
-  /** Empty when every shard has three live replicas, as the first node that answers tells. */
+  /** Returns '' if every shard has three live replicas, according to the first node to respond. */
   async findMissingReplicas(): Promise<string> {
     let problem = 'no node responds';
     for (const url of this.#nodes.urls()) {
@@ -106,7 +106,7 @@ export class FaultMaker {
     return () => preload.slowSyncs(node, 0);
   }
 
-  /** Never while another copy is missing: then it might be the last one. One at a time. */
+  /** Wipes one disk at a time, and never while a replica is missing, to avoid losing data. */
   async #wipe(node: number): Promise<Begun> {
     if (this.#isWiping) return { skipped: 'another disk has just been lost' };
     this.#isWiping = true;
@@ -117,7 +117,7 @@ export class FaultMaker {
     }
     const directory = this.#nodes.dataDirectory(node);
     const empty = async (): Promise<void> => {
-      // The directory itself may be a mount.
+      // Delete only the contents, because the directory may be a mount point.
       for (const name of await readdir(directory)) {
         await rm(join(directory, name), { recursive: true });
       }
@@ -125,7 +125,7 @@ export class FaultMaker {
     const start = await this.#keeper.takeDown(node, { politely: false }, empty);
     const lift: Lift = async () => {
       await start();
-      // Until then the lost store may still pass for a live one.
+      // Until then, the lost store may still appear to be live.
       await pause(2 * SILENT_MS_MAX);
       this.#isWiping = false;
     };
@@ -133,7 +133,7 @@ export class FaultMaker {
   }
 }
 
-/** Begins for each node; what is lifted is lifted for all, whatever happens. */
+/** Injects a fault on each node, and returns a function that lifts all of them. */
 async function all(
   nodes: readonly number[],
   begin: (node: number) => Promise<Lift>,

@@ -1,9 +1,9 @@
-// What can go wrong from outside of the nodes, as data: drawn, printed, carried out.
+// The external faults of a run, described as data that can be generated, printed and injected.
 
 import { unreachable } from '../../../src/kernel/assert.ts';
 import { formatDuration } from '../../../src/kernel/quantity.ts';
 
-/** Names for `--faults`. */
+/** The values of `--faults`. */
 export const FAULT_KINDS = [
   'kill',
   'pause',
@@ -19,10 +19,10 @@ export const FAULT_KINDS = [
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
-/** Nodes are named by their numbers. `forMs`: how long it lasts. */
+/** Nodes are identified by index. `forMs` is the duration of the fault. */
 export type Fault = { readonly forMs: number } & (
   | { readonly kind: 'kill' | 'pause' | 'restart'; readonly nodes: readonly number[] }
-  /** What `from` says does not reach `to`; both ways when the line is dead. */
+  /** Drops traffic from `from` to `to`, and also in reverse unless `isOneWay` is set. */
   | {
       readonly kind: 'partition';
       readonly from: readonly number[];
@@ -30,25 +30,23 @@ export type Fault = { readonly forMs: number } & (
       readonly isOneWay: boolean;
     }
   | { readonly kind: 'slow-line'; readonly nodes: readonly number[]; readonly line: BadLine }
-  /** Something else takes room until so much is used. */
+  /** A foreign file fills the disk to `percent`. */
   | { readonly kind: 'full-disk'; readonly node: number; readonly percent: number }
   | { readonly kind: 'slow-disk'; readonly nodes: readonly number[]; readonly syncMs: number }
-  /** The disk is lost, and the node comes back with an empty one. */
+  /** The node restarts with an empty disk. */
   | { readonly kind: 'wipe'; readonly node: number }
   | { readonly kind: 'clock'; readonly nodes: readonly number[]; readonly error: ClockError }
-  /**
-   * An administrator's order: leaderships of `count` shards, or of all, go to the store of a node.
-   */
+  /** An administrator transfers the leadership of `count` shards, or of all, to a node. */
   | { readonly kind: 'transfer'; readonly node: number; readonly count: number | 'all' }
 );
 
-/** Of all lines of a node, in both directions. */
+/** Applies to all links of a node, in both directions. */
 export interface BadLine {
   readonly delayMs: number;
   readonly lossPercent: number;
 }
 
-/** Of the wall clock: other clocks cannot be wrong. */
+/** Affects only the wall clock, because the other clocks cannot be set. */
 export interface ClockError {
   readonly jumpMs: number;
   readonly driftPpm: number;
@@ -87,7 +85,7 @@ function describeWhat(fault: Fault): string {
   }
 }
 
-/** What figures are gathered by: the kind and how many it hits. */
+/** The label that groups a fault in the report: its kind and how many nodes it affects. */
 export function labelOf(fault: Fault, nodes: number): string {
   switch (fault.kind) {
     case 'kill':

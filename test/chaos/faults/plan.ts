@@ -1,13 +1,13 @@
-// The plan of a run: rounds of faults, each followed by a moment of calm, drawn from the seed
-// before anything starts. The same seed, nodes, kinds and duration are the same plan; what the
-// operating system makes of it differs from run to run.
+// The fault plan of a run: rounds of faults, each followed by a quiet period. It is generated from
+// the seed before the run starts. The same seed, nodes, kinds and duration give the same plan, but
+// the actual timing differs between runs.
 
 import { must, unreachable } from '../../../src/kernel/assert.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import { describeFault, type Fault, type FaultKind } from './fault.ts';
 
 export interface PlannedFault {
-  /** Since the beginning of the run. */
+  /** Relative to the start of the run. */
   readonly atMs: number;
   readonly fault: Fault;
 }
@@ -17,25 +17,25 @@ export interface PlanOptions {
   readonly nodes: number;
   readonly kinds: readonly FaultKind[];
   readonly durationMs: number;
-  /** Nodes whose disk can be filled, and those that may come back with an empty one. */
+  /** The nodes whose disk can be filled, and the nodes that may restart with an empty disk. */
   readonly fillable: readonly number[];
   readonly wipeable: readonly number[];
 }
 
-/** Before the first fault the clients find their pace. */
+/** Lets the load reach a steady state before the first fault. */
 const QUIET_MS = 2_000;
 const CALM_MS_MIN = 3_000;
 const CALM_MS_MAX = 9_000;
-/** Most faults are over before anybody is given up, some last longer than that (10 s). */
+/** Most faults end before a store counts as down (10 s), but some last longer. */
 const SHORT_MS_MIN = 300;
 const SHORT_MS_MAX = 5_000;
 const LONG_MS_MAX = 14_000;
-/** Faults of one round begin within this time of each other. */
+/** The faults of one round begin within this time of each other. */
 const APART_MS_MAX = 1_500;
 const ROUND_KINDS_MAX = 3;
 const HOUR_MS = 3_600_000;
 
-/** In the order of time. Faults of one round are of different kinds, and rounds do not overlap. */
+/** Returns faults in time order. A round has each kind at most once, and rounds do not overlap. */
 export function drawPlan(options: PlanOptions): readonly PlannedFault[] {
   const { random, durationMs } = options;
   const kinds = options.kinds.filter(
@@ -55,7 +55,7 @@ export function drawPlan(options: PlanOptions): readonly PlannedFault[] {
   return plan;
 }
 
-/** One line for each fault; those of one round begin together or meet. */
+/** Prints one line per fault. The faults of one round begin together or overlap. */
 export function describePlan(plan: readonly PlannedFault[]): string {
   return plan
     .map(({ atMs, fault }) => `${seconds(atMs).padStart(9)}  ${describeFault(fault)}`)
@@ -103,7 +103,7 @@ function drawFault(options: PlanOptions, kind: FaultKind): Fault {
     case 'full-disk':
       return drawFullDisk(options, forMs);
     case 'slow-disk': {
-      // Slow, or as good as hanging: longer than an election.
+      // Either slow, or effectively hung: longer than an election timeout.
       const syncMs = chance(random, 2, 3) ? between(random, 20, 500) : 60_000;
       return { kind, forMs, nodes: drawNodes(options), syncMs };
     }
@@ -123,13 +123,13 @@ function drawFault(options: PlanOptions, kind: FaultKind): Fault {
   }
 }
 
-/** Full to the last byte, or nearly. */
+/** The disk becomes completely or almost full. */
 function drawFullDisk({ random, fillable }: PlanOptions, forMs: number): Fault {
   const percent = chance(random, 1, 2) ? 100 : between(random, 85, 99);
   return { kind: 'full-disk', forMs, node: drawOne(random, fillable), percent };
 }
 
-/** One node mostly, now and then several, or all. In ascending order. */
+/** Usually picks one node, and sometimes several or all. Returns them in ascending order. */
 function drawNodes({ random, nodes }: PlanOptions): readonly number[] {
   const all = Array.from({ length: nodes }, (_, index) => index);
   if (chance(random, 1, 8)) return all;
@@ -137,7 +137,7 @@ function drawNodes({ random, nodes }: PlanOptions): readonly number[] {
   return drawSome(random, all, count);
 }
 
-/** Some nodes against all others, or a few that a few others do not hear. */
+/** Either isolates some nodes from all others, or blocks one direction between two groups. */
 function drawPartition({ random, nodes }: PlanOptions, forMs: number): Fault {
   const all = Array.from({ length: nodes }, (_, index) => index);
   const from = drawSome(random, all, between(random, 1, Math.max(1, nodes - 1)));

@@ -1,8 +1,9 @@
-// Loaded into a node before all other libraries (LD_PRELOAD), as a bad machine below it. It reads what is
-// wrong from a file that the run writes to while the node lives: four 64-bit numbers, mapped into memory.
+// Preloaded into a node (LD_PRELOAD) to simulate a faulty machine. It reads the active faults from
+// a memory-mapped control file of four 64-bit numbers, which the run updates while the node is
+// running.
 //
-// Only the wall clock can be wrong: it is the only one that machines set. Syncs are slow before they
-// happen, so that what waits for them is not on the disk yet.
+// Only the wall clock is skewed, because it is the only clock that can be set. An fsync is delayed
+// before it executes, so that the data is not yet durable during the delay.
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -21,7 +22,7 @@
 
 struct control {
   volatile int64_t clock_offset;    // nanoseconds
-  volatile int64_t clock_drift;     // parts per thousand million
+  volatile int64_t clock_drift;     // parts per billion
   volatile int64_t clock_drift_from; // on the monotonic clock
   volatile int64_t sync_delay;      // nanoseconds
 };
@@ -44,7 +45,7 @@ __attribute__((constructor)) static void start(void) {
   if (mapped != MAP_FAILED) control = mapped;
 }
 
-// Other libraries may ask before this one has started.
+// Other libraries may call this before the constructor has run.
 static int read_clock(clockid_t clock, struct timespec *time) {
   if (real_clock_gettime != NULL) return real_clock_gettime(clock, time);
   return (int)syscall(SYS_clock_gettime, clock, time);
@@ -61,7 +62,7 @@ static int64_t wall(clockid_t clock) {
   read_clock(clock, &now);
   int64_t wrong = control->clock_offset;
   int64_t drift = control->clock_drift;
-  // In microseconds, as the product would not fit otherwise.
+  // Calculate in microseconds, because the product would otherwise overflow.
   if (drift != 0) wrong += (monotonic() - control->clock_drift_from) / 1000 * drift / 1000000;
   return now.tv_sec * SECOND + now.tv_nsec + wrong;
 }
@@ -88,7 +89,7 @@ time_t time(time_t *seconds) {
   return now;
 }
 
-// In slices: the disk may have become a good one meanwhile.
+// Sleeps in slices, because the fault may be lifted during the delay.
 static void wait_for_disk(void) {
   int64_t from = monotonic();
   for (;;) {
@@ -100,7 +101,7 @@ static void wait_for_disk(void) {
   }
 }
 
-// The log has no sync of its own: each write to its files is one.
+// The WAL never calls fsync: it opens its files with O_DSYNC, so every write is a sync.
 static void wait_if_synced(int file) {
   if (control->sync_delay > 0 && (fcntl(file, F_GETFL) & O_DSYNC) != 0) wait_for_disk();
 }

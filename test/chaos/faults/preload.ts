@@ -1,5 +1,5 @@
-// Makes `preload.c` into a library with whatever compiler is there, and steers it: one control file
-// for each node. Where there is no compiler, or the library does not do its work, it says why.
+// Compiles `preload.c` with any available compiler, and controls the library through one file per
+// node. Reports the reason if there is no compiler or the library has no effect.
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,14 +12,14 @@ import type { ClockError } from './fault.ts';
 const SOURCE = fileURLToPath(new URL('preload.c', import.meta.url));
 const COMPILERS = ['cc', 'gcc', 'clang'] as const;
 const MILLISECOND = 1_000_000n;
-/** The fields of `struct control`, by their positions. */
+/** Byte offsets of the fields in `struct control`. */
 const CLOCK_AT = 0;
 const SYNC_AT = 24;
 const CONTROL_BYTES = 32;
 const PROBE_JUMP_MS = 3_600_000;
 const PROBE_ERROR_MS_MAX = 60_000;
 
-/** The library, or a sentence on why there is none. */
+/** The library, or the reason why it is unavailable. */
 export type PreloadOrReason =
   | { readonly preload: Preload }
   | { readonly preload: undefined; readonly reason: string };
@@ -38,7 +38,7 @@ export class Preload {
     this.#controls = controls;
   }
 
-  /** Puts the library and the control files into a directory. */
+  /** Creates the library and the control files in `directory`. */
   static async make(directory: string, nodes: number): Promise<PreloadOrReason> {
     const library = join(directory, 'preload.so');
     const reason = await compile(library);
@@ -61,14 +61,14 @@ export class Preload {
     return { LD_PRELOAD: this.#library, CHAOS_CONTROL: this.#control(node).path };
   }
 
-  /** How long each sync of the node takes at least. */
+  /** Sets the minimum duration of each fsync on the node. */
   async slowSyncs(node: number, milliseconds: number): Promise<void> {
     await this.#write(node, SYNC_AT, [BigInt(milliseconds) * MILLISECOND]);
   }
 
-  /** From now on, in place of any error before. */
+  /** Replaces any previous clock error, starting now. */
   async setClock(node: number, { jumpMs, driftPpm }: ClockError): Promise<void> {
-    // The same clock as in C: CLOCK_MONOTONIC.
+    // This is CLOCK_MONOTONIC, the clock that the C code uses.
     const from = process.hrtime.bigint();
     await this.#write(node, CLOCK_AT, [
       BigInt(jumpMs) * MILLISECOND,
@@ -81,7 +81,7 @@ export class Preload {
     await Promise.all(this.#controls.map(({ file }) => file.close()));
   }
 
-  /** A Node that is told another time believes it. */
+  /** Checks that a Node.js process actually sees a clock jump. */
   async #works(): Promise<boolean> {
     await this.setClock(0, { jumpMs: PROBE_JUMP_MS, driftPpm: 0 });
     const environment = this.environment(0);
@@ -104,7 +104,7 @@ export class Preload {
   }
 }
 
-/** Empty when it is there. */
+/** Returns '' on success, or the reason for the failure. */
 async function compile(library: string): Promise<string> {
   if (process.platform !== 'linux') return `LD_PRELOAD is not supported on ${process.platform}`;
   let problem = '';
@@ -112,7 +112,7 @@ async function compile(library: string): Promise<string> {
     const options = ['-O2', '-Wall', '-Werror', '-shared', '-fPIC'];
     const { code, output } = await runTool([compiler, ...options, '-o', library, SOURCE, '-ldl']);
     if (code === 0) return '';
-    // A compiler that is there and fails says more than one that is not.
+    // A failure of an installed compiler is more informative than a missing compiler.
     if (code !== undefined) problem = `${compiler} fails: ${output.trim()}`;
   }
   return problem === '' ? `no C compiler (${COMPILERS.join(', ')})` : problem;

@@ -1,12 +1,12 @@
-// An administrator who moves leaderships at any moment, whether it is a good one or not. Refusals
-// are part of the game.
+// Simulates an administrator who transfers leaderships at arbitrary moments. Rejections are
+// expected and ignored.
 
 import { readShards, readStores, type ShardView } from '../../process/cluster-views.ts';
 import { call } from '../../process/http-calls.ts';
 
 const CALL_MS = 2_000;
 
-/** Through the first node that answers. */
+/** Uses the first node that responds. */
 export async function transferLeaders(
   urls: readonly string[],
   order: { readonly node: number; readonly count: number | 'all' },
@@ -14,7 +14,7 @@ export async function transferLeaders(
   for (const url of urls) {
     try {
       const stores = await readStores(url);
-      // Of several stores of one name, the last one is the disk that the node has now.
+      // If several stores have the same name, the last one has the node's current disk.
       const store = stores.findLast(({ name }) => name === `node${order.node}`);
       if (store === undefined) return;
       const isCandidate = ({ leaderStoreId, replicas }: ShardView): boolean =>
@@ -24,7 +24,7 @@ export async function transferLeaders(
       await Promise.allSettled(chosen.map(({ id }) => transfer(url, { id, storeId: store.id })));
       return;
     } catch {
-      // This one does not answer; the next may.
+      // This node did not respond, so try the next.
     }
   }
 }

@@ -7,9 +7,9 @@ import { generateBytes, type Random } from '../../../src/kernel/random.ts';
 import { type Call, CallFailure, call, type Reply } from '../../process/http-calls.ts';
 
 export interface BulkKeysOptions {
-  /** About 1 kB each. */
+  /** The number of keys, of about 1 kB each. */
   readonly keys: number;
-  /** Keys in a batch. */
+  /** The number of keys in a batch. */
   readonly groupKeys: number;
   readonly random: Random;
   readonly onFinding: (sentence: string) => void;
@@ -18,7 +18,7 @@ export interface BulkKeysOptions {
 /** A stamp names one batch, and determines what it wrote to each key. 0 is "never written". */
 interface Group {
   acknowledged: number;
-  /** These may take effect at any later time. */
+  /** Batches with an unknown outcome, which may take effect at any later time. */
   readonly unknown: number[];
   isBusy: boolean;
 }

@@ -1,5 +1,5 @@
-// The load that gives a run real data: it keeps LevelDB compacting under hash checks, splits and
-// snapshots, and makes the shards of the linearizability check split.
+// The bulk load gives a run a realistic amount of data. It keeps LevelDB compacting during
+// consistency checks, splits and snapshots, and makes the shards of the checked keys split.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { fork, type Random } from '../../../src/kernel/random.ts';
@@ -19,7 +19,7 @@ export interface BulkLoadOptions {
 export interface BulkFigures {
   readonly bytesWritten: number;
   readonly readsChecked: number;
-  /** Of any node's LevelDB. */
+  /** The deepest LevelDB level on any node. */
   readonly deepestLevel: number;
 }
 

@@ -1,7 +1,7 @@
-// The keys that the clients work on. Each slot has one key at a time. A key that has seen enough is
-// retired: the slot goes on with a new one, and once its last call is over, the old key's history
-// is judged and forgotten. So a run of any length needs no more memory than a short one, and no
-// history becomes too long, or too full of unknown outcomes, to be decided.
+// The keys that the clients use. Each slot holds one key at a time. After enough operations, the
+// key is retired and replaced. When its last call completes, its history is checked and discarded.
+// This bounds the memory of a long run, and keeps the length and the unknown outcomes of each
+// history small enough for the checker to decide.
 
 import { must } from '../../../src/kernel/assert.ts';
 import {
@@ -12,16 +12,16 @@ import {
   type Operation,
 } from '../../../src/verify/history.ts';
 
-/** What keeps the search for an order short; see `linearizable-search.ts`. */
+/** These limits keep the checker's search short; see `linearizable-search.ts`. */
 const OPERATIONS_MAX = 2_000;
 const UNKNOWN_WRITES_MAX = 40;
 
 export interface LiveKeysOptions {
   readonly slots: number;
-  /** Milliseconds since the beginning of the run. */
+  /** Milliseconds since the start of the run. */
   readonly now: () => number;
   readonly onOperation: (operation: Operation) => void;
-  /** Nobody will ask for this key again, and this is all that was ever asked. */
+  /** Receives the complete history of a key that will not be used again. */
   readonly onRetired: (key: string, operations: readonly Operation[]) => void;
 }
 
@@ -34,13 +34,13 @@ interface LiveKey {
   isRetired: boolean;
 }
 
-/** One call that is under way. */
+/** A call in flight. */
 export interface Ticket {
   readonly key: LiveKey;
   readonly id: number;
 }
 
-/** The keys of one moment, for a call that asks for all of them. */
+/** The current keys at one moment, for a scan that may read any of them. */
 export type Marks = ReadonlyMap<string, { readonly key: LiveKey; readonly began: Moment }>;
 
 export class LiveKeys {
@@ -57,7 +57,7 @@ export class LiveKeys {
     return this.#slots.length;
   }
 
-  /** Slots in the order of their numbers are keys in the order of bytes. */
+  /** Slot order matches the byte order of the keys. */
   name(slot: number): string {
     return this.#at(slot).name;
   }
@@ -78,12 +78,12 @@ export class LiveKeys {
     this.#lookAgain(key);
   }
 
-  /** Now begins a call of which its answer will tell what it has read. */
+  /** Marks the start of a scan, whose keys are known only from its response. */
   mark(): Marks {
     return new Map(this.#slots.map((key) => [key.name, { key, began: key.history.mark() }]));
   }
 
-  /** One of the reads that such a call turned out to be, unless the key was retired meanwhile. */
+  /** Records one key of such a scan as a read, unless the key has since been retired. */
   record(
     marks: Marks,
     read: {
@@ -103,7 +103,7 @@ export class LiveKeys {
     this.#lookAgain(mark.key);
   }
 
-  /** No more calls will begin. */
+  /** Call this when no more calls will begin. */
   retireAll(): void {
     for (const slot of this.#slots.keys()) this.#replace(slot);
   }

@@ -1,4 +1,5 @@
-// One client of the load: one call at a time, each written down, with what is known about its key.
+// One client of the load. It makes one call at a time, records it in the history, and remembers the
+// last version that it saw of each key.
 
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { Action, Ending, Result } from '../../../src/verify/history.ts';
@@ -19,10 +20,10 @@ export interface LoadClientOptions {
   readonly keys: LiveKeys;
   readonly unavailability: Unavailability;
   readonly counters: Counters;
-  /** Milliseconds since the beginning of the run. */
+  /** Milliseconds since the start of the run. */
   readonly now: () => number;
   readonly count: (operation: Operation, outcome: Outcome) => void;
-  /** A node said what the API does not allow. */
+  /** Called for a response that the API does not allow. */
   readonly onBug: (sentence: string) => void;
 }
 
@@ -35,12 +36,10 @@ interface OneCall {
   readonly patienceMs?: number;
 }
 
-/**
- * One process of the history, until it does not know what it has done: then it goes on as another.
- */
+/** Acts as one process of the history. After an unknown outcome, it continues as a new process. */
 export class LoadClient {
   readonly #options: LoadClientOptions;
-  /** Of the last key of each slot, what it was when it was seen last. */
+  /** For each slot, the most recently seen key and its version. */
   readonly #seen = new Map<
     number,
     { readonly key: string; readonly version: number | undefined }
@@ -117,7 +116,7 @@ export class LoadClient {
   }
 }
 
-/** Undefined when the key is absent, as far as the answer tells. */
+/** Returns undefined if the response shows no version, which is taken as an absent key. */
 function versionIn(result: Result): number | undefined {
   return result.type === 'absent' || result.version === 0 ? undefined : result.version;
 }

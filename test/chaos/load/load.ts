@@ -1,7 +1,7 @@
-// The clients of a run. Two watchers for each slot ask for its key all the time, at one node after
-// the other, with little patience: what they miss, nobody could have had. Roamers ask for any key
-// at any node and wait longer, which fills the logs and lets calls meet faults half-way; they also
-// scan.
+// The clients of a run. Two watchers per slot continuously request its key from each node in turn
+// with a short timeout, so their failures indicate real unavailability. Roamers request random keys
+// from random nodes with longer timeouts, which fills the logs and lets faults hit calls in flight.
+// Roamers also scan.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { between, chance, fork, type Random } from '../../../src/kernel/random.ts';
@@ -18,7 +18,7 @@ export interface LoadOptions extends Omit<LoadClientOptions, 'counters' | 'count
 const WATCHERS = 2;
 const WATCH = { timeoutMs: 500, patienceMs: 100, pauseMsMin: 50, pauseMsMax: 250 };
 const ROAM = { timeoutMsMin: 300, timeoutMsMax: 5_000, pauseMsMax: 100 };
-/** Whoever was refused takes a breath; all together must not keep a node from starting. */
+/** The backoff after a failure, so that retries cannot keep a node from starting. */
 const RETRY_MS = 100;
 const SCAN_PERCENT = 5;
 
@@ -41,7 +41,7 @@ export class Load {
     const { random, keys, roamers, urls } = this.#options;
     const watchers = Array.from({ length: keys.slots * WATCHERS }, (_, number) => {
       const slot = number % keys.slots;
-      // The two of a slot begin at different nodes.
+      // The two watchers of a slot start at different nodes.
       return this.#watch(fork(random), {
         slot,
         first: slot + (number < keys.slots ? 0 : urls.length / 2),
@@ -49,10 +49,10 @@ export class Load {
     });
     const roaming = Array.from({ length: roamers }, () => this.#roam(fork(random)));
     this.#done = Promise.all([...watchers, ...roaming]);
-    this.#done.catch(() => {}); // `stop` tells it.
+    this.#done.catch(() => {}); // `stop` rethrows it.
   }
 
-  /** Resolves when each client has its last answer. */
+  /** Resolves when the last call of every client has completed. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#done;

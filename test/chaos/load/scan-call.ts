@@ -1,11 +1,11 @@
-// One page of a scan as one HTTP call.
+// Reads one page of a scan with one HTTP call.
 
 import { numberIn, objectsIn, parseObject, stringIn } from '../../../src/kernel/json-reader.ts';
 import type { CheckedPage } from '../../../src/verify/checked-node.ts';
 import { CallFailure, call } from '../../process/http-calls.ts';
 
 export interface ScanCall {
-  /** The HTTP address of the node that is asked. */
+  /** The HTTP address of the target node. */
   readonly node: string;
   readonly prefix: string;
   readonly isReverse: boolean;
@@ -15,7 +15,7 @@ export interface ScanCall {
 
 const PATIENCE_MS = 1_000;
 
-/** Undefined when there was no answer. Throws on an answer that the API does not allow: a bug. */
+/** Returns undefined if the call failed. Throws on a response that the API does not allow. */
 export async function scanPage(scan: ScanCall): Promise<CheckedPage | undefined> {
   const { node, prefix, isReverse, limit, timeoutMs } = scan;
   const query = `prefix=${prefix}&reverse=${isReverse}&limit=${limit}&timeout=${timeoutMs}`;

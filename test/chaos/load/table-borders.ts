@@ -1,4 +1,4 @@
-// Looks at the LevelDB tables of a running node. A stale read appears first at a key that starts a
+// Inspects the LevelDB tables of a running node. A stale read appears first at a key that starts a
 // table (ADR 0036).
 
 import { join } from 'node:path';

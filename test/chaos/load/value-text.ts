@@ -1,6 +1,5 @@
-// What is stored for the short value of a history: the value and a filling that depends on it. So
-// values have all sizes, files stay small, and one wrong byte in a stored value is a value nobody
-// has written.
+// Pads the short values of a history to a length that depends on the value. Stored values thus vary
+// in size while history files stay small, and one wrong byte yields a value that was never written.
 
 const LENGTH_STEP = 37;
 
@@ -10,7 +9,7 @@ export function widen(value: string, bytesMax: number): string {
   return `${value}:${'.'.repeat(length)}`;
 }
 
-/** What is no widened value is left as it is, for the judge to wonder at. */
+/** Returns a malformed value unchanged, so that the checker reports it. */
 export function narrow(stored: string, bytesMax: number): string {
   const value = stored.slice(0, stored.indexOf(':'));
   return /^v\d+$/.test(value) && widen(value, bytesMax) === stored ? value : stored;

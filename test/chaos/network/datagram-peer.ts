@@ -1,5 +1,5 @@
-// A node as small as can be, for the test of namespaces: says its number to all others all the
-// time, and prints whom it hears.
+// A minimal node for the namespace test. It continuously sends its index to all nodes, and prints
+// the indexes that it receives.
 
 import { createSocket } from 'node:dgram';
 

@@ -1,5 +1,4 @@
-// Where one node reaches one other: a port that passes connections on, each direction through a
-// gate.
+// A TCP proxy for the connections from one node to another. Each direction passes through a `Gate`.
 
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { isObject } from '../../../src/kernel/json-reader.ts';
@@ -7,9 +6,9 @@ import { type Gate, Passage } from './link-shaper.ts';
 
 export interface LineProxyOptions {
   readonly host: string;
-  /** Where the other node listens. */
+  /** The port of the target node. */
   readonly targetPort: number;
-  /** What the one says to the other, and what it hears. */
+  /** The gates towards the target and back from it. */
   readonly there: Gate;
   readonly back: Gate;
 }
@@ -26,7 +25,7 @@ export class LineProxy {
   }
 
   static async open(options: LineProxyOptions): Promise<LineProxy> {
-    // Half-open: the one may have ended while the other still speaks.
+    // Allow half-open connections, because one side may finish while the other still sends.
     const server = createServer({ allowHalfOpen: true, noDelay: true });
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
@@ -45,9 +44,7 @@ export class LineProxy {
     await new Promise((resolve) => this.#server.close(resolve));
   }
 
-  /**
-   * A connection is made by packets in both directions: until both gates are open, nobody answers.
-   */
+  /** A TCP handshake needs both directions, so the connection stalls until both gates are open. */
   #take(client: Socket): void {
     this.#keep(client);
     client.pause();

@@ -1,15 +1,15 @@
-// One direction of one line between two nodes, and what passes through it. Like TCP on a dead line,
-// a shut gate loses nothing: what was sent waits, and so does the news that a connection was
-// closed, or that a process died. Then the gate opens, or the ends lose patience.
+// Shapes the traffic in one direction of a link between two nodes. Like TCP on a dead link, a
+// closed gate loses nothing: it holds back data, closes and resets until it opens or the endpoints
+// time out.
 
 import type { Socket } from 'node:net';
 import { type Clock, SystemClock, type Timer } from '../../../src/kernel/clock.ts';
 import { chance, type Random } from '../../../src/kernel/random.ts';
 import type { BadLine } from '../faults/fault.ts';
 
-/** A packet that is lost is sent again so much later, and all behind it wait. */
+/** The retransmission delay of a lost packet, which also delays all later data. */
 const RETRANSMIT_MS = 300;
-/** What waits in one direction of one connection before its sender is slowed down. */
+/** The bytes buffered per direction of a connection before backpressure applies to the sender. */
 const WAITING_BYTES_MAX = 1 << 20;
 
 export class Gate {
@@ -33,12 +33,12 @@ export class Gate {
     for (const listener of [...this.#listeners]) listener();
   }
 
-  /** Without a line it is a good one. */
+  /** Degrades the link, or restores it if `line` is undefined. */
   spoil(line: BadLine | undefined): void {
     this.#line = line;
   }
 
-  /** How long what comes now is on its way. */
+  /** Returns the delay for data that is sent now. */
   delayMs(): number {
     if (this.#line === undefined) return 0;
     const { delayMs, lossPercent } = this.#line;
@@ -56,7 +56,7 @@ type News =
   | { readonly type: 'end' }
   | { readonly type: 'reset' };
 
-/** Carries what one end of a connection says through a gate to the other end. */
+/** Forwards one direction of a connection through a gate. */
 export class Passage {
   readonly #from: Socket;
   readonly #to: Socket;
@@ -81,7 +81,7 @@ export class Passage {
   }
 
   #take(news: News): void {
-    // A line keeps the order.
+    // A link never reorders data.
     this.#lastDueAt = Math.max(this.#lastDueAt, this.#gate.clock.now() + this.#gate.delayMs());
     this.#waiting.push({ news, dueAt: this.#lastDueAt });
     if (news.type === 'bytes') this.#waitingBytes += news.bytes.length;

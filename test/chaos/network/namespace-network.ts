@@ -1,7 +1,7 @@
-// Every node in a network namespace of its own, with one line to this process, which is the router
-// between them. What is cut is lost in the router, as in a network: no end is told. Works inside of
-// a network namespace that this process owns (`own-world.ts`), so that the machine's own network is
-// never touched, and all of it is gone with the processes.
+// Gives each node its own network namespace with one link to this process, which routes between
+// them. A partition silently drops packets in the router, as a real network does. All of this runs
+// inside the run's own network namespace (`own-world.ts`), so the host's network is never changed
+// and everything disappears when the processes exit.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readlink, writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import type { Line, Network, NetworkPlace } from './network.ts';
 const HTTP_PORT = 8080;
 const PEER_PORT = 9080;
 const START_MS_MAX = 10_000;
-/** Where the rules of cut lines stand: before all others. */
+/** The first priority of the blackhole rules, which precede the default routing rules. */
 const RULES_FROM = 1_000;
 const NODES_MAX = 50;
 
@@ -46,7 +46,7 @@ export class NamespaceNetwork implements Network {
     if (nodes > NODES_MAX) throw new Error(`${nodes} nodes are too many, at most ${NODES_MAX}`);
     await mustRun(['ip', 'link', 'set', 'lo', 'up']);
     await writeFile('/proc/sys/net/ipv4/ip_forward', '1');
-    // With reverse path filters a line that is cut one way would be cut both ways.
+    // Reverse path filtering would turn a one-way partition into a symmetric one.
     for (const device of ['all', 'default']) {
       await writeFile(`/proc/sys/net/ipv4/conf/${device}/rp_filter`, '0');
     }
@@ -84,7 +84,7 @@ export class NamespaceNetwork implements Network {
     for (const keeper of this.#keepers) keeper.kill('SIGKILL');
   }
 
-  /** Both ends of the line of a node. */
+  /** Configures both ends of a node's link. */
   async #shape(node: number, order: readonly string[], rest: readonly string[]): Promise<void> {
     const keeper = must(this.#keepers[node], `node${node} has a namespace`);
     await mustRun(['tc', 'qdisc', ...order, 'dev', deviceOf(node), 'root', ...rest]);
@@ -93,12 +93,12 @@ export class NamespaceNetwork implements Network {
 }
 
 /**
- * A program that does nothing holds the namespace, until its standard input ends: at the latest
- * with us.
+ * An idle process keeps the namespace alive until its standard input closes, at the latest when
+ * this process exits.
  */
 async function keepNamespace(): Promise<ChildProcess> {
   const keeper = spawn('unshare', ['--net', 'cat'], { stdio: ['pipe', 'ignore', 'ignore'] });
-  keeper.stdin?.on('error', () => {}); // It is gone, which whoever enters it will see.
+  keeper.stdin?.on('error', () => {}); // If it has exited, entering the namespace fails.
   const own = await readlink('/proc/self/ns/net');
   await until({ what: 'a new namespace', withinMs: START_MS_MAX, pollMs: 5 }, async () =>
     (await readlink(`/proc/${keeper.pid}/ns/net`)) === own ? 'it is still ours' : '',
@@ -124,7 +124,7 @@ async function layLine(node: number, keeper: ChildProcess): Promise<void> {
   await mustRun([...inside(keeper), 'ip', '-batch', '-'], { input: there.join('\n') });
 }
 
-/** Many kernels come without it. */
+/** Many kernels lack netem. */
 async function hasNetem(): Promise<boolean> {
   const device = ['dev', deviceOf(0), 'root'];
   const { code } = await runTool(['tc', 'qdisc', 'add', ...device, 'netem', 'delay', '1ms']);
@@ -137,7 +137,7 @@ function netem({ delayMs, lossPercent }: BadLine): readonly string[] {
   return ['netem', 'delay', `${delayMs}ms`, `${jitterMs}ms`, 'loss', `${lossPercent}%`];
 }
 
-/** So little fits through that a queue builds up, which delays, and what it cannot hold is lost. */
+/** A low rate limit builds up a queue, which adds latency and drops packets when it overflows. */
 function tbf({ delayMs, lossPercent }: BadLine): readonly string[] {
   const kilobits = Math.max(100, 1_500 - 100 * lossPercent);
   return ['tbf', 'rate', `${kilobits}kbit`, 'burst', '3kb', 'latency', `${delayMs}ms`];
@@ -147,7 +147,7 @@ function inside(keeper: ChildProcess): readonly string[] {
   return ['nsenter', `--net=/proc/${keeper.pid}/ns/net`];
 }
 
-/** A rule of its own for each line, and silent: nobody is told that there is no way. */
+/** Each link has its own blackhole rule, which drops packets without notifying the sender. */
 function ruleOf({ from, to }: Line): string {
   const priority = RULES_FROM + from * NODES_MAX + to;
   return `priority ${priority} from ${addressOf(from)} to ${addressOf(to)} blackhole`;

@@ -1,5 +1,5 @@
-// Run by a test inside of a world of its own: lays lines between three nodes, cuts and spoils them,
-// and says on the last line whether everybody heard just those that can be heard.
+// A test runs this program in private namespaces. It links three nodes, partitions and degrades the
+// links, and reports on its last line whether each node received exactly the expected traffic.
 
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import { linesBetween } from './network.ts';
 
 const PEER = fileURLToPath(new URL('datagram-peer.ts', import.meta.url));
 const WITHIN_MS = 10_000;
-/** So many words from one are enough to know that another one's have been lost. */
+/** Once this many datagrams have arrived from one node, those of a missing node count as lost. */
 const WORDS = 10;
 
 const network = await NamespaceNetwork.open(3);
@@ -21,7 +21,7 @@ const peers = network.places.map(({ launcher }, node) =>
   startProgram([PEER, String(node), ...addresses], { launcher }),
 );
 
-/** Whom each hears from now on, as text: each hears at least itself. */
+/** Lists the senders that each node receives from now on, which always include itself. */
 async function hearing(): Promise<string> {
   const before = peers.map((peer) => peer.output().length);
   const since = (node: number): string => peers[node]?.output().slice(before[node]) ?? '';
@@ -34,7 +34,7 @@ async function hearing(): Promise<string> {
 }
 
 async function expectHearing(expected: string): Promise<void> {
-  // What was on its way at the moment of a cut still arrives.
+  // Datagrams that were in flight when the link was cut still arrive.
   await until({ what: expected, withinMs: WITHIN_MS }, async () => {
     const heard = await hearing();
     return heard === expected ? '' : heard;

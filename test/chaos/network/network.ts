@@ -1,17 +1,17 @@
-// The lines between the nodes of a run, which can be cut and made bad. Two kinds: real ones between
-// network namespaces, and TCP connections over loopback that pass through this process. Clients
-// reach every node at any time: whoever is cut off from its peers is asked all the same, and must
-// not lie.
+// The links between the nodes of a run, which can be cut or degraded. There are two
+// implementations: real links between network namespaces, and loopback TCP proxies in this process.
+// Clients can always reach every node, so a partitioned node still receives requests and must not
+// return wrong results.
 
 import type { BadLine } from '../faults/fault.ts';
 
-/** One direction between two nodes. */
+/** One direction of the link between two nodes. */
 export interface Line {
   readonly from: number;
   readonly to: number;
 }
 
-/** Where a node listens, and how its program is started so that its lines are these. */
+/** A node's addresses, and how to start it so that it uses this network. */
 export interface NetworkPlace {
   readonly host: string;
   readonly httpPort: number;
@@ -21,17 +21,17 @@ export interface NetworkPlace {
 }
 
 export interface Network {
-  /** What it is made of, for people. */
+  /** Describes the implementation to the user. */
   readonly description: string;
   readonly places: readonly NetworkPlace[];
-  /** From now on nothing passes these lines, in place of those that were cut before. */
+  /** Blocks exactly these links, and restores any others that were cut. */
   cut(lines: readonly Line[]): Promise<void>;
-  /** From now on all lines of these nodes are bad, in place of those that were before. */
+  /** Degrades all links of exactly these nodes, and restores any others. */
   spoil(nodes: readonly number[], line: BadLine): Promise<void>;
   close(): Promise<void>;
 }
 
-/** All lines from the ones to the others, or between them. */
+/** Returns all links from one group to the other, and the reverse ones unless `isOneWay` is set. */
 export function linesBetween(groups: {
   readonly from: readonly number[];
   readonly to: readonly number[];

@@ -1,5 +1,5 @@
-// All nodes on loopback: nothing is needed for it, neither rights nor tools. Every node reaches
-// every other through a port of its own, and `redirect.ts` in its process sends it there.
+// Runs all nodes on loopback, which needs no privileges or tools. Each node reaches each peer
+// through a dedicated proxy port, to which `redirect.ts` diverts its connections.
 
 import { must } from '../../../src/kernel/assert.ts';
 import { fork, type Random } from '../../../src/kernel/random.ts';

@@ -1,6 +1,5 @@
-// Loaded into a node by `--import`: connections to the addresses of its peers go to the ports of
-// this node's own lines instead. Everything else is left alone. CHAOS_REDIRECTS is JSON:
-// {"host:port": port}.
+// Loaded into a node with `--import`. It redirects connections to peers to this node's proxy ports,
+// and leaves all others unchanged. CHAOS_REDIRECTS is JSON: {"host:port": port}.
 
 import { Socket } from 'node:net';
 import { isObject } from '../../../src/kernel/json-reader.ts';
@@ -13,7 +12,7 @@ if (isObject(given)) {
 
 const connect = Socket.prototype.connect;
 Socket.prototype.connect = function redirected(this: Socket, ...args: unknown[]): Socket {
-  // `net.connect` hands on its arguments as one array, of which the first is the options.
+  // `net.connect` passes its arguments as one array, whose first element is the options.
   const first = Array.isArray(args[0]) ? args[0][0] : args[0];
   if (isObject(first)) {
     const port = ports.get(`${String(first['host'])}:${String(first['port'])}`);

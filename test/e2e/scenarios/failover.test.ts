@@ -1,4 +1,4 @@
-// Who writes must hardly notice that a node is gone.
+// Clients that write must barely notice the loss of a node.
 
 import { test } from 'node:test';
 import { must } from '../../../src/kernel/assert.ts';
@@ -42,7 +42,7 @@ function containerOf({ status }: Pod): string | undefined {
   return status.containerStatuses?.[0]?.containerID;
 }
 
-/** Until a pod of this name is ready that is another one, as `identityOf` tells. */
+/** Waits until a pod with the same name but a different `identityOf` is ready. */
 function untilBack(old: Pod, identityOf: (pod: Pod) => string | undefined): Promise<number> {
   const { name } = old.metadata;
   const problem = async (): Promise<string> => {

@@ -1,5 +1,5 @@
-// A machine is gone for good, with a volume that cannot leave it. The store gets a new one
-// elsewhere, although the operator is killed in the middle of that.
+// A Node is permanently lost, together with its local volume. The store is replaced on another
+// Node, even though the operator is killed during the replacement.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

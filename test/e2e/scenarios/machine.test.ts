@@ -1,5 +1,5 @@
-// A machine dies, and its volume with it: the spare store takes over. When the machine comes back,
-// the cluster has gone on without it, and what it still holds has to go.
+// A Node fails together with its volume, and the spare store takes over. When the Node returns, it
+// must delete its stale replicas.
 
 import { test } from 'node:test';
 import {
@@ -54,7 +54,7 @@ test('a Node fails and returns later', needsMachines(), async (context) => {
   });
 });
 
-/** Shards that a store still holds, and that are not placed there any more. */
+/** Lists the shards that a store still holds although they are no longer placed on it. */
 async function staleShards({ id, name }: Store): Promise<string> {
   const path = `/api/v1/namespaces/${NAMESPACE}/pods/${name}:8080/proxy/v1/shards?local=true`;
   const held = (await look<{ readonly shards: readonly Shard[] }>(path)).shards;

@@ -1,5 +1,5 @@
-// The operator is a program, too. While nobody leads, the database serves on; the next one takes up
-// what was begun.
+// The operator can fail too. The database keeps serving while no operator leads, and the next
+// leader resumes the unfinished operation.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-// A machine that nobody reaches goes on by itself: what it believes must not be taken for true.
+// A partitioned Node keeps running, and its stale state must not affect any result.
 
 import { test } from 'node:test';
 import { busiestStore, machineOf, readStores, untilTrue } from '../database.ts';

@@ -1,5 +1,5 @@
-// `kubectl scale`, as for anything else in Kubernetes. The fifth pod shares a machine with another
-// one.
+// The cluster scales with `kubectl scale`, like any other workload. The fifth pod shares a Node
+// with another pod.
 
 import { test } from 'node:test';
 import { DATA_PODS, missingReplicas, NAME, NAMESPACE, readStores, untilTrue } from '../database.ts';

@@ -1,4 +1,4 @@
-// Who uninstalls the operator keeps the data, and may install it again.
+// Uninstalling the operator keeps the data, and the operator can be reinstalled.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

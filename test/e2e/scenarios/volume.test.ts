@@ -1,4 +1,5 @@
-// A pod that comes back without its volume is a new store: it must never pass for the old one.
+// A pod that restarts without its volume is a new store, and must never be mistaken for the old
+// one.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

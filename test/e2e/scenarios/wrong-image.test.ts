@@ -1,4 +1,4 @@
-// A typing error in a version must not take a cluster down, and must be easy to find.
+// A typo in the version must not take the cluster down, and must be easy to diagnose.
 
 import { test } from 'node:test';
 import { changeCluster, conditionOf, readCluster, untilTrue } from '../database.ts';

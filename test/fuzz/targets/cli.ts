@@ -1,5 +1,5 @@
-// Arguments of `mkv`, one a line, against a real server: it does what is asked, or says in a
-// sentence what is wrong with it. What it did not foresee would end with another exit code.
+// Fuzzes the arguments of `mkv`, one per line, against a real server. The command must succeed or
+// print a clear error. An unhandled error would produce a different exit code.
 
 import assert from 'node:assert/strict';
 import { EXIT_CODES } from '../../../src/cli/exit-codes.ts';
@@ -21,15 +21,15 @@ const SAMPLES = [
   ['status'],
 ].map((words) => words.join('\n'));
 
-/** Other clusters are not to be asked, and nothing is to be started or deleted on this machine. */
+/** Skips arguments that would contact other clusters, or start or delete anything locally. */
 const OUT_OF_BOUNDS = /^(?:-\w*e|--e|local$|verify$|recover$)/m;
-/** `mkv status` says so by its exit code, too: the cluster in memory has a damaged replica. */
+/** The in-memory cluster has a corrupt replica, so `mkv status` exits with an error. */
 const UNHEALTHY = /^mkv: The cluster is not healthy: /;
 
 export const CLI: readonly Target[] = [
   target<string>({
     name: 'mkv',
-    // No system hands over half a character or a zero.
+    // An OS never passes a lone surrogate or a NUL in an argument.
     input: mutatedText(SAMPLES).map((text) => text.toWellFormed().replaceAll('\0', '')),
     runs: 300,
     open: async () => {

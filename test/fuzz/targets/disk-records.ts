@@ -1,5 +1,6 @@
-// What lies on disk and in snapshots. A checksum keeps chance away from the decoders behind it, and
-// not a peer that sends a snapshot: so what is changed here is sealed again, as the sender would.
+// Fuzzes the records on disk and in snapshots. A checksum protects the decoders from random
+// corruption, but not from a peer that sends a snapshot. Mutated records therefore get a valid
+// checksum, as they would from that peer.
 
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { type ClusterFacts, NO_FACTS } from '../../../src/kernel/membership.ts';
@@ -36,7 +37,7 @@ const NONCE = new Uint8Array(16).fill(3);
 const CHUNK_NAME = utf8('snapshot chunk');
 const HEADER_NAME = utf8('snapshot header');
 
-/** A record that is decoded with the key it lies under. */
+/** A record that is decoded together with its key. */
 interface SealedRecord<Value> {
   readonly key: Uint8Array;
   readonly samples: readonly Uint8Array[];
@@ -48,7 +49,7 @@ interface SealedRecord<Value> {
 function sealed<Value>(name: string, record: SealedRecord<Value>): Target {
   const { key, decode, encode } = record;
   const payloadOf = (bytes: Uint8Array): Uint8Array => openRecord(key, bytes).payload;
-  // All are written in the newest version.
+  // All records are written in the newest version.
   const version = Math.max(...record.samples.map((bytes) => openRecord(key, bytes).version));
   return bytesDecoder(name, {
     samples: record.samples.map(payloadOf),
@@ -58,7 +59,7 @@ function sealed<Value>(name: string, record: SealedRecord<Value>): Target {
   });
 }
 
-/** What a writer puts under a key. */
+/** Returns the record that `write` stores under `key`. */
 function written(key: Uint8Array, write: (batch: MapBatch) => void): Uint8Array {
   const batch = new MapBatch();
   write(batch);

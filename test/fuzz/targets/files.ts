@@ -1,4 +1,5 @@
-// The files of a local cluster and of `mkv recover`, as an editor or a full disk may leave them.
+// Fuzzes the files of a local cluster and of `mkv recover`, which an editor or a full disk can
+// corrupt.
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

@@ -1,5 +1,5 @@
-// What comes on a connection that began with the preface of frames, before anybody knows from whom:
-// the same frames however the network cuts them, or a refusal.
+// Fuzzes the bytes that follow the native protocol's preface, before the sender is identified. The
+// reader must return the same frames however the input is chunked, or reject the input.
 
 import assert from 'node:assert/strict';
 import { utf8 } from '../../../src/kernel/bytes.ts';
@@ -33,7 +33,7 @@ export const FRAMES_OF_STRANGERS: readonly Target[] = [
   }),
 ];
 
-/** All frames that are whole, of bytes that come in pieces of this size. */
+/** Feeds the bytes in chunks of `pieceBytes`, and returns all complete frames. */
 function readAll(bytes: Uint8Array, pieceBytes: number): readonly Frame[] {
   const reader = new FrameReader();
   const frames: Frame[] = [];

@@ -1,5 +1,5 @@
-// What lies in the logs, and what applying it answers. A follower takes entries as a leader sends
-// them, and a state machine that throws at one would end every replica in turn.
+// Fuzzes Raft log entries and their results. A follower accepts entries as the leader sends them,
+// so a state machine that throws on one would crash every replica in turn.
 
 import { AssertionError } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
@@ -128,7 +128,7 @@ export const LOG_ENTRIES: readonly Target[] = [
     samples: RESULTS.map(encodeResult),
     decode: decodeResult,
     encode: encodeResult,
-    // Never read from a peer: made by this process or sealed by it, so that nonsense is a bug.
+    // Results are created or checksummed locally and never come from a peer, so garbage is a bug.
     isRejection: (error) => isDecodeError(error) || error instanceof AssertionError,
   }),
   bytesDecoder('prophet-command', {
@@ -155,7 +155,7 @@ export const LOG_ENTRIES: readonly Target[] = [
   }),
 ];
 
-/** Applies a command to a machine that knows something, and another one after it. */
+/** Applies the known commands, then the fuzzed command, then the known commands again. */
 function applierOf(
   open: () => StateMachine,
   known: readonly Uint8Array[],

@@ -1,5 +1,5 @@
-// The files of the log beside the database. A record has a checksum, but the bytes around it are
-// whatever an older use or a dying process has left.
+// Fuzzes the WAL and blob files. A record has a checksum, but the surrounding bytes may be left
+// over from an earlier use of the file or from a crash.
 
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import {
@@ -50,7 +50,7 @@ function segment(): Uint8Array {
   return Buffer.concat([header, ...records, Buffer.alloc(100)]);
 }
 
-/** The records from the beginning, and whether there is one behind a gap. */
+/** Reads the records from the start, and checks for a later record after a gap. */
 function readSegment(bytes: Uint8Array): unknown {
   const { salt = SALT } = decodeHeader(bytes) ?? {};
   const sequences: number[] = [];

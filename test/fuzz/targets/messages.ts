@@ -1,6 +1,6 @@
-// The gate between protobuf and the plain shapes of the program: what nodes really said to each
-// other, with hostile values in some fields. Each message is read, written again, and read once
-// more.
+// Fuzzes the validation boundary between protobuf and the internal types, using recorded peer
+// messages with hostile values in some fields. Each message is decoded, re-encoded and decoded
+// again.
 
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import * as prophet from '../../../src/node/cluster/prophet-codec.ts';
@@ -41,7 +41,7 @@ import { MEMBERSHIP, META } from './sample-values.ts';
 
 const isInvalid = refusesWith('INVALID_ARGUMENT');
 const SENDER = 1;
-/** As gRPC counts. */
+/** The gRPC status code. */
 const INTERNAL = 13;
 
 const ERRORS = [
@@ -130,7 +130,7 @@ export const MESSAGES: readonly Target[] = [
     samples: ERRORS.map(encodeError),
     decode: (trailer) => {
       const error = grpcStatus.fromStatus({ code: INTERNAL, details: 'It failed', trailer });
-      // As gRPC writes it into a header.
+      // gRPC encodes the details like this in a header.
       return encodeURI(grpcStatus.toStatus(error).details);
     },
     isRejection: () => false,
@@ -139,7 +139,7 @@ export const MESSAGES: readonly Target[] = [
 
 interface Rewriting<Init, Frame> {
   readonly samples: readonly Uint8Array[];
-  /** From the wire and back to it. */
+  /** Converts a frame to the internal type and back. */
   readonly again: (frame: Frame) => Init;
 }
 
@@ -174,7 +174,7 @@ function questionAgain({ case: kind, value }: PeerRequest['request']): PeerQuest
   }
 }
 
-/** Reads need none. */
+/** Reads have no session. */
 function sessionAgain({ operation, session }: ShardRequest) {
   const isWrite = ['put', 'delete', 'batch'].includes(operation.case ?? '');
   return isWrite ? { session: kv.fromSession(session) } : {};

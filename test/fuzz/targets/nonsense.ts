@@ -1,6 +1,5 @@
-// A node of the cluster that talks nonsense for a while: in the calls and answers that it really
-// sends, fields have other values. Its Raft messages are left as they are: Raft believes its
-// members.
+// One node of the cluster temporarily sends its real calls and responses with mutated fields. Its
+// Raft messages stay unchanged, because Raft trusts its members.
 
 import fc from 'fast-check';
 import {
@@ -18,7 +17,7 @@ import { type Target, target } from '../target.ts';
 
 interface Nonsense {
   readonly from: string;
-  /** For each frame with calls or answers, in turn: which field, and which value. */
+  /** The field and value to mutate in each successive frame that has calls or responses. */
   readonly changes: readonly Change[];
 }
 
@@ -65,8 +64,8 @@ function changedRequest(sent: ExchangeRequestInit, left: Change[]): ExchangeRequ
   const identity = identityIn(frame);
   spoil(frame.calls, ...change);
   const changed = carried(ExchangeRequest, frame);
-  // With another identity the node is not believed to be itself any more, and has to end; and a
-  // write that is stamped as another call of its session takes that one's place (ADR 0005).
+  // Keep identities unchanged. A node with a different identity is rejected and must exit, and a
+  // write with the sequence number of another call in its session replaces that call (ADR 0005).
   return changed === undefined || identityIn(changed) !== identity ? sent : changed;
 }
 
@@ -94,7 +93,7 @@ function changedResponse(sent: ExchangeResponseInit, left: Change[]): ExchangeRe
   return carried(ExchangeResponse, frame) ?? sent;
 }
 
-/** The frame as it arrives, and undefined for what no wire can carry. */
+/** Returns the frame as the receiver decodes it, or undefined if it cannot be transmitted. */
 function carried<Init, Frame>(codec: MessageCodec<Init, Frame>, frame: Init): Frame | undefined {
   try {
     return codec.decode(codec.encode(frame));

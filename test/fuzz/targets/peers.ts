@@ -1,6 +1,6 @@
-// A peer that sends nonsense to the nodes of a cluster: real frames of an earlier run that began
-// alike, so that shards, replicas and terms are those of the cluster, with hostile values in some
-// fields. It may kill nobody, hold nobody up for long, and leave nothing behind that grows.
+// A hostile peer sends recorded frames with mutated fields to the nodes of a cluster. The recording
+// started in the same way, so its shards, replicas and terms match. The peer must not crash a node,
+// block one for long, or cause unbounded growth.
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
@@ -18,7 +18,7 @@ import { type Target, target } from '../target.ts';
 
 interface Hostile {
   readonly to: string;
-  /** Who the stranger says it is, and where it says that others find it. */
+  /** The identity and address that the peer claims. */
   readonly storeId: number;
   readonly address: string;
   readonly frame: Uint8Array;
@@ -80,7 +80,7 @@ async function take(frames: readonly Hostile[]): Promise<void> {
   assert.ok(length <= NODES.length + frames.length, `There are ${length} stores`);
 }
 
-/** A snapshot of the cluster's only shard as its leader might send it, but for a few fields. */
+/** Sends a snapshot of the cluster's only shard as its leader would, with a few fields mutated. */
 async function takeSnapshot({ to, changes }: HostileSnapshot): Promise<void> {
   const cluster = await NodeCluster.start(NODES.length);
   await expectService(cluster);
@@ -112,7 +112,7 @@ async function takeSnapshot({ to, changes }: HostileSnapshot): Promise<void> {
   await expectService(cluster);
 }
 
-/** As it was where no header can say so. */
+/** Returns the original bytes if the mutated header cannot be encoded. */
 function changedHeader(bytes: Uint8Array, [place, value]: readonly [number, number]): Uint8Array {
   const header = decodeHeader(bytes);
   spoil(header, place, value);
@@ -127,7 +127,7 @@ function decoded(frame: Uint8Array): ExchangeRequest | undefined {
   try {
     return ExchangeRequest.decode(frame);
   } catch {
-    return undefined; // No node gets to see it: gRPC refuses it before.
+    return undefined; // gRPC rejects it before it reaches a node.
   }
 }
 

@@ -1,4 +1,4 @@
-// Values that several samples are made of.
+// Values that several samples share.
 
 import { toMapKey, utf8 } from '../../../src/kernel/bytes.ts';
 import type { Membership } from '../../../src/kernel/membership.ts';
@@ -29,7 +29,7 @@ export const STORE: StoreDescriptor = {
   isProphetMember: true,
 };
 
-/** A batch that is all there is. */
+/** An in-memory batch with no engine behind it. */
 export class MapBatch implements ApplyBatch {
   readonly #records = new Map<string, Uint8Array>();
 
@@ -46,7 +46,7 @@ export class MapBatch implements ApplyBatch {
   }
 }
 
-/** In the middle of a replacement. */
+/** A membership in the middle of a replacement. */
 export const MEMBERSHIP: Membership = {
   revision: 3,
   founders: [{ name: 'node0', address: 'a:1' }],

@@ -1,4 +1,4 @@
-// Texts that people, clients and files give: options, addresses, bodies, queries, histories.
+// Fuzzes text from users, clients and files: options, addresses, bodies, queries and histories.
 
 import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { parseEndpoints } from '../../../src/cli/http/endpoints.ts';
@@ -77,7 +77,7 @@ export const TEXTS: readonly Target[] = [
   textDecoder('operator-options', {
     samples: [OPERATOR],
     decode: (text) => parseOperatorConfig(text.split('\n'), {}),
-    // One sentence, which is printed.
+    // The error is a one-line message for the user.
     isRejection: (error) => error instanceof Error && !(error instanceof AssertionError),
   }),
   textDecoder('kubernetes-answer', {
@@ -162,7 +162,7 @@ export const TEXTS: readonly Target[] = [
   }),
 ];
 
-/** As Node gives the bytes of a request line: a character for each. */
+/** Node exposes a request line as Latin-1, with one character per byte. */
 function latin1(text: string): string {
   return Buffer.from(text, 'latin1').toString('latin1');
 }
