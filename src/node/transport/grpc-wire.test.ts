@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';
@@ -30,6 +32,19 @@ test('a refusal that was cut in the middle of a character reaches the peer', asy
     await refusalOf((events) => client.openSnapshot({ address }, events)),
   ];
   assert.deepEqual(told, Array(2).fill('[STORE_MISMATCH] Peer \ufffd'));
+});
+
+test('close() does not wait for a client that never closes its connection', async () => {
+  const server = new GrpcWire();
+  const address = await server.listen(await findFreeAddress(), refusingWith(''));
+  const port = Number(address.split(':')[1]);
+  const client = connect({ host: '127.0.0.1', port, allowHalfOpen: true });
+  after(() => client.destroy());
+  const emptySettings = Buffer.from('000000040000000000', 'hex');
+  client.write(Buffer.concat([Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'), emptySettings]));
+  await once(client, 'data');
+  await server.close();
+  assert.equal(client.writableEnded, false);
 });
 
 /** Breaks every stream off at its first frame. */

@@ -40,9 +40,13 @@ export interface ServiceHost {
   drain(graceMs: number): void;
 }
 
+/** How long a client may take to close its connection after the server has closed its side. */
+const CLOSE_GRACE_MS = 1_000;
+
 export class GrpcHost implements ServiceHost {
   readonly #server: Server;
   readonly #injector: ConnectionInjector;
+  readonly #sockets = new Set<Socket>();
   /** By method path. */
   readonly #guards = new Map<string, CallGuard>();
   /** Set while grpc-js handles a new stream. It creates the call and its interceptors at once. */
@@ -76,6 +80,8 @@ export class GrpcHost implements ServiceHost {
   }
 
   accept(connection: Socket): void {
+    this.#sockets.add(connection);
+    connection.once('close', () => this.#sockets.delete(connection));
     this.#injector.injectConnection(connection);
   }
 
@@ -83,11 +89,13 @@ export class GrpcHost implements ServiceHost {
     this.#injector.drain(graceMs);
   }
 
-  /** Closes all connections at once. */
+  /** Cancels all calls and closes all connections. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.tryShutdown(() => resolve());
       this.#server.forceShutdown();
+      // grpc-js only half-closes a connection, and a paused client never closes the other half.
+      for (const socket of this.#sockets) socket.setTimeout(CLOSE_GRACE_MS, () => socket.destroy());
     });
   }
 
