@@ -170,6 +170,17 @@ test('a request counts from its first byte, until it is cancelled', async () => 
   await assertBudgetIsFree(served);
 });
 
+test('a write is not executed if its stream is destroyed before the half-close', async () => {
+  const served = await serve();
+  const stream = open(served, { pieces: [] });
+  stream.write(PUT);
+  await arrived(served);
+  stream.destroy();
+  await assertBudgetIsFree(served);
+  const stored = await served.kv.get(key, { deadline: served.clock.now() + 60_000 });
+  assert.equal(stored.found, false);
+});
+
 test('a compressed request counts with its decompressed size', async () => {
   const served = await serve();
   const release = served.kv.hold();

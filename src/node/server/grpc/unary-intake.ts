@@ -61,15 +61,13 @@ export class UnaryIntake {
 
   /** Transfers the ticket to the handler. Returns undefined if the call has already ended. */
   takeTicket(): Ticket | undefined {
-    const ticket = this.#ticket;
-    this.#ticket = undefined;
-    ticket?.received();
-    return ticket;
+    // grpc-js mistakes the end of a destroyed stream for the client's half-close.
+    return this.#isClosed ? undefined : this.#detachTicket();
   }
 
   /** Counts the response until the stream closes. */
   countResponse(bytes: number): void {
-    if (this.#stream.destroyed || this.#stream.closed) return;
+    if (this.#isClosed) return;
     this.#account.queued(bytes);
     this.#stream.on('close', () => this.#account.sent(bytes));
   }
@@ -77,7 +75,18 @@ export class UnaryIntake {
   /** Frees the memory of a call that ended before its handler ran. Idempotent. */
   release(): void {
     this.#message.discard();
-    this.takeTicket()?.release();
+    this.#detachTicket()?.release();
+  }
+
+  get #isClosed(): boolean {
+    return this.#stream.destroyed || this.#stream.closed;
+  }
+
+  #detachTicket(): Ticket | undefined {
+    const ticket = this.#ticket;
+    this.#ticket = undefined;
+    ticket?.received();
+    return ticket;
   }
 
   #read(chunk: Buffer): void {
