@@ -1,7 +1,10 @@
 // The interfaces for logs and metrics. Modules receive an Observer as a dependency, and only
 // `telemetry/program-observer.ts` imports pino and prom-client.
 
-export type Fields = Readonly<Record<string, unknown>>;
+/** Every log line already has `level`, `time` and `msg`, which a field would duplicate. */
+export type Fields = Readonly<Record<string, unknown>> & {
+  readonly [Name in 'level' | 'time' | 'msg']?: never;
+};
 
 export interface Logger {
   /** Needs the attention of an administrator. */

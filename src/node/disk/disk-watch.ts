@@ -177,7 +177,7 @@ export class DiskWatch {
     if (level === before || this.#isClosed) return;
     this.#level = level;
     const { log } = this.#options.observer;
-    const fields = { level, before, used: describeUsed(this.space), ...this.space };
+    const fields = { diskLevel: level, before, used: describeUsed(this.space), ...this.space };
     if (rankOf(level) < rankOf(before)) log.info(fields, 'Disk usage has dropped to a lower level');
     else if (level === 'crowded')
       log.warn(fields, 'Disk usage is high: the store receives no new replicas');
