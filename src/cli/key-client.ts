@@ -2,8 +2,9 @@
 // commands that do not use it start faster.
 
 import type { CallOptions, Client } from '../client/connect.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { type ErrorCode, MatrixError } from '../kernel/errors.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
+import { CliError, EXIT_CODES } from './exit-codes.ts';
 
 /** Calls `work` with a connected client and the remainder of the command's timeout. */
 export async function withClient<Value>(
@@ -23,9 +24,20 @@ export async function withClient<Value>(
   }
 }
 
-/** Adds advice to the error when no node is reachable. */
+const CHECK_QUORUM = '. Run `mkv status` to see whether the cluster has a quorum';
+
+/** Appended to the message of an error. */
+const REMEDIES: Partial<Record<ErrorCode, string>> = {
+  UNAVAILABLE: ': start a local cluster with `npm start`, or specify a node with --endpoint',
+  TIMEOUT: CHECK_QUORUM,
+  OUTCOME_UNKNOWN: CHECK_QUORUM,
+  DISK_FULL: ' (DISK_FULL)',
+};
+
 function withRemedy(error: unknown): unknown {
-  if (!(error instanceof MatrixError) || error.code !== 'UNAVAILABLE') return error;
-  const remedy = 'start a local cluster with `npm start`, or specify a node with --endpoint';
-  return new MatrixError('UNAVAILABLE', `${error.text}: ${remedy}`, { cause: error });
+  if (!(error instanceof MatrixError)) return error;
+  const { code, text, outcome } = error;
+  const isUnknown = CliError.from(error).exitCode === EXIT_CODES.outcomeUnknown;
+  const parts = [text, isUnknown ? '. The write may still be applied' : '', REMEDIES[code] ?? ''];
+  return new MatrixError(code, parts.join(''), { cause: error, outcome });
 }

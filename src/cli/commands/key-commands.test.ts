@@ -139,7 +139,7 @@ test('errors become one sentence and an exit code, or JSON', async () => {
     assert.deepEqual(await mkv(['set', 'k', 'v']), {
       code: exitCode,
       out: '',
-      notes: `mkv: It is ${code}.`,
+      notes: `mkv: It is ${code}${code === 'DISK_FULL' ? ' (DISK_FULL)' : ''}.`,
     });
   }
   // What may pass is tried again until the time is over.
@@ -150,7 +150,8 @@ test('errors become one sentence and an exit code, or JSON', async () => {
     fail(code, outcome);
     const result = await lastWordOn(['set', 'k', 'v', '--timeout', '300ms']);
     assert.equal(result.code, exitCode);
-    assert.match(result.notes, new RegExp(`^mkv: .* in time: It is ${code}\\.$`));
+    assert.match(result.notes, new RegExp(`^mkv: .* in time: It is ${code}\\. .*mkv status.*\\.$`));
+    assert.equal(result.notes.includes('The write may still be applied'), outcome === 'unknown');
     // What only reads never says that a write may have happened.
     for (const read of [['get', 'k'], ['scan']]) {
       assert.equal((await mkv([...read, '--timeout', '300ms'])).code, 3);
@@ -219,10 +220,11 @@ test('without an endpoint the local cluster that runs here is asked, whatever it
     });
     const control = await openControl(DEFAULT_DIRECTORY, async () => ({}));
     const found = await mkv(['get', 'greeting'], '', none);
-    const named = await mkv(['get', 'greeting', '-e', '127.0.0.1:1'], '', none);
+    const gone = `127.0.0.1:${await gonePort()}`;
+    const named = await mkv(['get', 'greeting', '-e', gone], '', none);
     await control.close();
     assert.deepEqual(found, { code: 0, out: 'hello', notes: '' });
-    assert.match(named.notes, /No node is reachable at 127\.0\.0\.1:1 /);
+    assert.ok(named.notes.includes(`No node is reachable at ${gone} `), named.notes);
     assert.equal(await endpointsIn(DEFAULT_DIRECTORY), undefined);
   } finally {
     process.chdir(home);
