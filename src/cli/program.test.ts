@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
+import { findFreeAddress } from '../node/transport/testing/free-address.ts';
 import { formatTable } from './output/table.ts';
 import { type Result, runMkv } from './testing/run-mkv.ts';
 
@@ -347,7 +348,7 @@ test('the next node is tried when one is away, and a refusal that may pass is tr
     if (seen.length === 1) response.writeHead(503).end(JSON.stringify(refusal));
     else response.writeHead(200).end(JSON.stringify({ stores: [STORE] }));
   };
-  const result = await mkv(['-e', `127.0.0.1:1,${endpoint}`, 'stores']);
+  const result = await mkv(['-e', `${await findFreeAddress()},${endpoint}`, 'stores']);
   assert.equal(result.code, 0, result.notes);
   assert.equal(seen.length, 2);
   const nobody = await mkv(['-e', '127.0.0.1:2', 'stores']);

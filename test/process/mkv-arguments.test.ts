@@ -4,9 +4,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { findFreeAddress } from '../../src/node/transport/testing/free-address.ts';
 
 const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
-const NOBODY = '127.0.0.1:1';
+const NOBODY = await findFreeAddress();
 
 /**
  * `command` is the rest of a line in a shell, where $BYTE is no UTF-8 and $MARK the character

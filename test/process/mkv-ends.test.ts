@@ -5,14 +5,16 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { findFreeAddress } from '../../src/node/transport/testing/free-address.ts';
 
+const UNUSED_ADDRESS = await findFreeAddress();
 const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
 /** Stands for whatever is still under way. */
 const BUSY = 'data:text/javascript,setInterval(() => {}, 2 ** 30)';
 const PATIENCE_MS = 60_000;
 
 test('mkv ends when its work is done, whatever is still under way', () => {
-  const args = ['--import', BUSY, MKV, 'status', '--endpoint', '127.0.0.1:1'];
+  const args = ['--import', BUSY, MKV, 'status', '--endpoint', UNUSED_ADDRESS];
   const { status, signal } = spawnSync(process.execPath, args, { timeout: PATIENCE_MS });
   assert.deepEqual({ status, signal }, { status: 3, signal: null });
 });

@@ -14,6 +14,7 @@ import {
   startMemoryNode,
 } from '../../src/node/server/testing/memory-node.ts';
 import { MemoryAdmin, type MemoryKv } from '../../src/node/server/testing/memory-services.ts';
+import { findFreeAddress } from '../../src/node/transport/testing/free-address.ts';
 import { until } from '../process/until.ts';
 import { BUGS, FaultyKv } from './faulty-kv.ts';
 
@@ -191,7 +192,7 @@ describe('a store that is wrong is convicted of', () => {
 
 describe('what cannot be verified', () => {
   test('nobody there: exit code 3', async () => {
-    const { code, notes } = await verify('-e', '127.0.0.1:1', '--timeout', '1s');
+    const { code, notes } = await verify('-e', await findFreeAddress(), '--timeout', '1s');
     assert.equal(code, 3);
     assert.match(notes, /No node is reachable at http:\/\/127\.0\.0\.1:1/);
   });

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import { test } from 'node:test';
+import { findFreeAddress } from '../../node/transport/testing/free-address.ts';
 import { waitUntilReady } from '../local/readiness.ts';
 import { runMkv } from '../testing/run-mkv.ts';
 
@@ -33,8 +34,8 @@ test('a node may listen at a port that browsers refuse', async (context) => {
 });
 
 test('where nobody listens at such a port, mkv says so', async () => {
-  const environment = { MKV_ENDPOINT: '127.0.0.1:1' };
+  const environment = { MKV_ENDPOINT: await findFreeAddress() };
   const { code, notes } = await runMkv(['stores'], { environment });
   assert.equal(code, 3);
-  assert.match(notes, /No node is reachable at http:\/\/127.0.0.1:1 \(connection refused\)/);
+  assert.match(notes, /No node is reachable at http:\/\/127.0.0.1:\d+ \(connection refused\)/);
 });

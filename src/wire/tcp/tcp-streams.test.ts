@@ -7,6 +7,7 @@ import { after, describe, test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { ManualClock } from '../../node/server/testing/memory-services.ts';
+import { findFreeAddress } from '../../node/transport/testing/free-address.ts';
 import {
   type OperateRequest,
   OperateResponse,
@@ -220,7 +221,7 @@ describe('dialTcp()', () => {
 
   test('says in few words that nobody is there', async () => {
     const heard = listener();
-    dial('127.0.0.1:1', heard);
+    dial(await findFreeAddress(), heard);
     assert.equal((await heard.closed)?.text, 'connection refused');
   });
 
