@@ -4,12 +4,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { attempt, wasNeverSent } from './http-attempt.ts';
-import type { HttpRequest } from './http-exchange.ts';
 
 const GET = { method: 'GET', path: '/' } as const;
-/** Never contacted, because `fetch` is replaced. */
-const NOWHERE = 'http://node.invalid';
-const SLOW_BYTES = 30;
+const SLOW_BYTES = 35;
 
 /** As fetch throws it: the system's own error is its cause. */
 function fetchFailed(code: string, syscall?: string): TypeError {
@@ -39,33 +36,31 @@ test('a request may have been sent when a connection broke, whatever the code', 
   assert.ok(!wasNeverSent(new Error('odd')));
 });
 
-/** A server whose response takes 3 s of mocked time: one byte every 100 ms. */
-function serveSlowly({ mock }: TestContext): void {
-  let nowMs = 0;
-  mock.timers.enable({ apis: ['setTimeout'] });
-  mock.method(performance, 'now', () => nowMs);
-  async function* body(signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    for (let sent = 0; sent < SLOW_BYTES; sent += 1) {
-      nowMs += 100;
-      mock.timers.tick(100);
-      signal.throwIfAborted();
-      yield Uint8Array.of(sent);
-    }
-  }
-  mock.method(globalThis, 'fetch', async (_url: string, { signal }: HttpRequest) => {
-    return { status: 200, body: body(signal) };
+/** Starts a server that sends `bytes` bytes, one every 100 ms, and resolves with its URL. */
+async function serveSlowly(context: TestContext, bytes: number): Promise<string> {
+  const server = createServer((_request, response) => {
+    let sent = 0;
+    const timer = setInterval(() => {
+      sent += 1;
+      if (sent <= bytes) response.write('.');
+      else response.end();
+    }, 100);
+    response.on('close', () => clearInterval(timer));
   });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 test('the timeout restarts with each part of a slow response', async (context) => {
-  serveSlowly(context);
-  const result = await attempt(GET, { endpoint: NOWHERE, timeoutMs: 500, totalMs: 60_000 });
+  const endpoint = await serveSlowly(context, SLOW_BYTES);
+  const result = await attempt(GET, { endpoint, timeoutMs: 3_000, totalMs: 100_000 });
   assert.equal('body' in result && result.body.length, SLOW_BYTES);
 });
 
-test('a slow response is read only until the total time is over', async (context) => {
-  serveSlowly(context);
-  const result = await attempt(GET, { endpoint: NOWHERE, timeoutMs: 500, totalMs: 500 });
+test('an endless response is read only until the total time is over', async (context) => {
+  const endpoint = await serveSlowly(context, Number.POSITIVE_INFINITY);
+  const result = await attempt(GET, { endpoint, timeoutMs: 500, totalMs: 500 });
   assert.equal('error' in result && result.error.code, 'TIMEOUT');
 });
 
