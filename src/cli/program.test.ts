@@ -92,9 +92,12 @@ test('status says that the cluster is healthy, or every reason why not', async (
   assert.match(sick.out, /- 2 shards with too few replicas\n +- store 4 \(node3\) is down/);
   const named = { shardsUnderReplicated: 2, underReplicatedShardIds: [5, 7] };
   serveCluster({ ...CLUSTER, ...named }, STORE);
-  assert.match((await mkv(['status'])).out, /- 2 shards with too few replicas \(5, 7\)\n/);
+  assert.match((await mkv(['status'])).out, /- 2 shards with too few replicas \(shards 5, 7\)\n/);
   serveCluster({ ...CLUSTER, ...named, shardsUnderReplicated: 20 }, STORE);
-  assert.match((await mkv(['status'])).out, /- 20 shards with too few replicas \(5, 7, \.\.\.\)\n/);
+  assert.match(
+    (await mkv(['status'])).out,
+    /- 20 shards with too few replicas \(shards 5, 7, \.\.\.\)\n/,
+  );
   const json: unknown = JSON.parse((await mkv(['status', '-o', 'json'])).out);
   assert.ok(typeof json === 'object' && json !== null && 'healthy' in json);
   assert.equal(json.healthy, false);
@@ -120,10 +123,13 @@ test('status and stores say how full the disks are', async () => {
   serveCluster(CLUSTER, { ...STORE, ...disk });
   const full = await mkv(['status']);
   assert.equal(full.code, 3);
-  assert.match(full.out, /- the disk of store 4 \(node3\) is 91 % full: it accepts only deletes/);
+  assert.match(
+    full.out,
+    /- the disk of store 4 \(node3\) is 91 % full: it accepts only reads and deletes/,
+  );
   assert.match((await mkv(['stores'])).out, / 2 KiB +91 % full +1.2 s ago$/m);
   serveCluster(CLUSTER, { ...STORE, ...disk, diskLevel: 'exhausted' });
-  assert.match((await mkv(['status'])).out, /is 91 % exhausted: it accepts only deletes/);
+  assert.match((await mkv(['status'])).out, /is 91 % exhausted: it accepts only reads and deletes/);
   for (const calm of [
     { ...disk, diskLevel: 'crowded' },
     { ...disk, state: 'removed' },
@@ -269,7 +275,7 @@ test('prophet replace repeats a lost request with the id that it read first', as
   });
   const { code, out } = await mkv(['-e', `${endpoint},${endpoint}`, 'prophet', 'replace', 'node1']);
   assert.equal(code, 0);
-  assert.match(out, /Start its node/);
+  assert.match(out, /If its node is stopped, start it/);
   const [read, replace] = ['GET /v1/cluster', 'POST /v1/prophet/members/node1/replace?id=2'];
   assert.deepEqual(seen, [read, replace, replace, read, read]);
   seen = [];

@@ -328,7 +328,7 @@ export class Node {
     }
     this.#ports.observer.log.warn(
       { store: this.#identity.storeId },
-      'Store was removed; the Prophet member keeps running',
+      'Store was removed; the node keeps running because it has the role prophet',
     );
     this.#link.close();
     this.#stale.close();

@@ -68,7 +68,10 @@ describe('full disks', { timeout: 300_000, skip }, () => {
     assert.deepEqual({ code, outcome, retry }, answer('DISK_FULL'));
     const { code: exitCode, output } = await mkv('status', '-e', nodes.url(2).slice(7));
     assert.equal(exitCode, 3, output);
-    assert.match(output, /the disk of store \d \(node0\) is \d\d % full: it accepts only deletes/);
+    assert.match(
+      output,
+      /the disk of store \d \(node0\) is \d\d % full: it accepts only reads and deletes/,
+    );
     const read = await call(`${nodes.url(2)}/v1/kv/${written[0]}`);
     assert.equal(read.status, 200);
     for (const key of written) {

@@ -34,7 +34,7 @@ describe("Prophet's members", { concurrency: true }, () => {
       await untilVoters(nodes, [0, 1, 2]);
       await wipe(nodes, 1);
       await assertRejected(nodes, { index: 1, flags: [] });
-      assert.match(await replaceLost(nodes, 'node1'), /Start its node/);
+      assert.match(await replaceLost(nodes, 'node1'), /If its node is stopped, start it/);
       await nodes.start(1);
       await untilVoters(nodes, [0, 1, 2]);
       await until({ what: 'three replicas', withinMs: PATIENCE_MS }, async () => {

@@ -63,7 +63,7 @@ function describeShardIds(cluster: JsonObject): string {
   const ids = cluster['underReplicatedShardIds'];
   if (!Array.isArray(ids) || ids.length === 0) return '';
   const isAll = ids.length >= numberIn(cluster, 'shardsUnderReplicated');
-  return ` (${ids.map(String).join(', ')}${isAll ? '' : ', ...'})`;
+  return ` (${ids.length === 1 ? 'shard' : 'shards'} ${ids.map(String).join(', ')}${isAll ? '' : ', ...'})`;
 }
 
 /** The number of quarantined replicas. Older releases do not report it. */
@@ -102,7 +102,7 @@ function describeFullDisk(store: JsonObject): string {
   switch (store['diskLevel']) {
     case 'full':
     case 'exhausted':
-      return `${describeDisk(store)}: it accepts only deletes`;
+      return `${describeDisk(store)}: it accepts only reads and deletes`;
     default:
       return '';
   }

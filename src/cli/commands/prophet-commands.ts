@@ -163,8 +163,8 @@ async function runRetire(
   terminal.out(
     action === 'remove'
       ? `OK, ${name} is no longer a member of Prophet. Stop its node, unless it holds a store\n`
-      : `OK, ${name} can join again. Start its node with ${start}.\n` +
-          'A running node joins automatically. ' +
+      : `OK, ${name} can join again. If its node is stopped, start it with ${start}.\n` +
+          'If it is running, it rejoins by itself. ' +
           '`mkv prophet list` shows when it is a voter\n',
   );
 }

@@ -156,7 +156,7 @@ export async function claimMember(options: ProphetStartOptions): Promise<void> {
 export function lostDiskError(name: string): DiskFaultError {
   return new DiskFaultError(
     'forgottenMember',
-    `Prophet member ${name} previously ran with another data directory and has lost its votes. ` +
+    `Prophet member ${name} previously ran with another data directory and has lost its Raft state. ` +
       'On Kubernetes, the operator replaces the member unless failover.mode is Manual. Otherwise, ' +
       `restore the old directory, or run \`mkv prophet replace ${name}\` and restart this node`,
   );

@@ -339,7 +339,11 @@ export class Replica {
     if (leader === this.replicaId || seen.leader === this.replicaId) {
       turn.effect({ type: 'changed', shardId: this.shardId } satisfies Effect);
     }
-    this.#observer.log.info({ shard: this.shardId, leader, term }, 'Shard has a leader');
+    const leaderStore = replicaById(this.meta, leader)?.storeId;
+    this.#observer.log.info(
+      { shard: this.shardId, leader, leaderStore, term },
+      'Shard has a leader',
+    );
     this.#observer.metrics.count('matrixkv_raft_leader_changes_total');
   }
 

@@ -16,7 +16,7 @@ export interface CommitClaim {
   readonly confVersion: number;
 }
 
-/** How many earlier configurations may have decided a claim. Its message names only the newest. */
+/** How many configurations, counting back from the newest, may have decided a claim. */
 const CONFS_BACK = 3;
 
 interface ShardLogs {

@@ -37,7 +37,7 @@ interface Incoming {
 
 /** A request may arrive in this many chunks of any size. */
 const PIECES_MIN = 16;
-/** The minimum average size of more chunks. A small chunk costs far more memory than it holds. */
+/** Beyond that, the average chunk must be this large: a small one costs more than it holds. */
 const PIECE_BYTES_MIN = 1024;
 
 export class FastPathConnection {
