@@ -21,7 +21,7 @@ export interface FastPathHost {
   accountOf(socket: Socket): Account;
   /** True once the server shuts down. Every response is then the last of its connection. */
   readonly isClosing: boolean;
-  /** Returns undefined if the request needs the full router. */
+  /** Returns undefined if the request needs `RouteMatcher.find`. */
   routeOf(request: FastPathRequest): Route | undefined;
   /** The last header lines of a response. */
   connectionLines(isLast: boolean): string;

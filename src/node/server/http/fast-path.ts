@@ -7,8 +7,8 @@ import type { Socket } from 'node:net';
 import { type Clock, every, formatHttpDate, type Timer } from '../../../kernel/clock.ts';
 import type { Account } from '../admission.ts';
 import type { Route } from '../routes/route.ts';
+import type { RouteMatcher } from '../routes/route-matcher.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
-import type { Router } from '../routes/router.ts';
 import { FastPathConnection, type FastPathHost } from './fast-path-connection.ts';
 import type { FastPathRequest } from './fast-path-request.ts';
 import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
@@ -16,7 +16,7 @@ import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
 export interface FastPathOptions {
   readonly server: Server;
   readonly clock: Clock;
-  readonly router: Router;
+  readonly matcher: RouteMatcher;
   readonly runner: RouteRunner;
   readonly accountOf: (socket: Socket) => Account;
 }
@@ -31,7 +31,7 @@ export class FastPath implements FastPathHost, ClosesIdle {
   readonly #server: Server;
   /** The `connection` listeners of Node's server. */
   readonly #listeners: ReturnType<Server['listeners']>;
-  readonly #router: Router;
+  readonly #matcher: RouteMatcher;
   readonly #connections = new Set<FastPathConnection>();
   /** Includes the sockets that were handed to Node's server. */
   readonly #sockets = new Set<Socket>();
@@ -41,12 +41,12 @@ export class FastPath implements FastPathHost, ClosesIdle {
   #date = '';
 
   /** Takes over the server's new connections. */
-  constructor({ server, clock, router, runner, accountOf }: FastPathOptions) {
+  constructor({ server, clock, matcher, runner, accountOf }: FastPathOptions) {
     this.clock = clock;
     this.runner = runner;
     this.accountOf = accountOf;
     this.#server = server;
-    this.#router = router;
+    this.#matcher = matcher;
     this.#listeners = server.listeners('connection');
     server.removeAllListeners('connection').on('connection', (socket) => this.#take(socket));
     this.#watch = every(clock, WATCH_INTERVAL_MS, () => this.#checkIdle());
@@ -89,7 +89,7 @@ export class FastPath implements FastPathHost, ClosesIdle {
   }
 
   routeOf({ method, url }: FastPathRequest): Route | undefined {
-    return this.#router.findExact(method, url);
+    return this.#matcher.findExact(method, url);
   }
 
   connectionLines(isLast: boolean): string {

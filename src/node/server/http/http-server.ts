@@ -7,7 +7,7 @@
 // 3. `http-connection.ts` orders the pipelined requests that Node has parsed, and
 //    `request-handler.ts` serves them.
 //
-// Both paths use the same routes (`route-table.ts`), `Router` and `RouteRunner`.
+// Both paths use the same routes (`route-table.ts`), `RouteMatcher` and `RouteRunner`.
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -16,9 +16,9 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { Admission } from '../admission.ts';
 import { assertLimits } from '../limits.ts';
+import { RouteMatcher } from '../routes/route-matcher.ts';
 import { RouteRunner } from '../routes/route-runner.ts';
 import { allRoutes, type RouteOptions } from '../routes/route-table.ts';
-import { Router } from '../routes/router.ts';
 import { SharedPort, type SharedPortOptions } from '../shared-port.ts';
 import { FastPath } from './fast-path.ts';
 import { manageConnections } from './http-connection.ts';
@@ -80,7 +80,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const service = {
-    router: new Router(allRoutes(options)),
+    matcher: new RouteMatcher(allRoutes(options)),
     runner: new RouteRunner(options),
     accountOf: socketAccounts(admission),
   };

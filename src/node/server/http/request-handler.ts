@@ -9,13 +9,13 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
 import { errorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';
+import type { RouteMatch, RouteMatcher } from '../routes/route-matcher.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
-import type { RouteMatch, Router } from '../routes/router.ts';
 import type { Exchange } from './http-connection.ts';
 import { announcedBytes, readBody, skipBody } from './request-body.ts';
 
 export interface RequestHandlerOptions {
-  readonly router: Router;
+  readonly matcher: RouteMatcher;
   readonly runner: RouteRunner;
   readonly admission: Admission;
   readonly accountOf: (socket: Socket) => Account;
@@ -55,7 +55,7 @@ export class RequestHandler {
     const rawUrl = originForm(url);
     let match: RouteMatch | undefined;
     try {
-      match = this.#options.router.find(method, rawUrl);
+      match = this.#options.matcher.find(method, rawUrl);
     } catch (error) {
       this.#send(exchange, errorResponse(MatrixError.from(error)));
       return;
@@ -73,7 +73,7 @@ export class RequestHandler {
     }
     const respond = (): void => {
       if (!request.complete && hasBody(request)) closeAfter(response);
-      this.#send(exchange, this.#options.router.noRouteResponse(request.method ?? '', rawUrl));
+      this.#send(exchange, this.#options.matcher.noRouteResponse(request.method ?? '', rawUrl));
     };
     if (shouldReadBody(request)) skipBody(request, respond);
     else respond();

@@ -15,7 +15,7 @@ export interface RouteMatch {
 /** Longer than any id or node name. */
 const PARAM_LENGTH_MAX = 100;
 
-export class Router {
+export class RouteMatcher {
   readonly #routes: readonly Route[];
   readonly #byPath: ReadonlyMap<string, readonly Route[]>;
 
