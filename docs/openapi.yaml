@@ -484,7 +484,7 @@ paths:
       description: >-
         The node is ready if its replicas are open, its store has joined the cluster and is not draining, its disk has
         space for deletes, and it is not shutting down. Warnings do not fail the probe. For example, it is only a
-        warning if Prophet has no leader, because reads and writes continue without one.
+        warning if Prophet has no leader, because shards with a quorum serve without one.
       parameters:
         - $ref: '#/components/parameters/verbose'
       responses:

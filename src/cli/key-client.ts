@@ -24,13 +24,13 @@ export async function withClient<Value>(
   }
 }
 
-const CHECK_QUORUM = '. Run `mkv status` to see whether the cluster has a quorum';
+const CHECK_STATUS = '. Run `mkv status` to check the cluster';
 
 /** Appended to the message of an error. */
 const REMEDIES: Partial<Record<ErrorCode, string>> = {
   UNAVAILABLE: ': start a local cluster with `npm start`, or specify a node with --endpoint',
-  TIMEOUT: CHECK_QUORUM,
-  OUTCOME_UNKNOWN: CHECK_QUORUM,
+  TIMEOUT: CHECK_STATUS,
+  OUTCOME_UNKNOWN: CHECK_STATUS,
   DISK_FULL: ' (DISK_FULL)',
 };
 

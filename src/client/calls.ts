@@ -186,6 +186,10 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   timeout(options: MatrixErrorOptions): MatrixError {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.failureReason;
-    return new MatrixError('TIMEOUT', `No node completed the call in time: ${reason}`, options);
+    // A node that waits for a shard's leader looks the same from here as one that hangs.
+    const hasTimedOut = cause instanceof MatrixError && cause.code === 'TIMEOUT';
+    const hint = hasTimedOut ? '. Either the shard has no quorum, or the node is unresponsive' : '';
+    const text = `No node completed the call in time: ${reason}${hint}`;
+    return new MatrixError('TIMEOUT', text, options);
   }
 }

@@ -26,8 +26,9 @@ export type { Client };
 export { MatrixError };
 
 /**
- * Connects to a cluster and resolves when a node has responded. If no node responds, it rejects
- * with TIMEOUT, or with UNAVAILABLE if `waitForReady` is false. The message gives the reason.
+ * Connects to a cluster and resolves when a node has located the first shard. Rejects with TIMEOUT
+ * if no node can, for example without a quorum, or with UNAVAILABLE if no node is reachable and
+ * `waitForReady` is false. The message gives the reason.
  */
 export async function connect(options: ClientOptions): Promise<Client> {
   const endpoints = toAddresses(options?.endpoints);

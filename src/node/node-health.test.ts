@@ -65,7 +65,7 @@ test('lesson 21: a Prophet without a leader is a warning, and keeps nobody away'
   health.member('voter');
   assert.deepEqual(problemsOf(health), []);
   const member = health.report().checks.find(({ name }) => name === 'prophet');
-  assert.match(member?.warning ?? '', /^Prophet has no leader: reads and writes continue/);
+  assert.match(member?.warning ?? '', /^Prophet has no leader: shards with a quorum continue/);
 });
 
 test('a store that is being emptied is not ready, until it is removed', () => {

@@ -33,7 +33,7 @@ export interface NodeHealthOptions {
 const CORRUPT_LISTED_MAX = 3;
 
 const LEADERLESS =
-  'Prophet has no leader: reads and writes continue, but no replica is replaced or moved until a majority of the members is up';
+  'Prophet has no leader: shards with a quorum continue to serve, but no replica is replaced or moved until a majority of the members is up';
 
 const NOT_VOTING = {
   joining: 'this node is joining Prophet and does not vote yet',

@@ -114,7 +114,7 @@ describe('a store beside a member of Prophet', () => {
   const member = (replicaId: number, isHealthyStore: boolean) => {
     return { replicaId, isUp: true, isCaughtUp: isHealthyStore, isLearner: false };
   };
-  const fixed = 'the disk also belongs to a Prophet member, which must be removed first';
+  const fixed = 'the disk cannot be discarded until its Prophet member is removed';
 
   test('is restarted only while the other members are a majority', () => {
     const world = worldOf(3, [[1, 2, 3]]);

@@ -46,7 +46,7 @@ export function checkSafety(cluster: ClusterInfo, query: SafetyQuery): SafetyRes
   ];
   const forget = [checkShardQuorums(cluster, query, { isPermanent: true })];
   if (prophet !== undefined) {
-    const text = 'the disk also belongs to a Prophet member, which must be removed first';
+    const text = 'the disk cannot be discarded until its Prophet member is removed';
     forget.push({ blockers: [text], warnings: [] });
   }
   const findings = [...restart, ...forget];

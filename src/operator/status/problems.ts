@@ -70,7 +70,7 @@ export function outagesOf(world: World): readonly Problem[] {
   if (!hasServed(world) || database === 'unreachable') return [];
   if (database === 'leaderless') {
     const text =
-      'Prophet has no leader: reads and writes continue, but no replica is repaired. ' +
+      'Prophet has no leader: shards with a quorum continue to serve, but no replica is repaired. ' +
       'If most of its volumes are permanently lost, see docs/operate/recovery.md';
     return [{ reason: 'ProphetQuorumLost', text }];
   }
