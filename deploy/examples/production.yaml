@@ -1,5 +1,7 @@
 # A production cluster with all commonly used fields. Omitted fields have defaults;
 # `kubectl explain mkv.spec --recursive` and docs/reference/crd.md list all fields.
+# It needs the namespace `orders`, the StorageClass `fast-ssd`, the PriorityClass `database`,
+# and zone labels on the Nodes.
 apiVersion: matrixkv.io/v1alpha1
 kind: MatrixKVCluster
 metadata:
