@@ -145,7 +145,7 @@ spec:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           default: 2Gi
-                          description: The size of each volume, at least 64Mi. It can be increased, and lowered again only until the volume has grown.
+                          description: The size of each volume, at least 64Mi. It can only be increased, but you can revert an increase until the volume has been expanded.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
                               message: 'must be a size of at least 64Mi, such as 20Gi'
@@ -249,7 +249,7 @@ spec:
                         size:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
-                          description: The size of each volume, at least 64Mi. It can be increased, and lowered again only until the volume has grown.
+                          description: The size of each volume, at least 64Mi. It can only be increased, but you can revert an increase until the volume has been expanded.
                           x-kubernetes-validations:
                             - rule: isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Mi'))
                               message: 'must be a size of at least 64Mi, such as 20Gi'
@@ -334,7 +334,7 @@ spec:
                   x-kubernetes-validations:
                     - rule: duration(self.replaceAfter) >= duration(self.downAfter)
                       fieldPath: .replaceAfter
-                      message: must not be shorter than downAfter, because re-replication precedes volume replacement
+                      message: must not be shorter than downAfter, so that re-replication has time to finish first
                   properties:
                     mode:
                       type: string
