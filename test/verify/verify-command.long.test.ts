@@ -194,7 +194,7 @@ describe('what cannot be verified', () => {
   test('nobody there: exit code 3', async () => {
     const { code, notes } = await verify('-e', await findFreeAddress(), '--timeout', '1s');
     assert.equal(code, 3);
-    assert.match(notes, /No node is reachable at http:\/\/127\.0\.0\.1:1/);
+    assert.match(notes, /No node is reachable at http:\/\/127\.0\.0\.1:\d+ /);
   });
 
   test('a cluster that refuses everything: exit code 3, as nothing was judged', async () => {
