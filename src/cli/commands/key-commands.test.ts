@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { type ErrorCode, MatrixError, type Outcome } from '../../kernel/errors.ts';
 import { type MemoryNode, startMemoryNode } from '../../node/server/testing/memory-node.ts';
+import { findFreeAddress } from '../../node/transport/testing/free-address.ts';
 import { writeCluster } from '../local/cluster-file.ts';
 import { openControl } from '../local/control-channel.ts';
 import { DEFAULT_DIRECTORY } from '../local/directory.ts';
@@ -31,16 +32,6 @@ function mkv(args: readonly string[], input = '', more: Environment = {}): Promi
 async function put(key: string, value: string): Promise<void> {
   const write = { key: Buffer.from(key, 'latin1'), value: Buffer.from(value, 'latin1') };
   await node.kv.put(write, { deadline: Number.POSITIVE_INFINITY });
-}
-
-/** A port where nobody listens. */
-async function gonePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen({ host: '127.0.0.1', port: 0 }, resolve));
-  const address = server.address();
-  assert.ok(typeof address === 'object' && address !== null);
-  await new Promise((resolve) => server.close(resolve));
-  return address.port;
 }
 
 test('get prints the bytes of the value and nothing else', async () => {
@@ -164,7 +155,7 @@ test('errors become one sentence and an exit code, or JSON', async () => {
 });
 
 test('the next node is tried when one is away, and when all are that is said at once', async () => {
-  const gone = `127.0.0.1:${await gonePort()}`;
+  const gone = await findFreeAddress();
   const result = await mkv(['-e', `${gone},${endpoint}`, 'set', 'k', 'v']);
   assert.equal(result.out, 'OK, version 1 (new key)\n');
   for (const args of [['get', 'k'], ['set', 'k', 'v'], ['scan']]) {
@@ -220,7 +211,7 @@ test('without an endpoint the local cluster that runs here is asked, whatever it
     });
     const control = await openControl(DEFAULT_DIRECTORY, async () => ({}));
     const found = await mkv(['get', 'greeting'], '', none);
-    const gone = `127.0.0.1:${await gonePort()}`;
+    const gone = await findFreeAddress();
     const named = await mkv(['get', 'greeting', '-e', gone], '', none);
     await control.close();
     assert.deepEqual(found, { code: 0, out: 'hello', notes: '' });
