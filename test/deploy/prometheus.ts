@@ -1,5 +1,5 @@
-// Runs Prometheus for one test, on a free loopback port and in its own directory. It scrapes the
-// nodes of a local cluster as if they were pods.
+// Runs Prometheus for one test, on a free loopback port and in its own directory. It scrapes and
+// evaluates rules every second.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,10 +12,11 @@ import type { Program } from './programs.ts';
 
 const READY_MS_MAX = 30_000;
 
-/** The target labels that Prometheus adds to a pod's metrics. */
-export interface Target {
-  readonly address: string;
-  readonly labels: Readonly<Record<string, string>>;
+export interface PrometheusOptions {
+  /** The `scrape_configs` of its configuration. */
+  readonly scrapeConfigs: readonly object[];
+  /** Absolute paths. */
+  readonly ruleFiles?: readonly string[];
 }
 
 export interface Series {
@@ -34,11 +35,11 @@ export class Prometheus {
     this.#process = options.process;
   }
 
-  static async start(program: Program, targets: readonly Target[]): Promise<Prometheus> {
+  static async start(program: Program, options: PrometheusOptions): Promise<Prometheus> {
     const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(1)]);
     const config = join(directory, 'prometheus.json');
     // JSON is valid YAML.
-    await writeFile(config, JSON.stringify(configuration(targets)));
+    await writeFile(config, JSON.stringify(configuration(options)));
     const process = startCommand([
       must(program.path, 'The program was found'),
       `--config.file=${config}`,
@@ -61,11 +62,15 @@ export class Prometheus {
 
   /** Throws Prometheus' error if it cannot parse the expression. */
   async query(expression: string): Promise<readonly Series[]> {
-    const body = new URLSearchParams({ query: expression });
-    const response = await fetch(`${this.#url}/api/v1/query`, { method: 'POST', body });
+    return (await this.get<{ result: Series[] }>('query', { query: expression })).result;
+  }
+
+  /** Returns the `data` of `/api/v1/<path>`, whose shape the caller knows from Prometheus' API. */
+  async get<Data>(path: string, parameters: Readonly<Record<string, string>> = {}): Promise<Data> {
+    const response = await fetch(`${this.#url}/api/v1/${path}?${new URLSearchParams(parameters)}`);
     const { status, error, data } = await response.json();
-    if (status !== 'success') throw new Error(`${error} in ${expression}`);
-    return data.result;
+    if (status !== 'success') throw new Error(`${error} in ${path} ${JSON.stringify(parameters)}`);
+    return data;
   }
 
   async close(): Promise<void> {
@@ -75,14 +80,10 @@ export class Prometheus {
   }
 }
 
-function configuration(targets: readonly Target[]): object {
+function configuration({ scrapeConfigs, ruleFiles = [] }: PrometheusOptions): object {
   return {
-    global: { scrape_interval: '1s', scrape_timeout: '1s' },
-    scrape_configs: [
-      {
-        job_name: 'matrixkv',
-        static_configs: targets.map(({ address, labels }) => ({ targets: [address], labels })),
-      },
-    ],
+    global: { scrape_interval: '1s', scrape_timeout: '1s', evaluation_interval: '1s' },
+    rule_files: ruleFiles,
+    scrape_configs: scrapeConfigs,
   };
 }

@@ -1,0 +1,230 @@
+// The alert rules. Each alert has a section in docs/operate/runbook.md, and cases in
+// test/monitoring/alert-cases.yaml. The rules cover every cluster in a Prometheus separately.
+
+import {
+  ANY_NODE_METRIC,
+  CLUSTER_LABELS,
+  NODE_LABELS,
+  prophetGauge,
+  prophetLeader,
+  unreachableStores,
+} from './promql.ts';
+
+interface Alert {
+  readonly name: string;
+  /** Critical means that requests fail or data is at risk now. */
+  readonly severity: 'warning' | 'critical';
+  /** The alert fires if any of these expressions has a result. */
+  readonly when: readonly string[];
+  readonly for?: string;
+  readonly summary: string;
+  readonly description: string;
+}
+
+const BY_CLUSTER = `by (${CLUSTER_LABELS})`;
+const ON_CLUSTER = `on (${CLUSTER_LABELS})`;
+const BY_NODE = `by (${NODE_LABELS})`;
+const BY_OPERATOR = 'by (namespace, matrixkv_operator)';
+const EVERY_CLUSTER = { scope: '', by: CLUSTER_LABELS };
+
+const NAMESPACE = '{{ with $labels.namespace }}{{ . }}/{{ end }}';
+const CLUSTER_NAME = `cluster ${NAMESPACE}{{ or $labels.matrixkv_cluster "(unnamed)" }}`;
+const NODE_NAME = `{{ $labels.instance }} of ${CLUSTER_NAME}`;
+
+const TARGETS = 'up{matrixkv_cluster!=""}';
+const CONDITION = 'matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace=""';
+const STARTS = 'process_start_time_seconds{matrixkv_cluster!=""}';
+
+/**
+ * A rolling restart keeps some store unreachable for much longer than one restart does. Only a
+ * node's first restart in an hour counts, so that a crash loop cannot suppress an alert.
+ */
+const UNLESS_ROLLING = `unless ${ON_CLUSTER} (changes(${STARTS}[5m]) > 0 and changes(${STARTS}[1h]) == 1)`;
+
+export function ruleFile(): object {
+  const alerts = [...scrapeAlerts(), ...quorumAlerts(), ...resourceAlerts(), ...integrityAlerts()];
+  return { groups: [{ name: 'matrixkv', rules: [...alerts, operatorAlert()].map(toRule) }] };
+}
+
+function scrapeAlerts(): readonly Alert[] {
+  const storesUp = `max ${BY_CLUSTER} (matrixkv_prophet_stores{matrixkv_cluster!="",state="up"} > 0)`;
+  const dataTargets = `count ${BY_CLUSTER} (${TARGETS} unless on (${NODE_LABELS}) matrixkv_node_role{role="data"} == 0)`;
+  const seen = `group ${BY_CLUSTER} (last_over_time(${TARGETS}[1h]))`;
+  const available = clustersOf(`${CONDITION},type="Available"} == 1`);
+  const forgotten = `last_over_time(${CONDITION}}[2h]) unless on (namespace, name) ${CONDITION}}`;
+  const deleted = `(${clustersOf(forgotten)} and on () matrixkv_operator_leads == 1)`;
+  return [
+    {
+      name: 'MatrixKVTargetAbsent',
+      severity: 'warning',
+      when: [
+        `max ${BY_NODE} (${TARGETS}) == 0`,
+        // Prophet knows how many nodes there should be, so a scale-in does not look like a loss.
+        `${storesUp} unless ${dataTargets} >= ${storesUp}`,
+      ],
+      for: '5m',
+      summary: 'Prometheus does not scrape a MatrixKV node.',
+      description: `{{ with $labels.instance }}Scrapes of {{ . }} fail{{ else }}A running data node is missing from service discovery{{ end }} in ${CLUSTER_NAME}.`,
+    },
+    {
+      name: 'MatrixKVTargetAbsent',
+      severity: 'critical',
+      when: [`(${seen} or ${available}) unless ${ON_CLUSTER} ${TARGETS} == 1 unless ${deleted}`],
+      for: '5m',
+      summary: 'Prometheus does not scrape any node of a MatrixKV cluster.',
+      description: `All nodes of ${CLUSTER_NAME} are down or missing from service discovery, so no other alert can fire for it.`,
+    },
+  ];
+}
+
+function quorumAlerts(): readonly Alert[] {
+  const leaderless = prophetGauge('matrixkv_prophet_shards_without_leader', EVERY_CLUSTER);
+  const underReplicated = prophetGauge('matrixkv_prophet_shards_under_replicated', EVERY_CLUSTER);
+  // The failure that takes a shard's quorum often takes Prophet's too. The nodes' own view then
+  // counts, without their replica of Prophet's group.
+  const leaderlessOnNode = `round((1 - matrixkv_raft_has_leader) * matrixkv_store_shards) - ignoring (role) matrixkv_node_role{role="prophet"}`;
+  const unlessProphetLeads = `unless ${ON_CLUSTER} ${prophetLeader('')}`;
+  return [
+    {
+      name: 'MatrixKVShardWithoutLeader',
+      severity: 'critical',
+      when: [
+        `${acrossFailover(leaderless)} > 0`,
+        `max ${BY_CLUSTER} (${leaderlessOnNode}) > 0 ${unlessProphetLeads}`,
+      ],
+      for: '2m',
+      summary: 'MatrixKV shards have no leader.',
+      description: `At least {{ $value }} shards of ${CLUSTER_NAME} have no leader. Requests for their keys fail.`,
+    },
+    {
+      name: 'MatrixKVShardUnderReplicated',
+      severity: 'warning',
+      when: [`${acrossFailover(underReplicated)} > 0 ${UNLESS_ROLLING}`],
+      // Re-replication starts 5 minutes after a store has failed.
+      for: '10m',
+      summary: 'MatrixKV shards have too few live replicas.',
+      description: `{{ $value }} shards of ${CLUSTER_NAME} have fewer live replicas than the replication factor.`,
+    },
+    {
+      name: 'MatrixKVStoreDown',
+      severity: 'warning',
+      when: [`${acrossFailover(unreachableStores(EVERY_CLUSTER))} > 0 ${UNLESS_ROLLING}`],
+      for: '5m',
+      summary: 'A MatrixKV store sends no heartbeats.',
+      description: `Prophet receives no heartbeats from {{ $value }} of the stores of ${CLUSTER_NAME}.`,
+    },
+    {
+      name: 'MatrixKVProphetWithoutLeader',
+      severity: 'critical',
+      when: [`group ${BY_CLUSTER} (${ANY_NODE_METRIC}) ${unlessProphetLeads}`],
+      for: '2m',
+      summary: "MatrixKV's placement service has no leader.",
+      description: `Prophet has no leader in ${CLUSTER_NAME}. No shard is repaired, moved or split.`,
+    },
+  ];
+}
+
+function resourceAlerts(): readonly Alert[] {
+  const diskLevel = `max ${BY_NODE} (matrixkv_node_disk_level)`;
+  const fsyncs = `sum by (${NODE_LABELS}, le) (rate(matrixkv_storage_wal_fsync_seconds_bucket[5m]))`;
+  const requests = (where: string): string =>
+    `sum ${BY_CLUSTER} (rate(matrixkv_requests_total${where}[5m]))`;
+  return [
+    {
+      name: 'MatrixKVDiskFilling',
+      severity: 'warning',
+      when: [`${diskLevel} >= 1`],
+      for: '5m',
+      summary: 'The disk of a MatrixKV node is filling up.',
+      description: `The disk of ${NODE_NAME} is above --disk-crowded-percent and receives no new replicas.`,
+    },
+    {
+      name: 'MatrixKVDiskFilling',
+      severity: 'critical',
+      when: [`${diskLevel} >= 2`],
+      for: '1m',
+      summary: 'The disk of a MatrixKV node is full.',
+      description: `The disk of ${NODE_NAME} is above --disk-full-percent and rejects new data.`,
+    },
+    {
+      name: 'MatrixKVSlowFsync',
+      severity: 'warning',
+      when: [`histogram_quantile(0.99, ${fsyncs}) > 0.25`],
+      // Longer than the window, so that a single stall does not fire it.
+      for: '10m',
+      summary: 'The disk of a MatrixKV node is slow.',
+      description: `The 99th percentile of the WAL's fsync latency on ${NODE_NAME} is {{ $value | humanizeDuration }}.`,
+    },
+    {
+      name: 'MatrixKVOverloaded',
+      severity: 'warning',
+      when: [`${requests('{code="OVERLOADED"}')} / ${requests('')} > 0.01`],
+      for: '10m',
+      summary: 'A MatrixKV cluster rejects requests because it is overloaded.',
+      description: `{{ $value | humanizePercentage }} of the requests to ${CLUSTER_NAME} fail with OVERLOADED.`,
+    },
+  ];
+}
+
+/** These fire at once and outlast the automatic repair, which may finish between two scrapes. */
+function integrityAlerts(): readonly Alert[] {
+  return [
+    {
+      name: 'MatrixKVCorruptReplica',
+      severity: 'warning',
+      when: [
+        `max ${BY_NODE} (matrixkv_store_quarantined) > 0`,
+        `max ${BY_NODE} (increase(matrixkv_store_quarantined_total[30m])) > 0`,
+      ],
+      summary: 'A MatrixKV node has found a corrupt replica.',
+      description: `Node ${NODE_NAME} has quarantined a corrupt replica.`,
+    },
+    {
+      name: 'MatrixKVHashMismatch',
+      severity: 'critical',
+      when: [
+        `max ${BY_NODE} (increase(matrixkv_shard_hash_checks_total{result="different"}[30m])) > 0`,
+      ],
+      summary: 'The replicas of a MatrixKV shard hold different data.',
+      description: `A consistency check on ${NODE_NAME} found that the replicas of a shard differ. The log of that node names the shard.`,
+    },
+  ];
+}
+
+function operatorAlert(): Alert {
+  const seen = `group ${BY_OPERATOR} (last_over_time(up{matrixkv_operator!=""}[1h]))`;
+  return {
+    name: 'MatrixKVOperatorNotReconciling',
+    severity: 'warning',
+    when: [
+      `${seen} unless group ${BY_OPERATOR} (matrixkv_operator_leads == 1)`,
+      `group ${BY_OPERATOR} (matrixkv_operator_failing_clusters > 0)`,
+      `group ${BY_OPERATOR} (matrixkv_operator_longest_running_reconcile_seconds > 120)`,
+    ],
+    for: '10m',
+    summary: 'The MatrixKV operator does not reconcile its clusters.',
+    description: `Operator ${NAMESPACE}{{ $labels.matrixkv_operator }} has no leader, or a reconcile keeps failing or is stuck.`,
+  };
+}
+
+/** Prophet's gauges are absent for some seconds after a failover, which would reset the alert. */
+function acrossFailover(gauge: string): string {
+  return `last_over_time((${gauge})[2m:15s])`;
+}
+
+/** Gives the operator's conditions the labels that the nodes of their cluster have. */
+function clustersOf(conditions: string): string {
+  return `group ${BY_CLUSTER} (label_replace(${conditions}, "matrixkv_cluster", "$1", "name", "(.+)"))`;
+}
+
+function toRule({ name, severity, when, summary, description, ...timing }: Alert): object {
+  const runbook = `docs/operate/runbook.md#${name.toLowerCase()}`;
+  return {
+    alert: name,
+    // `or` has the lowest precedence.
+    expr: when.join('\nor\n'),
+    ...timing,
+    labels: { severity },
+    annotations: { summary, description, runbook },
+  };
+}

@@ -1,0 +1,171 @@
+// Replication: proposals, leadership, followers, snapshots, splits and consistency checks.
+
+import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard';
+import { dashboard, type Lines } from '../dashboard.ts';
+import { graph, nodeGraph, tile } from '../panels.ts';
+import {
+  byDataNode,
+  CLUSTER,
+  NODES,
+  PER_NODE,
+  quantile,
+  rate,
+  select,
+  sum,
+  total,
+} from '../promql.ts';
+
+const P99 = { ...PER_NODE, at: 0.99 };
+const HASH_CHECKS = 'matrixkv_shard_hash_checks_total';
+const SNAPSHOTS = 'matrixkv_shard_snapshots_total';
+
+export function raftAndShards(): Dashboard {
+  return dashboard({
+    uid: 'matrixkv-raft',
+    title: 'Raft and shards',
+    description: 'Replication, leadership and snapshots of the shards of one MatrixKV cluster.',
+    rows: {
+      'In the selected time range': totals(),
+      Proposals: proposals(),
+      'Leaders and followers': leadership(),
+      'Snapshots and shards': shards(),
+    },
+  });
+}
+
+function totals(): Lines {
+  const scope = CLUSTER;
+  return [
+    [
+      tile('Elections', {
+        description: 'Splits and leader transfers cause elections too.',
+        query: total('matrixkv_raft_elections_total', { scope }),
+      }),
+      tile('Snapshots sent', {
+        description: 'A new replica needs a snapshot, and so does one that is far behind.',
+        query: total(SNAPSHOTS, { scope, where: 'direction="sent",result="ok"' }),
+      }),
+      tile('Replicas quarantined', {
+        description: 'Replicas that were found corrupt, including those that are repaired by now.',
+        query: total('matrixkv_store_quarantined_total', { scope }),
+        colors: { green: 0, orange: 1 },
+      }),
+      tile('Hash mismatches', {
+        description: 'Consistency checks that found different data on the replicas of a shard.',
+        query: total(HASH_CHECKS, { scope, where: 'result="different"' }),
+        colors: { green: 0, red: 1 },
+      }),
+    ],
+  ];
+}
+
+function proposals(): Lines {
+  return [
+    [
+      graph('Proposals', {
+        description:
+          'Writes proposed by leaders. Unknown means that the leader stepped down first.',
+        queries: { '{{result}}': rate('matrixkv_shard_proposals_total', { by: 'result' }) },
+        unit: 'ops',
+        colors: { applied: 'green', refused: 'orange', unknown: 'red' },
+      }),
+      nodeGraph('Pending proposals', {
+        description: 'Proposals that the leaders on each node have not applied yet.',
+        query: sum('matrixkv_raft_proposals_pending', PER_NODE),
+      }),
+      nodeGraph('Commit latency, p99', {
+        description: "From the leader's append until a quorum has the entry on disk.",
+        query: quantile('matrixkv_raft_commit_seconds', P99),
+        unit: 's',
+      }),
+      nodeGraph('Apply latency, p99', {
+        description: 'The time to apply one batch of committed entries.',
+        query: quantile('matrixkv_raft_apply_seconds', P99),
+        unit: 's',
+      }),
+    ],
+  ];
+}
+
+function leadership(): Lines {
+  const leaderless = `(1 - ${select('matrixkv_raft_has_leader', NODES)})`;
+  return [
+    [
+      nodeGraph('Leaders', {
+        description: 'Shards that each node leads.',
+        query: byDataNode('matrixkv_store_replicas', 'role="leader"'),
+      }),
+      nodeGraph('Elections by node', {
+        description: 'A steady rate without splits or moves points to a slow disk, CPU or network.',
+        query: rate('matrixkv_raft_elections_total', PER_NODE),
+        unit: 'ops',
+      }),
+      nodeGraph('Replicas without a leader', {
+        description: "Each node's own view, which includes Prophet's group and needs no quorum.",
+        query: `round(${leaderless} * ${select('matrixkv_store_shards', NODES)})`,
+      }),
+    ],
+    [
+      graph('Followers that are not replicating', {
+        description: 'Followers that their leader cannot reach (probe), or that need a snapshot.',
+        queries: {
+          '{{state}}': sum('matrixkv_raft_followers', { where: 'state!="replicate"', by: 'state' }),
+        },
+        colors: { probe: 'orange', snapshot: 'blue' },
+      }),
+      nodeGraph('Follower lag', {
+        description: "The most committed entries that a follower lacks, by its leader's node.",
+        query: sum('matrixkv_raft_follower_lag_entries', PER_NODE),
+      }),
+      graph('Dropped messages', {
+        description: 'Messages to other nodes, by reason. Raft retransmits them.',
+        queries: { '{{reason}}': rate('matrixkv_transport_dropped_total', { by: 'reason' }) },
+        unit: 'ops',
+      }),
+    ],
+  ];
+}
+
+function shards(): Lines {
+  return [
+    [
+      graph('Snapshots', {
+        description: 'Snapshot transfers that have ended.',
+        queries: { '{{direction}}, {{result}}': rate(SNAPSHOTS, { by: 'direction, result' }) },
+        unit: 'ops',
+      }),
+      nodeGraph('Snapshot traffic', {
+        description: 'By sender. --copy-rate limits the rate of new replicas per receiver.',
+        query: rate('matrixkv_shard_snapshot_sent_bytes_total', PER_NODE),
+        unit: 'binBps',
+      }),
+      nodeGraph('Snapshot duration, p99', {
+        description: 'Of successful transfers, by sender.',
+        query: quantile('matrixkv_shard_snapshot_send_seconds', P99),
+        unit: 's',
+      }),
+      nodeGraph('Raft log memory', {
+        description: 'The log entries that each node keeps in memory.',
+        query: sum('matrixkv_raft_log_bytes', PER_NODE),
+        unit: 'bytes',
+      }),
+    ],
+    [
+      nodeGraph('Splits by node', {
+        description: 'A leader splits its shard when it exceeds --shard-capacity.',
+        query: rate('matrixkv_shard_splits_total', PER_NODE),
+        unit: 'ops',
+      }),
+      nodeGraph('Hibernating replicas', {
+        description: 'Replicas of idle shards, which send no heartbeats.',
+        query: sum('matrixkv_store_shards_asleep', PER_NODE),
+      }),
+      graph('Consistency checks', {
+        description: "Comparisons of a shard's replicas, by default once a day for each shard.",
+        queries: { '{{result}}': rate(HASH_CHECKS, { by: 'result' }) },
+        unit: 'ops',
+        colors: { equal: 'green', incomplete: 'orange', different: 'red' },
+      }),
+    ],
+  ];
+}
