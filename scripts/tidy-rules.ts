@@ -81,6 +81,14 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'node/config': ['kernel'],
   'node/disk': ['kernel'],
   'node/server': ['kernel', 'wire', 'node/routing', 'node/shard'],
+  'node/metrics': [
+    'kernel',
+    'telemetry/metric-table.ts',
+    'node/prophet/operators/plan.ts',
+    'node/server/admission.ts',
+    'node/server/request-metrics.ts',
+    'node/transport/transport-context.ts',
+  ],
   node: [
     'kernel',
     'telemetry',
@@ -99,6 +107,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/server',
     'node/config',
     'node/disk',
+    'node/metrics',
   ],
   client: ['kernel', 'collections', 'retry', 'wire'],
   cli: ['client', 'kernel', 'telemetry/standard-streams.ts', 'verify', 'wire'],

@@ -18,13 +18,22 @@ export interface Logger {
   child(fields: Fields): Logger;
 }
 
+export type Labels = Readonly<Record<string, string>>;
+
 export interface Metrics {
   /** Adds to a counter (name ends in `_total`). */
-  count(name: string, by?: number, labels?: Readonly<Record<string, string>>): void;
+  count(name: string, by?: number, labels?: Labels): void;
   /** Adds a sample to a histogram, in the unit that the name states (seconds or bytes). */
-  observe(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
+  observe(name: string, value: number, labels?: Labels): void;
   /** Sets a gauge. */
-  gauge(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
+  gauge(name: string, value: number, labels?: Labels): void;
+  /** Looks a series up once, for code that runs on every request. */
+  series(name: string, labels?: Labels): Series;
+}
+
+export interface Series {
+  /** Adds to a counter, adds a sample to a histogram, or sets a gauge. */
+  record(value: number): void;
 }
 
 export interface Observer {
@@ -33,6 +42,7 @@ export interface Observer {
 }
 
 const nothing = (): void => {};
+const noopSeries: Series = { record: nothing };
 const noopLogger: Logger = {
   error: nothing,
   warn: nothing,
@@ -44,5 +54,5 @@ const noopLogger: Logger = {
 /** Discards everything. For tests and the simulator. */
 export const NOOP_OBSERVER: Observer = {
   log: noopLogger,
-  metrics: { count: nothing, observe: nothing, gauge: nothing },
+  metrics: { count: nothing, observe: nothing, gauge: nothing, series: () => noopSeries },
 };

@@ -5,7 +5,7 @@ import { METRICS } from './metrics.ts';
 
 function usedNames(): Set<string> {
   const files = globSync('src/node/**/*.ts', {
-    exclude: (path) => /\.test\.ts$|(?:^|\/)testing(?:\/|$)|metrics\.ts$/.test(path),
+    exclude: (path) => /\.test\.ts$|(?:^|\/)testing(?:\/|$)|node\/metrics(?:\/|$)/.test(path),
   });
   const names = files.flatMap((file) =>
     [...readFileSync(file, 'utf8').matchAll(/'(matrixkv_[a-z0-9_]+)'/g)].map(

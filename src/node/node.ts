@@ -37,6 +37,7 @@ import { Admission } from './server/admission.ts';
 import { ClientStream, type ClientStreamOptions } from './server/grpc/client-stream.ts';
 import { GrpcKv } from './server/grpc/grpc-kv.ts';
 import { serverLimits } from './server/limits.ts';
+import { RequestMetrics } from './server/request-metrics.ts';
 import type { ReplicaDescriptor } from './shard/model/shard-meta.ts';
 import type { Engine } from './storage/engine.ts';
 import { metaKey } from './storage/keys.ts';
@@ -93,6 +94,8 @@ export class Node {
   readonly admin: AdminService;
   /** The memory budget for requests and responses, shared by all protocols. */
   readonly admission: Admission;
+  /** Counts the requests of clients, over all protocols. */
+  readonly requests: RequestMetrics;
   readonly #ports: NodePorts;
   readonly #config: NodeConfig;
   readonly #identity: OwnIdentity;
@@ -153,6 +156,7 @@ export class Node {
     const limits = { requestsInFlight: config.requestsMax };
     this.kv = new Router({ ...shared, random: ports.random, limits });
     this.admission = new Admission(serverLimits(config), ports);
+    this.requests = new RequestMetrics(observer.metrics);
     this.#health = this.#buildHealth();
     this.admin = new Admin({
       ...shared,
@@ -495,6 +499,7 @@ export class Node {
       kv: new GrpcKv({ kv: this.kv, limits }),
       places: this.kv,
       admission: this.admission,
+      requests: this.requests,
     };
   }
 }

@@ -1,16 +1,17 @@
 // The node program: opens the real storage and network, builds the node, and serves until a
 // shutdown is requested. main.ts provides the process around it.
 
-import { readFile } from 'node:fs/promises';
 import { SystemClock } from '../kernel/clock.ts';
+import type { Metrics } from '../kernel/observer.ts';
 import { formatHostPort, formatSize } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';
+import { readVersion } from '../telemetry/version.ts';
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
+import type { NodeConfig } from './node-config.ts';
 import type { NodeObserver } from './observer.ts';
-import type { Admission } from './server/admission.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
@@ -32,12 +33,6 @@ export interface Host {
   /** Reports that the storage is open. Until then, a stop request exits the process immediately. */
   readonly hasOpened: () => void;
   readonly stopWanted: Promise<void>;
-}
-
-async function readVersion(): Promise<string> {
-  const file = new URL('../../package.json', import.meta.url);
-  const { version }: { version: string } = JSON.parse(await readFile(file, 'utf8'));
-  return version;
 }
 
 /** Resolves after a graceful shutdown. */
@@ -66,8 +61,8 @@ export async function runNode(
     clock,
     addServices: (server) => {
       if (node === undefined) return;
-      const { kv, admin, admission } = node;
-      grpc = addKvService(server, { kv, admin, admission, clock, observer, limits });
+      const { kv, admin, admission, requests } = node;
+      grpc = addKvService(server, { kv, admin, admission, requests, clock, observer, limits });
     },
   });
   const transport = new NodeTransport({
@@ -83,16 +78,17 @@ export async function runNode(
   const ports = { clock, random, observer, engine, transport, diskSpace, ballast, onFatal };
   const replicaLimits = { ...storeLimitsFor(capacityBytes), ...config.replicaLimits };
   const version = await readVersion();
+  publishIdentity(observer.metrics, { version, roles: config.roles });
   node = await build(ports, { ...config, replicaLimits, isUpgraded, memoryBytes, version });
-  const { kv, admin, admission } = node;
+  const { kv, admin, admission, requests } = node;
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
   const http = await startHttpServer({
     ...(await anyAddressOf(config.http)),
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
-    ...{ kv, admin, admission, clock, observer, limits },
-    metricsText: () => metricsOf(observed, admission),
+    ...{ kv, admin, admission, requests, clock, observer, limits },
+    metricsText: () => metricsOf(observed, node),
     openConnections,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
@@ -135,9 +131,17 @@ async function stopServing({ node, http, grpc }: Serving): Promise<void> {
   await node.stop();
 }
 
-async function metricsOf(observed: NodeObserver, admission: Admission): Promise<MetricsText> {
-  const { metrics } = observed.observer;
-  metrics.gauge('matrixkv_node_request_bytes', admission.requestBytes);
-  metrics.gauge('matrixkv_node_response_bytes', admission.responseBytes);
+function publishIdentity(
+  metrics: Metrics,
+  { version, roles }: Pick<NodeConfig, 'version' | 'roles'>,
+): void {
+  metrics.gauge('matrixkv_build_info', 1, { version });
+  metrics.gauge('matrixkv_node_role', Number(roles.isProphet), { role: 'prophet' });
+  metrics.gauge('matrixkv_node_role', Number(roles.isData), { role: 'data' });
+}
+
+async function metricsOf(observed: NodeObserver, { admin, admission }: Node): Promise<MetricsText> {
+  observed.observer.metrics.gauge('matrixkv_node_ready', Number(admin.health().isReady));
+  admission.publishGauges();
   return { contentType: observed.metricsContentType, body: await observed.metricsText() };
 }

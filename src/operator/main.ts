@@ -6,6 +6,7 @@ import { SystemClock } from '../kernel/clock.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { observeProgram, type ProgramObserver } from '../telemetry/program-observer.ts';
 import { openStandardStreams } from '../telemetry/standard-streams.ts';
+import { readVersion } from '../telemetry/version.ts';
 import { type OperatorConfig, operatorHelp, parseOperatorConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
@@ -29,6 +30,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   const random = new SystemRandom();
   const { observer } = program;
   const stopped = stopRequested();
+  observer.metrics.gauge('matrixkv_operator_build_info', 1, { version: await readVersion() });
   const api = connectApiServer({ clock, timeoutMs: CALL_MS, credentials: findCredentials() });
   const common = { clock, random, observer };
   const { mayReadNodes, imageRepository, watchNamespaces: namespaces } = config;
@@ -68,7 +70,10 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     ...config.http,
     isLive: () => health.isLive(),
     isReady: () => health.isReady(),
-    metricsText: () => program.metricsText(),
+    metricsText: () => {
+      queue.publishGauges();
+      return program.metricsText();
+    },
   });
 
   const working = watches.start().then(async () => {

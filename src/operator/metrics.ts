@@ -1,15 +1,40 @@
 // The table of all operator metrics. Recording a metric that is not listed here is an error.
 
-import type { MetricTable } from '../telemetry/program-observer.ts';
+import { doubling } from '../kernel/buckets.ts';
+import { allOf, type MetricTable } from '../telemetry/metric-table.ts';
+import { KINDS } from './kube/kube-client.ts';
+import type { Action, RetentionAction } from './model/actions.ts';
 
 /** Exponential buckets from 10 ms to 41 s. */
-const SECONDS = Array.from({ length: 13 }, (_, step) => 0.01 * 2 ** step);
+const SECONDS = doubling(0.01, 13);
+const ACTIONS = allOf<(Action | RetentionAction)['type']>({
+  'remake-pod': true,
+  'restart-pod': true,
+  'replace-volume': true,
+  'fit-claim': true,
+  'delete-claim': true,
+  'add-member': true,
+  'remove-member': true,
+  'replace-member': true,
+  'replace-member-volume': true,
+  drain: true,
+  'cancel-drain': true,
+  'annotate-claim': true,
+  'retain-claims': true,
+  'own-claim': true,
+  'disown-claim': true,
+});
 
 export const LOOP_DELAY = 'matrixkv_operator_event_loop_delay_seconds';
 export const DROPPED_LOG_LINES = 'matrixkv_operator_dropped_log_lines_total';
 export const CLUSTER_CONDITION = 'matrixkv_operator_cluster_condition';
 
 export const OPERATOR_METRICS: MetricTable = {
+  matrixkv_operator_build_info: {
+    type: 'gauge',
+    help: 'Always 1. The label is the version of the operator.',
+    labels: { version: 'the release' },
+  },
   matrixkv_operator_leads: {
     type: 'gauge',
     help: 'Whether this operator replica is the leader (1) or a standby (0).',
@@ -17,11 +42,28 @@ export const OPERATOR_METRICS: MetricTable = {
   matrixkv_operator_reconciles_total: {
     type: 'counter',
     help: 'Reconciles, by result.',
-    labels: ['result'],
+    labels: { result: ['done', 'failed'] },
   },
   matrixkv_operator_reconcile_seconds: {
     type: 'histogram',
     help: 'Duration of a reconcile, including its actions.',
+    buckets: SECONDS,
+  },
+  matrixkv_operator_reconciles_in_flight: {
+    type: 'gauge',
+    help: 'Number of reconciles that are running.',
+  },
+  matrixkv_operator_longest_running_reconcile_seconds: {
+    type: 'gauge',
+    help: 'Age of the oldest running reconcile; 0 if none is running. It keeps growing if one is stuck.',
+  },
+  matrixkv_operator_failing_clusters: {
+    type: 'gauge',
+    help: 'Number of clusters whose last reconcile failed.',
+  },
+  matrixkv_operator_queue_wait_seconds: {
+    type: 'histogram',
+    help: 'Time that a cluster waited in the work queue before its reconcile began.',
     buckets: SECONDS,
   },
   matrixkv_operator_queue_depth: {
@@ -31,25 +73,25 @@ export const OPERATOR_METRICS: MetricTable = {
   matrixkv_operator_watch_restarts_total: {
     type: 'counter',
     help: 'Watches restarted after they ended early, by object kind.',
-    labels: ['kind'],
+    labels: { kind: Object.values(KINDS).map(({ kind }) => kind) },
   },
   matrixkv_operator_actions_total: {
     type: 'counter',
     help: 'Actions other than applying objects, such as pod restarts, PVC deletions and drains.',
-    labels: ['action'],
+    labels: { action: ACTIONS },
   },
   [CLUSTER_CONDITION]: {
     type: 'gauge',
     help: 'The conditions of each cluster: 1 for True, 0 for False, -1 for Unknown.',
-    labels: ['namespace', 'name', 'type'],
+    labels: { namespace: 'the namespace of the cluster', name: 'its name', type: 'the condition' },
   },
   [DROPPED_LOG_LINES]: {
     type: 'counter',
     help: 'Log lines dropped because standard output was blocked or failed.',
   },
   [LOOP_DELAY]: {
-    type: 'gauge',
-    help: 'Event loop delay since the last scrape.',
-    labels: ['quantile'],
+    type: 'summary',
+    help: 'Event loop delay since the last scrape: median, 99th percentile and maximum.',
+    labels: { quantile: ['0.5', '0.99', '1'] },
   },
 };

@@ -5,25 +5,20 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { isatty } from 'node:tty';
 import { type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
 import { prettyFactory } from 'pino-pretty';
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
-import { assert, must } from '../kernel/assert.ts';
-import type { Fields, Logger, Metrics, Observer } from '../kernel/observer.ts';
+import { AggregatorRegistry, collectDefaultMetrics, Registry } from 'prom-client';
+import type { Fields, Labels, Logger, Observer } from '../kernel/observer.ts';
 import type { LogOutput } from './log-output.ts';
+import type { MetricTable } from './metric-table.ts';
+import { MetricValues } from './metric-values.ts';
 
 const STANDARD_OUTPUT = 1;
 /** The sampling interval for event loop delay. Wakeups are most of an idle node's CPU time. */
 const LOOP_SAMPLE_MS = 100;
-
-export interface MetricDefinition {
-  readonly type: 'counter' | 'gauge' | 'histogram';
-  /** One sentence for the reader of a dashboard. */
-  readonly help: string;
-  readonly labels?: readonly string[];
-  /** Upper bounds of a histogram, ascending. */
-  readonly buckets?: readonly number[];
-}
-
-export type MetricTable = Readonly<Record<string, MetricDefinition>>;
+/**
+ * prom-client declares these as gauges, although the suffix promises a counter. Their names are
+ * released, so they are exported as `untyped`, the type for metrics that follow no convention.
+ */
+const UNTYPED = /^nodejs_active_(?:handles|requests|resources)_total$/;
 
 export interface ObserverOptions {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
@@ -31,7 +26,7 @@ export interface ObserverOptions {
   readonly format: 'auto' | 'json' | 'pretty';
   /** All metrics of the program. Using any other name fails an assertion. */
   readonly metrics: MetricTable;
-  /** The gauge in `metrics` that reports event loop delay. It has the label `quantile`. */
+  /** The summary in `metrics` that reports event loop delay. It has the label `quantile`. */
   readonly loopDelayMetric: string;
   /** The counter in `metrics` for log lines that could not be written. */
   readonly droppedLinesMetric: string;
@@ -47,28 +42,35 @@ export interface ProgramObserver {
   metricsText(): Promise<string>;
   readonly metricsContentType: string;
   /** Removes the series of an object that no longer exists. */
-  forgetGauge(name: string, labels: Readonly<Record<string, string>>): void;
+  forgetGauge(name: string, labels: Labels): void;
   /** Stops sampling. Logging still works afterwards. Idempotent. */
   close(): void;
 }
 
 export function observeProgram(options: ObserverOptions): ProgramObserver {
   const registry = new Registry();
-  const metrics = new PrometheusMetrics(registry, options.metrics);
+  const metrics = new MetricValues(options.metrics);
   const loopDelay = monitorEventLoopDelay({ resolution: LOOP_SAMPLE_MS });
   loopDelay.enable();
   collectProcessMetrics(registry);
   let countedLines = 0;
   return {
     observer: { log: createLogger(options), metrics },
-    metricsText: () => {
+    metricsText: async () => {
       reportLoopDelay(loopDelay, (quantile, seconds) =>
-        metrics.gauge(options.loopDelayMetric, seconds, { quantile }),
+        metrics.series(options.loopDelayMetric, { quantile }).record(seconds),
       );
       const { droppedLines } = options.output;
       metrics.count(options.droppedLinesMetric, droppedLines - countedLines);
       countedLines = droppedLines;
-      return registry.metrics();
+      const own = metrics.samples().map((metric) => ({ ...metric, aggregator: 'first' }));
+      const ofProcess = (await registry.getMetricsAsJSON()).map((metric) => ({
+        ...metric,
+        type: UNTYPED.test(metric.name) ? 'untyped' : metric.type,
+        aggregator: 'first',
+      }));
+      // This is prom-client's only public way to fill a registry with samples that exist already.
+      return AggregatorRegistry.aggregate([own, ofProcess]).metrics();
     },
     metricsContentType: registry.contentType,
     forgetGauge: (name, labels) => metrics.forget(name, labels),
@@ -154,94 +156,10 @@ function withReadableErrors(fields: Fields): Fields {
   );
 }
 
-type Labels = Readonly<Record<string, string>>;
-
-interface Meter {
-  readonly definition: MetricDefinition;
-  readonly record: (labels: Labels, value: number) => void;
-  readonly forget: (labels: Labels) => void;
-}
-
-/** Registers all metrics at startup, so that each appears in the first scrape. */
-class PrometheusMetrics implements Metrics {
-  readonly #meters: ReadonlyMap<string, Meter>;
-
-  constructor(registry: Registry, table: MetricTable) {
-    this.#meters = new Map(
-      Object.entries(table).map(([name, definition]) => [
-        name,
-        { definition, ...createMeter(registry, { name, definition }) },
-      ]),
-    );
-  }
-
-  count(name: string, by = 1, labels: Labels = {}): void {
-    this.#meter(name, 'counter', labels).record(labels, by);
-  }
-
-  observe(name: string, value: number, labels: Labels = {}): void {
-    this.#meter(name, 'histogram', labels).record(labels, value);
-  }
-
-  gauge(name: string, value: number, labels: Labels = {}): void {
-    this.#meter(name, 'gauge', labels).record(labels, value);
-  }
-
-  forget(name: string, labels: Labels): void {
-    this.#meter(name, 'gauge', labels).forget(labels);
-  }
-
-  #meter(name: string, type: MetricDefinition['type'], labels: Labels): Meter {
-    const meter = must(
-      this.#meters.get(name),
-      () => `Metric ${name} is not defined for this program`,
-    );
-    assert(meter.definition.type === type, () => `Metric ${name} is a ${meter.definition.type}`);
-    const wanted = meter.definition.labels ?? [];
-    assert(
-      Object.keys(labels).length === wanted.length && wanted.every((key) => key in labels),
-      () => `Metric ${name} has the labels [${wanted}], not [${Object.keys(labels)}]`,
-    );
-    return meter;
-  }
-}
-
-function createMeter(
-  registry: Registry,
-  { name, definition }: { name: string; definition: MetricDefinition },
-): Pick<Meter, 'record' | 'forget'> {
-  const base = {
-    name,
-    help: definition.help,
-    labelNames: [...(definition.labels ?? [])],
-    registers: [registry],
-  };
-  if (definition.type === 'counter') {
-    const counter = new Counter(base);
-    return {
-      record: (labels, value) => counter.inc(labels, value),
-      forget: (labels) => counter.remove(labels),
-    };
-  }
-  if (definition.type === 'gauge') {
-    const gauge = new Gauge(base);
-    return {
-      record: (labels, value) => gauge.set(labels, value),
-      forget: (labels) => gauge.remove(labels),
-    };
-  }
-  const buckets = must(definition.buckets, () => `Histogram ${name} has no buckets`);
-  const histogram = new Histogram({ ...base, buckets: [...buckets] });
-  return {
-    record: (labels, value) => histogram.observe(labels, value),
-    forget: (labels) => histogram.remove(labels),
-  };
-}
-
 /**
  * Registers the default metrics (memory, CPU, garbage collection), which are read at each scrape.
  * prom-client's event loop sampling would wake an idle process 100 times per second and count the
- * interval as delay. It is therefore slowed down and its metrics are replaced by our own gauge.
+ * interval as delay. It is therefore slowed down and its metrics are replaced by our own summary.
  */
 function collectProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 60_000 });

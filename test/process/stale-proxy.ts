@@ -13,6 +13,7 @@ import { Admission } from '../../src/node/server/admission.ts';
 import { ClientStream } from '../../src/node/server/grpc/client-stream.ts';
 import { GrpcKv } from '../../src/node/server/grpc/grpc-kv.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
+import { RequestMetrics } from '../../src/node/server/request-metrics.ts';
 import { SharedPort } from '../../src/node/server/shared-port.ts';
 import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
 import { NOOP_EVENTS } from '../../src/wire/streams/link.ts';
@@ -35,6 +36,7 @@ export async function startStaleProxy(node: string): Promise<StaleProxy> {
   const streams = {
     ...{ clusterId: await clusterIdOf(node), clock, observer: NOOP_OBSERVER, limits },
     ...{ kv: new GrpcKv({ kv: liar, limits }), admission: new Admission(limits) },
+    requests: new RequestMetrics(NOOP_OBSERVER.metrics),
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };
   const wire = new TcpWire({ clock });

@@ -164,7 +164,7 @@ test('lesson 23: a store that lost all its replicas gets them back, a few at a t
     world.round();
     assert.ok(addedBefore() - before <= LIMITS.copyBytesPerStore / world.sizeBytes);
     // Half of the way another leader of Prophet takes over.
-    if (round === 600) world.operators = new Operators(NOOP_OBSERVER.log);
+    if (round === 600) world.operators = new Operators(NOOP_OBSERVER);
     assert.ok(round < 2_500, `Only ${addedBefore()} of ${count} after ${round} rounds`);
   }
   world.settle();

@@ -3,43 +3,72 @@
 
 import type { Metrics } from '../../kernel/observer.ts';
 import { corruptReplicasOn } from './corrupt-replicas.ts';
-import type { ClusterInfo } from './view/cluster-view.ts';
+import { LIMITS } from './prophet-config.ts';
+import type { MemberHealth } from './protocol.ts';
+import type { ClusterInfo, StoreInfo } from './view/cluster-view.ts';
+import type { Heartbeats } from './view/heartbeats.ts';
 import { isFullyReplicated } from './view/quorum.ts';
 
-const STATES = ['up', 'disconnected', 'down', 'draining'] as const;
+const LIVENESSES = ['up', 'disconnected', 'down'] as const;
 
-export function publishStores(metrics: Metrics, { stores }: ClusterInfo): void {
-  const states = [...stores.values()].map(({ state, liveness }) =>
-    state === 'serving' ? liveness : state,
-  );
-  for (const state of STATES) {
-    const count = states.filter((other) => other === state).length;
-    metrics.gauge('matrixkv_prophet_stores', count, { state });
-  }
+export interface LeaderGaugesOptions {
+  readonly metrics: Metrics;
+  readonly heartbeats: Heartbeats;
+  /** After this long, a store or shard that has not reported is in trouble. */
+  readonly reportTimeoutMs: number;
 }
 
-/** Visits every shard, which is too expensive to do in every scheduling round. */
-export function publishShards(metrics: Metrics, cluster: ClusterInfo): void {
-  let underReplicated = 0;
-  let leaderless = 0;
-  for (const shard of cluster.shards.values()) {
-    if (!isFullyReplicated(cluster, shard)) underReplicated += 1;
-    if (shard.leader === undefined) leaderless += 1;
-  }
-  metrics.gauge('matrixkv_prophet_shards', cluster.shards.size);
-  metrics.gauge('matrixkv_prophet_shards_under_replicated', underReplicated);
-  metrics.gauge('matrixkv_prophet_shards_without_leader', leaderless);
+export interface Round {
+  readonly cluster: ClusterInfo;
+  readonly operators: number;
+  readonly members: readonly MemberHealth[];
 }
 
-export function publishWork(
-  metrics: Metrics,
-  { cluster, operators }: { readonly cluster: ClusterInfo; readonly operators: number },
-): void {
-  const corrupt = [...cluster.stores.values()].flatMap((store) =>
-    corruptReplicasOn(cluster, store),
-  );
-  metrics.gauge('matrixkv_prophet_operators', operators);
-  metrics.gauge('matrixkv_prophet_damaged_replicas', corrupt.length);
+/**
+ * The gauges of one term. A new leader assumes that every store is up and knows no shard's leader.
+ * Neither is a fact, so it publishes only what was reported until its view is ready.
+ */
+export class LeaderGauges {
+  readonly #options: LeaderGaugesOptions;
+  /** The first round in which the cluster had shards. */
+  #waitingSince: number | undefined;
+  #isReady = false;
+  #shardsPublishedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(options: LeaderGaugesOptions) {
+    const { metrics } = options;
+    this.#options = options;
+    // The member may have led the previous term too.
+    resetGauges(metrics);
+    metrics.gauge('matrixkv_prophet_is_leader', 1);
+    metrics.count('matrixkv_prophet_elections_won_total');
+  }
+
+  publish({ cluster, operators, members }: Round): void {
+    const { metrics } = this.#options;
+    const stores = [...cluster.stores.values()];
+    const known = stores.filter((store) => !this.#isAwaited(store));
+    publishStores(metrics, known);
+    publishMembers(metrics, members);
+    publishWork(metrics, { cluster, operators });
+    metrics.gauge('matrixkv_prophet_shards', cluster.shards.size);
+    this.#isReady ||= this.#haveShardsReported(cluster) && known.length === stores.length;
+    if (!this.#isReady || cluster.now - this.#shardsPublishedAt < LIMITS.shardGaugesMs) return;
+    this.#shardsPublishedAt = cluster.now;
+    publishShardHealth(metrics, cluster);
+    metrics.gauge('matrixkv_prophet_view_ready', 1);
+  }
+
+  #isAwaited({ id, state, liveness }: StoreInfo): boolean {
+    return state !== 'removed' && liveness === 'up' && !this.#options.heartbeats.hasContact(id);
+  }
+
+  #haveShardsReported({ shards, now }: ClusterInfo): boolean {
+    if (shards.size === 0) return false;
+    const { heartbeats, reportTimeoutMs } = this.#options;
+    this.#waitingSince ??= now;
+    return heartbeats.isComplete() || now - this.#waitingSince >= reportTimeoutMs;
+  }
 }
 
 export function publishCircuitBreaker(metrics: Metrics, isTripped: boolean): void {
@@ -48,8 +77,53 @@ export function publishCircuitBreaker(metrics: Metrics, isTripped: boolean): voi
 
 export function resetGauges(metrics: Metrics): void {
   const cluster = { now: 0, maxReplicas: 0, stores: new Map(), shards: new Map() };
-  publishStores(metrics, cluster);
-  publishShards(metrics, cluster);
+  metrics.gauge('matrixkv_prophet_is_leader', 0);
+  metrics.gauge('matrixkv_prophet_view_ready', 0);
+  metrics.gauge('matrixkv_prophet_shards', 0);
+  publishStores(metrics, []);
+  publishMembers(metrics, []);
+  publishShardHealth(metrics, cluster);
   publishWork(metrics, { cluster, operators: 0 });
   publishCircuitBreaker(metrics, false);
+}
+
+function publishStores(metrics: Metrics, stores: readonly StoreInfo[]): void {
+  const serving = stores.filter(({ state }) => state === 'serving');
+  const draining = stores.filter(({ state }) => state === 'draining');
+  for (const liveness of LIVENESSES) {
+    const count = (group: readonly StoreInfo[]): number =>
+      group.filter((store) => store.liveness === liveness).length;
+    metrics.gauge('matrixkv_prophet_stores', count(serving), { state: liveness });
+    for (const [state, group] of Object.entries({ serving, draining })) {
+      metrics.gauge('matrixkv_prophet_store_liveness', count(group), { state, liveness });
+    }
+  }
+  metrics.gauge('matrixkv_prophet_stores', draining.length, { state: 'draining' });
+}
+
+function publishMembers(metrics: Metrics, members: readonly MemberHealth[]): void {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const up = voters.filter(({ isUp }) => isUp).length;
+  metrics.gauge('matrixkv_prophet_members', up, { state: 'up' });
+  metrics.gauge('matrixkv_prophet_members', voters.length - up, { state: 'down' });
+}
+
+/** Visits every shard, which is too expensive to do in every scheduling round. */
+function publishShardHealth(metrics: Metrics, cluster: ClusterInfo): void {
+  let underReplicated = 0;
+  let leaderless = 0;
+  for (const shard of cluster.shards.values()) {
+    if (!isFullyReplicated(cluster, shard)) underReplicated += 1;
+    if (shard.leader === undefined) leaderless += 1;
+  }
+  metrics.gauge('matrixkv_prophet_shards_under_replicated', underReplicated);
+  metrics.gauge('matrixkv_prophet_shards_without_leader', leaderless);
+}
+
+function publishWork(metrics: Metrics, { cluster, operators }: Omit<Round, 'members'>): void {
+  const corrupt = [...cluster.stores.values()].flatMap((store) =>
+    corruptReplicasOn(cluster, store),
+  );
+  metrics.gauge('matrixkv_prophet_operators', operators);
+  metrics.gauge('matrixkv_prophet_damaged_replicas', corrupt.length);
 }

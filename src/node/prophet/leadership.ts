@@ -6,7 +6,7 @@ import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaOn } from '../shard/model/shard-meta.ts';
-import { publishCircuitBreaker, publishShards, publishStores, publishWork } from './gauges.ts';
+import { LeaderGauges, publishCircuitBreaker } from './gauges.ts';
 import { MemberManager, type MemberManagerOptions } from './members/member-manager.ts';
 import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
@@ -52,7 +52,7 @@ export class Leadership {
   #pool = { next: 0, end: 0 };
   #isShortOfIds = false;
   #breaker: CircuitBreakerState = CLOSED;
-  #shardsPublishedAt = Number.NEGATIVE_INFINITY;
+  readonly #gauges: LeaderGauges;
 
   constructor(options: LeadershipOptions) {
     const { term, clock, machine, config, observer } = options;
@@ -61,12 +61,17 @@ export class Leadership {
     this.heartbeats = new Heartbeats({ startedAt: clock.now(), shards, config });
     this.members = new MemberManager({ ...options, heartbeats: this.heartbeats });
     this.#view = new ClusterView(machine, this.heartbeats);
+    this.#gauges = new LeaderGauges({
+      metrics: observer.metrics,
+      heartbeats: this.heartbeats,
+      reportTimeoutMs: config.storeDisconnectedMs,
+    });
     this.#routes = new RouteTable(shards.values());
     this.#isRouted = cluster.isBootstrapped;
     this.#machine = machine;
     this.#config = config;
     this.#observer = observer;
-    this.#operators = new Operators(observer.log);
+    this.#operators = new Operators(observer);
   }
 
   /** The route table. It is rebuilt once if the cluster was bootstrapped during this term. */
@@ -172,16 +177,8 @@ export class Leadership {
     if (this.#machine.state.cluster.isBootstrapped && this.heartbeats.isPrepared(now)) {
       this.#schedule(cluster);
     }
-    this.#publishGauges(cluster);
-  }
-
-  #publishGauges(cluster: ClusterInfo): void {
-    const { metrics } = this.#observer;
-    publishStores(metrics, cluster);
-    publishWork(metrics, { cluster, operators: this.#operators.size });
-    if (cluster.now - this.#shardsPublishedAt < LIMITS.shardGaugesMs) return;
-    this.#shardsPublishedAt = cluster.now;
-    publishShards(metrics, cluster);
+    const members = this.members.health();
+    this.#gauges.publish({ cluster, members, operators: this.#operators.size });
   }
 
   /** True if a plan is waiting for an id or the pool is low. An idle cluster reserves no ids. */

@@ -48,6 +48,8 @@ export interface AdmissionPorts {
   readonly observer: Observer;
 }
 
+export type RejectionReason = 'requests' | 'request-bytes' | 'waiting-reads';
+
 export class Admission {
   readonly clock: Clock;
   readonly #observer: Observer;
@@ -70,9 +72,8 @@ export class Admission {
     this.clock = clock;
     this.#observer = observer;
     this.#limits = limits;
-    const { responseBytesInFlightMax = limits.bodyBytesInFlightMax / 2 } = limits;
-    this.#responses = new ResponsePool(responseBytesInFlightMax);
-    this.#peerResponses = new ResponsePool(responseBytesInFlightMax);
+    this.#responses = new ResponsePool(responseBytesMax(limits));
+    this.#peerResponses = new ResponsePool(responseBytesMax(limits));
   }
 
   get requestsInFlight(): number {
@@ -85,6 +86,18 @@ export class Admission {
 
   get responseBytes(): number {
     return this.#responses.bytes + this.#peerResponses.bytes;
+  }
+
+  /** Called before a scrape, so that requests need not update the gauges. */
+  publishGauges(): void {
+    const { metrics } = this.#observer;
+    metrics.gauge('matrixkv_admission_requests', this.#requests);
+    metrics.gauge('matrixkv_admission_requests_limit', this.#limits.requestsInFlightMax);
+    metrics.gauge('matrixkv_node_request_bytes', this.#bytes);
+    metrics.gauge('matrixkv_admission_request_limit_bytes', this.#limits.bodyBytesInFlightMax);
+    metrics.gauge('matrixkv_node_response_bytes', this.responseBytes);
+    metrics.gauge('matrixkv_admission_response_limit_bytes', responseBytesMax(this.#limits));
+    metrics.gauge('matrixkv_admission_waiting_reads', this.#waitingReads);
   }
 
   /**
@@ -103,7 +116,7 @@ export class Admission {
   enter(bytes: number, account?: Account): Ticket {
     const isCounted = account?.isPeer !== true;
     if (isCounted && this.#requests >= this.#limits.requestsInFlightMax) {
-      throw this.#reject(`${this.#requests} requests are in flight`);
+      throw this.#reject('requests', `${this.#requests} requests are in flight`);
     }
     this.takeBytes(bytes, { total: bytes, account });
     if (isCounted) this.#requests += 1;
@@ -136,6 +149,7 @@ export class Admission {
   admitWaiter(share: Share): void {
     const { waiters } = share.pool;
     if (share.waiters >= this.#limits.requestsInFlightMax * WAITING_SHARE - waiters) {
+      this.#countRejection('waiting-reads');
       throw overloaded(`${waiters} reads are waiting for memory`);
     }
     this.#keepSampling();
@@ -162,13 +176,22 @@ export class Admission {
 
   #check(bytes: number, factor: number): void {
     if (this.#bytes + bytes <= this.#limits.bodyBytesInFlightMax * factor) return;
-    throw this.#reject(`${this.#bytes} bytes of request bodies are in flight`);
+    throw this.#reject('request-bytes', `${this.#bytes} bytes of request bodies are in flight`);
   }
 
-  #reject(reason: string): MatrixError {
+  #reject(reason: RejectionReason, text: string): MatrixError {
+    this.#countRejection(reason);
     this.#wasExhausted = true;
     this.#keepSampling();
-    return overloaded(reason);
+    return overloaded(text);
+  }
+
+  #countRejection(reason: RejectionReason): void {
+    this.#observer.metrics.count('matrixkv_admission_rejections_total', 1, { reason });
+  }
+
+  get #waitingReads(): number {
+    return this.#responses.waiters + this.#peerResponses.waiters;
   }
 
   #keepSampling(): void {
@@ -189,12 +212,12 @@ export class Admission {
     if (isExhausted && stalled.length > 0) {
       const text = 'Closing stalled connections because the memory budget is exhausted';
       this.#observer.log.warn({ connections: stalled.length }, text);
+      this.#observer.metrics.count('matrixkv_admission_disconnects_total', stalled.length);
       for (const account of stalled) account.disconnect();
     }
     // A share that holds memory is not woken when other shares release theirs.
     for (const { share } of this.#accounts) share.grantAll();
-    const waiters = this.#responses.waiters + this.#peerResponses.waiters;
-    this.#calmSamples = isExhausted || waiters > 0 ? 0 : this.#calmSamples + 1;
+    this.#calmSamples = isExhausted || this.#waitingReads > 0 ? 0 : this.#calmSamples + 1;
     if (this.#calmSamples < CALM_SAMPLES_MAX) this.#sampleLater();
   }
 }
@@ -331,6 +354,10 @@ export class Ticket implements Admitted {
     this.#admission.leave(this.#bytes, this.#account);
     this.reads?.release();
   }
+}
+
+function responseBytesMax(limits: AdmissionLimits): number {
+  return limits.responseBytesInFlightMax ?? limits.bodyBytesInFlightMax / 2;
 }
 
 function overloaded(reason: string): MatrixError {

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
+import { SystemClock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { EntryId } from '../../kernel/ids.ts';
+import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { Proposals, type Waiter } from './proposals.ts';
 
 const LIMITS = {
@@ -17,6 +19,8 @@ class Rig {
   readonly said: string[] = [];
   #next: EntryId = { term: 0, index: 0 };
   readonly proposals = new Proposals({
+    clock: new SystemClock(),
+    metrics: NOOP_OBSERVER.metrics,
     shardId: 1,
     raft: {
       propose: () => ({ type: 'accepted', first: this.#next }),

@@ -2,8 +2,10 @@
 // their log entry. Each is settled exactly once, with a result, a rejection or a timeout.
 
 import { must } from '../../kernel/assert.ts';
+import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../kernel/errors.ts';
 import type { EntryId, LogIndex, ShardId, Term } from '../../kernel/ids.ts';
+import type { Metrics } from '../../kernel/observer.ts';
 import type { ProposeResult, Raft } from '../raft/raft.ts';
 import { encodeEntryBatch, splitIntoEntries } from './kv/entry-batch.ts';
 import type { LogLimits } from './log-compaction.ts';
@@ -32,6 +34,8 @@ export interface ProposalsOptions {
     LogLimits,
     'proposalsMax' | 'proposeBytesMax' | 'uncommittedBytesMax' | 'messageBytesMax'
   >;
+  readonly clock: Clock;
+  readonly metrics: Metrics;
   /** Builds the NOT_LEADER error. */
   readonly notLeader: () => MatrixError;
 }
@@ -44,6 +48,7 @@ interface Writer {
 
 interface ProposedEntry {
   readonly term: Term;
+  readonly proposedAt: number;
   readonly callIds: string[];
   /** The writers that are still waiting. */
   writers: Writer[];
@@ -112,6 +117,16 @@ export class Proposals {
       this.#await({ term, index: index + offset }, proposals);
       if (proposals[0]?.isUrgent === true) raft.broadcastCommitOf(index + offset);
     });
+  }
+
+  /** Records the commit latency of those committed entries that were proposed here. */
+  measureCommits(committed: readonly EntryId[], now: number): void {
+    for (const { term, index } of committed) {
+      const entry = this.#inLog.get(index);
+      if (entry?.term !== term) continue;
+      const seconds = (now - entry.proposedAt) / 1000;
+      this.#options.metrics.observe('matrixkv_raft_commit_seconds', seconds);
+    }
   }
 
   /** Delivers the results of an applied entry to the writers waiting at its index. */
@@ -198,7 +213,8 @@ export class Proposals {
     // An older proposal at this index was truncated from the local log. Its outcome is unknown,
     // because a later leader may still commit it from another replica's log.
     this.#abandonEntry(id.index, {});
-    const entry: ProposedEntry = { term: id.term, callIds: [], writers: [] };
+    const proposedAt = this.#options.clock.now();
+    const entry: ProposedEntry = { term: id.term, proposedAt, callIds: [], writers: [] };
     proposals.forEach(({ waiter, callId }, position) => {
       entry.writers.push({ waiter, position });
       if (callId === undefined) return;

@@ -115,10 +115,18 @@ export class Replica {
       { id: options.replicaId, random: options.random, ...options.timing, limits: options.limits },
       { ...log, conf: confStateOf(meta.replicas), applied: log.applied.index },
     );
-    const { shardId, limits } = options;
+    const { shardId, limits, clock } = options;
+    const { metrics } = options.observer;
     this.#log = new LogCompactor({ shardId, limits, raft: this.#raft });
     const notLeader = (): MatrixError => this.notLeader();
-    this.#proposals = new Proposals({ shardId, raft: this.#raft, limits, notLeader });
+    this.#proposals = new Proposals({
+      shardId,
+      raft: this.#raft,
+      limits,
+      clock,
+      metrics,
+      notLeader,
+    });
     this.#applier = new Applier({
       replicaId: options.replicaId,
       meta,
@@ -327,6 +335,10 @@ export class Replica {
     const seen = this.#leaderSeen;
     if (seen.leader === leader && seen.term === term) return;
     this.#leaderSeen = { leader, term };
+    // Only its own campaign takes a replica into a new term in one of these roles.
+    if (seen.term !== term && (this.#raft.role === 'candidate' || this.isLeader)) {
+      this.#observer.metrics.count('matrixkv_raft_elections_total');
+    }
     if (leader === NO_ID) this.#leaderlessSince ??= this.#clock.now();
     else this.#leaderlessSince = undefined;
     if (seen.leader === this.replicaId) {
@@ -349,9 +361,13 @@ export class Replica {
 
   #apply(ready: Ready, turn: Turn): void {
     if (ready.committed.length > 0) {
+      const startedAt = this.#clock.now();
+      this.#proposals.measureCommits(ready.committed, startedAt);
       this.#applier.apply(ready.committed, turn);
+      const now = this.#clock.now();
+      this.#observer.metrics.observe('matrixkv_raft_apply_seconds', (now - startedAt) / 1000);
       if (this.#applier.isRemoved) return;
-      this.#flushes.applied(this.#clock.now());
+      this.#flushes.applied(now);
     }
     this.#flushIfDue(turn);
   }
@@ -486,6 +502,10 @@ export class Replica {
 
   status(): RaftStatus {
     return this.#raft.status();
+  }
+
+  get pendingProposals(): number {
+    return this.#proposals.size;
   }
 
   /** The log's memory usage, excluding entries that are scheduled for removal. */

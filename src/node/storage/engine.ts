@@ -100,4 +100,14 @@ export interface EngineStats {
   readonly filesAtLevel0: number;
   /** Bytes in memory and files, approximately. */
   readonly bytes: number;
+  /** LevelDB's table files, by level. This and the rest are absent in a stack without the layer. */
+  readonly levels?: readonly LevelStats[];
+  readonly blobs?: { readonly bytes: number; readonly liveBytes: number };
+  readonly walBytes?: number;
+}
+
+export interface LevelStats {
+  readonly files: number;
+  /** Rounded to whole MiB. */
+  readonly bytes: number;
 }

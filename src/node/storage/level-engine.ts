@@ -3,6 +3,7 @@
 
 import { assert } from '../../kernel/assert.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
+import type { Metrics } from '../../kernel/observer.ts';
 import { CloseGuard } from './close-guard.ts';
 import type {
   Engine,
@@ -41,6 +42,9 @@ const BEFORE_IMAGE_BYTES = 16 * MEBIBYTE;
 const MEMTABLES_PER_VOLUME = 256;
 /** It also rewrites up to 25 overlapping files: 2.5 % of a small volume. */
 const FILES_PER_VOLUME = 1024;
+/** LevelDB's `kL0_SlowdownWritesTrigger` and `kL0_StopWritesTrigger`. */
+const LEVEL0_SLOWDOWN_FILES = 8;
+const LEVEL0_STOP_FILES = 12;
 
 /**
  * The tuning for a volume of this size. The temporary space of a compaction must fit in the
@@ -62,11 +66,17 @@ export class LevelEngine implements Engine {
   readonly #snapshots: LevelSnapshots;
   readonly #directory: string;
   readonly #guard: CloseGuard;
+  readonly #metrics: Metrics;
 
-  private constructor(directory: string, database: LevelDatabase, snapshots: LevelSnapshots) {
+  private constructor(
+    { directory, observer }: OpenOptions,
+    database: LevelDatabase,
+    snapshots: LevelSnapshots,
+  ) {
     this.#database = database;
     this.#snapshots = snapshots;
     this.#directory = directory;
+    this.#metrics = observer.metrics;
     this.#guard = new CloseGuard(directory);
   }
 
@@ -80,8 +90,9 @@ export class LevelEngine implements Engine {
     try {
       const memoryBytesMax = tuning?.beforeImageBytes ?? BEFORE_IMAGE_BYTES;
       const snapshots = await LevelSnapshots.open({ database, observer, memoryBytesMax, maySpill });
-      const engine = new LevelEngine(directory, database, snapshots);
-      observer.log.info({ directory, ...engine.stats() }, 'Storage opened');
+      const engine = new LevelEngine(options, database, snapshots);
+      const { filesAtLevel0, bytes } = engine.stats();
+      observer.log.info({ directory, filesAtLevel0, bytes }, 'Storage opened');
       return engine;
     } catch (cause) {
       await database.close();
@@ -99,7 +110,10 @@ export class LevelEngine implements Engine {
   }
 
   write(operations: readonly WriteOperation[]): Promise<void> {
-    return this.#guard.write(() => this.#snapshots.write(operations));
+    return this.#guard.write(() => {
+      this.#countStall();
+      return this.#snapshots.write(operations);
+    });
   }
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
@@ -130,5 +144,13 @@ export class LevelEngine implements Engine {
       await this.#snapshots.close();
       await this.#database.close();
     });
+  }
+
+  /** LevelDB does not report its stalls, so they are inferred from their cause. */
+  #countStall(): void {
+    const files = this.#database.filesAtLevel0;
+    if (files < LEVEL0_SLOWDOWN_FILES) return;
+    const kind = files < LEVEL0_STOP_FILES ? 'slowdown' : 'stop';
+    this.#metrics.count('matrixkv_storage_level0_stalls_total', 1, { kind });
   }
 }

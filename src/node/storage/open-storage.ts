@@ -88,6 +88,7 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
         onLoss,
       },
       onLogged: onBuffers,
+      metrics: options.observer.metrics,
       ...(freeBytes !== undefined && { freeBytes }),
       ...(onFailure !== undefined && { onFailure }),
       ...(segmentBytes !== undefined && { segmentBytes }),

@@ -52,6 +52,7 @@ import { SnapshotAdmission } from './space/snapshot-admission.ts';
 import { SpaceReclaimer } from './space/space-reclaimer.ts';
 import { Splitter } from './splits/splitter.ts';
 import type { StoreContext } from './store-context.ts';
+import { sampleStore } from './store-gauges.ts';
 import { type StepResult, takeStep } from './take-step.ts';
 import { TurnLoop } from './turn-loop.ts';
 
@@ -184,7 +185,7 @@ export class Store implements LocalStore {
     if (fencing !== undefined) this.#timers.push(fencing);
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
     this.#timers.push(this.#logs.start());
-    this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context)));
+    this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context, this.snapshots)));
     this.#timers.push(
       every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#boundaries())),
     );
@@ -479,22 +480,4 @@ function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engin
     stats: () => engine.stats(),
     close: () => engine.close(),
   };
-}
-
-/** Samples the gauges periodically instead of updating them on every change. */
-function sampleStore({ engine, observer, host }: StoreContext): void {
-  const { metrics } = observer;
-  const replicas = [...host.all()];
-  const leading = replicas.filter((replica) => replica.isLeader).length;
-  const led = replicas.filter((replica) => replica.leader !== NO_ID).length;
-  metrics.gauge('matrixkv_store_shards', replicas.length);
-  const asleep = replicas.filter((replica) => replica.isHibernating).length;
-  metrics.gauge('matrixkv_store_shards_asleep', asleep);
-  metrics.gauge('matrixkv_store_leaders', leading);
-  metrics.gauge('matrixkv_raft_has_leader', led / Math.max(1, replicas.length));
-  const { bytes, filesAtLevel0 } = engine.stats();
-  metrics.gauge('matrixkv_storage_bytes', bytes);
-  metrics.gauge('matrixkv_storage_files_level0', filesAtLevel0);
-  const logBytes = replicas.reduce((sum, replica) => sum + replica.logBytes, 0);
-  metrics.gauge('matrixkv_raft_log_bytes', logBytes);
 }

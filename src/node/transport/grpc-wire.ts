@@ -155,7 +155,11 @@ function addOperations(host: ServiceHost, acceptor: Acceptor): void {
     const stream = must(streams.get(call.metadata), 'A call bypassed its guard');
     let intake: Intake | undefined;
     acceptDuplex(call, (link) => {
-      const events = acceptor.onOperations({ ...link, abort: () => resetStream(stream) });
+      const events = acceptor.onOperations({
+        ...link,
+        isGrpc: true,
+        abort: () => resetStream(stream),
+      });
       intake = events.intake;
       return events;
     });

@@ -31,8 +31,10 @@ const BACKOFF_MS_MAX = 300_000;
 
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
-  readonly #waiting = new Set<string>();
-  readonly #running = new Map<string, Promise<void>>();
+  /** The time at which each key was added. */
+  readonly #waiting = new Map<string, number>();
+  /** Oldest first. */
+  readonly #running = new Map<string, { readonly beganAt: number; readonly run: Promise<void> }>();
   readonly #later = new Map<string, { readonly at: number; readonly timer: Timer }>();
   /** The number of consecutive failures per key. */
   readonly #failures = new Map<string, number>();
@@ -45,7 +47,7 @@ export class WorkQueue {
 
   add(key: string): void {
     if (this.#isClosed) return;
-    this.#waiting.add(key);
+    if (!this.#waiting.has(key)) this.#waiting.set(key, this.#options.clock.now());
     if (this.#willBegin) return;
     // Defer the run, so that it sees the other changes that arrived with this one.
     this.#willBegin = true;
@@ -79,23 +81,35 @@ export class WorkQueue {
     for (const { timer } of this.#later.values()) timer.cancel();
     this.#later.clear();
     this.#waiting.clear();
-    await Promise.all(this.#running.values());
+    await Promise.all([...this.#running.values()].map(({ run }) => run));
+  }
+
+  /** Called before a scrape, because a stuck run causes no event that could update the gauges. */
+  publishGauges(): void {
+    const { clock, observer } = this.#options;
+    const { metrics } = observer;
+    const [oldest] = this.#running.values();
+    const seconds = oldest === undefined ? 0 : (clock.now() - oldest.beganAt) / 1000;
+    metrics.gauge('matrixkv_operator_queue_depth', this.#waiting.size);
+    metrics.gauge('matrixkv_operator_reconciles_in_flight', this.#running.size);
+    metrics.gauge('matrixkv_operator_longest_running_reconcile_seconds', seconds);
+    metrics.gauge('matrixkv_operator_failing_clusters', this.#failures.size);
   }
 
   #beginRuns(): void {
-    const { parallelMax = PARALLEL_MAX, observer } = this.#options;
-    for (const key of this.#waiting) {
+    const { parallelMax = PARALLEL_MAX, clock, observer } = this.#options;
+    for (const [key, addedAt] of this.#waiting) {
       if (this.#running.size >= parallelMax) break;
       if (this.#running.has(key)) continue;
       this.#waiting.delete(key);
-      this.#running.set(key, this.#run(key));
+      const beganAt = clock.now();
+      observer.metrics.observe('matrixkv_operator_queue_wait_seconds', (beganAt - addedAt) / 1000);
+      this.#running.set(key, { beganAt, run: this.#run(key, beganAt) });
     }
-    observer.metrics.gauge('matrixkv_operator_queue_depth', this.#waiting.size);
   }
 
-  async #run(key: string): Promise<void> {
+  async #run(key: string, beganAt: number): Promise<void> {
     const { work, clock, observer } = this.#options;
-    const beganAt = clock.now();
     let result = 'done';
     try {
       await work(key);

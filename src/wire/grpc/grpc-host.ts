@@ -20,6 +20,8 @@ import { widenWindows } from './server-windows.ts';
 
 /** A call that grpc-js has created and has not yet started to read. */
 export interface NewCall {
+  /** The path of the method. */
+  readonly path: string;
   readonly call: ServerInterceptingCallInterface;
   readonly stream: ServerHttp2Stream;
   readonly headers: IncomingHttpHeaders;
@@ -50,7 +52,7 @@ export class GrpcHost implements ServiceHost {
   /** By method path. */
   readonly #guards = new Map<string, CallGuard>();
   /** Set while grpc-js handles a new stream. It creates the call and its interceptors at once. */
-  #opening: Omit<NewCall, 'call'> | undefined;
+  #opening: Omit<NewCall, 'path' | 'call'> | undefined;
 
   constructor(options: ChannelOptions) {
     this.#server = new Server({
@@ -101,7 +103,7 @@ export class GrpcHost implements ServiceHost {
 
   #intercept(path: string, call: ServerInterceptingCallInterface): ServerInterceptingCall {
     const opening = must(this.#opening, 'grpc-js created a call without a new stream');
-    const listener = this.#guards.get(path)?.({ call, ...opening });
+    const listener = this.#guards.get(path)?.({ path, call, ...opening });
     return new ServerInterceptingCall(call, { start: (next) => next(listener) });
   }
 }

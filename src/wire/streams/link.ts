@@ -5,6 +5,8 @@ import type { MatrixError } from '../../kernel/errors.ts';
 
 /** The sending side of one end of a stream. All methods do nothing after the stream has closed. */
 export interface Link<Sent> {
+  /** Set on a client's stream that gRPC carries instead of the native protocol. */
+  readonly isGrpc?: true;
   /** Always accepts the frame. False means that the caller should wait for `onDrain`. */
   write(frame: Sent): boolean;
   /** Half-closes the stream. Frames already written are still delivered. */

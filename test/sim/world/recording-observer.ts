@@ -2,7 +2,12 @@
 // fails the run, because nothing in a simulation should need human attention, except for the
 // expected consequences of its faults.
 
-import type { Fields, Logger, Observer } from '../../../src/kernel/observer.ts';
+import {
+  type Fields,
+  type Logger,
+  NOOP_OBSERVER,
+  type Observer,
+} from '../../../src/kernel/observer.ts';
 
 export interface RecordingOptions {
   readonly record: (line: string) => void;
@@ -22,7 +27,7 @@ const nothing = (): void => {};
 export function recordingObserver(options: RecordingOptions): Observer {
   return {
     log: recordingLogger(options, {}),
-    metrics: { count: nothing, observe: nothing, gauge: nothing },
+    metrics: NOOP_OBSERVER.metrics,
   };
 }
 

@@ -6,7 +6,7 @@
 import { assert } from '../../../kernel/assert.ts';
 import type { ReplicaId, ShardId, StoreId } from '../../../kernel/ids.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
-import type { Logger } from '../../../kernel/observer.ts';
+import type { Logger, Metrics, Observer } from '../../../kernel/observer.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ShardStep } from '../protocol.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-view.ts';
@@ -25,14 +25,16 @@ interface Addition {
 
 export class Operators {
   readonly #log: Logger;
+  readonly #metrics: Metrics;
   readonly #operators = new Map<ShardId, Operator>();
   /** Each operator's current step, and the store of the shard leader that must execute it. */
   readonly #steps = new Map<ShardId, { readonly storeId: StoreId; readonly step: ShardStep }>();
   /** The replicas assigned to each store in the last minute. */
   readonly #adds = new Map<StoreId, readonly Addition[]>();
 
-  constructor(log: Logger) {
+  constructor({ log, metrics }: Observer) {
     this.#log = log;
+    this.#metrics = metrics;
   }
 
   get size(): number {
@@ -115,6 +117,8 @@ export class Operators {
       this.#operators.delete(shardId);
       const reason = verdict.type === 'done' ? '' : verdict.reason;
       const { type } = operator.plan;
+      const result = verdict.type === 'done' ? 'finished' : 'cancelled';
+      this.#metrics.count('matrixkv_prophet_operations_total', 1, { kind: type, result });
       if (reason === '')
         this.#log.info({ shard: shardId, plan: type }, 'Placement operation finished');
       else this.#log.warn({ shard: shardId, plan: type, reason }, 'Placement operation cancelled');

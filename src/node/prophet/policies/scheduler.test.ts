@@ -93,7 +93,7 @@ describe('repair', () => {
       const world = worldOf(4, [[1, 2, 3]]);
       world.setStore(3, { liveness: 'down' });
       for (let round = 0; round < rounds; round += 1) world.round();
-      world.operators = new Operators(NOOP_OBSERVER.log);
+      world.operators = new Operators(NOOP_OBSERVER);
       world.settle();
       assert.deepEqual(world.storesOf(1), [1, 2, 4]);
       assert.equal(world.log.filter((entry) => entry === 'add-learner').length, 1);

@@ -31,7 +31,7 @@ export class World {
   readonly pending = new Set<number>();
   readonly log: string[] = [];
   readonly #usedIds = new Set<number>();
-  operators = new Operators(NOOP_OBSERVER.log);
+  operators = new Operators(NOOP_OBSERVER);
   #breaker = CLOSED;
   #nextId = 100_000;
 

@@ -20,6 +20,12 @@ import type { CallContext, PlaceService } from '../../routing/services.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
 import { toFailure } from '../failure.ts';
 import { checkBound, type ServerLimits } from '../limits.ts';
+import {
+  codeOfResult,
+  type Meters,
+  type RequestCode,
+  type RequestMetrics,
+} from '../request-metrics.ts';
 import type { GrpcKv } from './grpc-kv.ts';
 import { OperationFeed } from './operation-feed.ts';
 import { StreamIntake } from './stream-intake.ts';
@@ -29,6 +35,7 @@ export interface ClientStreamOptions {
   readonly kv: GrpcKv;
   readonly places: PlaceService;
   readonly admission: Admission;
+  readonly requests: RequestMetrics;
   readonly limits: ServerLimits;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -45,12 +52,19 @@ const ERROR_BYTES = 512;
 
 type Result = NonNullable<OperationAnswerInit['result']>;
 
+interface Completion {
+  readonly code: RequestCode;
+  readonly startedAt: number;
+  readonly sentBytes: number;
+}
+
 export class ClientStream implements LinkEvents<Uint8Array> {
   readonly intake: StreamIntake;
   readonly #options: ClientStreamOptions;
   readonly #link: Link<OperateResponseInit>;
   readonly #feed: OperationFeed;
   readonly #account: Account;
+  readonly #meters: Meters;
   readonly #responses: ResponseQueue<OperationAnswerInit>;
   /**
    * The locations of shards to which this node forwarded operations, one per range. They are sent
@@ -65,6 +79,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   constructor(link: Link<OperateResponseInit>, options: ClientStreamOptions) {
     this.#options = options;
     this.#link = link;
+    this.#meters = options.requests.of(link.isGrpc === true ? 'grpc' : 'native');
     this.#feed = new OperationFeed({
       link,
       clock: options.clock,
@@ -83,7 +98,10 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.intake = new StreamIntake({
       account: this.#account,
       limits: options.limits,
-      reject: (id, error) => this.#reject({ id }, error),
+      reject: (id, error) => {
+        this.#meters.unknown.rejected(error.code);
+        this.#reject({ id }, error);
+      },
     });
   }
 
@@ -117,7 +135,9 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     if (this.#isClosed) return;
     if (!this.#hasGreeted && !this.#greet(clusterId)) return;
     this.#lastId = Math.max(this.#lastId, operations.at(-1)?.id ?? 0);
-    for (const operation of operations) this.#take(operation);
+    // One reading of the clock serves the slice, because its operations arrived together.
+    const startedAt = this.#options.clock.now();
+    for (const operation of operations) this.#take(operation, startedAt);
   }
 
   /** Closes the stream and returns false if the client expects another cluster. */
@@ -135,35 +155,47 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     return true;
   }
 
-  #take(operation: ReadOperation): void {
+  #take(operation: ReadOperation, startedAt: number): void {
     const { clock, observer } = this.#options;
     const { request } = operation;
     let ticket: Ticket | undefined;
     const fail = (error: unknown): void => {
       const route = `operation ${request.case ?? 'unknown'}`;
-      this.#reject(operation, toFailure(error, { clock, observer, route }));
+      const failure = toFailure(error, { clock, observer, route });
+      const { code, text } = failure;
+      this.#reject(operation, failure);
+      if (ticket !== undefined)
+        this.#measure(operation, { code, startedAt, sentBytes: text.length });
+      else if (request.case !== 'places') this.#meters[request.case ?? 'unknown'].rejected(code);
       ticket?.release();
     };
-    const respond = (value: unknown): void => {
+    const respond = (value: Result['value']): void => {
       // A result uses the same oneof case as its request.
       const result = { case: request.case, value } as Result;
-      this.#respond(operation, result, responseBytes(result));
+      const bytes = responseBytes(result);
+      this.#respond(operation, result, bytes);
+      this.#measure(operation, {
+        code: codeOfResult(value),
+        startedAt,
+        sentBytes: RESPONSE_BYTES + bytes,
+      });
       ticket?.release();
     };
     try {
       if (operation.error !== undefined) throw operation.error;
       ticket = this.#account.enter(operation.bytes);
-      this.#perform(operation, ticket).then(respond, fail);
+      this.#perform(operation, this.#contextOf(operation, { ticket, startedAt })).then(
+        respond,
+        fail,
+      );
     } catch (error) {
       fail(error);
     }
   }
 
   /** Throws synchronously if the request is invalid. */
-  #perform(operation: Operation, ticket: Ticket): Promise<Result['value']> {
+  #perform({ request }: Operation, context: CallContext): Promise<Result['value']> {
     const { kv, places } = this.#options;
-    const { request } = operation;
-    const context = this.#contextOf(operation, ticket);
     switch (request.case) {
       case 'get':
         return kv.get(request.value, context);
@@ -186,16 +218,30 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
   }
 
-  #contextOf({ timeoutMs, session }: Operation, ticket: Ticket): CallContext {
-    const { clock, limits } = this.#options;
+  #contextOf(
+    { timeoutMs, session }: Operation,
+    { ticket, startedAt }: { readonly ticket: Ticket; readonly startedAt: number },
+  ): CallContext {
+    const { limits } = this.#options;
     const wanted = timeoutMs === 0 ? limits.timeoutDefaultMs : timeoutMs;
     return {
-      deadline: clock.now() + Math.min(wanted, limits.timeoutMaxMs),
+      deadline: startedAt + Math.min(wanted, limits.timeoutMaxMs),
       budget: ticket.reads,
       ticket,
       onForwarded: (place) => this.#placesToReport.set(place.start, place),
       ...(session === undefined ? {} : { session: fromSession(session) }),
     };
+  }
+
+  /** A lookup of shard locations is the library's own request, and does not count. */
+  #measure({ request, bytes }: ReadOperation, { code, startedAt, sentBytes }: Completion): void {
+    if (request.case === 'places') return;
+    if (request.case === undefined) {
+      this.#meters.unknown.rejected('UNSUPPORTED');
+      return;
+    }
+    const elapsedMs = this.#options.clock.now() - startedAt;
+    this.#meters[request.case].finished({ code, elapsedMs, receivedBytes: bytes, sentBytes });
   }
 
   #reject(operation: Pick<Operation, 'id'>, error: MatrixError): void {

@@ -5,6 +5,7 @@ import type { handleUnaryCall, Metadata, ServiceDefinition } from '@grpc/grpc-js
 import { status } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
+import { must } from '../../../kernel/assert.ts';
 import { view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { every } from '../../../kernel/clock.ts';
@@ -18,6 +19,14 @@ import type { AdminService, CallContext, KvService } from '../../routing/service
 import { Admission } from '../admission.ts';
 import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
+import {
+  codeOfResult,
+  type Meters,
+  OPERATIONS,
+  type RequestCode,
+  type RequestMeter,
+  RequestMetrics,
+} from '../request-metrics.ts';
 import { GrpcKv } from './grpc-kv.ts';
 import { OpenStreams } from './open-streams.ts';
 import { UnaryIntake } from './unary-intake.ts';
@@ -31,6 +40,8 @@ export interface KvServiceOptions {
   readonly limits: ServerLimits;
   /** The node's memory budget. Without it, the service creates its own. */
   readonly admission?: Admission;
+  /** The node's request counters. Without them, the service creates its own. */
+  readonly requests?: RequestMetrics;
 }
 
 /** The intake of each unary call. Its metadata is the one object that guard and handler share. */
@@ -54,11 +65,13 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   const runner = new UnaryRunner(options);
   const streams = new OpenStreams(admission);
   const intakes: Intakes = new WeakMap();
-  const handlers = Object.entries(rpcsOf(new GrpcKv(options))).map(([name, rpc]) => [
+  const meters = (options.requests ?? new RequestMetrics(options.observer.metrics)).of('grpc');
+  const rpcs = rpcsOf(new GrpcKv(options));
+  const handlers = OPERATIONS.map((name) => [
     name,
-    unary(rpc, { runner, intakes, clock }),
+    unary(rpcs[name], { runner, intakes, clock, meter: meters[name] }),
   ]);
-  const guard = unaryGuard({ streams, intakes, limits });
+  const guard = unaryGuard({ streams, intakes, limits, meters });
   server.addService(kvServiceOfBytes(), Object.fromEntries(handlers), guard);
   addReflection(server);
   const health = new HealthImplementation();
@@ -125,11 +138,15 @@ function unaryGuard(options: {
   readonly streams: OpenStreams;
   readonly intakes: Intakes;
   readonly limits: ServerLimits;
+  readonly meters: Meters;
 }): CallGuard {
-  const { streams, intakes, limits } = options;
+  const { streams, intakes, limits, meters } = options;
+  const service = kvServiceOfBytes();
+  const meterByPath = new Map(OPERATIONS.map((name) => [service[name]?.path, meters[name]]));
   return (call) => {
+    const meter = must(meterByPath.get(call.path), 'A guard runs only for its own service');
     const account = streams.add(call.stream);
-    const intake = account && UnaryIntake.admit(call, account, limits);
+    const intake = account && UnaryIntake.admit(call, { account, limits, meter });
     if (intake === undefined) return undefined;
     return {
       onReceiveMetadata: (metadata, next) => {
@@ -144,15 +161,21 @@ function unaryGuard(options: {
 
 function unary(
   rpc: Rpc,
-  options: { readonly runner: UnaryRunner; readonly intakes: Intakes; readonly clock: Clock },
+  options: {
+    readonly runner: UnaryRunner;
+    readonly intakes: Intakes;
+    readonly clock: Clock;
+    readonly meter: RequestMeter;
+  },
 ): handleUnaryCall<Uint8Array, Uint8Array> {
-  const { runner, intakes, clock } = options;
+  const { runner, intakes, clock, meter } = options;
   return (call, respond) => {
     const intake = intakes.get(call.metadata);
     // grpc-js reports the deadline in wall-clock time, or as Infinity. Its timer can fire late.
     const timeoutMs = Number(call.getDeadline()) - clock.wallNow();
     const ticket = timeoutMs > 0 ? intake?.takeTicket() : undefined;
     if (intake === undefined || ticket === undefined) {
+      intake?.release(timeoutMs > 0 ? 'CANCELLED' : 'TIMEOUT');
       respond({ code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
       return;
     }
@@ -162,6 +185,11 @@ function unary(
       // grpc-js emits `cancelled` after every call, and each abort builds an error with a stack.
       call.off('cancelled', giveUp);
       respond(error, response);
+    };
+    const startedAt = clock.now();
+    const measure = (code: RequestCode, sentBytes: number): void => {
+      const receivedBytes = call.request.length;
+      meter.finished({ code, elapsedMs: clock.now() - startedAt, receivedBytes, sentBytes });
     };
     call.on('cancelled', giveUp);
     runner.run(rpc, {
@@ -173,8 +201,12 @@ function unary(
         const bytes = rpc.method.response.encode(response);
         intake.countResponse(bytes.length);
         end(null, bytes);
+        measure(codeOfResult(response), bytes.length);
       },
-      fail: (failure) => end(toServiceError(failure)),
+      fail: (failure) => {
+        end(toServiceError(failure));
+        measure(failure.code, failure.text.length);
+      },
     });
   };
 }

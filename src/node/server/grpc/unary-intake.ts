@@ -3,39 +3,51 @@
 
 import type { ServerHttp2Stream } from 'node:http2';
 import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
-import { MatrixError } from '../../../kernel/errors.ts';
+import { type ErrorCode, MatrixError } from '../../../kernel/errors.ts';
 import { toServiceError } from '../../../wire/grpc/grpc.ts';
 import type { NewCall } from '../../../wire/grpc/grpc-host.ts';
 import { filterRequestBytes } from '../../../wire/grpc/server-internals.ts';
 import type { Account, Ticket } from '../admission.ts';
 import type { ServerLimits } from '../limits.ts';
+import type { RequestMeter } from '../request-metrics.ts';
 import { ProtocolError, RequestMessage } from './request-message.ts';
+
+export interface UnaryIntakeOptions {
+  readonly account: Account;
+  readonly limits: ServerLimits;
+  /** The intake counts the call if it ends before its handler takes the ticket. */
+  readonly meter: RequestMeter;
+}
 
 export class UnaryIntake {
   readonly #call: ServerInterceptingCallInterface;
   readonly #stream: ServerHttp2Stream;
   readonly #account: Account;
+  readonly #meter: RequestMeter;
   readonly #message: RequestMessage;
   readonly #pass: (bytes: Buffer) => void;
   /** Undefined once the handler has taken it, or the call has ended. */
   #ticket: Ticket | undefined;
 
   /** Returns undefined if the budget is exhausted, in which case the call has been rejected. */
-  static admit(call: NewCall, account: Account, limits: ServerLimits): UnaryIntake | undefined {
+  static admit(call: NewCall, options: UnaryIntakeOptions): UnaryIntake | undefined {
     try {
-      return new UnaryIntake(call, account, limits);
+      return new UnaryIntake(call, options);
     } catch (error) {
       reject(call.call, error);
+      options.meter.rejected(codeOf(error));
       return undefined;
     }
   }
 
-  private constructor({ call, stream, headers }: NewCall, account: Account, limits: ServerLimits) {
+  private constructor({ call, stream, headers }: NewCall, options: UnaryIntakeOptions) {
+    const { account, limits, meter } = options;
     const ticket = account.enter(0);
     ticket.expectMore();
     this.#call = call;
     this.#stream = stream;
     this.#account = account;
+    this.#meter = meter;
     this.#ticket = ticket;
     const encoding = String(headers['grpc-encoding'] ?? 'identity');
     this.#message = new RequestMessage({ encoding, limits, ticket });
@@ -73,7 +85,8 @@ export class UnaryIntake {
   }
 
   /** Frees the memory of a call that ended before its handler ran. Idempotent. */
-  release(): void {
+  release(code: ErrorCode = 'CANCELLED'): void {
+    if (this.#ticket !== undefined) this.#meter.rejected(code);
     this.#message.discard();
     this.#detachTicket()?.release();
   }
@@ -101,9 +114,14 @@ export class UnaryIntake {
   }
 
   #reject(error: unknown): void {
-    this.release();
+    this.release(codeOf(error));
     reject(this.#call, error);
   }
+}
+
+/** A violation of the protocol is the client's fault, whatever its gRPC status. */
+function codeOf(error: unknown): ErrorCode {
+  return error instanceof MatrixError ? error.code : 'INVALID_ARGUMENT';
 }
 
 /** Rethrows any other kind of error, because that is a bug. */

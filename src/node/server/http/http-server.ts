@@ -16,6 +16,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { Admission } from '../admission.ts';
 import { assertLimits } from '../limits.ts';
+import { RequestMetrics } from '../request-metrics.ts';
 import { RouteMatcher } from '../routes/route-matcher.ts';
 import { RouteRunner } from '../routes/route-runner.ts';
 import { allRoutes, type RouteOptions } from '../routes/route-table.ts';
@@ -35,6 +36,8 @@ export interface HttpServerOptions extends RouteOptions {
   readonly observer: Observer;
   /** The node's memory budget. Without it, the server creates its own. */
   readonly admission?: Admission;
+  /** The node's request counters. Without them, the server creates its own. */
+  readonly requests?: RequestMetrics;
   /** Receives gRPC and native-protocol connections. Without it, they are rejected. */
   readonly acceptHttp2?: SharedPortOptions['acceptHttp2'];
   /** Counts all connections of the process. */
@@ -79,9 +82,10 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const { host, port, clock, observer, limits, acceptHttp2 } = options;
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
+  const requests = options.requests ?? new RequestMetrics(observer.metrics);
   const service = {
     matcher: new RouteMatcher(allRoutes(options)),
-    runner: new RouteRunner(options),
+    runner: new RouteRunner({ ...options, requests }),
     accountOf: socketAccounts(admission),
   };
   const server = createServer({

@@ -24,6 +24,7 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
       summary:
         'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
       kind: 'write',
+      operation: 'batch',
       bodyBytesMax: batchBodyBytesMax(limits),
       query: [],
       handle: async ({ body, headers, context }) => {

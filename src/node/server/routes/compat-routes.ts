@@ -28,6 +28,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
       path: '/set',
       summary: 'Writes a key: {"key":"k","value":"v"}',
       kind: 'write',
+      operation: 'put',
       bodyBytesMax: setBodyBytesMax(limits),
       query: 'any',
       handle: (request) => set(kv, limits, request),
@@ -38,6 +39,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
       path: '/delete',
       summary: 'Deletes a key: {"key":"k"}',
       kind: 'write',
+      operation: 'delete',
       bodyBytesMax: KEY_BODY_BYTES_MAX,
       query: 'any',
       handle: (request) => remove(kv, request),
@@ -48,6 +50,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
       path: '/get',
       summary: 'Reads a key: /get?key=k',
       kind: 'read',
+      operation: 'get',
       bodyBytesMax: 0,
       query: 'any',
       handle: (request) => get(kv, request),
@@ -106,7 +109,12 @@ async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse>
   const key = utf8(text);
   checkKey(key);
   const result = await kv.get(key, request.context);
-  if (!result.found) return jsonResponse({ key: text, value: '', found: false, error: '' });
+  if (!result.found) {
+    return {
+      ...jsonResponse({ key: text, value: '', found: false, error: '' }),
+      code: 'NOT_FOUND',
+    };
+  }
   const { value, ...encoding } = bytesToJson({ value: result.value });
   return jsonResponse({ key: text, value, ...encoding, found: true, error: '' });
 }

@@ -51,7 +51,8 @@ export function errorResponse(
     retry: error.retry,
     outcome: error.outcome,
   };
-  return jsonResponse(body, status, { ...retryAfter(status, error), ...options.headers });
+  const headers = { ...retryAfter(status, error), ...options.headers };
+  return { ...jsonResponse(body, status, headers), code: error.code };
 }
 
 /** Uses UNSUPPORTED, because NOT_FOUND is reserved for keys, stores and shards. */

@@ -3,11 +3,12 @@
 
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { Observer } from '../../../kernel/observer.ts';
+import type { Observer, Series } from '../../../kernel/observer.ts';
 import type { Ticket } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
+import type { Meters, RequestMetrics } from '../request-metrics.ts';
 import { errorResponse } from './http-errors.ts';
 import { type OwnNames, originRejection } from './origin-check.ts';
 import { parseInteger, Query } from './query.ts';
@@ -28,6 +29,7 @@ export interface RunnerOptions extends OwnNames {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly limits: ServerLimits;
+  readonly requests: RequestMetrics;
 }
 
 /** A request as the fast path or the fallback path provides it. */
@@ -49,11 +51,24 @@ interface FailureDetails {
   readonly status?: number;
 }
 
+interface Execution {
+  readonly call: IncomingCall;
+  readonly elapsedMs: number;
+}
+
+interface RouteMeters {
+  readonly seconds: Series;
+  readonly byStatus: Map<number, Series>;
+}
+
 export class RouteRunner {
   readonly #options: RunnerOptions;
+  readonly #requests: Meters;
+  readonly #meters = new Map<Route, RouteMeters>();
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#requests = options.requests.of('http');
   }
 
   /** Never rejects. */
@@ -98,7 +113,7 @@ export class RouteRunner {
       }
       response = this.#failure(route, error, { request });
     }
-    this.#measure(route, response.status, clock.now() - startedAt);
+    this.#measure(route, response, { call, elapsedMs: clock.now() - startedAt });
     return response;
   }
 
@@ -109,7 +124,8 @@ export class RouteRunner {
     options: { readonly status?: number } = {},
   ): RouteResponse {
     const response = this.#failure(route, error, options);
-    this.#measure(route, response.status);
+    this.#countStatus(route, response.status);
+    if (route.operation !== undefined) this.#requests[route.operation].rejected(error.code);
     return response;
   }
 
@@ -120,13 +136,40 @@ export class RouteRunner {
     return errorResponse(failure, status === undefined ? { fields } : { fields, status });
   }
 
-  #measure(route: Route, status: number, elapsedMs?: number): void {
-    const { metrics } = this.#options.observer;
-    const name = nameOf(route);
-    metrics.count('matrixkv_http_requests_total', 1, { route: name, status: String(status) });
-    if (elapsedMs !== undefined) {
-      metrics.observe('matrixkv_http_request_seconds', elapsedMs / 1000, { route: name });
+  #measure(route: Route, response: RouteResponse, { call, elapsedMs }: Execution): void {
+    const { operation } = route;
+    this.#metersOf(route).seconds.record(elapsedMs / 1000);
+    this.#countStatus(route, response.status);
+    if (operation === undefined) return;
+    this.#requests[operation].finished({
+      code: response.code ?? 'OK',
+      elapsedMs,
+      // The URL holds the key.
+      receivedBytes: call.rawUrl.length + call.body.length,
+      sentBytes: Buffer.byteLength(response.body ?? ''),
+    });
+  }
+
+  #countStatus(route: Route, status: number): void {
+    const { byStatus } = this.#metersOf(route);
+    let series = byStatus.get(status);
+    if (series === undefined) {
+      const labels = { route: nameOf(route), status: String(status) };
+      series = this.#options.observer.metrics.series('matrixkv_http_requests_total', labels);
+      byStatus.set(status, series);
     }
+    series.record(1);
+  }
+
+  #metersOf(route: Route): RouteMeters {
+    let meters = this.#meters.get(route);
+    if (meters === undefined) {
+      const { metrics } = this.#options.observer;
+      const seconds = metrics.series('matrixkv_http_request_seconds', { route: nameOf(route) });
+      meters = { seconds, byStatus: new Map() };
+      this.#meters.set(route, meters);
+    }
+    return meters;
   }
 }
 

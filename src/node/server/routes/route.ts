@@ -1,7 +1,9 @@
 // The types between the HTTP server and the handlers: route, request and response. A handler is a
 // function from request to response, and never sees a socket.
 
+import type { ErrorCode } from '../../../kernel/errors.ts';
 import type { CallContext } from '../../routing/services.ts';
+import type { KvOperation } from '../request-metrics.ts';
 import type { Query } from './query.ts';
 
 /**
@@ -17,6 +19,8 @@ export interface Route {
   /** One line for the list of routes at `/`. */
   readonly summary: string;
   readonly kind: RouteKind;
+  /** Set on key-value routes, whose requests count in the metrics that all protocols share. */
+  readonly operation?: KvOperation;
   readonly bodyBytesMax: number;
   /** The allowed query parameters besides `timeout`. Others are rejected, unless this is `any`. */
   readonly query: readonly string[] | 'any';
@@ -58,6 +62,8 @@ export interface RouteResponse {
   readonly headers: ResponseHeaders;
   /** Absent where HTTP allows no body (204, 304). */
   readonly body?: string | Uint8Array;
+  /** The code under which the request is counted, unless it is OK. */
+  readonly code?: ErrorCode;
 }
 
 type ResponseHeaders = Readonly<Record<string, string>>;

@@ -4,7 +4,7 @@
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
+import { type Metrics, NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { NOOP_EVENTS } from '../../../wire/streams/link.ts';
 import type { KvService } from '../../routing/services.ts';
 import { TcpWire } from '../../transport/tcp-wire.ts';
@@ -14,6 +14,7 @@ import { GrpcKv } from '../grpc/grpc-kv.ts';
 import { addKvService } from '../grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
+import { RequestMetrics } from '../request-metrics.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
 
 export interface MemoryNode {
@@ -21,11 +22,14 @@ export interface MemoryNode {
   readonly kv: MemoryKv;
   readonly admin: MemoryAdmin;
   readonly admission: Admission;
+  readonly requests: RequestMetrics;
   readonly http: HttpServer;
   close(): Promise<void>;
 }
 
 export interface MemoryNodeOptions {
+  /** Receives the request metrics. */
+  readonly metrics?: Metrics;
   readonly httpClock?: Clock;
   readonly limits?: Partial<ServerLimits>;
   readonly admin?: MemoryAdmin;
@@ -42,7 +46,17 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     clock: changes.httpClock ?? clock,
     observer: NOOP_OBSERVER,
   });
-  const services = { kv: before(kv), admin, admission, clock, observer: NOOP_OBSERVER, limits };
+  const { metrics = NOOP_OBSERVER.metrics } = changes;
+  const requests = new RequestMetrics(metrics);
+  const services = {
+    kv: before(kv),
+    admin,
+    admission,
+    requests,
+    clock,
+    observer: NOOP_OBSERVER,
+    limits,
+  };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
     clock,
@@ -52,7 +66,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     },
   });
   const streams = {
-    ...{ clusterId: 'c-1', clock, observer: NOOP_OBSERVER, limits, admission },
+    ...{ clusterId: 'c-1', clock, observer: NOOP_OBSERVER, limits, admission, requests },
     kv: new GrpcKv(services),
     // One shard with an unknown leader.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
@@ -69,7 +83,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   });
   admin.httpAddress = `127.0.0.1:${http.port}`;
   return {
-    ...{ port: http.port, kv, admin, admission, http },
+    ...{ port: http.port, kv, admin, admission, requests, http },
     close: async () => {
       await Promise.all([http.close(), ...closers.map((close) => close())]);
       await wire.close();

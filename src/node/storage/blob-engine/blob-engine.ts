@@ -162,8 +162,9 @@ export class BlobEngine implements Engine {
   }
 
   stats(): EngineStats {
-    const { filesAtLevel0, bytes } = this.#database.stats();
-    return { filesAtLevel0, bytes: bytes + this.#table.bytes };
+    const stats = this.#database.stats();
+    const { bytes, liveBytes } = this.#table;
+    return { ...stats, bytes: stats.bytes + bytes, blobs: { bytes, liveBytes } };
   }
 
   close(): Promise<void> {

@@ -71,6 +71,10 @@ export class BlobTable {
     return this.usages.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
+  get liveBytes(): number {
+    return this.usages.reduce((sum, { liveBytes }) => sum + liveBytes, 0);
+  }
+
   get usages(): readonly Readonly<FileUsage>[] {
     return [...this.#usages.values()];
   }

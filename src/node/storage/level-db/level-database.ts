@@ -11,7 +11,7 @@ import { ClassicLevel, type Iterator } from 'classic-level';
 import { assert } from '../../../kernel/assert.ts';
 import { EMPTY, earlierEnd, type KeyRange } from '../../../kernel/bytes.ts';
 import { type Clock, yieldToEventLoop } from '../../../kernel/clock.ts';
-import type { EngineStats, ScanOptions, ScanPage, WriteOperation } from '../engine.ts';
+import type { EngineStats, LevelStats, ScanOptions, ScanPage, WriteOperation } from '../engine.ts';
 import { isLocked, openFailure } from '../engine-errors.ts';
 import { beforeImagesRange, END_KEY } from '../keys.ts';
 import { PageBuilder } from '../page-builder.ts';
@@ -39,6 +39,7 @@ export interface DatabaseTuning {
 type Native = ClassicLevel<Uint8Array, Uint8Array>;
 
 const MEBIBYTE = 1024 * 1024;
+const LEVELS = 7;
 export const WRITE_BUFFER_BYTES = 16 * MEBIBYTE;
 export const FILE_BYTES = 8 * MEBIBYTE;
 /** The number of operations that take about a millisecond. */
@@ -143,10 +144,13 @@ export class LevelDatabase {
   stats(): EngineStats {
     const property = (name: string): string => this.#native.getProperty(`leveldb.${name}`);
     const inMemory = Number(property('approximate-memory-usage'));
-    return {
-      filesAtLevel0: Number(property('num-files-at-level0')),
-      bytes: inMemory + bytesInFiles(property('stats')),
-    };
+    const levels = levelsIn(property('stats'));
+    const bytes = levels.reduce((sum, level) => sum + level.bytes, inMemory);
+    return { filesAtLevel0: this.filesAtLevel0, bytes, levels };
+  }
+
+  get filesAtLevel0(): number {
+    return Number(this.#native.getProperty('leveldb.num-files-at-level0'));
   }
 
   close(): Promise<void> {
@@ -222,12 +226,11 @@ function nativeLimit(entries: number): number {
   return 2 ** 32 + Math.min(entries, 2 ** 31 - 1);
 }
 
-/** Sums the size column of `leveldb.stats`, whose rows are: level, files, size in MiB, times. */
-function bytesInFiles(stats: string): number {
-  let bytes = 0;
-  for (const line of stats.split('\n')) {
-    const [level, , size] = line.trim().split(/\s+/);
-    if (level !== undefined && /^\d+$/.test(level)) bytes += Number(size) * MEBIBYTE;
-  }
-  return bytes;
+/** The rows of `leveldb.stats` are: level, files, size in MiB, times. Unused levels have none. */
+function levelsIn(stats: string): readonly LevelStats[] {
+  const rows = stats.split('\n').map((line) => line.trim().split(/\s+/));
+  return Array.from({ length: LEVELS }, (_, level) => {
+    const [, files = 0, size = 0] = rows.find(([first]) => first === String(level)) ?? [];
+    return { files: Number(files), bytes: Number(size) * MEBIBYTE };
+  });
 }

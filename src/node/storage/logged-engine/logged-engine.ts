@@ -16,6 +16,7 @@ import { assert } from '../../../kernel/assert.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { MatrixError } from '../../../kernel/errors.ts';
+import { type Metrics, NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { CloseGuard } from '../close-guard.ts';
 import type {
   Compaction,
@@ -40,6 +41,7 @@ import { encodeWrite, loggedOperations } from './write-codec.ts';
 
 export interface LoggedEngineOptions extends RecoveryOptions {
   readonly clock: Clock;
+  readonly metrics?: Metrics;
   /** Reports a failed checkpoint immediately, instead of at the next write. */
   readonly onFailure?: (error: MatrixError) => void;
   /** Called with the size of each record that is appended to the WAL. */
@@ -59,6 +61,7 @@ const HIDDEN = { start: writeCounterKey(), end: keyAfter(writeCounterKey()) };
 export class LoggedEngine implements Engine {
   readonly #options: LoggedEngineOptions;
   readonly #database: Engine;
+  readonly #metrics: Metrics;
   readonly #guard: CloseGuard;
   readonly #log: SegmentLog;
   readonly #raft: RaftLayers;
@@ -79,6 +82,7 @@ export class LoggedEngine implements Engine {
   private constructor(options: LoggedEngineOptions, recovered: Recovered) {
     this.#options = options;
     this.#database = options.database;
+    this.#metrics = options.metrics ?? NOOP_OBSERVER.metrics;
     this.#guard = new CloseGuard(options.name);
     this.#log = recovered.log;
     this.#raft = recovered.raft;
@@ -150,9 +154,9 @@ export class LoggedEngine implements Engine {
   }
 
   stats(): EngineStats {
-    const { filesAtLevel0, bytes } = this.#database.stats();
+    const stats = this.#database.stats();
     const inMemory = this.#raft.bytes + this.#memtable.bytes + (this.#immutable?.bytes ?? 0);
-    return { filesAtLevel0, bytes: bytes + inMemory };
+    return { ...stats, bytes: stats.bytes + inMemory, walBytes: this.#log.bytes };
   }
 
   close(): Promise<void> {
@@ -174,21 +178,25 @@ export class LoggedEngine implements Engine {
   async #append(operations: readonly WriteOperation[]): Promise<void> {
     this.#throwIfFailed();
     // Backpressure: when both memtables are full, the writer waits for the checkpoint.
-    const { checkpointBytes = CHECKPOINT_BYTES, writeCounter, onLogged } = this.#options;
-    if (this.#memtableBytes > checkpointBytes) await this.#checkpoint;
+    const { checkpointBytes = CHECKPOINT_BYTES, clock, writeCounter, onLogged } = this.#options;
+    if (this.#memtableBytes > checkpointBytes) await this.#stall(this.#checkpoint);
     const logged = loggedOperations(operations);
     const loggedBytes = logged.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-    if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#checkpoint;
-    if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#checkpointNow();
+    if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#stall(this.#checkpoint);
+    if (this.#mustRelease(LOG_SEGMENTS_MAX, loggedBytes)) await this.#stall(this.#checkpointNow());
     this.#throwIfFailed();
     const number = this.#number + 1;
     if (logged.length > 0) {
       const write = { number, inDatabase: this.#position.writes, operations: logged };
       const record = encodeWrite(write);
+      const startedAt = clock.now();
       await this.#log.append(record);
+      this.#metrics.observe('matrixkv_storage_wal_fsync_seconds', this.#secondsSince(startedAt));
       this.#raft.apply(write, { segment: this.#log.segment, isInState: true });
       writeCounter?.note(number);
-      onLogged?.(record.reduce((bytes, part) => bytes + part.length, 0));
+      const recordBytes = record.reduce((bytes, part) => bytes + part.length, 0);
+      this.#metrics.count('matrixkv_storage_wal_written_bytes_total', recordBytes);
+      onLogged?.(recordBytes);
     }
     this.#number = number;
     for (const operation of operations) if (operation.inLog !== true) this.#keep(operation);
@@ -196,6 +204,19 @@ export class LoggedEngine implements Engine {
     if (this.#memtableBytes > checkpointBytes || this.#mustRelease(SEGMENTS_MAX)) {
       void this.#beginCheckpoint();
     }
+  }
+
+  async #stall(checkpoint: Promise<void> | undefined): Promise<void> {
+    const startedAt = this.#options.clock.now();
+    await checkpoint;
+    this.#metrics.count(
+      'matrixkv_storage_write_stall_seconds_total',
+      this.#secondsSince(startedAt),
+    );
+  }
+
+  #secondsSince(startedAt: number): number {
+    return (this.#options.clock.now() - startedAt) / 1000;
   }
 
   /** True if the WAL plus `addedBytes` exceeds this size and a checkpoint would shrink it. */
@@ -251,8 +272,10 @@ export class LoggedEngine implements Engine {
     this.#immutable = immutable;
     this.#memtable = new SortedMap();
     this.#memtableBytes = 0;
+    const startedAt = this.#options.clock.now();
     this.#checkpoint = this.#writeCheckpoint(immutable).then(
       () => {
+        this.#metrics.observe('matrixkv_storage_checkpoint_seconds', this.#secondsSince(startedAt));
         this.#immutable = undefined;
         this.#checkpoint = undefined;
       },

@@ -299,6 +299,10 @@ export class Lifecycle {
       });
       shardChanged(shardId);
     } catch (error) {
+      observer.metrics.count('matrixkv_shard_snapshots_total', 1, {
+        direction: 'received',
+        result: 'failed',
+      });
       if (error instanceof CorruptionError) this.#installFailed(replica, error);
       else failed(error);
     } finally {

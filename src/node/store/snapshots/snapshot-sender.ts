@@ -113,7 +113,7 @@ export class SnapshotSender {
   }
 
   async #stream(replica: Replica, receiver: ReplicaDescriptor, signal: AbortSignal): Promise<void> {
-    const { engine, observer, stream } = this.#options;
+    const { engine, clock, observer, stream } = this.#options;
     const { meta, flushed, shardId } = replica;
     const ranges = stateRangesOf(meta);
     const snapshot = engine.snapshot(ranges);
@@ -129,9 +129,12 @@ export class SnapshotSender {
       { shard: shardId, to: receiver.replicaId, index: flushed.index },
       'Sending a snapshot',
     );
+    const startedAt = clock.now();
     try {
       const chunks = this.#readChunks(shardId, snapshot, ranges);
       await stream({ shardId, replica: receiver }, { header, chunks, signal });
+      const seconds = (clock.now() - startedAt) / 1000;
+      observer.metrics.observe('matrixkv_shard_snapshot_send_seconds', seconds);
       observer.metrics.count('matrixkv_shard_snapshots_total', 1, {
         direction: 'sent',
         result: 'ok',
@@ -152,6 +155,7 @@ export class SnapshotSender {
     snapshot: EngineSnapshot,
     ranges: readonly KeyRange[],
   ): AsyncGenerator<Uint8Array> {
+    const { metrics } = this.#options.observer;
     let count = 0;
     for (const range of ranges) {
       const options = { ...range, limit: PAGE_ENTRIES, bytesMax: PAGE_BYTES, snapshot };
@@ -159,7 +163,9 @@ export class SnapshotSender {
         for (const entries of chunksOf(page)) {
           this.#verifyChecksums(shardId, entries);
           count += entries.length;
-          yield encodePart({ type: 'entries', entries });
+          const chunk = encodePart({ type: 'entries', entries });
+          metrics.count('matrixkv_shard_snapshot_sent_bytes_total', chunk.length);
+          yield chunk;
         }
       }
     }

@@ -1,0 +1,170 @@
+// Counts the key-value requests of all protocols. Each server reports a request when it produces
+// the response. Requests that other nodes forward do not pass through a server, so a request counts
+// only on the node that its client called.
+
+import { countInBucket, doubling } from '../../kernel/buckets.ts';
+import type { ErrorCode } from '../../kernel/errors.ts';
+import type { Metrics, Series } from '../../kernel/observer.ts';
+
+export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
+export const OPERATIONS = ['get', 'put', 'delete', 'batch', 'scan', 'count'] as const;
+/** From 62.5 µs to 33 s. */
+export const REQUEST_SECONDS = doubling(0.0000625, 20);
+/** Results, and errors that the client caused. Every other code is a server failure. */
+export const ORDINARY_CODES: readonly RequestCode[] = [
+  'OK',
+  'NOT_FOUND',
+  'PRECONDITION_FAILED',
+  'INVALID_ARGUMENT',
+  'TOO_LARGE',
+  'UNSUPPORTED',
+  'CANCELLED',
+  'SESSION_EXPIRED',
+];
+
+export type Protocol = (typeof PROTOCOLS)[number];
+export type KvOperation = (typeof OPERATIONS)[number];
+export type RequestCode = 'OK' | ErrorCode;
+
+export interface FinishedRequest {
+  readonly code: RequestCode;
+  readonly elapsedMs: number;
+  readonly receivedBytes: number;
+  readonly sentBytes: number;
+}
+
+/** Cumulative since the node started. */
+export interface RequestTotals {
+  readonly requests: number;
+  /** Server failures. */
+  readonly errors: number;
+  /**
+   * The count per bucket of REQUEST_SECONDS, and one more for the overflow. It omits the requests
+   * that were rejected on arrival.
+   */
+  readonly latency: readonly number[];
+}
+
+export class RequestMetrics {
+  readonly #metrics: Metrics;
+  readonly #reads = new Totals();
+  readonly #writes = new Totals();
+  readonly #meters: Readonly<Record<Protocol, Meters>>;
+
+  constructor(metrics: Metrics) {
+    this.#metrics = metrics;
+    this.#meters = {
+      http: this.#metersOf('http'),
+      grpc: this.#metersOf('grpc'),
+      native: this.#metersOf('native'),
+    };
+  }
+
+  of(protocol: Protocol): Meters {
+    return this.#meters[protocol];
+  }
+
+  totals(): { readonly reads: RequestTotals; readonly writes: RequestTotals } {
+    return { reads: this.#reads.copy(), writes: this.#writes.copy() };
+  }
+
+  #metersOf(protocol: Protocol): Meters {
+    const metrics = this.#metrics;
+    const meter = (operation: KvOperation, totals: Totals): RequestMeter =>
+      new RequestMeter({ metrics, labels: { protocol, operation }, totals });
+    return {
+      get: meter('get', this.#reads),
+      scan: meter('scan', this.#reads),
+      count: meter('count', this.#reads),
+      put: meter('put', this.#writes),
+      delete: meter('delete', this.#writes),
+      batch: meter('batch', this.#writes),
+      unknown: {
+        rejected: (code) => {
+          metrics.count('matrixkv_requests_total', 1, { protocol, operation: 'unknown', code });
+          // Only large messages are discarded unread, and writes make them large.
+          this.#writes.count(code);
+        },
+      },
+    };
+  }
+}
+
+/** `unknown` is for an operation of a stream that is discarded unread, or has an unknown type. */
+export type Meters = Readonly<Record<KvOperation, RequestMeter>> & {
+  readonly unknown: Pick<RequestMeter, 'rejected'>;
+};
+
+/** The series of one protocol and operation. A successful request needs no label lookup. */
+export class RequestMeter {
+  readonly #options: RequestMeterOptions;
+  readonly #successes: Series;
+  readonly #seconds: Series;
+  readonly #received: Series;
+  readonly #sent: Series;
+
+  constructor(options: RequestMeterOptions) {
+    const { metrics, labels } = options;
+    const bytes = (direction: string): Series =>
+      metrics.series('matrixkv_request_bytes_total', { ...labels, direction });
+    this.#options = options;
+    this.#successes = metrics.series('matrixkv_requests_total', { ...labels, code: 'OK' });
+    this.#seconds = metrics.series('matrixkv_request_seconds', labels);
+    this.#received = bytes('received');
+    this.#sent = bytes('sent');
+  }
+
+  finished({ code, elapsedMs, receivedBytes, sentBytes }: FinishedRequest): void {
+    const seconds = elapsedMs / 1000;
+    this.#count(code);
+    this.#seconds.record(seconds);
+    this.#received.record(receivedBytes);
+    this.#sent.record(sentBytes);
+    countInBucket(this.#options.totals, seconds);
+  }
+
+  /** Not timed, because a flood of instant rejections would hide the latency of real work. */
+  rejected(code: ErrorCode): void {
+    this.#count(code);
+  }
+
+  #count(code: RequestCode): void {
+    const { metrics, labels, totals } = this.#options;
+    totals.count(code);
+    if (code === 'OK') {
+      this.#successes.record(1);
+      return;
+    }
+    const { protocol, operation } = labels;
+    metrics.count('matrixkv_requests_total', 1, { protocol, operation, code });
+  }
+}
+
+interface RequestMeterOptions {
+  readonly metrics: Metrics;
+  readonly labels: { readonly protocol: Protocol; readonly operation: KvOperation };
+  readonly totals: Totals;
+}
+
+/** gRPC reports these two outcomes in the result and HTTP as errors, but they count alike. */
+export function codeOfResult(result: object | undefined): RequestCode {
+  if (result === undefined) return 'OK';
+  if ('found' in result && result.found === false) return 'NOT_FOUND';
+  return 'applied' in result && result.applied === false ? 'PRECONDITION_FAILED' : 'OK';
+}
+
+class Totals {
+  readonly bounds = REQUEST_SECONDS;
+  readonly counts: number[] = new Array(REQUEST_SECONDS.length + 1).fill(0);
+  #requests = 0;
+  #errors = 0;
+
+  count(code: RequestCode): void {
+    this.#requests += 1;
+    if (code !== 'OK' && !ORDINARY_CODES.includes(code)) this.#errors += 1;
+  }
+
+  copy(): RequestTotals {
+    return { requests: this.#requests, errors: this.#errors, latency: [...this.counts] };
+  }
+}
