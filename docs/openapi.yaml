@@ -335,11 +335,19 @@ paths:
     get:
       tags: [cluster]
       operationId: listShards
-      summary: Lists all shards, or those with a replica on this node
+      summary: Lists all shards, or those with a replica on this node, in key order
       parameters:
         - name: local
           in: query
           schema: { type: boolean, default: false }
+        - name: limit
+          in: query
+          description: The page size. Without it, the response lists all shards.
+          schema: { type: integer, minimum: 1, maximum: 1000 }
+        - name: continue
+          in: query
+          description: The `next` token of the previous page. Shards may split between two pages.
+          schema: { type: string }
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
       responses:
@@ -353,6 +361,44 @@ paths:
                 unevaluatedProperties: false
                 properties:
                   shards: { type: array, items: { $ref: '#/components/schemas/Shard' } }
+                  next: { type: string, description: Present if more shards may follow. }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/shards/split:
+    post:
+      tags: [cluster]
+      operationId: splitShard
+      summary: Splits a shard so that a shard starts at the key
+      description: The key need not exist. The request is idempotent, and a split cannot be undone.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [key]
+              unevaluatedProperties: false
+              properties:
+                key: { type: string }
+                encoding: { type: string, enum: [text, base64], default: text }
+      responses:
+        '200':
+          description: The split is applied.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [shardId]
+                unevaluatedProperties: false
+                properties:
+                  shardId:
+                    $ref: '#/components/schemas/Id'
+                    description: The shard that starts at the key.
+                  leftShardId:
+                    $ref: '#/components/schemas/Id'
+                    description: The new shard that ends at the key. Absent if no split was needed.
         default: { $ref: '#/components/responses/Error' }
   /v1/shards/{id}/leader:
     parameters:
@@ -450,6 +496,76 @@ paths:
         member is up.
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/events:
+    get:
+      tags: [cluster]
+      operationId: listEvents
+      summary: Lists what Prophet did recently, and why
+      description: |
+        Each Prophet member keeps the last 1,000 events of its time as leader in memory, and loses them when it
+        restarts. This route merges the events of all reachable members, and needs no quorum.
+      parameters:
+        - name: limit
+          in: query
+          description: How many of the newest events to return.
+          schema: { type: integer, minimum: 1, maximum: 1000, default: 100 }
+        - name: after
+          in: query
+          description: Returns only the events after the one with this id.
+          schema: { type: string, examples: ['7-12'] }
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      responses:
+        '200':
+          description: The events, oldest first.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [events, unreachable]
+                unevaluatedProperties: false
+                properties:
+                  events: { type: array, items: { $ref: '#/components/schemas/Event' } }
+                  unreachable: { $ref: '#/components/schemas/Unreachable' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/stats:
+    get:
+      tags: [cluster]
+      operationId: getStats
+      summary: Returns the request counts and latency histograms of every node
+      description: |
+        The counts cover the key-value requests that clients have sent to each node since it started. Subtract two
+        responses to get rates and quantiles. Each request calls every node, so use `/metrics` for monitoring.
+      parameters:
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      responses:
+        '200':
+          description: The statistics of the nodes that responded.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [latencyBucketsSeconds, nodes, unreachable]
+                unevaluatedProperties: false
+                properties:
+                  latencyBucketsSeconds:
+                    type: array
+                    items: { type: number }
+                    description: The upper bounds of the latency buckets.
+                  nodes:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, uptimeSeconds, reads, writes]
+                      unevaluatedProperties: false
+                      properties:
+                        name: { type: string }
+                        uptimeSeconds: { type: number }
+                        reads: { $ref: '#/components/schemas/RequestTotals' }
+                        writes: { $ref: '#/components/schemas/RequestTotals' }
+                  unreachable: { $ref: '#/components/schemas/Unreachable' }
         default: { $ref: '#/components/responses/Error' }
   /v1/health:
     get:
@@ -1019,6 +1135,43 @@ components:
                 description: 0 if the store does not know the id.
               storeId: { $ref: '#/components/schemas/Id' }
               blockedBy: { type: string, description: Why the replica is not being replaced. Empty while the replacement runs. }
+    Event:
+      type: object
+      required: [id, time, type, severity, message]
+      unevaluatedProperties: false
+      properties:
+        id: { type: string }
+        time: { type: string, description: "RFC 3339, from the clock of Prophet's leader." }
+        type:
+          type: string
+          description: |
+            One of `prophet-elected`, `store-joined`, `store-up`, `store-disconnected`, `store-down`, `store-draining`,
+            `store-drain-cancelled`, `store-removed`, `shard-split`, `operation-started`, `operation-finished`,
+            `operation-failed`, `repair-paused` and `repair-resumed`. Later releases may add types.
+        severity: { type: string, enum: [info, warning] }
+        message: { type: string, description: What happened. The wording can change. }
+        reason: { type: string, description: Why it happened. The wording can change. }
+        shardId: { $ref: '#/components/schemas/Id' }
+        storeId:
+          $ref: '#/components/schemas/Id'
+          description: The store that changed, or that an operation adds a replica to.
+    RequestTotals:
+      type: object
+      required: [requests, errors, latency]
+      unevaluatedProperties: false
+      properties:
+        requests: { $ref: '#/components/schemas/Count' }
+        errors:
+          $ref: '#/components/schemas/Count'
+          description: Server failures. A missing key, a failed precondition and an invalid request are not among them.
+        latency:
+          type: array
+          items: { $ref: '#/components/schemas/Count' }
+          description: The number of requests in each bucket (not cumulative), and finally those above the last bound.
+    Unreachable:
+      type: array
+      items: { type: string }
+      description: The nodes that did not respond within 750 ms, or that run a release without this route.
     Health:
       type: object
       required: [storeId, live, ready, checks]

@@ -80,7 +80,13 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/config': ['kernel'],
   'node/disk': ['kernel'],
-  'node/server': ['kernel', 'wire', 'node/routing', 'node/shard'],
+  'node/server': [
+    'kernel',
+    'wire',
+    'node/routing',
+    'node/shard',
+    'node/prophet/events/event-log.ts',
+  ],
   'node/metrics': [
     'kernel',
     'telemetry/metric-table.ts',

@@ -457,3 +457,25 @@ test('formatTable() keeps cells on their line and the terminal safe', () => {
     'A        B\nx\ufffd\ufffd[31m  -\n',
   );
 });
+
+test('events are a table with reasons, and missing members are noted', async () => {
+  const event = { id: '4-2', time: '2026-01-02T03:04:05.678Z', severity: 'warning' };
+  const events = [{ ...event, message: 'Store 7 (node1) is down', reason: 'No heartbeat' }];
+  respond(200, { events, unreachable: ['node1'] });
+  const table = await mkv(['events', '--limit', '5', '--after', '4-1']);
+  assert.equal(seen.at(-1), 'GET /v1/events?limit=5&after=4-1');
+  assert.match(
+    table.out,
+    /4-2 +2026-01-02T03:04:05Z +warning +Store 7 .* is down\. No heartbeat\n$/,
+  );
+  assert.match(table.notes, /no response from node1/);
+  assert.deepEqual(JSON.parse((await mkv(['events', '-o', 'json'])).out), events);
+});
+
+test('a split reports the new shard, or that none was needed', async () => {
+  respond(200, { shardId: 5, leftShardId: 9 });
+  assert.match((await mkv(['shards', 'split', 'm'])).out, /new shard 9 ends and shard 5 starts at/);
+  assert.equal(seen.at(-1), 'POST /v1/shards/split');
+  respond(200, { shardId: 5 });
+  assert.match((await mkv(['shards', 'split', 'm'])).out, /shard 5 already starts at/);
+});

@@ -4,6 +4,7 @@
 import { Command, CommanderError } from 'commander';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
 import { addClusterCommands } from './commands/cluster-commands.ts';
+import { addEventsCommand } from './commands/events-command.ts';
 import { addKeyCommands } from './commands/key-commands.ts';
 import { addProphetCommands } from './commands/prophet-commands.ts';
 import { addRecoverCommand } from './commands/recover-command.ts';
@@ -28,6 +29,7 @@ Examples:
   mkv get greeting
   mkv scan user: --limit 20
   mkv status
+  mkv events                             what Prophet did recently, and why
   mkv stores drain node3                 drain a store and decommission it
   mkv prophet replace node1              let a Prophet member that lost its disk join again
   mkv verify --duration 60s              check that the cluster is linearizable
@@ -100,6 +102,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addKeyCommands(program, context);
   addScanCommand(program, context);
   addClusterCommands(program, context);
+  addEventsCommand(program, context);
   addProphetCommands(program, context);
   addVerifyCommand(program, context);
   addRecoverCommand(program);

@@ -45,3 +45,9 @@ export function objectsIn(object: JsonObject, name: string): readonly JsonObject
     return item;
   });
 }
+
+export function stringsIn(object: JsonObject, name: string): readonly string[] {
+  const value: unknown = object[name];
+  if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
+  throw new Error(`"${name}" is not an array of strings`);
+}

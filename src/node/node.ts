@@ -31,6 +31,7 @@ import type { VersionReport } from './prophet/members/local-member.ts';
 import { ProphetMachine } from './prophet/state/prophet-machine.ts';
 import { ProphetRole } from './prophet-role.ts';
 import { Admin } from './routing/admin.ts';
+import { type LocalReports, localReports } from './routing/cluster-reports.ts';
 import { Router } from './routing/router.ts';
 import type { AdminService, KvService, PlaceService } from './routing/services.ts';
 import { Admission } from './server/admission.ts';
@@ -110,6 +111,7 @@ export class Node {
   readonly #stale: StaleReplicas;
   readonly #hashes: ConsistencyChecker;
   readonly #health: NodeHealth;
+  readonly #reports: LocalReports;
   #isLeaving = false;
   #isStopped = false;
 
@@ -154,12 +156,19 @@ export class Node {
     const shared = { clock, random, observer, localStore, transport, addressBook, prophet };
     // Session ids must never repeat, so the router gets real randomness, not a forked generator.
     const limits = { requestsInFlight: config.requestsMax };
-    this.kv = new Router({ ...shared, random: ports.random, limits });
+    const router = new Router({ ...shared, random: ports.random, limits });
+    this.kv = router;
     this.admission = new Admission(serverLimits(config), ports);
     this.requests = new RequestMetrics(observer.metrics);
     this.#health = this.#buildHealth();
+    this.#reports = localReports({
+      clock,
+      name: config.name,
+      requests: this.requests,
+      prophet: local?.prophet,
+    });
     this.admin = new Admin({
-      ...shared,
+      ...{ ...shared, router, reports: this.#reports },
       nodeName: config.name,
       version: config.version,
       health: () => this.#health.report(),
@@ -455,6 +464,7 @@ export class Node {
       prophet: () => this.#prophet?.service,
       addressBook: this.#addressBook,
       hashes: this.#store.hashes,
+      reports: this.#reports,
       onFatal: (error) => this.#fatal(error),
     });
     const clients = this.#clientOptions();

@@ -1,7 +1,7 @@
-// `mkv shards`, `mkv stores` and `mkv status`: inspect the cluster and drain stores.
+// `mkv shards`, `mkv stores` and `mkv status`: inspect the cluster, split shards and drain stores.
 
 import type { Command } from 'commander';
-import { describeBytes } from '../../kernel/bytes.ts';
+import { describeBytes, utf8 } from '../../kernel/bytes.ts';
 import {
   type JsonObject,
   numberIn,
@@ -18,12 +18,20 @@ import { formatTable } from '../output/table.ts';
 import { corruptReplicasOn, describeDisk, findProblems, formatStatus } from './cluster-status.ts';
 
 export function addClusterCommands(program: Command, context: CommandContext): void {
-  program
+  const shards = program
     .command('shards')
-    .description('list the shards with their ranges, leaders, replicas and sizes')
+    .description('list the shards with their ranges, leaders, replicas and sizes, or split one')
     .option('--local', 'list only the replicas on the node that responds (see --endpoint)')
     .action((_options: unknown, command: Command) =>
       runShards(command.optsWithGlobals<GlobalOptions & { local?: boolean }>(), context),
+    );
+  shards
+    .command('split')
+    .description('split a shard so that a shard starts at the key')
+    .argument('<key>', 'the first key of the right-hand shard; it need not exist')
+    .addHelpText('after', SPLIT_HELP)
+    .action((key: string, _options: unknown, command: Command) =>
+      runSplit(key, command.optsWithGlobals<GlobalOptions>(), context),
     );
 
   const stores = program
@@ -55,6 +63,13 @@ export function addClusterCommands(program: Command, context: CommandContext): v
     );
 }
 
+const SPLIT_HELP = `
+Shards split automatically as they grow. Split one by hand to spread a hot range or a bulk load over
+more nodes. A split is permanent, and a batch cannot write keys on both sides of it.
+
+Example:
+  mkv shards split user:m`;
+
 const STORES_HELP = `
 A completed drain is permanent: after the last replica has moved, the cluster removes the store, and
 its node exits unless it is a Prophet member. With an empty data directory, the node can rejoin as a
@@ -79,6 +94,23 @@ async function runShards(
       heads,
       decode(() => shards.map(shardRow)),
     ),
+  );
+}
+
+async function runSplit(
+  key: string,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const result = await (await apiOf(options, context)).split(key);
+  if (options.output === 'json') return printJson(terminal, result);
+  const shardId = decode(() => numberIn(result, 'shardId'));
+  const at = describeBytes(utf8(key));
+  terminal.out(
+    'leftShardId' in result
+      ? `OK, the new shard ${decode(() => numberIn(result, 'leftShardId'))} ends and shard ${shardId} starts at ${at}\n`
+      : `OK, shard ${shardId} already starts at ${at}\n`,
   );
 }
 

@@ -28,6 +28,20 @@ export class Api {
     return decode(() => objectsIn(json, 'shards'));
   }
 
+  /** Returns the newest events, oldest first, and the members whose events are missing. */
+  async events(query: {
+    readonly limit: number;
+    readonly after?: string | undefined;
+  }): Promise<JsonObject> {
+    const after = query.after === undefined ? '' : `&after=${encodeURIComponent(query.after)}`;
+    return await this.#json({ method: 'GET', path: `/v1/events?limit=${query.limit}${after}` });
+  }
+
+  async split(key: string): Promise<JsonObject> {
+    const body = JSON.stringify({ key });
+    return await this.#json({ method: 'POST', path: '/v1/shards/split', body, isIdempotent: true });
+  }
+
   async setDraining(storeId: number, isDraining: boolean): Promise<void> {
     const method = isDraining ? 'POST' : 'DELETE';
     await this.#caller.call({ method, path: `/v1/stores/${storeId}/drain` });

@@ -67,6 +67,11 @@ export class AddressBook {
     return this.#stores.get(storeId)?.httpAddress || this.addressOf(storeId);
   }
 
+  /** The stores that Prophet listed last. */
+  get stores(): readonly StoreDescriptor[] {
+    return [...this.#stores.values()];
+  }
+
   store(storeId: StoreId): StoreDescriptor | undefined {
     return this.#stores.get(storeId);
   }

@@ -26,6 +26,11 @@ import { KEY_BYTES_CEILING, toShard } from '../../wire/protobuf/shard-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import { handleProphetCall, type ProphetService } from '../cluster/prophet-calls.ts';
 import { handleReplicaHash } from '../maintenance/hash-calls.ts';
+import {
+  handleEventsCall,
+  handleStatsCall,
+  type LocalReports,
+} from '../routing/cluster-reports.ts';
 import { transferLocally } from '../routing/leader-transfer.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { LocalStore } from '../store/local-store.ts';
@@ -38,6 +43,8 @@ export interface PeerHandlersOptions {
   readonly addressBook: AddressBook;
   /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
+  /** Absent in tests that need neither events nor request statistics. */
+  readonly reports?: LocalReports;
   /** Called when an invariant is violated. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -72,6 +79,10 @@ async function dispatch(
       return transferLeader(request.value, requireStore(options));
     case 'replicaHash':
       return handleReplicaHash(request.value, options.hashes);
+    case 'events':
+      return handleEventsCall(request.value, options.reports);
+    case 'stats':
+      return handleStatsCall(options.reports);
     case undefined:
       throw new MatrixError('UNSUPPORTED', 'This node does not support the requested RPC');
     default:
@@ -150,6 +161,10 @@ async function execute(
       const command = { type: 'batch', generation, session, writes } as const;
       const value = await store.writeBatch({ shardId, command }, deadline);
       return { result: { case: 'batch', value } };
+    }
+    case 'split': {
+      const value = await store.split({ ...address, key: checkedKey(operation.value.key) });
+      return { result: { case: 'split', value } };
     }
     case undefined:
       throw new MatrixError('UNSUPPORTED', 'This node does not support the requested operation', {

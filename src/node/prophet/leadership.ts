@@ -6,6 +6,8 @@ import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaOn } from '../shard/model/shard-meta.ts';
+import type { EventLog, NewEvent } from './events/event-log.ts';
+import { EventRecorder } from './events/event-recorder.ts';
 import { LeaderGauges, publishCircuitBreaker } from './gauges.ts';
 import { MemberManager, type MemberManagerOptions } from './members/member-manager.ts';
 import { Operators } from './operators/operators.ts';
@@ -31,6 +33,7 @@ const MINUTE_SECONDS = 60;
 export interface LeadershipOptions extends Omit<MemberManagerOptions, 'heartbeats'> {
   readonly term: Term;
   readonly config: ProphetConfig;
+  readonly eventLog: EventLog;
 }
 
 export class Leadership {
@@ -45,6 +48,7 @@ export class Leadership {
   readonly #machine: ProphetMachine;
   readonly #config: ProphetConfig;
   readonly #observer: Observer;
+  readonly #events: EventRecorder;
   readonly #operators: Operators;
   /** Shards whose reported epoch is not persisted yet. */
   readonly #unwritten = new Set<ShardId>();
@@ -71,7 +75,10 @@ export class Leadership {
     this.#machine = machine;
     this.#config = config;
     this.#observer = observer;
-    this.#operators = new Operators(observer);
+    const record = (event: NewEvent): void => options.eventLog.record(term, event);
+    this.#events = new EventRecorder({ machine, config, record });
+    this.#events.elected(options.local.name, term);
+    this.#operators = new Operators(observer, this.#events);
   }
 
   /** The route table. It is rebuilt once if the cluster was bootstrapped during this term. */
@@ -103,6 +110,7 @@ export class Leadership {
       if (before !== undefined && isNewerEpoch(before.epoch, report.shard.epoch)) {
         this.#correctRoutes(now);
       }
+      if (before === undefined) this.#noteSplit(report.shard);
       this.routes().insert(report.shard);
       if (before === undefined || isNewerEpoch(report.shard.epoch, before.epoch)) {
         this.#unwritten.add(report.shard.id);
@@ -110,6 +118,12 @@ export class Leadership {
     }
     if (concernsOperators) this.#operators.advance(this.cluster(now));
     return true;
+  }
+
+  /** Until a new shard is inserted, its range is still routed to the shard that it came from. */
+  #noteSplit(created: ShardMeta): void {
+    const [parent] = this.routes().find(created, 1);
+    if (parent !== undefined && parent.id !== created.id) this.#events.split(created.id, parent.id);
   }
 
   /**
@@ -172,6 +186,7 @@ export class Leadership {
   /** Runs one scheduling round: advances the operators, starts new ones and updates the gauges. */
   runRound(now: number): void {
     const cluster = this.cluster(now);
+    this.#events.compareStores(cluster);
     this.#operators.advance(cluster);
     this.#updateBreaker(cluster);
     if (this.#machine.state.cluster.isBootstrapped && this.heartbeats.isPrepared(now)) {
@@ -245,6 +260,7 @@ export class Leadership {
     const isTripped = this.#breaker.since !== undefined;
     publishCircuitBreaker(this.#observer.metrics, isTripped);
     if (isTripped === (before.since !== undefined)) return;
+    this.#events.circuitBreakerChanged(isTripped);
     if (isTripped) {
       const holdsForMs = this.#config.circuitBreakerMs;
       this.#observer.log.error(

@@ -15,6 +15,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../kernel/ids.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type { Observer } from '../../kernel/observer.ts';
+import { EventLog } from './events/event-log.ts';
 import { resetGauges } from './gauges.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { Leadership } from './leadership.ts';
@@ -48,6 +49,7 @@ export interface ProphetOptions {
 }
 
 export class Prophet {
+  readonly eventLog: EventLog;
   readonly #options: ProphetOptions;
   readonly #housekeeping: Housekeeping;
   /** The volatile state of the term in which this member leads, or last led. */
@@ -57,6 +59,7 @@ export class Prophet {
   constructor(options: ProphetOptions) {
     this.#options = options;
     const { clock, observer, machine, config, clusterId, recovery } = options;
+    this.eventLog = new EventLog(clock);
     const propose = (command: Command, deadline: number): Promise<number> =>
       this.#propose(command, deadline);
     this.#housekeeping = new Housekeeping({
@@ -364,6 +367,7 @@ export class Prophet {
     this.#leadership = new Leadership({
       ...this.#options,
       term,
+      eventLog: this.eventLog,
       propose: (command, deadline) => this.#propose(command, deadline),
     });
     return this.#leadership;

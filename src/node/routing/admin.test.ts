@@ -25,6 +25,8 @@ class TestAdmin {
       transport: { call: (address, request, options) => cluster.call(address, request, options) },
       addressBook,
       prophet: this.#prophet(),
+      router: cluster.router(),
+      reports: { events: () => [], stats: () => assert.fail('Not requested in these tests') },
       nodeName: 'a',
       version: '1.2.3',
       health: () => this.state,
@@ -91,6 +93,13 @@ describe('Admin', () => {
     const [local] = await settle(world.admin(1).shards({ isLocal: true }, context));
     assert.equal(local?.leaderStoreId, 2);
     assert.equal(local?.sizeBytes, 100);
+  });
+
+  test('a split asks for an upgrade if the leader does not support it', async () => {
+    const world = new TestAdmin();
+    world.cluster.addShard({ id: 1 }, 2);
+    const split = world.admin().split(Buffer.from('m'), { deadline: 1000 });
+    await assert.rejects(world.cluster.settle(split), /PRECONDITION_FAILED.*upgrade all nodes/);
   });
 
   test('the cluster names the leader of Prophet and all its members with their states', async () => {

@@ -1,5 +1,6 @@
 // The admin API for administrators and the Kubernetes operator: shard, store and cluster status,
-// drains and leader transfers. Any node serves it, using Prophet and its local replicas.
+// events, drains, splits and leader transfers. Any node serves it, using Prophet and its local
+// replicas.
 
 import { compareBytes, EMPTY } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
@@ -9,20 +10,26 @@ import { isClaimed, type Member, resolveMembers } from '../../kernel/membership.
 import { fromErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
+import type { EventQuery } from '../prophet/events/event-log.ts';
 import type { MemberHealth, Route } from '../prophet/protocol.ts';
 import { replicaById } from '../shard/model/shard-meta.ts';
-import type { LocalShard, LocalStore } from '../store/local-store.ts';
+import type { LocalShard, LocalStore, SplitOutcome } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
+import { ClusterReports, type LocalReports } from './cluster-reports.ts';
 import { type LeaderTransfer, transferLocally } from './leader-transfer.ts';
 import { failWithoutQuorum } from './prophet-majority.ts';
+import type { Router } from './router.ts';
 import type {
   AdminService,
   CallContext,
+  ClusterStats,
   ClusterView,
+  EventsView,
   Health,
   MemberChange,
   MemberView,
   SafetyView,
+  ShardQuery,
   ShardView,
   StoreView,
 } from './services.ts';
@@ -33,6 +40,8 @@ export interface AdminOptions {
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
   readonly prophet: ProphetService;
+  readonly router: Pick<Router, 'split'>;
+  readonly reports: LocalReports;
   readonly nodeName: string;
   /** The release of this node. */
   readonly version: string;
@@ -45,23 +54,33 @@ const TRANSFER_ATTEMPTS_MAX = 3;
 
 export class Admin implements AdminService {
   readonly #options: AdminOptions;
+  readonly #reports: ClusterReports;
 
   constructor(options: AdminOptions) {
     this.#options = options;
+    this.#reports = new ClusterReports(options);
   }
 
   get storeId(): StoreId {
     return this.#options.localStore()?.storeId ?? NO_ID;
   }
 
-  async shards(
-    { isLocal }: { readonly isLocal: boolean },
-    context: CallContext,
-  ): Promise<readonly ShardView[]> {
-    if (isLocal) return (this.#options.localStore()?.shards() ?? []).map(viewOfLocal);
+  async shards(query: ShardQuery, context: CallContext): Promise<readonly ShardView[]> {
+    const { isLocal, start = EMPTY, limit = Number.POSITIVE_INFINITY } = query;
+    if (isLocal) {
+      const local = this.#options.localStore()?.shards() ?? [];
+      const rest = local.filter(
+        ({ meta }) => meta.end.length === 0 || compareBytes(meta.end, start) > 0,
+      );
+      return rest.slice(0, limit).map(viewOfLocal);
+    }
     const views: ShardView[] = [];
-    for await (const routes of this.#routes(context)) views.push(...routes.map(viewOfRoute));
-    return views;
+    const pageSize = Math.min(limit, ROUTES_PER_CALL);
+    for await (const routes of this.#routes(context, { start, pageSize })) {
+      views.push(...routes.map(viewOfRoute));
+      if (views.length >= limit) break;
+    }
+    return views.slice(0, limit);
   }
 
   async stores(context: CallContext): Promise<readonly StoreView[]> {
@@ -88,6 +107,14 @@ export class Admin implements AdminService {
         members: members.map((member) => viewOfMember(member, prophetMembers)),
       },
     };
+  }
+
+  events(query: EventQuery, context: CallContext): Promise<EventsView> {
+    return this.#reports.events(query, context);
+  }
+
+  stats(): Promise<ClusterStats> {
+    return this.#reports.stats();
   }
 
   health(): Health {
@@ -133,6 +160,16 @@ export class Admin implements AdminService {
     if (member !== undefined) return member.id;
     const names = members.map((other) => other.name).join(', ');
     throw new MatrixError('NOT_FOUND', `Prophet has no member ${name}: its members are ${names}`);
+  }
+
+  async split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
+    try {
+      return await this.#options.router.split(key, context);
+    } catch (error) {
+      if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
+      const text = "The shard's leader runs an older release: upgrade all nodes first";
+      throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
+    }
   }
 
   async transferLeader(transfer: LeaderTransfer, context: CallContext): Promise<void> {
@@ -191,16 +228,19 @@ export class Admin implements AdminService {
     return failWithoutQuorum(call(this.#options.prophet), this.#options);
   }
 
-  /** Yields all routes in key order, one page at a time. */
-  async *#routes({ deadline }: CallContext): AsyncGenerator<readonly Route[]> {
-    let start = EMPTY;
+  /** Yields the routes in key order, one page at a time. */
+  async *#routes(
+    { deadline }: CallContext,
+    { start: first, pageSize } = { start: EMPTY, pageSize: ROUTES_PER_CALL },
+  ): AsyncGenerator<readonly Route[]> {
+    let start = first;
     for (;;) {
-      const request = { start, end: EMPTY, limit: ROUTES_PER_CALL };
+      const request = { start, end: EMPTY, limit: pageSize };
       const { routes } = await this.#query((prophet) => prophet.routes(request, deadline));
       yield routes;
       const end = routes.at(-1)?.shard.end ?? EMPTY;
       const isProgress = compareBytes(end, start) > 0;
-      if (!isProgress || routes.length < ROUTES_PER_CALL) return;
+      if (!isProgress || routes.length < pageSize) return;
       start = end;
     }
   }

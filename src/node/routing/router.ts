@@ -24,7 +24,7 @@ import { Retry } from '../../retry/retry.ts';
 import { SharedTimers } from '../../retry/shared-timers.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { ProphetService } from '../cluster/prophet-calls.ts';
-import type { LocalStore } from '../store/local-store.ts';
+import type { LocalStore, SplitOutcome } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
 import { LeaderSearch, type RoutingContext, SuspectStores } from './leader-search.ts';
 import { countRange, type RangeContext, scanRange } from './range-requests.ts';
@@ -38,7 +38,7 @@ import type {
   PlaceService,
   PutRequest,
 } from './services.ts';
-import { batchCall, getCall, type ShardCall, writeCall } from './shard-call.ts';
+import { batchCall, getCall, type ShardCall, splitCall, writeCall } from './shard-call.ts';
 
 export interface RouterOptions {
   readonly clock: Clock;
@@ -131,6 +131,10 @@ export class Router implements KvService, PlaceService {
 
   count(range: KeyRange, context: CallContext): Promise<CountResult> {
     return this.#admit(() => countRange(range, this.#rangeContext(context)));
+  }
+
+  split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
+    return this.#admit(() => this.#attempts(splitCall(key), context).run());
   }
 
   #rangeContext<Result>(context: CallContext): RangeContext<Result> {

@@ -16,8 +16,10 @@ import type {
   WriteResult,
 } from '../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../kernel/write-session.ts';
+import type { ClusterEvent, EventQuery } from '../prophet/events/event-log.ts';
 import type { ClusterStatus, SafetyResponse, StoreStatus } from '../prophet/protocol.ts';
 import type { Epoch, ReplicaDescriptor } from '../shard/model/shard-meta.ts';
+import type { SplitOutcome } from '../store/local-store.ts';
 
 export interface CallContext {
   /** An absolute time on the node's clock, in milliseconds. */
@@ -78,6 +80,14 @@ export interface ShardView {
   readonly keys: number;
 }
 
+export interface ShardQuery {
+  readonly isLocal: boolean;
+  /** Starts with the shard that holds this key. Defaults to the first shard. */
+  readonly start?: Uint8Array | undefined;
+  /** Defaults to no limit. */
+  readonly limit?: number | undefined;
+}
+
 export type StoreView = Omit<StoreStatus, 'isProphetMember'>;
 
 export interface SafetyView extends SafetyResponse {
@@ -121,6 +131,35 @@ export type MemberChange = {
     }
 );
 
+export interface EventsView {
+  /** Oldest first. */
+  readonly events: readonly ClusterEvent[];
+  /** The Prophet members whose events are missing. */
+  readonly unreachable: readonly string[];
+}
+
+/** The key-value requests that clients have sent to one node since it started. */
+export interface NodeStats {
+  readonly name: string;
+  readonly uptimeMs: number;
+  readonly reads: RequestTotals;
+  readonly writes: RequestTotals;
+}
+
+export interface RequestTotals {
+  readonly requests: number;
+  /** The requests that failed through no fault of the client. */
+  readonly errors: number;
+  /** The number of requests in each latency bucket, and finally those above the last bound. */
+  readonly latency: readonly number[];
+}
+
+export interface ClusterStats {
+  readonly nodes: readonly NodeStats[];
+  /** The nodes that did not respond, or that run a release without statistics. */
+  readonly unreachable: readonly string[];
+}
+
 export interface Health {
   /**
    * The result of /livez: the event loop runs and no storage error has occurred. It never depends
@@ -147,13 +186,12 @@ export interface HealthCheck {
 export interface AdminService {
   /** This node's store id, or 0 before it has one. */
   readonly storeId: number;
-  /** All shards that Prophet knows, or with `isLocal` only the replicas on this node. */
-  shards(
-    options: { readonly isLocal: boolean },
-    context: CallContext,
-  ): Promise<readonly ShardView[]>;
+  /** The shards that Prophet knows, or with `isLocal` the replicas on this node, in key order. */
+  shards(query: ShardQuery, context: CallContext): Promise<readonly ShardView[]>;
   stores(context: CallContext): Promise<readonly StoreView[]>;
   cluster(context: CallContext): Promise<ClusterView>;
+  events(query: EventQuery, context: CallContext): Promise<EventsView>;
+  stats(): Promise<ClusterStats>;
   health(): Health;
   safety(storeId: number, context: CallContext): Promise<SafetyView>;
   /** Starts moving all replicas off the store. Rejects if that could never finish (lesson 11). */
@@ -161,6 +199,8 @@ export interface AdminService {
   cancelDrain(storeId: number, context: CallContext): Promise<void>;
   /** Resolves when Prophet has accepted the change; `cluster` shows its progress. */
   changeMember(change: MemberChange, context: CallContext): Promise<void>;
+  /** Splits the shard that holds the key, so that a shard starts at the key. Idempotent. */
+  split(key: Uint8Array, context: CallContext): Promise<SplitOutcome>;
   /** Transfers the shard's leadership to its replica on the given store. */
   transferLeader(
     request: { readonly shardId: number; readonly storeId: number },

@@ -23,7 +23,7 @@ import {
 } from '../../wire/protobuf/kv-codec.ts';
 import type { PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
-import type { LocalStore } from '../store/local-store.ts';
+import type { LocalStore, SplitOutcome } from '../store/local-store.ts';
 
 /** The shard as the caller knows it. A shard with a different generation rejects the request. */
 export interface ShardAddress {
@@ -129,5 +129,19 @@ export function countCall(key: Uint8Array, range: KeyRange): ShardCall<CountResu
       value: { ...address, operation: { case: 'count', value: range } },
     }),
     read: (result) => (result.case === 'count' ? fromCountResponse(result.value) : undefined),
+  };
+}
+
+/** A split needs no session, because repeating it has no further effect. */
+export function splitCall(key: Uint8Array): ShardCall<SplitOutcome> {
+  return {
+    key,
+    isWrite: true,
+    runLocally: (store, address) => store.split({ ...address, key }),
+    toRequest: (address) => ({
+      case: 'shard',
+      value: { ...address, operation: { case: 'split', value: { key } } },
+    }),
+    read: (result) => (result.case === 'split' ? result.value : undefined),
   };
 }

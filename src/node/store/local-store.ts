@@ -106,6 +106,19 @@ export interface ShardCount {
   readonly range: KeyRange;
 }
 
+export interface ShardSplit {
+  readonly shardId: ShardId;
+  readonly generation: number;
+  readonly key: Uint8Array;
+}
+
+export interface SplitOutcome {
+  /** The shard that starts at the key. */
+  readonly shardId: ShardId;
+  /** The new shard that ends at the key, or NO_ID if no split was needed. */
+  readonly leftShardId: ShardId;
+}
+
 export interface ShardWrite<Command = WriteCommand> {
   readonly shardId: ShardId;
   readonly command: Command;
@@ -125,6 +138,8 @@ export interface LocalStore {
   scan(request: ShardScan, deadline: number): Promise<ScanResult>;
   /** Counts a bounded number of keys in one shard. `next` has the same meaning as in `scan`. */
   count(request: ShardCount, deadline: number): Promise<CountResult>;
+  /** Splits the shard at the key, unless it starts there. Resolves once the split is applied. */
+  split(request: ShardSplit): Promise<SplitOutcome>;
 
   /** The initialised user shards with a local replica, in key order. */
   shards(): readonly LocalShard[];

@@ -148,7 +148,7 @@ export class Store implements LocalStore {
     this.#appends = new AppendAdmission({ ...context, space });
     this.#splitter = splitter;
     this.#admission = admission;
-    this.#requests = new Requests({ ...context, limits, admission, loop });
+    this.#requests = new Requests({ ...context, limits, admission, splitter, loop });
 
     // Snapshots, consistency checks and space management.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
@@ -216,6 +216,7 @@ export class Store implements LocalStore {
   readonly get: LocalStore['get'] = (...args) => this.#requests.get(...args);
   readonly scan: LocalStore['scan'] = (...args) => this.#requests.scan(...args);
   readonly count: LocalStore['count'] = (...args) => this.#requests.count(...args);
+  readonly split: LocalStore['split'] = (...args) => this.#requests.split(...args);
   readonly write: LocalStore['write'] = (...args) => this.#requests.write(...args);
   readonly writeBatch: LocalStore['writeBatch'] = (...args) => this.#requests.writeBatch(...args);
 

@@ -50,7 +50,7 @@ function begin(step: StoreStep, replica: Replica, splitter: Splitter): StepResul
             `Replica ${step.to} cannot become the leader of shard ${step.shardId}`,
           );
     case 'split':
-      splitter.splitAt(replica, step.keys);
+      void splitter.splitAt(replica, step.keys);
       return TAKEN;
     case 'conf-change':
       return changeMembers(replica, step.change);

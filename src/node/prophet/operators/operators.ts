@@ -23,7 +23,14 @@ interface Addition {
   readonly bytes: number;
 }
 
+export interface OperatorListener {
+  operationStarted(plan: Plan, shard: ShardInfo): void;
+  /** `failure` is why the operation was cancelled, or '' if it finished. */
+  operationEnded(plan: Plan, failure: string): void;
+}
+
 export class Operators {
+  readonly #listener: OperatorListener | undefined;
   readonly #log: Logger;
   readonly #metrics: Metrics;
   readonly #operators = new Map<ShardId, Operator>();
@@ -32,7 +39,8 @@ export class Operators {
   /** The replicas assigned to each store in the last minute. */
   readonly #adds = new Map<StoreId, readonly Addition[]>();
 
-  constructor({ log, metrics }: Observer) {
+  constructor({ log, metrics }: Observer, listener?: OperatorListener) {
+    this.#listener = listener;
     this.#log = log;
     this.#metrics = metrics;
   }
@@ -77,6 +85,7 @@ export class Operators {
       { shard: plan.shardId, plan: plan.type, reason: plan.reason },
       'Placement operation started',
     );
+    this.#listener?.operationStarted(plan, at.shard);
   }
 
   /** Re-evaluates every operator, removes the finished ones and computes the next steps. */
@@ -122,6 +131,7 @@ export class Operators {
       if (reason === '')
         this.#log.info({ shard: shardId, plan: type }, 'Placement operation finished');
       else this.#log.warn({ shard: shardId, plan: type, reason }, 'Placement operation cancelled');
+      this.#listener?.operationEnded(operator.plan, reason);
       return;
     }
     this.#operators.set(shardId, operator);

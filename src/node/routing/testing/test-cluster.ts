@@ -257,6 +257,10 @@ export class TestStore implements LocalStore {
     return this.#befall(deadline, () => this.#apply(group, command));
   }
 
+  split(): Promise<never> {
+    return Promise.reject(new MatrixError('UNSUPPORTED', 'This store predates manual splits'));
+  }
+
   async get(request: ShardGet, deadline: number): Promise<GetResult> {
     this.#leading(request.shardId, request.generation, request.key);
     return this.#befall(deadline, () => {

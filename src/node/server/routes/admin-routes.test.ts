@@ -56,3 +56,36 @@ test('shards of this node only are asked for with a strict flag', async () => {
   assert.deepEqual(await idsOf('?local=true'), [2]);
   assert.equal((await fetch('/v1/shards?local=x')).status, 400);
 });
+
+test('the shard list is paged only on request', async () => {
+  const { fetch, admin } = await startTestServer();
+  const [shard] = admin.shardViews;
+  assert.ok(shard !== undefined);
+  const bounds = [[], [0x61], [0xff, 0x00], [0xff, 0x01], []].map((key) => Uint8Array.from(key));
+  admin.shardViews = [1, 2, 3, 4].map((id) => ({
+    ...{ ...shard, id },
+    ...{ start: bounds[id - 1] ?? shard.start, end: bounds[id] ?? shard.end },
+  }));
+  const list = async (query: string) => (await fetch(`/v1/shards${query}`)).json();
+  assert.deepEqual(Object.keys(await list('')), ['shards']);
+  const first = await list('?limit=2');
+  const last = await list(`?limit=2&continue=${first.next}`);
+  const ids = [...first.shards, ...last.shards].map(({ id }) => id);
+  assert.deepEqual([ids, last.next], [[1, 2, 3, 4], undefined]);
+  for (const query of ['?limit=0', '?limit=1001', '?continue=x']) {
+    assert.equal((await list(query)).code, 'INVALID_ARGUMENT', query);
+  }
+});
+
+test('a split takes a text or base64 key, and rejects any other body', async () => {
+  const { fetch, admin } = await startTestServer();
+  const split = (body: object) => fetch('/v1/shards/split', post(JSON.stringify(body)));
+  assert.deepEqual(await (await split({ key: 'm' })).json(), { shardId: 5, leftShardId: 9 });
+  assert.deepEqual(await (await split({ key: 'm' })).json(), { shardId: 5 });
+  await split({ key: '/w==', encoding: 'base64' });
+  for (const body of [{}, { key: '' }, { key: 1 }, { key: 'm', shardId: 1 }]) {
+    assert.equal((await split(body)).status, 400, JSON.stringify(body));
+  }
+  assert.equal((await split({ key: 'k'.repeat(4097) })).ok, false);
+  assert.deepEqual(admin.orders, ['split 6d', 'split 6d', 'split ff']);
+});

@@ -1,17 +1,25 @@
 // The admin API, for people and the Kubernetes operator: the status of the cluster, its stores and
-// shards, draining a store, and transferring leadership.
+// shards, draining a store, splitting a shard, and transferring leadership.
 
 import { MatrixError } from '../../../kernel/errors.ts';
+import { NO_ID } from '../../../kernel/ids.ts';
 import type { AdminService, ShardView } from '../../routing/services.ts';
-import { bytesToJson } from './byte-text.ts';
-import { idField, parseJsonObject } from './json-body.ts';
-import { parseInteger } from './query.ts';
+import { checkBound, checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { bytesFromJson, bytesToJson } from './byte-text.ts';
+import { allowFields, idField, parseJsonObject } from './json-body.ts';
+import { parseInteger, type Query } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
+import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
 
 const BODY_BYTES_MAX = 4096;
+const SHARDS_PER_PAGE_MAX = 1000;
 
 export function adminRoutes(admin: AdminService): Route[] {
+  return [...storeRoutes(admin), ...shardRoutes(admin)];
+}
+
+function storeRoutes(admin: AdminService): Route[] {
   return [
     {
       method: 'GET',
@@ -61,14 +69,28 @@ export function adminRoutes(admin: AdminService): Route[] {
       query: [],
       handle: (request) => cancelDrain(admin, request),
     },
+  ];
+}
+
+function shardRoutes(admin: AdminService): Route[] {
+  return [
     {
       method: 'GET',
       path: '/v1/shards',
-      summary: 'Lists shards: range, epoch, replicas, leader, size; ?local=true for this node only',
+      summary: 'Lists shards: range, epoch, replicas, leader, size; ?local=&limit=&continue=',
       kind: 'read',
       bodyBytesMax: 0,
-      query: ['local'],
+      query: ['local', 'limit', 'continue'],
       handle: (request) => shards(admin, request),
+    },
+    {
+      method: 'POST',
+      path: '/v1/shards/split',
+      summary: 'Splits a shard so that a shard starts at the key: {"key":"user:m"}',
+      kind: 'write',
+      bodyBytesMax: KEY_BODY_BYTES_MAX,
+      query: [],
+      handle: (request) => split(admin, request),
     },
     {
       method: 'POST',
@@ -99,8 +121,34 @@ async function shards(
   admin: AdminService,
   { query, context }: RouteRequest,
 ): Promise<RouteResponse> {
-  const found = await admin.shards({ isLocal: query.flag('local') }, context);
-  return jsonResponse({ shards: found.map(shardToJson) });
+  const limit = query.limit(SHARDS_PER_PAGE_MAX);
+  const found = await admin.shards(
+    { isLocal: query.flag('local'), start: pageStart(query), limit },
+    context,
+  );
+  const end = found.length === limit ? found.at(-1)?.end : undefined;
+  const hasMore = end !== undefined && end.length > 0;
+  return jsonResponse({
+    shards: found.map(shardToJson),
+    ...(hasMore && { next: encodeScanToken({ isReverse: false, next: end }) }),
+  });
+}
+
+function pageStart(query: Query): Uint8Array | undefined {
+  const token = query.text('continue');
+  if (token === undefined) return undefined;
+  const { next } = decodeScanToken(token);
+  checkBound(next);
+  return next;
+}
+
+async function split(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
+  const body = parseJsonObject(request.body);
+  allowFields(body, ['key', 'encoding']);
+  const { key } = bytesFromJson(body, ['key']);
+  checkKey(key);
+  const { shardId, leftShardId } = await admin.split(key, request.context);
+  return jsonResponse({ shardId, ...(leftShardId !== NO_ID && { leftShardId }) });
 }
 
 async function transferLeader(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {

@@ -73,6 +73,13 @@ export class Query {
     const text = this.text(name);
     return text === undefined ? undefined : parseInteger(text, `Parameter ${name}`);
   }
+
+  /** The parameter `limit`, from 1 to `max`. */
+  limit(max: number): number | undefined {
+    const limit = this.integer('limit');
+    if (limit === undefined || (limit >= 1 && limit <= max)) return limit;
+    throw invalid(`Parameter limit is ${limit}, expected 1 to ${max}`);
+  }
 }
 
 /** Parses a non-negative safe integer. */

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { AdminService, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
+import { activityRoutes } from './activity-routes.ts';
 import { adminRoutes } from './admin-routes.ts';
 import { batchRoutes } from './batch-routes.ts';
 import { compatRoutes } from './compat-routes.ts';
@@ -34,6 +35,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...scanRoutes(kv),
     ...adminRoutes(admin),
     ...memberRoutes(admin),
+    ...activityRoutes(admin),
     ...healthRoutes(options),
   ];
   return [...routes, ...aboutRoutes(routes)];

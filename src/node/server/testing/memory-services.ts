@@ -24,16 +24,24 @@ import type {
   WriteResult,
 } from '../../../kernel/kv-types.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
+import {
+  type ClusterEvent,
+  type EventQuery,
+  selectEvents,
+} from '../../prophet/events/event-log.ts';
 import type {
   AdminService,
   CallContext,
+  ClusterStats,
   ClusterView,
   DeleteRequest,
+  EventsView,
   Health,
   KvService,
   MemberChange,
   PutRequest,
   SafetyView,
+  ShardQuery,
   ShardView,
   StoreView,
 } from '../../routing/services.ts';
@@ -244,6 +252,15 @@ const CLUSTER: ClusterView = {
   clusterVersionBlockedBy: '',
 };
 
+const EVENT = { term: 4, wallMs: 0, isWarning: false, reason: '', shardId: 0, storeId: 0 };
+const EVENTS: readonly ClusterEvent[] = [
+  { ...EVENT, sequence: 1, type: 'shard-split', message: 'Shard 9 was split off', shardId: 9 },
+  {
+    ...{ ...EVENT, sequence: 2, type: 'store-down', isWarning: true, storeId: 7 },
+    ...{ message: 'Store 7 (node1) is down', reason: 'It has sent no heartbeat for 10 s' },
+  },
+];
+
 /** One shard on stores 1 and 7; this node is store 1. */
 export class MemoryAdmin implements AdminService {
   readonly storeId = 1;
@@ -261,11 +278,30 @@ export class MemoryAdmin implements AdminService {
     ],
   };
 
-  async shards({ isLocal }: { readonly isLocal: boolean }): Promise<readonly ShardView[]> {
-    if (!isLocal) return this.shardViews;
-    return this.shardViews.filter(({ replicas }) =>
-      replicas.some(({ storeId }) => storeId === this.storeId),
-    );
+  async shards({ isLocal, start = EMPTY, limit }: ShardQuery): Promise<readonly ShardView[]> {
+    return this.shardViews
+      .filter(
+        ({ replicas }) => !isLocal || replicas.some(({ storeId }) => storeId === this.storeId),
+      )
+      .filter(({ end }) => end.length === 0 || compareBytes(end, start) > 0)
+      .slice(0, limit);
+  }
+
+  async events(query: EventQuery): Promise<EventsView> {
+    return { events: selectEvents(EVENTS, query), unreachable: ['node1'] };
+  }
+
+  async stats(): Promise<ClusterStats> {
+    const totals = { requests: 3, errors: 1, latency: [2, 1] };
+    const node = { name: 'node0', uptimeMs: 1500, reads: totals, writes: totals };
+    return { nodes: [node], unreachable: ['node1'] };
+  }
+
+  async split(key: Uint8Array): Promise<{ shardId: number; leftShardId: number }> {
+    const order = `split ${Buffer.from(key).toString('hex')}`;
+    const leftShardId = this.orders.includes(order) ? 0 : 9;
+    this.orders.push(order);
+    return { shardId: 5, leftShardId };
   }
 
   async stores(): Promise<readonly StoreView[]> {

@@ -16,7 +16,7 @@ import {
   toMapKey,
 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { ShardId } from '../../../kernel/ids.ts';
+import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
 import type {
   BatchResult,
   CountResult,
@@ -43,7 +43,15 @@ import type { Replica } from '../../shard/replica.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { EngineSnapshot, WriteOperation } from '../../storage/engine.ts';
 import { dataKey, dataRange } from '../../storage/keys.ts';
-import type { ShardCount, ShardGet, ShardScan, ShardWrite } from '../local-store.ts';
+import type {
+  ShardCount,
+  ShardGet,
+  ShardScan,
+  ShardSplit,
+  ShardWrite,
+  SplitOutcome,
+} from '../local-store.ts';
+import type { Splitter } from '../splits/splitter.ts';
 import type { StoreContext } from '../store-context.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
@@ -58,6 +66,7 @@ export interface RequestsOptions
   readonly loop: Pick<TurnLoop, 'read'>;
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
+  readonly splitter: Pick<Splitter, 'splitAt'>;
 }
 
 interface Address {
@@ -98,6 +107,16 @@ export class Requests {
       if (result.type !== 'batch-written') return undefined;
       return { applied: result.applied, results: result.results };
     });
+  }
+
+  async split({ shardId, generation, key }: ShardSplit): Promise<SplitOutcome> {
+    const replica = this.#leaderAt({ shardId, generation, range: pointRange(key) });
+    if (equalBytes(key, replica.meta.start)) return { shardId, leftShardId: NO_ID };
+    // The key is copied, because it outlives the frame that it arrived in.
+    const attempt = await this.#options.splitter.splitAt(replica, [Uint8Array.from(key)]);
+    if (attempt.type === 'done') return { shardId, leftShardId: attempt.created[0] ?? NO_ID };
+    if (attempt.type === 'failed') throw attempt.error;
+    throw new MatrixError('EPOCH_NOT_MATCH', `Shard ${shardId} changed before it could be split`);
   }
 
   /** `read` returns undefined for a result that is a rejection. */

@@ -1,5 +1,6 @@
-// Splits shards that outgrow their capacity. The leader scans for split keys, allocates ids from
-// Prophet, and proposes the split. Applying the split validates it again.
+// Splits shards that outgrow their capacity, or at the key that an administrator names. The leader
+// scans the shard, allocates ids from Prophet, and proposes the split. Applying the split validates
+// it again.
 
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
@@ -36,6 +37,16 @@ type Unsplittable =
   | { readonly type: 'single-key'; readonly keys: number }
   | { readonly type: 'overestimated'; readonly untilBytes: number };
 
+/**
+ * `skipped`: nothing was proposed, for example because the leader or the epoch changed meanwhile.
+ */
+export type SplitAttempt =
+  | { readonly type: 'done'; readonly created: readonly ShardId[] }
+  | { readonly type: 'skipped' }
+  | { readonly type: 'failed'; readonly error: MatrixError };
+
+const SKIPPED: SplitAttempt = { type: 'skipped' };
+
 /** `waiting`: for ids from Prophet, or for a retry after a failure. */
 type Phase = 'running' | 'waiting';
 
@@ -68,7 +79,7 @@ export class Splitter {
       this.#queued.add(replica.shardId);
       return;
     }
-    this.#run(replica, () => this.#splitBySize(replica, machine));
+    void this.#run(replica, () => this.#splitBySize(replica, machine));
   }
 
   /** Returns an error if new data must wait until this shard is split. */
@@ -85,13 +96,16 @@ export class Splitter {
     );
   }
 
-  /** Splits at the given keys, on Prophet's request. */
-  splitAt(replica: Replica, keys: readonly Uint8Array[]): void {
-    if (this.#busy.has(replica.shardId)) return;
-    const { epoch } = replica.meta;
-    this.#run(replica, async () => {
+  /** Splits at the given keys. Never rejects. */
+  async splitAt(replica: Replica, keys: readonly Uint8Array[]): Promise<SplitAttempt> {
+    const { shardId, meta } = replica;
+    if (this.#busy.has(shardId) || this.#busy.size >= SPLITS_MAX) {
+      const text = `Cannot split shard ${shardId} yet: another split is in progress`;
+      return { type: 'failed', error: new MatrixError('OVERLOADED', text) };
+    }
+    return await this.#run(replica, async () => {
       const parts = await this.#measure(replica, new KeyPlanner(keys));
-      await this.#propose(replica, { parts, epoch });
+      return await this.#propose(replica, { parts, epoch: meta.epoch });
     });
   }
 
@@ -106,23 +120,30 @@ export class Splitter {
     this.#throttle.forget(shardId);
   }
 
-  #run(replica: Replica, work: () => Promise<void>): void {
+  #run(replica: Replica, work: () => Promise<SplitAttempt>): Promise<SplitAttempt> {
     const { clock, observer } = this.#options;
     this.#busy.set(replica.shardId, 'running');
     const end = (): void => {
       this.#busy.delete(replica.shardId);
     };
-    work().then(end, (error: unknown) => {
+    const succeed = (attempt: SplitAttempt): SplitAttempt => {
+      end();
+      return attempt;
+    };
+    return work().then(succeed, (error: unknown) => {
       const { shardId } = replica;
       if (error instanceof CorruptRecordError) this.#options.recordCorrupted(shardId, error);
       const reason = error instanceof Error ? error.message : String(error);
       observer.log.warn({ shard: shardId, reason }, 'Split failed and will be retried');
       this.#busy.set(shardId, 'waiting');
       clock.after(RETRY_MS, end);
+      if (error instanceof MatrixError) return { type: 'failed', error };
+      const text = `Cannot split shard ${shardId}: ${reason}`;
+      return { type: 'failed', error: new MatrixError('UNAVAILABLE', text, { cause: error }) };
     });
   }
 
-  async #splitBySize(replica: Replica, machine: KvMachine): Promise<void> {
+  async #splitBySize(replica: Replica, machine: KvMachine): Promise<SplitAttempt> {
     const { epoch, start } = replica.meta;
     const { keys, sizeBytes } = machine.counters;
     const targetBytes = this.#options.capacityBytes;
@@ -132,14 +153,14 @@ export class Splitter {
     if (missingBytes > 0) {
       const untilBytes = sizeBytes + missingBytes;
       this.#unsplittable.set(replica.shardId, { type: 'overestimated', untilBytes });
-      return;
+      return SKIPPED;
     }
     if (parts.length === 0) {
       this.#unsplittable.set(replica.shardId, { type: 'single-key', keys });
-      return;
+      return SKIPPED;
     }
     this.#unsplittable.delete(replica.shardId);
-    await this.#propose(replica, { parts, epoch });
+    return await this.#propose(replica, { parts, epoch });
   }
 
   async #measure(replica: Replica, planner: Planner): Promise<readonly PlannedPart[]> {
@@ -170,14 +191,14 @@ export class Splitter {
   async #propose(
     replica: Replica,
     plan: { readonly parts: readonly PlannedPart[]; readonly epoch: Epoch },
-  ): Promise<void> {
+  ): Promise<SplitAttempt> {
     const { clock, observer, enqueue } = this.#options;
     const { replicas } = replica.meta;
     const idsPerPart = 1 + replicas.length;
     this.#busy.set(replica.shardId, 'waiting');
     const first = await this.#options.allocateIds(plan.parts.length * idsPerPart);
     this.#busy.set(replica.shardId, 'running');
-    if (!replica.isLeader || !sameEpoch(replica.meta.epoch, plan.epoch)) return;
+    if (!replica.isLeader || !sameEpoch(replica.meta.epoch, plan.epoch)) return SKIPPED;
     const parts = plan.parts.map((part, position): SplitPart => {
       const shardId = first + position * idsPerPart;
       return { ...part, shardId, replicaIds: replicas.map((_, offset) => shardId + 1 + offset) };
@@ -194,10 +215,9 @@ export class Splitter {
         'The shard has changed, or the split keys are invalid',
       );
     }
-    observer.log.info(
-      { shard: replica.shardId, created: parts.map((part) => part.shardId) },
-      'Shard was split',
-    );
+    const created = parts.map((part) => part.shardId);
+    observer.log.info({ shard: replica.shardId, created }, 'Shard was split');
     observer.metrics.count('matrixkv_shard_splits_total');
+    return { type: 'done', created };
   }
 }

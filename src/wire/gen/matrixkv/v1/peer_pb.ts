@@ -127,6 +127,8 @@ export interface PeerRequest {
     | { case: 'replicaHash'; value: ReplicaHashRequest }
     | { case: 'safety'; value: SafetyRequest }
     | { case: 'changeMember'; value: ChangeMemberRequest }
+    | { case: 'events'; value: EventsRequest }
+    | { case: 'stats'; value: StatsRequest }
     | { case: undefined; value?: undefined };
 }
 
@@ -146,6 +148,8 @@ export interface PeerRequestInit {
     | { readonly case: 'replicaHash'; readonly value: ReplicaHashRequestInit }
     | { readonly case: 'safety'; readonly value: SafetyRequestInit }
     | { readonly case: 'changeMember'; readonly value: ChangeMemberRequestInit }
+    | { readonly case: 'events'; readonly value: EventsRequestInit }
+    | { readonly case: 'stats'; readonly value: StatsRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -198,6 +202,12 @@ export function writePeerRequest(writer: MessageWriter, message: PeerRequestInit
       break;
     case 'changeMember':
       writer.message(14, message.request.value, writeChangeMemberRequest);
+      break;
+    case 'events':
+      writer.message(16, message.request.value, writeEventsRequest);
+      break;
+    case 'stats':
+      writer.message(17, message.request.value, writeStatsRequest);
       break;
   }
 }
@@ -349,6 +359,26 @@ export function readPeerRequest(
           ),
         };
         break;
+      case 16:
+        message.request = {
+          case: 'events',
+          value: readEventsRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'events' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 17:
+        message.request = {
+          case: 'stats',
+          value: readStatsRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'stats' ? message.request.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -373,6 +403,8 @@ export interface PeerResponse {
     | { case: 'safety'; value: SafetyResponse }
     | { case: 'changeMember'; value: ChangeMemberResponse }
     | { case: 'error'; value: Error }
+    | { case: 'events'; value: EventsResponse }
+    | { case: 'stats'; value: StatsResponse }
     | { case: undefined; value?: undefined };
 }
 
@@ -393,6 +425,8 @@ export interface PeerResponseInit {
     | { readonly case: 'safety'; readonly value: SafetyResponseInit }
     | { readonly case: 'changeMember'; readonly value: ChangeMemberResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
+    | { readonly case: 'events'; readonly value: EventsResponseInit }
+    | { readonly case: 'stats'; readonly value: StatsResponseInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -448,6 +482,12 @@ export function writePeerResponse(writer: MessageWriter, message: PeerResponseIn
       break;
     case 'error':
       writer.message(15, message.response.value, writeError);
+      break;
+    case 'events':
+      writer.message(16, message.response.value, writeEventsResponse);
+      break;
+    case 'stats':
+      writer.message(17, message.response.value, writeStatsResponse);
       break;
   }
 }
@@ -609,6 +649,26 @@ export function readPeerResponse(
           ),
         };
         break;
+      case 16:
+        message.response = {
+          case: 'events',
+          value: readEventsResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'events' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 17:
+        message.response = {
+          case: 'stats',
+          value: readStatsResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'stats' ? message.response.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -627,6 +687,7 @@ export interface ShardRequest {
     | { case: 'scan'; value: ScanRequest }
     | { case: 'batch'; value: BatchRequest }
     | { case: 'count'; value: CountRequest }
+    | { case: 'split'; value: SplitRequest }
     | { case: undefined; value?: undefined };
   /** Set only for writes. */
   session: Session | undefined;
@@ -642,6 +703,7 @@ export interface ShardRequestInit {
     | { readonly case: 'scan'; readonly value: ScanRequestInit }
     | { readonly case: 'batch'; readonly value: BatchRequestInit }
     | { readonly case: 'count'; readonly value: CountRequestInit }
+    | { readonly case: 'split'; readonly value: SplitRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -672,6 +734,9 @@ export function writeShardRequest(writer: MessageWriter, message: ShardRequestIn
       break;
     case 'count':
       writer.message(9, message.operation.value, writeCountRequest);
+      break;
+    case 'split':
+      writer.message(10, message.operation.value, writeSplitRequest);
       break;
   }
   writer.uint64(2, message.generation);
@@ -756,6 +821,16 @@ export function readShardRequest(
           ),
         };
         break;
+      case 10:
+        message.operation = {
+          case: 'split',
+          value: readSplitRequest(
+            reader,
+            reader.end(),
+            message.operation.case === 'split' ? message.operation.value : undefined,
+          ),
+        };
+        break;
       case 7:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -774,6 +849,7 @@ export interface ShardResponse {
     | { case: 'scan'; value: ScanResponse }
     | { case: 'batch'; value: BatchResponse }
     | { case: 'count'; value: CountResponse }
+    | { case: 'split'; value: SplitResponse }
     | { case: undefined; value?: undefined };
 }
 
@@ -785,6 +861,7 @@ export interface ShardResponseInit {
     | { readonly case: 'scan'; readonly value: ScanResponseInit }
     | { readonly case: 'batch'; readonly value: BatchResponseInit }
     | { readonly case: 'count'; readonly value: CountResponseInit }
+    | { readonly case: 'split'; readonly value: SplitResponseInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -813,6 +890,9 @@ export function writeShardResponse(writer: MessageWriter, message: ShardResponse
       break;
     case 'count':
       writer.message(6, message.result.value, writeCountResponse);
+      break;
+    case 'split':
+      writer.message(7, message.result.value, writeSplitResponse);
       break;
   }
 }
@@ -883,6 +963,92 @@ export function readShardResponse(
             message.result.case === 'count' ? message.result.value : undefined,
           ),
         };
+        break;
+      case 7:
+        message.result = {
+          case: 'split',
+          value: readSplitResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'split' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Splits the shard so that a shard starts at the key. Idempotent. */
+export interface SplitRequest {
+  key: Uint8Array;
+}
+
+export interface SplitRequestInit {
+  readonly key?: Uint8Array | undefined;
+}
+
+export const SplitRequest: MessageCodec<SplitRequestInit, SplitRequest> = messageCodec(
+  'matrixkv.v1.SplitRequest',
+  { write: writeSplitRequest, read: readSplitRequest },
+);
+
+export function writeSplitRequest(writer: MessageWriter, message: SplitRequestInit): void {
+  writer.bytes(1, message.key);
+}
+
+export function readSplitRequest(
+  reader: MessageReader,
+  end: number,
+  message: SplitRequest = { key: EMPTY },
+): SplitRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.key = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface SplitResponse {
+  /** The shard that starts at the key. */ shardId: number;
+  /** The new shard that ends at the key. 0 if no split was needed. */
+  leftShardId: number;
+}
+
+export interface SplitResponseInit {
+  readonly shardId?: number | undefined;
+  readonly leftShardId?: number | undefined;
+}
+
+export const SplitResponse: MessageCodec<SplitResponseInit, SplitResponse> = messageCodec(
+  'matrixkv.v1.SplitResponse',
+  { write: writeSplitResponse, read: readSplitResponse },
+);
+
+export function writeSplitResponse(writer: MessageWriter, message: SplitResponseInit): void {
+  writer.uint64(2, message.leftShardId);
+  writer.uint64(1, message.shardId);
+}
+
+export function readSplitResponse(
+  reader: MessageReader,
+  end: number,
+  message: SplitResponse = { shardId: 0, leftShardId: 0 },
+): SplitResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.shardId = reader.uint64();
+        break;
+      case 2:
+        message.leftShardId = reader.uint64();
         break;
       default:
         reader.skip();
@@ -3285,8 +3451,306 @@ export function readReplicaHashResponse(
   return message;
 }
 
+/** Asks a Prophet member, leader or not, for the newest events of the terms that it led. */
+export interface EventsRequest {
+  limit: number;
+  /** Only events after this position are returned. */
+  afterTerm: number;
+  afterSequence: number;
+}
+
+export interface EventsRequestInit {
+  readonly limit?: number | undefined;
+  readonly afterTerm?: number | undefined;
+  readonly afterSequence?: number | undefined;
+}
+
+export const EventsRequest: MessageCodec<EventsRequestInit, EventsRequest> = messageCodec(
+  'matrixkv.v1.EventsRequest',
+  { write: writeEventsRequest, read: readEventsRequest },
+);
+
+export function writeEventsRequest(writer: MessageWriter, message: EventsRequestInit): void {
+  writer.uint64(3, message.afterSequence);
+  writer.uint64(2, message.afterTerm);
+  writer.uint32(1, message.limit);
+}
+
+export function readEventsRequest(
+  reader: MessageReader,
+  end: number,
+  message: EventsRequest = { limit: 0, afterTerm: 0, afterSequence: 0 },
+): EventsRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.limit = reader.uint32();
+        break;
+      case 2:
+        message.afterTerm = reader.uint64();
+        break;
+      case 3:
+        message.afterSequence = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ClusterEvent {
+  term: number;
+  sequence: number;
+  /** Milliseconds since 1970. */
+  wallMs: number;
+  type: string;
+  isWarning: boolean;
+  message: string;
+  reason: string;
+  shardId: number;
+  storeId: number;
+}
+
+export interface ClusterEventInit {
+  readonly term?: number | undefined;
+  readonly sequence?: number | undefined;
+  readonly wallMs?: number | undefined;
+  readonly type?: string | undefined;
+  readonly isWarning?: boolean | undefined;
+  readonly message?: string | undefined;
+  readonly reason?: string | undefined;
+  readonly shardId?: number | undefined;
+  readonly storeId?: number | undefined;
+}
+
+export const ClusterEvent: MessageCodec<ClusterEventInit, ClusterEvent> = messageCodec(
+  'matrixkv.v1.ClusterEvent',
+  { write: writeClusterEvent, read: readClusterEvent },
+);
+
+export function writeClusterEvent(writer: MessageWriter, message: ClusterEventInit): void {
+  writer.uint64(9, message.storeId);
+  writer.uint64(8, message.shardId);
+  writer.string(7, message.reason);
+  writer.string(6, message.message);
+  writer.bool(5, message.isWarning);
+  writer.string(4, message.type);
+  writer.uint64(3, message.wallMs);
+  writer.uint64(2, message.sequence);
+  writer.uint64(1, message.term);
+}
+
+export function readClusterEvent(
+  reader: MessageReader,
+  end: number,
+  message: ClusterEvent = {
+    term: 0,
+    sequence: 0,
+    wallMs: 0,
+    type: '',
+    isWarning: false,
+    message: '',
+    reason: '',
+    shardId: 0,
+    storeId: 0,
+  },
+): ClusterEvent {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.term = reader.uint64();
+        break;
+      case 2:
+        message.sequence = reader.uint64();
+        break;
+      case 3:
+        message.wallMs = reader.uint64();
+        break;
+      case 4:
+        message.type = reader.string();
+        break;
+      case 5:
+        message.isWarning = reader.bool();
+        break;
+      case 6:
+        message.message = reader.string();
+        break;
+      case 7:
+        message.reason = reader.string();
+        break;
+      case 8:
+        message.shardId = reader.uint64();
+        break;
+      case 9:
+        message.storeId = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface EventsResponse {
+  events: ClusterEvent[];
+}
+
+export interface EventsResponseInit {
+  readonly events?: readonly ClusterEventInit[] | undefined;
+}
+
+export const EventsResponse: MessageCodec<EventsResponseInit, EventsResponse> = messageCodec(
+  'matrixkv.v1.EventsResponse',
+  { write: writeEventsResponse, read: readEventsResponse },
+);
+
+export function writeEventsResponse(writer: MessageWriter, message: EventsResponseInit): void {
+  writer.messages(1, message.events, writeClusterEvent);
+}
+
+export function readEventsResponse(
+  reader: MessageReader,
+  end: number,
+  message: EventsResponse = { events: [] },
+): EventsResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.events.push(readClusterEvent(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Asks a node for the totals of the key-value requests that clients have sent to it. */
+export interface StatsRequest {}
+
+export interface StatsRequestInit {}
+
+export const StatsRequest: MessageCodec<StatsRequestInit, StatsRequest> = messageCodec(
+  'matrixkv.v1.StatsRequest',
+  { write: writeStatsRequest, read: readStatsRequest },
+);
+
+export function writeStatsRequest(): void {}
+
+export function readStatsRequest(
+  reader: MessageReader,
+  end: number,
+  message: StatsRequest = {},
+): StatsRequest {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface RequestTotals {
+  requests: number;
+  errors: number;
+  /** The number of requests in each latency bucket. */
+  latency: number[];
+}
+
+export interface RequestTotalsInit {
+  readonly requests?: number | undefined;
+  readonly errors?: number | undefined;
+  readonly latency?: readonly number[] | undefined;
+}
+
+export const RequestTotals: MessageCodec<RequestTotalsInit, RequestTotals> = messageCodec(
+  'matrixkv.v1.RequestTotals',
+  { write: writeRequestTotals, read: readRequestTotals },
+);
+
+export function writeRequestTotals(writer: MessageWriter, message: RequestTotalsInit): void {
+  writer.uint64s(3, message.latency);
+  writer.uint64(2, message.errors);
+  writer.uint64(1, message.requests);
+}
+
+export function readRequestTotals(
+  reader: MessageReader,
+  end: number,
+  message: RequestTotals = { requests: 0, errors: 0, latency: [] },
+): RequestTotals {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.requests = reader.uint64();
+        break;
+      case 2:
+        message.errors = reader.uint64();
+        break;
+      case 3:
+        reader.uint64s(message.latency);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface StatsResponse {
+  name: string;
+  uptimeMs: number;
+  reads: RequestTotals | undefined;
+  writes: RequestTotals | undefined;
+}
+
+export interface StatsResponseInit {
+  readonly name?: string | undefined;
+  readonly uptimeMs?: number | undefined;
+  readonly reads?: RequestTotalsInit | undefined;
+  readonly writes?: RequestTotalsInit | undefined;
+}
+
+export const StatsResponse: MessageCodec<StatsResponseInit, StatsResponse> = messageCodec(
+  'matrixkv.v1.StatsResponse',
+  { write: writeStatsResponse, read: readStatsResponse },
+);
+
+export function writeStatsResponse(writer: MessageWriter, message: StatsResponseInit): void {
+  writer.message(4, message.writes, writeRequestTotals);
+  writer.message(3, message.reads, writeRequestTotals);
+  writer.uint64(2, message.uptimeMs);
+  writer.string(1, message.name);
+}
+
+export function readStatsResponse(
+  reader: MessageReader,
+  end: number,
+  message: StatsResponse = { name: '', uptimeMs: 0, reads: undefined, writes: undefined },
+): StatsResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.uptimeMs = reader.uint64();
+        break;
+      case 3:
+        message.reads = readRequestTotals(reader, reader.end(), message.reads);
+        break;
+      case 4:
+        message.writes = readRequestTotals(reader, reader.end(), message.writes);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export const PEER_PROTO: ProtoFile = {
   descriptor:
-    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIqcHCgtQZWVyUmVxdWVzdBIxCgVzaGFyZBgBIAEoCzIZLm1hdHJpeGt2LnYxLlNoYXJkUmVxdWVzdEgAUgVzaGFyZBJKCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIhLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXF1ZXN0SABSDXJlZ2lzdGVyU3RvcmUSTQoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiIubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXF1ZXN0SABSDnN0b3JlSGVhcnRiZWF0EkQKDGFsbG9jYXRlX2lkcxgEIAEoCzIfLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVxdWVzdEgAUgthbGxvY2F0ZUlkcxI0CgZyb3V0ZXMYBSABKAsyGi5tYXRyaXhrdi52MS5Sb3V0ZXNSZXF1ZXN0SABSBnJvdXRlcxI0CgZzdG9yZXMYBiABKAsyGi5tYXRyaXhrdi52MS5TdG9yZXNSZXF1ZXN0SABSBnN0b3JlcxI3CgdjbHVzdGVyGAcgASgLMhsubWF0cml4a3YudjEuQ2x1c3RlclJlcXVlc3RIAFIHY2x1c3RlchIxCgVkcmFpbhgIIAEoCzIZLm1hdHJpeGt2LnYxLkRyYWluUmVxdWVzdEgAUgVkcmFpbhJECgxwcm9iZV9tZW1iZXIYCSABKAsyHy5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlcXVlc3RIAFILcHJvYmVNZW1iZXISTQoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiIubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SABSDnRyYW5zZmVyTGVhZGVyEkcKDXByb2JlX3JlcGxpY2EYCyABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXF1ZXN0SABSDHByb2JlUmVwbGljYRJECgxyZXBsaWNhX2hhc2gYDCABKAsyHy5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlcXVlc3RIAFILcmVwbGljYUhhc2gSNAoGc2FmZXR5GA0gASgLMhoubWF0cml4a3YudjEuU2FmZXR5UmVxdWVzdEgAUgZzYWZldHkSRwoNY2hhbmdlX21lbWJlchgOIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlcXVlc3RIAFIMY2hhbmdlTWVtYmVyQgkKB3JlcXVlc3Qi4wcKDFBlZXJSZXNwb25zZRIyCgVzaGFyZBgBIAEoCzIaLm1hdHJpeGt2LnYxLlNoYXJkUmVzcG9uc2VIAFIFc2hhcmQSSwoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIi5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVzcG9uc2VIAFINcmVnaXN0ZXJTdG9yZRJOCg9zdG9yZV9oZWFydGJlYXQYAyABKAsyIy5tYXRyaXhrdi52MS5TdG9yZUhlYXJ0YmVhdFJlc3BvbnNlSABSDnN0b3JlSGVhcnRiZWF0EkUKDGFsbG9jYXRlX2lkcxgEIAEoCzIgLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVzcG9uc2VIAFILYWxsb2NhdGVJZHMSNQoGcm91dGVzGAUgASgLMhsubWF0cml4a3YudjEuUm91dGVzUmVzcG9uc2VIAFIGcm91dGVzEjUKBnN0b3JlcxgGIAEoCzIbLm1hdHJpeGt2LnYxLlN0b3Jlc1Jlc3BvbnNlSABSBnN0b3JlcxI4CgdjbHVzdGVyGAcgASgLMhwubWF0cml4a3YudjEuQ2x1c3RlclJlc3BvbnNlSABSB2NsdXN0ZXISMgoFZHJhaW4YCCABKAsyGi5tYXRyaXhrdi52MS5EcmFpblJlc3BvbnNlSABSBWRyYWluEkUKDHByb2JlX21lbWJlchgJIAEoCzIgLm1hdHJpeGt2LnYxLlByb2JlTWVtYmVyUmVzcG9uc2VIAFILcHJvYmVNZW1iZXISTgoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiMubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXNwb25zZUgAUg50cmFuc2ZlckxlYWRlchJICg1wcm9iZV9yZXBsaWNhGAsgASgLMiEubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVzcG9uc2VIAFIMcHJvYmVSZXBsaWNhEkUKDHJlcGxpY2FfaGFzaBgMIAEoCzIgLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2VIAFILcmVwbGljYUhhc2gSNQoGc2FmZXR5GA0gASgLMhsubWF0cml4a3YudjEuU2FmZXR5UmVzcG9uc2VIAFIGc2FmZXR5EkgKDWNoYW5nZV9tZW1iZXIYDiABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXNwb25zZUgAUgxjaGFuZ2VNZW1iZXISKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIKCghyZXNwb25zZSKsAwoMU2hhcmRSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KCmdlbmVyYXRpb24YAiABKARSCmdlbmVyYXRpb24SKwoDZ2V0GAMgASgLMhcubWF0cml4a3YudjEuR2V0UmVxdWVzdEgAUgNnZXQSKwoDcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAUgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSLgoEc2NhbhgGIAEoCzIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0SABSBHNjYW4SMQoFYmF0Y2gYCCABKAsyGS5tYXRyaXhrdi52MS5CYXRjaFJlcXVlc3RIAFIFYmF0Y2gSMQoFY291bnQYCSABKAsyGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3RIAFIFY291bnQSLgoHc2Vzc2lvbhgHIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb25CCwoJb3BlcmF0aW9uIsUCCg1TaGFyZFJlc3BvbnNlEiwKA2dldBgBIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYAiABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAMgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBCABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgFIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYBiABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50QggKBnJlc3VsdCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmci3gEKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMiSgoORGFtYWdlZFJlcGxpY2ESGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkIuAEChVTdG9yZUhlYXJ0YmVhdFJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIlCg5jYXBhY2l0eV9ieXRlcxgEIAEoBFINY2FwYWNpdHlCeXRlcxIdCgpmcmVlX2J5dGVzGAUgASgEUglmcmVlQnl0ZXMSHQoKc2l6ZV9ieXRlcxgGIAEoBFIJc2l6ZUJ5dGVzEhYKBnNoYXJkcxgHIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYCCABKA1SB2xlYWRlcnMSKwoRc25hcHNob3RzX3NlbmRpbmcYCSABKA1SEHNuYXBzaG90c1NlbmRpbmcSLwoTc25hcHNob3RzX3JlY2VpdmluZxgKIAEoDVISc25hcHNob3RzUmVjZWl2aW5nEjIKB3JlcG9ydHMYCyADKAsyGC5tYXRyaXhrdi52MS5TaGFyZFJlcG9ydFIHcmVwb3J0cxIfCgtpc19jb21wbGV0ZRgMIAEoCFIKaXNDb21wbGV0ZRI1CgpkaXNrX2xldmVsGA0gASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSRgoQZGFtYWdlZF9yZXBsaWNhcxgOIAMoCzIbLm1hdHJpeGt2LnYxLkRhbWFnZWRSZXBsaWNhUg9kYW1hZ2VkUmVwbGljYXMSKwoRc3VwcG9ydGVkX3ZlcnNpb24YDyABKA1SEHN1cHBvcnRlZFZlcnNpb24iRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAixQIKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zIioKEkFsbG9jYXRlSWRzUmVxdWVzdBIUCgVjb3VudBgBIAEoDVIFY291bnQiKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0IqEBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzQgkKB19sZWFkZXIiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJCCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkigwEKDE1lbWJlckhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEwoFaXNfdXAYAiABKAhSBGlzVXASIAoMaXNfY2F1Z2h0X3VwGAMgASgIUgppc0NhdWdodFVwEh0KCmlzX2xlYXJuZXIYBCABKAhSCWlzTGVhcm5lciKKAQoGTWVtYmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSFAoFbm9uY2UYBCABKAxSBW5vbmNlEh0KCmlzX2xlYXZpbmcYBSABKAhSCWlzTGVhdmluZyKPAQoKTWVtYmVyc2hpcBIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SLQoHbWVtYmVycxgCIAMoCzITLm1hdHJpeGt2LnYxLk1lbWJlclIHbWVtYmVycxI2Cghmb3VuZGVycxgDIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSCGZvdW5kZXJzIj0KDU1lbWJlckFkZHJlc3MSEgoEbmFtZRgBIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAIgASgJUgdhZGRyZXNzIpcBChNDaGFuZ2VNZW1iZXJSZXF1ZXN0EhYKBmFjdGlvbhgBIAEoCVIGYWN0aW9uEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIdCgpyZXBsaWNhX2lkGAQgASgEUglyZXBsaWNhSWQSGwoJaXNfZm9yY2VkGAUgASgIUghpc0ZvcmNlZCIWChRDaGFuZ2VNZW1iZXJSZXNwb25zZSKJBgoPQ2x1c3RlclJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBIiCgxib290c3RyYXBwZWQYAiABKAhSDGJvb3RzdHJhcHBlZBIhCgxtYXhfcmVwbGljYXMYAyABKA1SC21heFJlcGxpY2FzEjkKGXByb3BoZXRfbGVhZGVyX3JlcGxpY2FfaWQYBCABKARSFnByb3BoZXRMZWFkZXJSZXBsaWNhSWQSIQoMcHJvcGhldF90ZXJtGAUgASgEUgtwcm9waGV0VGVybRIWCgZzdG9yZXMYBiABKA1SBnN0b3JlcxIbCglzdG9yZXNfdXAYByABKA1SCHN0b3Jlc1VwEhYKBnNoYXJkcxgIIAEoDVIGc2hhcmRzEjYKF3NoYXJkc191bmRlcl9yZXBsaWNhdGVkGAkgASgNUhVzaGFyZHNVbmRlclJlcGxpY2F0ZWQSMgoVc2hhcmRzX3dpdGhvdXRfbGVhZGVyGAogASgNUhNzaGFyZHNXaXRob3V0TGVhZGVyEkUKEGRhbWFnZWRfcmVwbGljYXMYCyADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhRGFtYWdlUg9kYW1hZ2VkUmVwbGljYXMSOwoadW5kZXJfcmVwbGljYXRlZF9zaGFyZF9pZHMYDCADKARSF3VuZGVyUmVwbGljYXRlZFNoYXJkSWRzEkIKD3Byb3BoZXRfbWVtYmVycxgNIAMoCzIZLm1hdHJpeGt2LnYxLk1lbWJlckhlYWx0aFIOcHJvcGhldE1lbWJlcnMSPAoKbWVtYmVyc2hpcBgOIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARInCg9jbHVzdGVyX3ZlcnNpb24YDyABKA1SDmNsdXN0ZXJWZXJzaW9uEjsKGmNsdXN0ZXJfdmVyc2lvbl9ibG9ja2VkX2J5GBAgASgJUhdjbHVzdGVyVmVyc2lvbkJsb2NrZWRCeUINCgtfbWVtYmVyc2hpcCIqCg1TYWZldHlSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkIhwKBlJlbWFyaxISCgR0ZXh0GAEgASgJUgR0ZXh0IrIBCg5TYWZldHlSZXNwb25zZRIfCgtjYW5fcmVzdGFydBgBIAEoCFIKY2FuUmVzdGFydBIdCgpjYW5fZm9yZ2V0GAIgASgIUgljYW5Gb3JnZXQSLwoIYmxvY2tlcnMYAyADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCGJsb2NrZXJzEi8KCHdhcm5pbmdzGAQgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncyJBCgxEcmFpblJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSFgoGY2FuY2VsGAIgASgIUgZjYW5jZWwiDwoNRHJhaW5SZXNwb25zZSJdChJQcm9iZU1lbWJlclJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRIUCgVub25jZRgCIAEoDFIFbm9uY2USHQoKcmVwbGljYV9pZBgDIAEoBFIJcmVwbGljYUlkIjsKE1Byb2JlTWVtYmVyUmVzcG9uc2USJAoOaGFzX3Rha2VuX3BhcnQYASABKAhSDGhhc1Rha2VuUGFydCJSChVUcmFuc2ZlckxlYWRlclJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoLdG9fc3RvcmVfaWQYAiABKARSCXRvU3RvcmVJZCIYChZUcmFuc2ZlckxlYWRlclJlc3BvbnNlIugBChNQcm9iZVJlcGxpY2FSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIfCgttZW1iZXJfbmFtZRgDIAEoCVIKbWVtYmVyTmFtZRIhCgxtZW1iZXJfbm9uY2UYBCABKAxSC21lbWJlck5vbmNlEiAKC2luY2FybmF0aW9uGAUgASgEUgtpbmNhcm5hdGlvbhIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgGIAMoBFITZWFybGllckluY2FybmF0aW9ucyKSAgoUUHJvYmVSZXBsaWNhUmVzcG9uc2USLQoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZEgAUgVzaGFyZIgBARIfCgtoYXNfaGlzdG9yeRgCIAEoCFIKaGFzSGlzdG9yeRIkCg5oYXNfb3RoZXJfZGlzaxgDIAEoCFIMaGFzT3RoZXJEaXNrEiQKDmlzX2xlZnRfYmVoaW5kGAQgASgIUgxpc0xlZnRCZWhpbmQSKwoRc3VwcG9ydGVkX3ZlcnNpb24YBSABKA1SEHN1cHBvcnRlZFZlcnNpb24SJwoPY2x1c3Rlcl92ZXJzaW9uGAYgASgNUg5jbHVzdGVyVmVyc2lvbkIICgZfc2hhcmQiZAoSUmVwbGljYUhhc2hSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIUCgVpbmRleBgDIAEoBFIFaW5kZXgivQEKE1JlcGxpY2FIYXNoUmVzcG9uc2USPAoFc3RhdGUYASABKA4yJi5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlLlN0YXRlUgVzdGF0ZRISCgRoYXNoGAIgASgMUgRoYXNoIlQKBVN0YXRlEhUKEVNUQVRFX1VOU1BFQ0lGSUVEEAASEQoNU1RBVEVfVU5LTk9XThABEhEKDVNUQVRFX1BFTkRJTkcQAhIOCgpTVEFURV9ET05FEAMqhAEKCURpc2tMZXZlbBIaChZESVNLX0xFVkVMX1VOU1BFQ0lGSUVEEAASFAoQRElTS19MRVZFTF9ST09NWRABEhYKEkRJU0tfTEVWRUxfQ1JPV0RFRBACEhMKD0RJU0tfTEVWRUxfRlVMTBADEhgKFERJU0tfTEVWRUxfRVhIQVVTVEVEEARiBnByb3RvMw==',
+    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIpAICgtQZWVyUmVxdWVzdBIxCgVzaGFyZBgBIAEoCzIZLm1hdHJpeGt2LnYxLlNoYXJkUmVxdWVzdEgAUgVzaGFyZBJKCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIhLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXF1ZXN0SABSDXJlZ2lzdGVyU3RvcmUSTQoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiIubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXF1ZXN0SABSDnN0b3JlSGVhcnRiZWF0EkQKDGFsbG9jYXRlX2lkcxgEIAEoCzIfLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVxdWVzdEgAUgthbGxvY2F0ZUlkcxI0CgZyb3V0ZXMYBSABKAsyGi5tYXRyaXhrdi52MS5Sb3V0ZXNSZXF1ZXN0SABSBnJvdXRlcxI0CgZzdG9yZXMYBiABKAsyGi5tYXRyaXhrdi52MS5TdG9yZXNSZXF1ZXN0SABSBnN0b3JlcxI3CgdjbHVzdGVyGAcgASgLMhsubWF0cml4a3YudjEuQ2x1c3RlclJlcXVlc3RIAFIHY2x1c3RlchIxCgVkcmFpbhgIIAEoCzIZLm1hdHJpeGt2LnYxLkRyYWluUmVxdWVzdEgAUgVkcmFpbhJECgxwcm9iZV9tZW1iZXIYCSABKAsyHy5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlcXVlc3RIAFILcHJvYmVNZW1iZXISTQoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiIubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SABSDnRyYW5zZmVyTGVhZGVyEkcKDXByb2JlX3JlcGxpY2EYCyABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXF1ZXN0SABSDHByb2JlUmVwbGljYRJECgxyZXBsaWNhX2hhc2gYDCABKAsyHy5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlcXVlc3RIAFILcmVwbGljYUhhc2gSNAoGc2FmZXR5GA0gASgLMhoubWF0cml4a3YudjEuU2FmZXR5UmVxdWVzdEgAUgZzYWZldHkSRwoNY2hhbmdlX21lbWJlchgOIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlcXVlc3RIAFIMY2hhbmdlTWVtYmVyEjQKBmV2ZW50cxgQIAEoCzIaLm1hdHJpeGt2LnYxLkV2ZW50c1JlcXVlc3RIAFIGZXZlbnRzEjEKBXN0YXRzGBEgASgLMhkubWF0cml4a3YudjEuU3RhdHNSZXF1ZXN0SABSBXN0YXRzQgkKB3JlcXVlc3QizggKDFBlZXJSZXNwb25zZRIyCgVzaGFyZBgBIAEoCzIaLm1hdHJpeGt2LnYxLlNoYXJkUmVzcG9uc2VIAFIFc2hhcmQSSwoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIi5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVzcG9uc2VIAFINcmVnaXN0ZXJTdG9yZRJOCg9zdG9yZV9oZWFydGJlYXQYAyABKAsyIy5tYXRyaXhrdi52MS5TdG9yZUhlYXJ0YmVhdFJlc3BvbnNlSABSDnN0b3JlSGVhcnRiZWF0EkUKDGFsbG9jYXRlX2lkcxgEIAEoCzIgLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVzcG9uc2VIAFILYWxsb2NhdGVJZHMSNQoGcm91dGVzGAUgASgLMhsubWF0cml4a3YudjEuUm91dGVzUmVzcG9uc2VIAFIGcm91dGVzEjUKBnN0b3JlcxgGIAEoCzIbLm1hdHJpeGt2LnYxLlN0b3Jlc1Jlc3BvbnNlSABSBnN0b3JlcxI4CgdjbHVzdGVyGAcgASgLMhwubWF0cml4a3YudjEuQ2x1c3RlclJlc3BvbnNlSABSB2NsdXN0ZXISMgoFZHJhaW4YCCABKAsyGi5tYXRyaXhrdi52MS5EcmFpblJlc3BvbnNlSABSBWRyYWluEkUKDHByb2JlX21lbWJlchgJIAEoCzIgLm1hdHJpeGt2LnYxLlByb2JlTWVtYmVyUmVzcG9uc2VIAFILcHJvYmVNZW1iZXISTgoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiMubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXNwb25zZUgAUg50cmFuc2ZlckxlYWRlchJICg1wcm9iZV9yZXBsaWNhGAsgASgLMiEubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVzcG9uc2VIAFIMcHJvYmVSZXBsaWNhEkUKDHJlcGxpY2FfaGFzaBgMIAEoCzIgLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2VIAFILcmVwbGljYUhhc2gSNQoGc2FmZXR5GA0gASgLMhsubWF0cml4a3YudjEuU2FmZXR5UmVzcG9uc2VIAFIGc2FmZXR5EkgKDWNoYW5nZV9tZW1iZXIYDiABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXNwb25zZUgAUgxjaGFuZ2VNZW1iZXISKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvchI1CgZldmVudHMYECABKAsyGy5tYXRyaXhrdi52MS5FdmVudHNSZXNwb25zZUgAUgZldmVudHMSMgoFc3RhdHMYESABKAsyGi5tYXRyaXhrdi52MS5TdGF0c1Jlc3BvbnNlSABSBXN0YXRzQgoKCHJlc3BvbnNlIt8DCgxTaGFyZFJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoKZ2VuZXJhdGlvbhgCIAEoBFIKZ2VuZXJhdGlvbhIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgIIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgJIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBIxCgVzcGxpdBgKIAEoCzIZLm1hdHJpeGt2LnYxLlNwbGl0UmVxdWVzdEgAUgVzcGxpdBIuCgdzZXNzaW9uGAcgASgLMhQubWF0cml4a3YudjEuU2Vzc2lvblIHc2Vzc2lvbkILCglvcGVyYXRpb24i+QIKDVNoYXJkUmVzcG9uc2USLAoDZ2V0GAEgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgCIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYAyABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgEIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAUgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgGIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSMgoFc3BsaXQYByABKAsyGi5tYXRyaXhrdi52MS5TcGxpdFJlc3BvbnNlSABSBXNwbGl0QggKBnJlc3VsdCIgCgxTcGxpdFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkiTgoNU3BsaXRSZXNwb25zZRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIiCg1sZWZ0X3NoYXJkX2lkGAIgASgEUgtsZWZ0U2hhcmRJZCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmci3gEKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMiSgoORGFtYWdlZFJlcGxpY2ESGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkIuAEChVTdG9yZUhlYXJ0YmVhdFJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIlCg5jYXBhY2l0eV9ieXRlcxgEIAEoBFINY2FwYWNpdHlCeXRlcxIdCgpmcmVlX2J5dGVzGAUgASgEUglmcmVlQnl0ZXMSHQoKc2l6ZV9ieXRlcxgGIAEoBFIJc2l6ZUJ5dGVzEhYKBnNoYXJkcxgHIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYCCABKA1SB2xlYWRlcnMSKwoRc25hcHNob3RzX3NlbmRpbmcYCSABKA1SEHNuYXBzaG90c1NlbmRpbmcSLwoTc25hcHNob3RzX3JlY2VpdmluZxgKIAEoDVISc25hcHNob3RzUmVjZWl2aW5nEjIKB3JlcG9ydHMYCyADKAsyGC5tYXRyaXhrdi52MS5TaGFyZFJlcG9ydFIHcmVwb3J0cxIfCgtpc19jb21wbGV0ZRgMIAEoCFIKaXNDb21wbGV0ZRI1CgpkaXNrX2xldmVsGA0gASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSRgoQZGFtYWdlZF9yZXBsaWNhcxgOIAMoCzIbLm1hdHJpeGt2LnYxLkRhbWFnZWRSZXBsaWNhUg9kYW1hZ2VkUmVwbGljYXMSKwoRc3VwcG9ydGVkX3ZlcnNpb24YDyABKA1SEHN1cHBvcnRlZFZlcnNpb24iRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAixQIKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zIioKEkFsbG9jYXRlSWRzUmVxdWVzdBIUCgVjb3VudBgBIAEoDVIFY291bnQiKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0IqEBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzQgkKB19sZWFkZXIiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJCCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkigwEKDE1lbWJlckhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEwoFaXNfdXAYAiABKAhSBGlzVXASIAoMaXNfY2F1Z2h0X3VwGAMgASgIUgppc0NhdWdodFVwEh0KCmlzX2xlYXJuZXIYBCABKAhSCWlzTGVhcm5lciKKAQoGTWVtYmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSFAoFbm9uY2UYBCABKAxSBW5vbmNlEh0KCmlzX2xlYXZpbmcYBSABKAhSCWlzTGVhdmluZyKPAQoKTWVtYmVyc2hpcBIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SLQoHbWVtYmVycxgCIAMoCzITLm1hdHJpeGt2LnYxLk1lbWJlclIHbWVtYmVycxI2Cghmb3VuZGVycxgDIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSCGZvdW5kZXJzIj0KDU1lbWJlckFkZHJlc3MSEgoEbmFtZRgBIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAIgASgJUgdhZGRyZXNzIpcBChNDaGFuZ2VNZW1iZXJSZXF1ZXN0EhYKBmFjdGlvbhgBIAEoCVIGYWN0aW9uEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIdCgpyZXBsaWNhX2lkGAQgASgEUglyZXBsaWNhSWQSGwoJaXNfZm9yY2VkGAUgASgIUghpc0ZvcmNlZCIWChRDaGFuZ2VNZW1iZXJSZXNwb25zZSKJBgoPQ2x1c3RlclJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBIiCgxib290c3RyYXBwZWQYAiABKAhSDGJvb3RzdHJhcHBlZBIhCgxtYXhfcmVwbGljYXMYAyABKA1SC21heFJlcGxpY2FzEjkKGXByb3BoZXRfbGVhZGVyX3JlcGxpY2FfaWQYBCABKARSFnByb3BoZXRMZWFkZXJSZXBsaWNhSWQSIQoMcHJvcGhldF90ZXJtGAUgASgEUgtwcm9waGV0VGVybRIWCgZzdG9yZXMYBiABKA1SBnN0b3JlcxIbCglzdG9yZXNfdXAYByABKA1SCHN0b3Jlc1VwEhYKBnNoYXJkcxgIIAEoDVIGc2hhcmRzEjYKF3NoYXJkc191bmRlcl9yZXBsaWNhdGVkGAkgASgNUhVzaGFyZHNVbmRlclJlcGxpY2F0ZWQSMgoVc2hhcmRzX3dpdGhvdXRfbGVhZGVyGAogASgNUhNzaGFyZHNXaXRob3V0TGVhZGVyEkUKEGRhbWFnZWRfcmVwbGljYXMYCyADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhRGFtYWdlUg9kYW1hZ2VkUmVwbGljYXMSOwoadW5kZXJfcmVwbGljYXRlZF9zaGFyZF9pZHMYDCADKARSF3VuZGVyUmVwbGljYXRlZFNoYXJkSWRzEkIKD3Byb3BoZXRfbWVtYmVycxgNIAMoCzIZLm1hdHJpeGt2LnYxLk1lbWJlckhlYWx0aFIOcHJvcGhldE1lbWJlcnMSPAoKbWVtYmVyc2hpcBgOIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARInCg9jbHVzdGVyX3ZlcnNpb24YDyABKA1SDmNsdXN0ZXJWZXJzaW9uEjsKGmNsdXN0ZXJfdmVyc2lvbl9ibG9ja2VkX2J5GBAgASgJUhdjbHVzdGVyVmVyc2lvbkJsb2NrZWRCeUINCgtfbWVtYmVyc2hpcCIqCg1TYWZldHlSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkIhwKBlJlbWFyaxISCgR0ZXh0GAEgASgJUgR0ZXh0IrIBCg5TYWZldHlSZXNwb25zZRIfCgtjYW5fcmVzdGFydBgBIAEoCFIKY2FuUmVzdGFydBIdCgpjYW5fZm9yZ2V0GAIgASgIUgljYW5Gb3JnZXQSLwoIYmxvY2tlcnMYAyADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCGJsb2NrZXJzEi8KCHdhcm5pbmdzGAQgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncyJBCgxEcmFpblJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSFgoGY2FuY2VsGAIgASgIUgZjYW5jZWwiDwoNRHJhaW5SZXNwb25zZSJdChJQcm9iZU1lbWJlclJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRIUCgVub25jZRgCIAEoDFIFbm9uY2USHQoKcmVwbGljYV9pZBgDIAEoBFIJcmVwbGljYUlkIjsKE1Byb2JlTWVtYmVyUmVzcG9uc2USJAoOaGFzX3Rha2VuX3BhcnQYASABKAhSDGhhc1Rha2VuUGFydCJSChVUcmFuc2ZlckxlYWRlclJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoLdG9fc3RvcmVfaWQYAiABKARSCXRvU3RvcmVJZCIYChZUcmFuc2ZlckxlYWRlclJlc3BvbnNlIugBChNQcm9iZVJlcGxpY2FSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIfCgttZW1iZXJfbmFtZRgDIAEoCVIKbWVtYmVyTmFtZRIhCgxtZW1iZXJfbm9uY2UYBCABKAxSC21lbWJlck5vbmNlEiAKC2luY2FybmF0aW9uGAUgASgEUgtpbmNhcm5hdGlvbhIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgGIAMoBFITZWFybGllckluY2FybmF0aW9ucyKSAgoUUHJvYmVSZXBsaWNhUmVzcG9uc2USLQoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZEgAUgVzaGFyZIgBARIfCgtoYXNfaGlzdG9yeRgCIAEoCFIKaGFzSGlzdG9yeRIkCg5oYXNfb3RoZXJfZGlzaxgDIAEoCFIMaGFzT3RoZXJEaXNrEiQKDmlzX2xlZnRfYmVoaW5kGAQgASgIUgxpc0xlZnRCZWhpbmQSKwoRc3VwcG9ydGVkX3ZlcnNpb24YBSABKA1SEHN1cHBvcnRlZFZlcnNpb24SJwoPY2x1c3Rlcl92ZXJzaW9uGAYgASgNUg5jbHVzdGVyVmVyc2lvbkIICgZfc2hhcmQiZAoSUmVwbGljYUhhc2hSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIUCgVpbmRleBgDIAEoBFIFaW5kZXgivQEKE1JlcGxpY2FIYXNoUmVzcG9uc2USPAoFc3RhdGUYASABKA4yJi5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlLlN0YXRlUgVzdGF0ZRISCgRoYXNoGAIgASgMUgRoYXNoIlQKBVN0YXRlEhUKEVNUQVRFX1VOU1BFQ0lGSUVEEAASEQoNU1RBVEVfVU5LTk9XThABEhEKDVNUQVRFX1BFTkRJTkcQAhIOCgpTVEFURV9ET05FEAMiawoNRXZlbnRzUmVxdWVzdBIUCgVsaW1pdBgBIAEoDVIFbGltaXQSHQoKYWZ0ZXJfdGVybRgCIAEoBFIJYWZ0ZXJUZXJtEiUKDmFmdGVyX3NlcXVlbmNlGAMgASgEUg1hZnRlclNlcXVlbmNlIvIBCgxDbHVzdGVyRXZlbnQSEgoEdGVybRgBIAEoBFIEdGVybRIaCghzZXF1ZW5jZRgCIAEoBFIIc2VxdWVuY2USFwoHd2FsbF9tcxgDIAEoBFIGd2FsbE1zEhIKBHR5cGUYBCABKAlSBHR5cGUSHQoKaXNfd2FybmluZxgFIAEoCFIJaXNXYXJuaW5nEhgKB21lc3NhZ2UYBiABKAlSB21lc3NhZ2USFgoGcmVhc29uGAcgASgJUgZyZWFzb24SGQoIc2hhcmRfaWQYCCABKARSB3NoYXJkSWQSGQoIc3RvcmVfaWQYCSABKARSB3N0b3JlSWQiQwoORXZlbnRzUmVzcG9uc2USMQoGZXZlbnRzGAEgAygLMhkubWF0cml4a3YudjEuQ2x1c3RlckV2ZW50UgZldmVudHMiDgoMU3RhdHNSZXF1ZXN0Il0KDVJlcXVlc3RUb3RhbHMSGgoIcmVxdWVzdHMYASABKARSCHJlcXVlc3RzEhYKBmVycm9ycxgCIAEoBFIGZXJyb3JzEhgKB2xhdGVuY3kYAyADKARSB2xhdGVuY3kipgEKDVN0YXRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIbCgl1cHRpbWVfbXMYAiABKARSCHVwdGltZU1zEjAKBXJlYWRzGAMgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IFcmVhZHMSMgoGd3JpdGVzGAQgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IGd3JpdGVzKoQBCglEaXNrTGV2ZWwSGgoWRElTS19MRVZFTF9VTlNQRUNJRklFRBAAEhQKEERJU0tfTEVWRUxfUk9PTVkQARIWChJESVNLX0xFVkVMX0NST1dERUQQAhITCg9ESVNLX0xFVkVMX0ZVTEwQAxIYChRESVNLX0xFVkVMX0VYSEFVU1RFRBAEYgZwcm90bzM=',
   imports: [KV_PROTO, SHARD_PROTO],
 };

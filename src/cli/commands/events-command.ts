@@ -1,0 +1,69 @@
+// `mkv events`: what Prophet did recently, and why.
+
+import type { Command } from 'commander';
+import { type JsonObject, objectsIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
+import {
+  apiOf,
+  type CommandContext,
+  type GlobalOptions,
+  parseInteger,
+  printJson,
+} from '../command-context.ts';
+import { decode } from '../http/api.ts';
+import { formatTable } from '../output/table.ts';
+
+interface EventsOptions extends GlobalOptions {
+  readonly limit: number;
+  readonly after?: string;
+}
+
+const HELP = `
+Each Prophet member keeps the last 1,000 events of its time as leader in memory, and loses them when
+it restarts.
+
+Examples:
+  mkv events --limit 20
+  mkv events --after 7-12 -o json        only events after the one with this id`;
+
+export function addEventsCommand(program: Command, context: CommandContext): void {
+  program
+    .command('events')
+    .description('list recent store failures, repairs, moves and splits, oldest first')
+    .option(
+      '--limit <count>',
+      'list the newest COUNT events',
+      parseInteger({ min: 1, max: 1000 }),
+      100,
+    )
+    .option('--after <id>', 'list only the events after this one')
+    .addHelpText('after', HELP)
+    .action((_options: unknown, command: Command) =>
+      runEvents(command.optsWithGlobals<EventsOptions>(), context),
+    );
+}
+
+async function runEvents(options: EventsOptions, context: CommandContext): Promise<void> {
+  const { terminal } = context;
+  const response = await (await apiOf(options, context)).events(options);
+  const events = decode(() => objectsIn(response, 'events'));
+  if (options.output === 'json') printJson(terminal, events);
+  else if (events.length === 0) terminal.note('No events');
+  else {
+    const rows = decode(() => events.map(eventRow));
+    terminal.out(formatTable(['ID', 'TIME', 'SEVERITY', 'EVENT'], rows));
+  }
+  const unreachable = decode(() => stringsIn(response, 'unreachable'));
+  if (unreachable.length > 0) {
+    terminal.note(`Events may be missing: no response from ${unreachable.join(', ')}`);
+  }
+}
+
+function eventRow(event: JsonObject): string[] {
+  const message = stringIn(event, 'message');
+  return [
+    stringIn(event, 'id'),
+    stringIn(event, 'time').replace(/\.\d+Z$/, 'Z'),
+    stringIn(event, 'severity'),
+    'reason' in event ? `${message}. ${stringIn(event, 'reason')}` : message,
+  ];
+}

@@ -1,0 +1,100 @@
+// The recent events that this member recorded as Prophet's leader. They explain the cluster to
+// administrators, and nothing depends on them, so they are neither replicated nor persisted. The
+// log outlives a term: readers merge the logs of all members (`routing/cluster-reports.ts`).
+
+import type { Clock } from '../../../kernel/clock.ts';
+import { NO_ID, type ShardId, type StoreId, type Term } from '../../../kernel/ids.ts';
+
+export type EventType =
+  | 'prophet-elected'
+  | 'store-joined'
+  | 'store-up'
+  | 'store-disconnected'
+  | 'store-down'
+  | 'store-draining'
+  | 'store-drain-cancelled'
+  | 'store-removed'
+  | 'shard-split'
+  | 'operation-started'
+  | 'operation-finished'
+  | 'operation-failed'
+  | 'repair-paused'
+  | 'repair-resumed';
+
+/** Orders all events of a cluster, because each term has at most one leader. */
+export interface EventPosition {
+  readonly term: Term;
+  readonly sequence: number;
+}
+
+export interface ClusterEvent extends EventPosition {
+  readonly wallMs: number;
+  /** An `EventType`, or a type that a member of a newer release recorded. */
+  readonly type: string;
+  readonly isWarning: boolean;
+  /** What happened, as a sentence. It never contains a key. */
+  readonly message: string;
+  /** Why it happened, or ''. */
+  readonly reason: string;
+  /** NO_ID if the event does not concern a shard. */
+  readonly shardId: ShardId;
+  /** NO_ID if the event does not concern a store. */
+  readonly storeId: StoreId;
+}
+
+export type NewEvent = { readonly type: EventType; readonly message: string } & Partial<
+  Pick<ClusterEvent, 'reason' | 'shardId' | 'storeId'>
+>;
+
+export interface EventQuery {
+  readonly limit: number;
+  readonly after: EventPosition;
+}
+
+/** The number of events that a member keeps, and that one query can return. */
+export const EVENTS_MAX = 1000;
+export const BEFORE_ALL_EVENTS: EventPosition = { term: 0, sequence: 0 };
+
+const WARNINGS: ReadonlySet<EventType> = new Set<EventType>([
+  'store-disconnected',
+  'store-down',
+  'operation-failed',
+  'repair-paused',
+]);
+
+export class EventLog {
+  readonly #clock: Clock;
+  readonly #events: ClusterEvent[] = [];
+  #sequence = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get events(): readonly ClusterEvent[] {
+    return this.#events;
+  }
+
+  record(term: Term, event: NewEvent): void {
+    this.#sequence += 1;
+    this.#events.push({
+      ...{ term, sequence: this.#sequence, wallMs: Math.floor(this.#clock.wallNow()) },
+      ...{ isWarning: WARNINGS.has(event.type), reason: '', shardId: NO_ID, storeId: NO_ID },
+      ...event,
+    });
+    if (this.#events.length > EVENTS_MAX) this.#events.shift();
+  }
+}
+
+/** The newest `limit` events after the position, oldest first. */
+export function selectEvents(
+  events: readonly ClusterEvent[],
+  { limit, after }: EventQuery,
+): readonly ClusterEvent[] {
+  const selected = events.filter((event) => comparePositions(event, after) > 0);
+  return selected.sort(comparePositions).slice(Math.max(0, selected.length - limit));
+}
+
+function comparePositions(a: EventPosition, b: EventPosition): number {
+  return a.term - b.term || a.sequence - b.sequence;
+}

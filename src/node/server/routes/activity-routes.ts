@@ -1,0 +1,86 @@
+// What the cluster is doing: Prophet's recent events, and the request totals of all nodes.
+
+import { formatTime } from '../../../kernel/clock.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import { NO_ID } from '../../../kernel/ids.ts';
+import {
+  BEFORE_ALL_EVENTS,
+  type ClusterEvent,
+  EVENTS_MAX,
+  type EventPosition,
+} from '../../prophet/events/event-log.ts';
+import type { AdminService } from '../../routing/services.ts';
+import { REQUEST_SECONDS } from '../request-metrics.ts';
+import type { Route, RouteRequest, RouteResponse } from './route.ts';
+import { jsonResponse } from './route.ts';
+
+const EVENTS_DEFAULT = 100;
+const EVENT_ID = /^(\d{1,15})-(\d{1,15})$/;
+
+export function activityRoutes(admin: AdminService): Route[] {
+  return [
+    {
+      method: 'GET',
+      path: '/v1/events',
+      summary: 'Lists what Prophet did recently, and why: ?limit=&after=',
+      kind: 'read',
+      bodyBytesMax: 0,
+      query: ['limit', 'after'],
+      handle: (request) => events(admin, request),
+    },
+    {
+      method: 'GET',
+      path: '/v1/stats',
+      summary: 'Request counts and latency histograms of every node since it started',
+      kind: 'read',
+      bodyBytesMax: 0,
+      query: [],
+      handle: () => stats(admin),
+    },
+  ];
+}
+
+async function events(
+  admin: AdminService,
+  { query, context }: RouteRequest,
+): Promise<RouteResponse> {
+  const limit = query.limit(EVENTS_MAX) ?? EVENTS_DEFAULT;
+  const view = await admin.events({ limit, after: positionOf(query.text('after')) }, context);
+  return jsonResponse({ events: view.events.map(eventToJson), unreachable: view.unreachable });
+}
+
+function positionOf(id: string | undefined): EventPosition {
+  if (id === undefined) return BEFORE_ALL_EVENTS;
+  const match = EVENT_ID.exec(id);
+  if (match !== null) return { term: Number(match[1]), sequence: Number(match[2]) };
+  const text = `Parameter after is ${JSON.stringify(id)}, expected the id of an event, such as 7-12`;
+  throw new MatrixError('INVALID_ARGUMENT', text);
+}
+
+function eventToJson(event: ClusterEvent): unknown {
+  const { reason, shardId, storeId } = event;
+  return {
+    id: `${event.term}-${event.sequence}`,
+    time: formatTime(event.wallMs),
+    type: event.type,
+    severity: event.isWarning ? 'warning' : 'info',
+    message: event.message,
+    ...(reason !== '' && { reason }),
+    ...(shardId !== NO_ID && { shardId }),
+    ...(storeId !== NO_ID && { storeId }),
+  };
+}
+
+async function stats(admin: AdminService): Promise<RouteResponse> {
+  const { nodes, unreachable } = await admin.stats();
+  return jsonResponse({
+    latencyBucketsSeconds: REQUEST_SECONDS,
+    nodes: nodes.map(({ name, uptimeMs, reads, writes }) => ({
+      name,
+      uptimeSeconds: uptimeMs / 1000,
+      reads,
+      writes,
+    })),
+    unreachable,
+  });
+}
