@@ -68,6 +68,13 @@ export function runMemberChanges(seed: number): Promise<SimulationReport> {
   return runDrawn(seed, withMemberChanges(drawRun(seed), new SeededRandom(~seed)), {});
 }
 
+/** Runs a seed in which the administrator also splits shards. Throws SimulationFailure. */
+export function runManualSplits(seed: number): Promise<SimulationReport> {
+  const drawn = drawRun(seed);
+  const errands = { ...drawn.errands, splitsAmongKeys: drawn.keys };
+  return runDrawn(seed, { ...drawn, errands }, {});
+}
+
 function runDrawn(seed: number, drawn: DrawnRun, reduction: Reduction): Promise<SimulationReport> {
   const run = reduceRun(drawn, reduction);
   const { settings, errands, founders, nodes, clients, keys, load, programs, faultsMs } = run;

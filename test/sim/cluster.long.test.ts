@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { runCluster } from './cluster-run.ts';
+import { runCluster, runManualSplits } from './cluster-run.ts';
 
 const SEEDS = Number(process.env['SIM_SEEDS'] ?? 300);
 const FROM = Number(process.env['SIM_FROM'] ?? 1);
@@ -22,6 +22,10 @@ describe('a simulated cluster of real nodes', () => {
       }
     });
   }
+
+  test('is linearizable and recovers while an administrator splits shards', async () => {
+    for (let seed = FROM; seed < FROM + SEEDS_PER_TEST; seed += 1) await runManualSplits(seed);
+  });
 
   test('does the same again with the same seed, and something else with another', async () => {
     for (const seed of [FROM, FROM + 1, FROM + 2]) {

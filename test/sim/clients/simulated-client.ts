@@ -221,7 +221,7 @@ export class SimulatedClient {
 }
 
 /** Key names sort in numeric order. */
-function keyNamed(position: number): string {
+export function keyNamed(position: number): string {
   return `key-${String(position).padStart(2, '0')}`;
 }
 

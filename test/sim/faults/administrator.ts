@@ -1,19 +1,24 @@
-// A simulated administrator that transfers leaderships and drains stores at arbitrary times,
-// through any node, without checking whether that is safe. Rejections are expected.
+// A simulated administrator that transfers leaderships, splits shards and drains stores at
+// arbitrary times, through any node, without checking whether that is safe. Rejections are
+// expected.
 
 import { must } from '../../../src/kernel/assert.ts';
+import { utf8 } from '../../../src/kernel/bytes.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { AdminService, CallContext } from '../../../src/node/routing/services.ts';
 import { isRejection } from '../clients/rejections.ts';
+import { keyNamed } from '../clients/simulated-client.ts';
 import type { Target } from '../world/targets.ts';
 
 /** The actions that the administrator performs in a run. */
 export interface Errands {
   readonly transfers: boolean;
   readonly drains: boolean;
+  /** Splits at the workload's keys and between them, if it has this many keys. */
+  readonly splitsAmongKeys?: number;
 }
 
 export interface AdministratorOptions {
@@ -59,10 +64,17 @@ export class Administrator {
       await sleep(clock, between(random, 1, PAUSE_MS_MAX));
       if (this.#isLeaving)
         await this.#try('cancel', (admin, context) => this.#cancelDrains(admin, context));
+      else if (errands.splitsAmongKeys !== undefined && chance(random, 1, 2))
+        await this.#try('split', (...call) => this.#split(...call));
       else if (errands.transfers && chance(random, 2, 3)) await this.#try('transfer', transfer);
       else if (errands.drains) await this.#try('drain', (...call) => this.#drain(...call));
     }
     this.#isDone = true;
+  }
+
+  async #split(admin: AdminService, context: CallContext, random: Random): Promise<void> {
+    const key = keyNamed(random.below(this.#options.errands.splitsAmongKeys ?? 1));
+    await admin.split(utf8(chance(random, 1, 2) ? key : `${key}+`), context);
   }
 
   /** Drains one store at a time. */
