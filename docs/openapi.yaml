@@ -33,6 +33,7 @@ tags:
   - name: keys
   - name: cluster
   - name: health
+  - name: console
   - name: ancestor
     description: The routes of the original MatrixKV. They accept text only. New programs should use /v1.
 paths:
@@ -631,12 +632,49 @@ paths:
             application/yaml:
               schema: { type: string }
         default: { $ref: '#/components/responses/Error' }
+  /console:
+    get:
+      tags: [console]
+      operationId: redirectToConsole
+      summary: Redirects to /console/
+      responses:
+        '302': { $ref: '#/components/responses/ConsoleRedirect' }
+        default: { $ref: '#/components/responses/Error' }
+  /console/:
+    get:
+      tags: [console]
+      operationId: getConsole
+      summary: Returns the page of the web console
+      responses:
+        '200':
+          description: The page.
+          content:
+            text/html: {}
+        default: { $ref: '#/components/responses/Error' }
+  /console/{file}:
+    get:
+      tags: [console]
+      operationId: getConsoleFile
+      summary: Returns a file of the web console
+      parameters:
+        - { name: file, in: path, required: true, schema: { type: string } }
+      responses:
+        '200':
+          description: The file. File names can change in any release.
+          content:
+            text/javascript: {}
+            text/css: {}
+            text/plain: {}
+            image/svg+xml: {}
+        default: { $ref: '#/components/responses/Error' }
   /:
     get:
       tags: [health]
       operationId: listRoutes
       summary: Lists all routes
+      description: A browser, recognized by its `Accept` and `User-Agent` headers, is redirected to the web console.
       responses:
+        '302': { $ref: '#/components/responses/ConsoleRedirect' }
         '200':
           description: Every route with a one-line summary.
           content:
@@ -864,6 +902,10 @@ components:
               action: { type: string, enum: [add, remove, replace] }
               name: { $ref: '#/components/schemas/NodeName' }
               address: { type: string, description: The normalized address of an added member. }
+    ConsoleRedirect:
+      description: A redirect to the web console.
+      content:
+        text/plain: {}
     Well:
       description: The probe passed.
       content:

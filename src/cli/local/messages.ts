@@ -51,6 +51,8 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
     '',
     formatTable(['NODE', 'HTTP', 'ROLES', 'PID'], rows).trimEnd(),
     '',
+    `Web console: ${strong(`http://${httpAddress(cluster, pidOf)}/console/`)}`,
+    '',
     `Shards split above ${capacity}. Data and logs: ${directory}/node*`,
     '',
     'Try in another terminal:',
@@ -71,7 +73,7 @@ function commandsToTry(
   return [
     [`${mkv} set greeting hello`, 'write a key'],
     [`${mkv} get greeting`, 'read it, from any node'],
-    [`  curl ${httpAddress(cluster)}/v1/kv/greeting`, 'read it over HTTP'],
+    [`  curl ${httpAddress(cluster, pidOf)}/v1/kv/greeting`, 'read it over HTTP'],
     [`${mkv} status`, 'show cluster health; see also stores, shards, scan'],
     [stop, 'stop a node; start restarts it'],
   ];
@@ -124,8 +126,10 @@ export function directoryFlag(directory: string): string {
   return ` --dir ${/^[\w./-]+$/.test(directory) ? directory : `'${directory.replaceAll("'", "'\\''")}'`}`;
 }
 
-function httpAddress(cluster: LocalCluster): string {
-  return httpAddressOf({ httpPort: cluster.nodes[0]?.httpPort ?? CLUSTER_DEFAULTS.port });
+/** The address of the first running node. */
+function httpAddress({ nodes }: LocalCluster, pidOf: ReadyDetails['pidOf']): string {
+  const node = nodes.find(({ name }) => pidOf(name) !== undefined) ?? nodes[0];
+  return httpAddressOf({ httpPort: node?.httpPort ?? CLUSTER_DEFAULTS.port });
 }
 
 /** Empty for the cluster that commands find by default. */

@@ -5,6 +5,7 @@ import type { ValidateFunction } from 'ajv/dist/2020.js';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { parse } from 'yaml';
 import { ERROR_CODES, MatrixError } from '../../kernel/errors.ts';
+import { writeConsoleFiles } from './testing/console-files.ts';
 import type { TestServer } from './testing/memory-services.ts';
 import { routesOfServer, startTestServer } from './testing/memory-services.ts';
 
@@ -145,6 +146,9 @@ const CALLS: readonly Call[] = [
   { method: 'POST', path: '/v1/shards/split', init: { body: '{"key":"m"}' }, status: 200 },
   { method: 'GET', path: '/v1/events', status: 200 },
   { method: 'GET', path: '/v1/stats', status: 200 },
+  { method: 'GET', path: '/console', init: { redirect: 'manual' }, status: 302 },
+  { method: 'GET', path: '/console/', status: 200 },
+  { method: 'GET', path: '/console/{file}', url: '/console/app.js', status: 200 },
   { method: 'GET', path: '/v1/stores/{id}/safety', url: '/v1/stores/7/safety', status: 200 },
   { method: 'GET', path: '/v1/stores/{id}/safety', url: '/v1/stores/9/safety', status: 404 },
   { method: 'POST', path: DRAIN, url: '/v1/stores/7/drain', status: 202 },
@@ -171,7 +175,7 @@ const CALLS: readonly Call[] = [
 ];
 
 test('real answers fit their description, on every route', async () => {
-  const server = await startTestServer();
+  const server = await startTestServer({ consoleDirectory: await writeConsoleFiles() });
   await server.fetch('/v1/kv/%FF', { method: 'PUT', body: Uint8Array.of(0xff) });
   for (const call of CALLS) await check(server, call);
   const tried = new Set(CALLS.map(({ method, path }) => `${method} ${path}`));

@@ -8,6 +8,7 @@ import { activityRoutes } from './activity-routes.ts';
 import { adminRoutes } from './admin-routes.ts';
 import { batchRoutes } from './batch-routes.ts';
 import { compatRoutes } from './compat-routes.ts';
+import { consoleRoutes, isBrowserNavigation, redirectToConsole } from './console-routes.ts';
 import type { MetricsText } from './health-routes.ts';
 import { healthRoutes } from './health-routes.ts';
 import { kvRoutes } from './kv-routes.ts';
@@ -24,6 +25,8 @@ export interface RouteOptions extends GivenNames {
   readonly admin: AdminService;
   readonly limits: ServerLimits;
   readonly metricsText: () => Promise<MetricsText>;
+  /** The built web console. Defaults to `dist/console`. */
+  readonly consoleDirectory?: URL;
 }
 
 export function allRoutes(options: RouteOptions): Route[] {
@@ -37,6 +40,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...memberRoutes(admin),
     ...activityRoutes(admin),
     ...healthRoutes(options),
+    ...consoleRoutes(options.consoleDirectory),
   ];
   return [...routes, ...aboutRoutes(routes)];
 }
@@ -53,8 +57,8 @@ function aboutRoutes(others: readonly Route[]): Route[] {
   const list: Route = {
     ...probe,
     path: '/',
-    summary: 'Lists all routes',
-    handle: () => response,
+    summary: 'Lists all routes, or redirects a browser to the web console',
+    handle: ({ headers }) => (isBrowserNavigation(headers) ? redirectToConsole() : response),
   };
   const routes = [...others, description, list];
   const response = jsonResponse({
