@@ -7,6 +7,7 @@ import {
   NODE_LABELS,
   prophetGauge,
   prophetLeader,
+  select,
   unreachableStores,
 } from './promql.ts';
 
@@ -32,7 +33,6 @@ const CLUSTER_NAME = `cluster ${NAMESPACE}{{ or $labels.matrixkv_cluster "(unnam
 const NODE_NAME = `{{ $labels.instance }} of ${CLUSTER_NAME}`;
 
 const TARGETS = 'up{matrixkv_cluster!=""}';
-const CONDITION = 'matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace=""';
 const STARTS = 'process_start_time_seconds{matrixkv_cluster!=""}';
 
 /**
@@ -47,11 +47,11 @@ export function ruleFile(): object {
 }
 
 function scrapeAlerts(): readonly Alert[] {
-  const storesUp = `max ${BY_CLUSTER} (matrixkv_prophet_stores{matrixkv_cluster!="",state="up"} > 0)`;
-  const dataTargets = `count ${BY_CLUSTER} (${TARGETS} unless on (${NODE_LABELS}) matrixkv_node_role{role="data"} == 0)`;
   const seen = `group ${BY_CLUSTER} (last_over_time(${TARGETS}[1h]))`;
-  const available = clustersOf(`${CONDITION},type="Available"} == 1`);
-  const forgotten = `last_over_time(${CONDITION}}[2h]) unless on (namespace, name) ${CONDITION}}`;
+  const isHonored = 'matrixkv_operator!="",exported_namespace=""';
+  const condition = select('matrixkv_operator_cluster_condition', isHonored, 'type="Available"');
+  const available = clustersOf(`${condition} == 1`);
+  const forgotten = `last_over_time(${condition}[2h]) unless on (namespace, name) ${condition}`;
   const deleted = `(${clustersOf(forgotten)} and on () matrixkv_operator_leads == 1)`;
   return [
     {
@@ -59,12 +59,12 @@ function scrapeAlerts(): readonly Alert[] {
       severity: 'warning',
       when: [
         `max ${BY_NODE} (${TARGETS}) == 0`,
-        // Prophet knows how many nodes there should be, so a scale-in does not look like a loss.
-        `${storesUp} unless ${dataTargets} >= ${storesUp}`,
+        undiscovered('data', 'matrixkv_prophet_stores{matrixkv_cluster!="",state="up"}'),
+        undiscovered('prophet', 'matrixkv_prophet_members{matrixkv_cluster!=""}'),
       ],
       for: '5m',
       summary: 'Prometheus does not scrape a MatrixKV node.',
-      description: `{{ with $labels.instance }}Scrapes of {{ . }} fail{{ else }}A running data node is missing from service discovery{{ end }} in ${CLUSTER_NAME}.`,
+      description: `{{ with $labels.instance }}Scrapes of {{ . }} fail{{ else }}A node is missing from service discovery{{ end }} in ${CLUSTER_NAME}.`,
     },
     {
       name: 'MatrixKVTargetAbsent',
@@ -205,6 +205,17 @@ function operatorAlert(): Alert {
     summary: 'The MatrixKV operator does not reconcile its clusters.',
     description: `Operator ${NAMESPACE}{{ $labels.matrixkv_operator }} has no leader, or a reconcile keeps failing or is stuck.`,
   };
+}
+
+/**
+ * Clusters with fewer targets of a role than Prophet counts. Comparing with earlier targets instead
+ * would mistake a scale-in for a loss. A target whose role is unknown may have either.
+ */
+function undiscovered(role: 'data' | 'prophet', gauge: string): string {
+  const expected = `max ${BY_CLUSTER} (sum without (state) (${gauge}))`;
+  const others = `matrixkv_node_role{role="${role}"} == 0`;
+  const targets = `count ${BY_CLUSTER} (${TARGETS} unless on (${NODE_LABELS}) ${others})`;
+  return `${expected} > 0 unless ${targets} >= ${expected}`;
 }
 
 /** Prophet's gauges are absent for some seconds after a failover, which would reset the alert. */

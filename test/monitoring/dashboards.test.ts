@@ -5,8 +5,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { CHART, renderFiles } from '../../deploy/monitoring/files.ts';
-import { DASHBOARDS, PANELS } from './shipped-files.ts';
+import { METRICS } from '../../src/node/metrics.ts';
+import { OPERATOR_METRICS } from '../../src/operator/metrics.ts';
+import { DASHBOARDS, PANELS, RULES } from './shipped-files.ts';
 
+const TARGET_LABELS = /^(?:(?:exported_)?namespace|instance|matrixkv_cluster|matrixkv_operator)$/;
 const QUERIES = PANELS.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 
 test('the dashboards and rules in the chart are up to date', () => {
@@ -70,5 +73,22 @@ test("every selector of a node's metric names the cluster and its namespace", ()
     /\b(?:matrixkv_(?!operator|cluster\b)\w+|process_\w+|up(?!")|ALERTS)\b(?:\{[^}]*\})?/g;
   for (const [text] of QUERIES.join('\n').matchAll(selector)) {
     assert.match(text, /\{namespace="\$namespace",matrixkv_cluster="\$cluster"/);
+  }
+});
+
+test('panels and rules use only metrics and label values that a program exports', () => {
+  const tables = { ...METRICS, ...OPERATOR_METRICS };
+  const expressions = [...QUERIES, ...RULES.map(({ expr }) => expr)].join('\n');
+  const selector = /\b(matrixkv_(?!cluster\b|operator\b)\w+)(?:\{([^}]*)\})?/g;
+  for (const [text, name = '', matchers = ''] of expressions.matchAll(selector)) {
+    const metric = tables[name.replace(/_(?:bucket|sum|count)$/, '')];
+    assert.ok(metric, text);
+    for (const [, label = '', values = ''] of matchers.matchAll(/(\w+)[=!~]+"([^"]*)"/g)) {
+      const known: readonly string[] | string | undefined = metric.labels?.[label];
+      if (known === undefined) assert.match(label, TARGET_LABELS, text);
+      else if (typeof known !== 'string') {
+        for (const value of values.split('|')) assert.ok(known.includes(value), text);
+      }
+    }
   }
 });

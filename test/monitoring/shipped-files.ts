@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'yaml';
 import { CHART } from '../../deploy/monitoring/files.ts';
 
 export interface Dashboard {
@@ -46,3 +47,9 @@ export const DASHBOARDS: readonly Dashboard[] = readdirSync(join(CHART, 'dashboa
 export const PANELS: readonly Panel[] = DASHBOARDS.flatMap(({ panels }) =>
   panels.filter(({ type }) => type !== 'row'),
 );
+
+export const RULES: readonly Rule[] = parse(
+  readFileSync(join(CHART, 'files/alerts.yaml'), 'utf8'),
+).groups.flatMap(({ rules }: { rules: Rule[] }) => rules);
+
+export const ALERT_NAMES: readonly string[] = [...new Set(RULES.map(({ alert }) => alert))];

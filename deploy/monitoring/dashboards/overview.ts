@@ -2,6 +2,7 @@
 // doing?
 
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard';
+import { ORDINARY_CODES } from '../../../src/node/server/request-metrics.ts';
 import { dashboard, type Lines } from '../dashboard.ts';
 import { bars, GREY, graph, type Panel, type TileOptions, tile } from '../panels.ts';
 import {
@@ -20,16 +21,6 @@ import {
   unreachableStores,
 } from '../promql.ts';
 
-const ORDINARY_CODES = [
-  'OK',
-  'NOT_FOUND',
-  'PRECONDITION_FAILED',
-  'INVALID_ARGUMENT',
-  'TOO_LARGE',
-  'UNSUPPORTED',
-  'CANCELLED',
-  'SESSION_EXPIRED',
-];
 const REQUESTS = 'matrixkv_requests_total';
 const LATENCY = 'matrixkv_request_seconds';
 const FAILED = `code!~"${ORDINARY_CODES.join('|')}"`;
@@ -59,7 +50,8 @@ export function overview(): Dashboard {
 
 function status(): Panel {
   const quarantined = select('matrixkv_store_quarantined', CLUSTER);
-  const problems = [unreachableStores(), UNDER_REPLICATED, quarantined].map((one) => `${one} > 0`);
+  const membersDown = prophetGauge('matrixkv_prophet_members', { where: 'state="down"' });
+  const problems = [unreachableStores(), membersDown, UNDER_REPLICATED, quarantined];
   // The first state whose query has a result applies.
   const states = [
     {
@@ -69,7 +61,7 @@ function status(): Panel {
     },
     { text: 'Shards unavailable', color: 'red', query: `${LEADERLESS} > 0` },
     { text: 'Disk full', color: 'red', query: `${DISK_LEVEL} >= 2` },
-    { text: 'Degraded', color: 'orange', query: problems.join(' or ') },
+    { text: 'Degraded', color: 'orange', query: problems.map((one) => `${one} > 0`).join(' or ') },
     {
       text: 'Node not scraped',
       color: 'orange',
@@ -81,7 +73,7 @@ function status(): Panel {
   ] as const;
   return tile('Status', {
     description:
-      'The worst current state. Degraded means that a store is unreachable or a replica is missing or corrupt, while every shard still has a leader.',
+      'The worst current state. Degraded means that a store or a member of Prophet is unreachable, or a replica is missing or corrupt, while every shard still has a leader.',
     query: states.map(({ query }, code) => `${code} * group(${query})`).join(' or '),
     states: Object.fromEntries(states.map(({ text, color }, code) => [code, { text, color }])),
   });

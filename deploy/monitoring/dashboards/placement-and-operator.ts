@@ -39,9 +39,10 @@ function prophetTiles(): readonly Panel[] {
       query: `group(${prophetLeader(CLUSTER)}) or max(${isLeader})`,
       states: { 0: { text: 'None', color: 'red' }, 1: { text: 'Elected', color: 'green' } },
     }),
-    tile('Prophet nodes', {
-      description: 'Scraped nodes with the role prophet. A majority of the members must run.',
-      query: sum('matrixkv_node_role', { scope: CLUSTER, where: 'role="prophet"' }),
+    tile('Prophet members down', {
+      description: 'Voting members that do not respond to the leader. A majority must run.',
+      query: prophetGauge('matrixkv_prophet_members', { where: 'state="down"' }),
+      colors: { green: 0, orange: 1 },
     }),
     tile('Prophet elections', {
       description: 'New leaders in the selected time range.',

@@ -6,16 +6,18 @@ groups:
         expr: |-
           max by (namespace, matrixkv_cluster, instance) (up{matrixkv_cluster!=""}) == 0
           or
-          max by (namespace, matrixkv_cluster) (matrixkv_prophet_stores{matrixkv_cluster!="",state="up"} > 0) unless count by (namespace, matrixkv_cluster) (up{matrixkv_cluster!=""} unless on (namespace, matrixkv_cluster, instance) matrixkv_node_role{role="data"} == 0) >= max by (namespace, matrixkv_cluster) (matrixkv_prophet_stores{matrixkv_cluster!="",state="up"} > 0)
+          max by (namespace, matrixkv_cluster) (sum without (state) (matrixkv_prophet_stores{matrixkv_cluster!="",state="up"})) > 0 unless count by (namespace, matrixkv_cluster) (up{matrixkv_cluster!=""} unless on (namespace, matrixkv_cluster, instance) matrixkv_node_role{role="data"} == 0) >= max by (namespace, matrixkv_cluster) (sum without (state) (matrixkv_prophet_stores{matrixkv_cluster!="",state="up"}))
+          or
+          max by (namespace, matrixkv_cluster) (sum without (state) (matrixkv_prophet_members{matrixkv_cluster!=""})) > 0 unless count by (namespace, matrixkv_cluster) (up{matrixkv_cluster!=""} unless on (namespace, matrixkv_cluster, instance) matrixkv_node_role{role="prophet"} == 0) >= max by (namespace, matrixkv_cluster) (sum without (state) (matrixkv_prophet_members{matrixkv_cluster!=""}))
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: Prometheus does not scrape a MatrixKV node.
-          description: '{{ with $labels.instance }}Scrapes of {{ . }} fail{{ else }}A running data node is missing from service discovery{{ end }} in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}.'
+          description: '{{ with $labels.instance }}Scrapes of {{ . }} fail{{ else }}A node is missing from service discovery{{ end }} in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}.'
           runbook: docs/operate/runbook.md#matrixkvtargetabsent
       - alert: MatrixKVTargetAbsent
-        expr: (group by (namespace, matrixkv_cluster) (last_over_time(up{matrixkv_cluster!=""}[1h])) or group by (namespace, matrixkv_cluster) (label_replace(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"} == 1, "matrixkv_cluster", "$1", "name", "(.+)"))) unless on (namespace, matrixkv_cluster) up{matrixkv_cluster!=""} == 1 unless (group by (namespace, matrixkv_cluster) (label_replace(last_over_time(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace=""}[2h]) unless on (namespace, name) matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace=""}, "matrixkv_cluster", "$1", "name", "(.+)")) and on () matrixkv_operator_leads == 1)
+        expr: (group by (namespace, matrixkv_cluster) (last_over_time(up{matrixkv_cluster!=""}[1h])) or group by (namespace, matrixkv_cluster) (label_replace(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"} == 1, "matrixkv_cluster", "$1", "name", "(.+)"))) unless on (namespace, matrixkv_cluster) up{matrixkv_cluster!=""} == 1 unless (group by (namespace, matrixkv_cluster) (label_replace(last_over_time(matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"}[2h]) unless on (namespace, name) matrixkv_operator_cluster_condition{matrixkv_operator!="",exported_namespace="",type="Available"}, "matrixkv_cluster", "$1", "name", "(.+)")) and on () matrixkv_operator_leads == 1)
         for: 5m
         labels:
           severity: critical

@@ -1,0 +1,429 @@
+# Cases for `promtool test rules`. A name starts with the alert and "fires" or "is silent", which
+# alerts.test.ts checks. Every case evaluates all rules, so no other alert may fire either.
+# There is one sample per minute: `1x9` is ten samples of 1, and `stale` ends a series.
+rule_files: [../../deploy/helm/matrixkv-operator/files/alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: MatrixKVTargetAbsent fires for a node whose scrapes fail
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n1"}', values: 1 0x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVTargetAbsent",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVTargetAbsent fires for a live store that has vanished from discovery
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_node_role{matrixkv_cluster="a",instance="n0",role="data"}', values: 0x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n1"}', values: 1x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n2"}', values: 1 stale}
+      - {series: 'matrixkv_prophet_stores{matrixkv_cluster="a",instance="n0",state="up"}', values: 2x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVTargetAbsent",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVTargetAbsent fires for a member of Prophet that has vanished from discovery
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n1"}', values: 1 stale}
+      - {series: 'up{matrixkv_cluster="a",instance="n2"}', values: 1x40}
+      - {series: 'matrixkv_node_role{matrixkv_cluster="a",instance="n2",role="prophet"}', values: 0x40}
+      - {series: 'matrixkv_prophet_members{matrixkv_cluster="a",instance="n0",state="up"}', values: 2 1x39}
+      - {series: 'matrixkv_prophet_members{matrixkv_cluster="a",instance="n0",state="down"}', values: 0 1x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVTargetAbsent",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVTargetAbsent fires for a cluster that has vanished, next to one that has not
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1 stale}
+      - {series: 'up{matrixkv_cluster="b",instance="n0"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVTargetAbsent",severity="critical",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVTargetAbsent fires for an available cluster that was never discovered
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Available"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVTargetAbsent",severity="critical",namespace="kv",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVTargetAbsent is silent during a restart, and for other programs
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1 0 0 1x37}
+      - {series: 'up{instance="other"}', values: 0x40}
+    promql_expr_test: &silent
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 40m, exp_samples: []}
+
+  - name: MatrixKVTargetAbsent is silent after a scale-in of data nodes
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n1"}', values: 1x9 0 stale}
+      - {series: 'matrixkv_prophet_stores{matrixkv_cluster="a",instance="n0",state="up"}', values: 2x5 1x34}
+    promql_expr_test: *silent
+
+  - name: MatrixKVTargetAbsent is silent after a scale-in of Prophet
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n1"}', values: 1x9 stale}
+      - {series: 'matrixkv_prophet_members{matrixkv_cluster="a",instance="n0",state="up"}', values: 2x8 1x31}
+    promql_expr_test: *silent
+
+  - name: MatrixKVTargetAbsent is silent after the cluster was deleted under an operator
+    interval: 1m
+    input_series:
+      - {series: 'up{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1x9 stale}
+      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="Available"}', values: 1x9 stale}
+      - {series: 'matrixkv_operator_leads{namespace="system",matrixkv_operator="op"}', values: 1x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVShardWithoutLeader fires for the affected cluster only
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_shards_without_leader{matrixkv_cluster="a",instance="n0"}', values: 0 2x39}
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="b",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_shards_without_leader{matrixkv_cluster="b",instance="n0"}', values: 0x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVShardWithoutLeader",severity="critical",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVShardWithoutLeader fires on a release that has no matrixkv_prophet_view_ready
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_shards{matrixkv_cluster="a",instance="n0"}', values: 9x40}
+      - {series: 'matrixkv_prophet_shards_without_leader{matrixkv_cluster="a",instance="n0"}', values: 0 2x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVShardWithoutLeader",severity="critical",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVShardWithoutLeader fires from a node's view while Prophet has no leader
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_raft_has_leader{matrixkv_cluster="a",instance="n0"}', values: 0x40}
+      - {series: 'matrixkv_store_shards{matrixkv_cluster="a",instance="n0"}', values: 2x40}
+      - {series: 'matrixkv_node_role{matrixkv_cluster="a",instance="n0",role="prophet"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVShardWithoutLeader",severity="critical",matrixkv_cluster="a"}', value: 1}
+          - {labels: '{alertname="MatrixKVProphetWithoutLeader",severity="critical",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVShardWithoutLeader is silent during an election
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_shards_without_leader{matrixkv_cluster="a",instance="n0"}', values: 0 5 0x38}
+    promql_expr_test: *silent
+
+  - name: MatrixKVShardWithoutLeader is silent for a node without replicas, and for one that is cut off
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_is_leader{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_raft_has_leader{matrixkv_cluster="a",instance="n1"}', values: 0x40}
+      - {series: 'matrixkv_store_shards{matrixkv_cluster="a",instance="n1"}', values: 0x20 5x19}
+      - {series: 'matrixkv_node_role{matrixkv_cluster="a",instance="n1",role="prophet"}', values: 0x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVShardUnderReplicated fires across a failover of Prophet
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x5 0x34}
+      - {series: 'matrixkv_prophet_shards_under_replicated{matrixkv_cluster="a",instance="n0"}', values: 3x5 0x34}
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n1"}', values: 0x6 1x33}
+      - {series: 'matrixkv_prophet_shards_under_replicated{matrixkv_cluster="a",instance="n1"}', values: 0x6 3x33}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVShardUnderReplicated",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVShardUnderReplicated fires while a node is in a crash loop
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_shards_under_replicated{matrixkv_cluster="a",instance="n0"}', values: 3x40}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n1"}', values: 0+1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVShardUnderReplicated",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVShardUnderReplicated is silent during a long rolling restart
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_shards_under_replicated{matrixkv_cluster="a",instance="n0"}', values: 0 3x16 0x22}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n0"}', values: 0x0 1x39}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n1"}', values: 0x4 1x35}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n2"}', values: 0x8 1x31}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n3"}', values: 0x12 1x27}
+    promql_expr_test: *silent
+
+  - name: MatrixKVShardUnderReplicated is silent when the repair follows --store-down-after
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_shards_under_replicated{matrixkv_cluster="a",instance="n0"}', values: 0 3x7 0x31}
+    promql_expr_test: *silent
+
+  - name: MatrixKVStoreDown fires for a store that is disconnected and then down
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_stores{matrixkv_cluster="a",instance="n0",state="disconnected"}', values: 0 1x3 0x35}
+      - {series: 'matrixkv_prophet_stores{matrixkv_cluster="a",instance="n0",state="down"}', values: 0x4 1x35}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVStoreDown",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVStoreDown fires for a draining store that is unreachable
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_store_liveness{matrixkv_cluster="a",instance="n0",state="draining",liveness="down"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVStoreDown",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVStoreDown is silent during a drain
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_stores{matrixkv_cluster="a",instance="n0",state="draining"}', values: 1x40}
+      - {series: 'matrixkv_prophet_store_liveness{matrixkv_cluster="a",instance="n0",state="draining",liveness="up"}', values: 1x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVStoreDown is silent during a long rolling restart
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_stores{matrixkv_cluster="a",instance="n0",state="disconnected"}', values: 0 1x16 0x22}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n0"}', values: 0x0 1x39}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n1"}', values: 0x4 1x35}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n2"}', values: 0x8 1x31}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n3"}', values: 0x12 1x27}
+    promql_expr_test: *silent
+
+  - name: MatrixKVProphetWithoutLeader fires although a cluster of the same name has a leader
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_store_shards{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_is_leader{namespace="kv",matrixkv_cluster="a",instance="n0"}', values: 1 0x39}
+      - {series: 'matrixkv_store_shards{namespace="other",matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_is_leader{namespace="other",matrixkv_cluster="a",instance="n0"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVProphetWithoutLeader",severity="critical",namespace="kv",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVProphetWithoutLeader is silent during a failover to a node of an older release
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_store_shards{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_is_leader{matrixkv_cluster="a",instance="n0"}', values: 1 0x39}
+      - {series: 'matrixkv_prophet_shards{matrixkv_cluster="a",instance="n1"}', values: 0 0 9x38}
+    promql_expr_test: *silent
+
+  - name: MatrixKVDiskFilling fires as a warning for a crowded disk
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_node_disk_level{matrixkv_cluster="a",instance="n0"}', values: 0x40}
+      - {series: 'matrixkv_node_disk_level{matrixkv_cluster="a",instance="n1"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVDiskFilling",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVDiskFilling fires as critical for a full disk
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_node_disk_level{matrixkv_cluster="a",instance="n1"}', values: 0 2x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVDiskFilling",severity="critical",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVDiskFilling is silent when a compaction needs space briefly
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_node_disk_level{matrixkv_cluster="a",instance="n1"}', values: 0 1 1 0x37}
+    promql_expr_test: *silent
+
+  - name: MatrixKVSlowFsync fires when a tenth of the fsyncs is slow
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="0.128"}', values: 0+90x40}
+      - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="0.512"}', values: 0+100x40}
+      - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="+Inf"}', values: 0+100x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVSlowFsync",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVSlowFsync is silent for a single stall on an idle node
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="0.128"}', values: 0x40}
+      - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="0.512"}', values: 0x9 1x30}
+      - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="+Inf"}', values: 0x9 1x30}
+    promql_expr_test: *silent
+
+  - name: MatrixKVOverloaded fires although another cluster serves far more requests
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="OK"}', values: 0+95x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="OVERLOADED"}', values: 0+5x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="b",instance="n1",code="OK"}', values: 0+9000x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="b",instance="n1",code="OVERLOADED"}', values: 0x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVOverloaded",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVOverloaded is silent for a burst, and without traffic
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="OK"}', values: 0+100x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="OVERLOADED"}', values: 0x9 500x30}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="b",instance="n1",code="OK"}', values: 0x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="b",instance="n1",code="OVERLOADED"}', values: 0x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVCorruptReplica fires while a replica awaits its repair
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_store_quarantined{matrixkv_cluster="a",instance="n1"}', values: 1x40}
+      - {series: 'matrixkv_store_quarantined_total{matrixkv_cluster="a",instance="n1"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVCorruptReplica",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVCorruptReplica fires for a replica that was repaired between two scrapes
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_store_quarantined{matrixkv_cluster="a",instance="n1"}', values: 0x40}
+      - {series: 'matrixkv_store_quarantined_total{matrixkv_cluster="a",instance="n1"}', values: 0 1x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVCorruptReplica",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVCorruptReplica is silent for an old repair, also after a restart
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_store_quarantined{matrixkv_cluster="a",instance="n1"}', values: 0x40}
+      - {series: 'matrixkv_store_quarantined_total{matrixkv_cluster="a",instance="n1"}', values: 1x9 0x30}
+    promql_expr_test: *silent
+
+  - name: MatrixKVHashMismatch fires for the first mismatch
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_shard_hash_checks_total{matrixkv_cluster="a",instance="n1",result="different"}', values: 0 1x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVHashMismatch",severity="critical",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVHashMismatch is silent for checks that a restart left incomplete
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_shard_hash_checks_total{matrixkv_cluster="a",instance="n1",result="different"}', values: 0x40}
+      - {series: 'matrixkv_shard_hash_checks_total{matrixkv_cluster="a",instance="n1",result="incomplete"}', values: 0+1x40}
+    promql_expr_test: *silent
+
+  - name: MatrixKVOperatorNotReconciling fires when no replica leads
+    interval: 1m
+    input_series:
+      - {series: 'up{namespace="system",matrixkv_operator="op",instance="op0"}', values: 1x40}
+      - {series: 'matrixkv_operator_leads{namespace="system",matrixkv_operator="op",instance="op0"}', values: 0x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVOperatorNotReconciling",severity="warning",namespace="system",matrixkv_operator="op"}', value: 1}
+
+  - name: MatrixKVOperatorNotReconciling fires when the operator has vanished
+    interval: 1m
+    input_series:
+      - {series: 'up{namespace="system",matrixkv_operator="op",instance="op0"}', values: 1 stale}
+      - {series: 'matrixkv_operator_leads{namespace="system",matrixkv_operator="op",instance="op0"}', values: 1 stale}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVOperatorNotReconciling",severity="warning",namespace="system",matrixkv_operator="op"}', value: 1}
+
+  - name: MatrixKVOperatorNotReconciling fires when a cluster's reconciles keep failing
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_failing_clusters{namespace="system",matrixkv_operator="op",instance="op0"}', values: 1x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVOperatorNotReconciling",severity="warning",namespace="system",matrixkv_operator="op"}', value: 1}
+
+  - name: MatrixKVOperatorNotReconciling fires when a reconcile is stuck
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_longest_running_reconcile_seconds{namespace="system",matrixkv_operator="op",instance="op0"}', values: 0+60x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVOperatorNotReconciling",severity="warning",namespace="system",matrixkv_operator="op"}', value: 1}
+
+  - name: MatrixKVOperatorNotReconciling is silent without clusters, and during a handover
+    interval: 1m
+    input_series:
+      - {series: 'up{namespace="system",matrixkv_operator="op",instance="op0"}', values: 1x9 stale}
+      - {series: 'matrixkv_operator_leads{namespace="system",matrixkv_operator="op",instance="op0"}', values: 1x9 stale}
+      - {series: 'up{namespace="system",matrixkv_operator="op",instance="op1"}', values: 1x40}
+      - {series: 'matrixkv_operator_leads{namespace="system",matrixkv_operator="op",instance="op1"}', values: 0x10 1x29}
+    promql_expr_test: *silent
+
+  - name: MatrixKVOperatorNotReconciling is silent for a cluster without an operator
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+    promql_expr_test: *silent

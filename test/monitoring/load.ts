@@ -1,0 +1,42 @@
+// A light, steady load on a cluster over all three protocols.
+
+import { connect } from '../../src/client/connect.ts';
+import { field, GrpcConnection, http } from '../process/raw-protocols.ts';
+import { pause } from '../process/until.ts';
+
+const PAUSE_MS = 100;
+const KEYS = 20;
+
+/** Returns a function that stops the load. Requests may fail, because the test injects faults. */
+export async function startLoad(url: string): Promise<() => Promise<void>> {
+  const client = await connect({ endpoints: [new URL(url).host], timeoutMs: 2_000 });
+  const grpc = new GrpcConnection(url);
+  const requests: readonly ((key: string) => Promise<unknown>)[] = [
+    (key) => client.put(key, 'value'),
+    (key) => client.get(key),
+    (key) => http(url, `PUT /v1/kv/${key}`, 'value'),
+    (key) => http(url, `GET /v1/kv/${key}`),
+    (key) => grpc.call('/matrixkv.v1.KV/Put', field(1, Buffer.from(key))),
+    (key) => grpc.call('/matrixkv.v1.KV/Get', field(1, Buffer.from(key))),
+  ];
+  const stops = requests.map((request) => repeat((turn) => request(`load-${turn % KEYS}`)));
+  return async () => {
+    await Promise.all(stops.map((stop) => stop()));
+    grpc.close();
+    await client.close();
+  };
+}
+
+/** Repeats a request, whatever its result, until the returned function is called. */
+export function repeat(request: (turn: number) => Promise<unknown>): () => Promise<void> {
+  let isStopped = false;
+  const running = (async () => {
+    for (let turn = 0; !isStopped; turn += 1) {
+      await Promise.allSettled([request(turn), pause(PAUSE_MS)]);
+    }
+  })();
+  return async () => {
+    isStopped = true;
+    await running;
+  };
+}

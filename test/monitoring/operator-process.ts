@@ -1,0 +1,62 @@
+// Runs the operator's program against a real API server that has one MatrixKVCluster, `kv/demo`.
+// No controller creates its pods, so that cluster never becomes available.
+
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { ApiServer } from '../deploy/api-server.ts';
+import { post } from '../deploy/operator-harness.ts';
+import type { Program } from '../deploy/programs.ts';
+import { type Started, startProgram } from '../process/started-processes.ts';
+import { until } from '../process/until.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const WAIT_MS_MAX = 60_000;
+
+export class OperatorProcess {
+  readonly #server: ApiServer;
+  readonly #address: string;
+  #process: Started | undefined;
+
+  private constructor(server: ApiServer, address: string) {
+    this.#server = server;
+    this.#address = address;
+  }
+
+  /** The operator serves its metrics at `address` once it is started. */
+  static async prepare(kube: Program, address: string): Promise<OperatorProcess> {
+    return new OperatorProcess(await ApiServer.start(kube), address);
+  }
+
+  async createCluster(): Promise<void> {
+    const server = this.#server;
+    const crd = parse(await readFile(join(ROOT, 'deploy/crds/matrixkvclusters.yaml'), 'utf8'));
+    await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd);
+    await post(server, '/api/v1/namespaces', { metadata: { name: 'kv' } });
+    await until({ what: 'the CRD is served', withinMs: WAIT_MS_MAX }, async () => {
+      await post(server, '/apis/matrixkv.io/v1alpha1/namespaces/kv/matrixkvclusters', {
+        ...{ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVCluster' },
+        metadata: { name: 'demo' },
+        spec: { version: '0.1.0', data: { replicas: 4, storage: { size: '1Gi' } } },
+      });
+      return '';
+    });
+  }
+
+  start(): void {
+    const flags = [`--http=${this.#address}`, '--lease-namespace=kv', '--identity=operator'];
+    this.#process = startProgram([join(ROOT, 'src/operator/main.ts'), ...flags], {
+      environment: { KUBECONFIG: this.#server.kubeconfig },
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#process?.signal('SIGTERM');
+    await this.#process?.ended;
+  }
+
+  async close(): Promise<void> {
+    await this.stop();
+    await this.#server.close();
+  }
+}
