@@ -1,6 +1,6 @@
 // Builds the image's /app in the given directory: the compiled JavaScript, the bundled operator and
-// the runtime dependencies. The Dockerfile calls it, and so does build-image.ts where containers
-// cannot reach a package registry.
+// console, and the runtime dependencies. The Dockerfile calls it, and so does build-image.ts where
+// containers cannot reach a package registry.
 
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -27,6 +27,7 @@ async function compile(target: string): Promise<void> {
   run(join(SOURCE, 'node_modules/.bin/tsc'), [...options, '--outDir', output]);
   rmSync(join(output, 'operator'), { recursive: true, force: true });
   await bundleOperator(join(output, 'operator'));
+  run(process.execPath, ['scripts/build-console.js', join(output, 'console')]);
 }
 
 /** Bundles each operator program into one file, because its packages are only devDependencies. */

@@ -22,8 +22,11 @@ function findCompiler() {
 
 function compile(compiler) {
   rmSync(join(HOME, 'dist'), { recursive: true, force: true });
-  for (const project of ['tsconfig.build.json', 'tsconfig.commonjs.json']) {
-    const args = [compiler, '--project', join(HOME, project)];
+  for (const args of [
+    [compiler, '--project', join(HOME, 'tsconfig.build.json')],
+    [compiler, '--project', join(HOME, 'tsconfig.commonjs.json')],
+    [join(HOME, 'scripts', 'build-console.js')],
+  ]) {
     const { status } = spawnSync(process.execPath, args, { stdio: 'inherit' });
     if (status !== 0) return status ?? 1;
   }

@@ -133,6 +133,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/store/replicas/snapshot-install.ts',
     'node/store/replicas/state-reader.ts',
   ],
+  console: ['kernel/disk-level.ts', 'kernel/quantity.ts'],
   operator: ['kernel', 'retry', 'telemetry'],
 };
 

@@ -9,7 +9,7 @@ import { objectIn, parseObject, stringIn } from '../../src/kernel/json-reader.ts
 import { mustRun } from '../chaos/tools.ts';
 
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
-const COMPILING = ['@types/node', 'typescript'];
+const COMPILING = ['@types/node', 'esbuild', 'preact', 'typescript', 'uplot'];
 const AUTHOR = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
 
 /** Creates the repository in a new directory, and returns its URL for npm. */

@@ -1,0 +1,99 @@
+// What the console polls about the cluster, and the administrative actions.
+
+import { type Bytes, toBase64 } from '../model/bytes.ts';
+import { type Topology, topologyOf } from '../model/nodes.ts';
+import type { PollSource } from '../model/poller.ts';
+import type { Cluster, ClusterEvent, Safety, Shard, Stats, Store } from '../model/responses.ts';
+import { changesBetween, type ReplicaChange } from '../model/shards.ts';
+import { recordTraffic, type Traffic } from '../model/traffic.ts';
+import { request } from './request.ts';
+
+export interface ShardList {
+  /** In key order. */
+  readonly shards: readonly Shard[];
+  /** The changes of the last seconds. */
+  readonly changes: readonly (ReplicaChange & { readonly timeMs: number })[];
+}
+
+/** Short, so that the console soon reports a Prophet without a leader. */
+const POLL = { timeoutMs: 3_000 };
+const EVENTS_MAX = 200;
+const CHANGE_SHOWN_MS = 4_000;
+const CHANGES_MAX = 300;
+
+export const TOPOLOGY: PollSource<Topology> = {
+  async load() {
+    const [cluster, { stores }] = await Promise.all([
+      request<Cluster>('cluster', POLL),
+      request<{ stores: Store[] }>('stores', POLL),
+    ]);
+    return topologyOf(cluster, stores);
+  },
+  // Prophet visits every shard for both responses.
+  intervalMs: (topology) => Math.max(1_000, (topology?.cluster.shards ?? 0) / 2),
+};
+
+export const SHARDS: PollSource<ShardList> = {
+  async load(previous) {
+    const shards = await listShards();
+    const timeMs = Date.now();
+    const fresh = previous ? changesBetween({ before: previous.shards, after: shards }) : [];
+    const kept = previous?.changes.filter((old) => old.timeMs > timeMs - CHANGE_SHOWN_MS) ?? [];
+    const changes = [...kept, ...fresh.map((change) => ({ ...change, timeMs }))];
+    return { shards, changes: changes.slice(-CHANGES_MAX) };
+  },
+  intervalMs: (list) => Math.max(1_000, 2 * (list?.shards.length ?? 0)),
+};
+
+export const TRAFFIC: PollSource<Traffic> = {
+  load: async (previous) =>
+    recordTraffic(previous, { stats: await request<Stats>('stats', POLL), timeMs: Date.now() }),
+  // The node calls every other node for the response.
+  intervalMs: (traffic) => Math.max(1_000, 100 * (traffic?.stats.nodes.length ?? 0)),
+};
+
+/** Newest first. Keeps the events of a member of Prophet that has stopped since. */
+export const EVENTS: PollSource<readonly ClusterEvent[]> = {
+  async load(previous = []) {
+    const { events } = await request<{ events: ClusterEvent[] }>('events?limit=100', POLL);
+    const all = [...events.toReversed(), ...previous];
+    const unique = new Map(all.map((event) => [`${event.id} ${event.time}`, event]));
+    const sorted = [...unique.values()].sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
+    return sorted.slice(0, EVENTS_MAX);
+  },
+  intervalMs: () => 2_000,
+};
+
+export function safetyOf(storeId: number): PollSource<Safety> {
+  return { load: () => request(`stores/${storeId}/safety`, POLL), intervalMs: () => 3_000 };
+}
+
+export async function setDraining(storeId: number, isDraining: boolean): Promise<void> {
+  await request(`stores/${storeId}/drain`, { method: isDraining ? 'POST' : 'DELETE' });
+}
+
+export async function transferLeader(to: { shardId: number; storeId: number }): Promise<void> {
+  await request(`shards/${to.shardId}/leader`, { method: 'POST', body: { storeId: to.storeId } });
+}
+
+/** `leftShardId` is absent if a shard already started at the key. */
+export function splitAt(key: Bytes): Promise<{ shardId: number; leftShardId?: number }> {
+  const body = { key: toBase64(key), encoding: 'base64' };
+  return request('shards/split', { method: 'POST', body });
+}
+
+async function listShards(): Promise<readonly Shard[]> {
+  // A shard that splits between two pages can be in both. Its later position is the right one.
+  const shards = new Map<number, Shard>();
+  let next: string | undefined;
+  do {
+    const position = next === undefined ? '' : `&continue=${encodeURIComponent(next)}`;
+    const page = await request<{ shards: Shard[]; next?: string }>(`shards?limit=1000${position}`);
+    for (const shard of page.shards) {
+      shards.delete(shard.id);
+      shards.set(shard.id, shard);
+    }
+    next = page.next;
+  } while (next !== undefined);
+  return [...shards.values()];
+}

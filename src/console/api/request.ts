@@ -1,0 +1,55 @@
+// Calls the HTTP API of the node that served the console.
+
+export class ApiError extends Error {
+  /** The API's error code, or `UNREACHABLE` if no response came from the node. */
+  readonly code: string;
+  /** True if a write may have been applied. */
+  readonly isOutcomeUnknown: boolean;
+
+  constructor(message: string, details: { code: string; isOutcomeUnknown: boolean }) {
+    super(message);
+    this.code = details.code;
+    this.isOutcomeUnknown = details.isOutcomeUnknown;
+  }
+}
+
+interface Call {
+  readonly method?: 'GET' | 'POST' | 'DELETE';
+  readonly body?: unknown;
+  readonly timeoutMs?: number;
+}
+
+/** The time for the transfer, on top of the time that the node may take. */
+const TRANSFER_MS = 4_000;
+
+/** `path` follows `/v1/`. The URL is relative, because a proxy may add a path prefix. */
+export async function request<T>(path: string, call: Call = {}): Promise<T> {
+  const { method = 'GET', body, timeoutMs = 10_000 } = call;
+  const isWrite = method !== 'GET';
+  let status: number | undefined;
+  let failure: { error?: string; code?: string; outcome?: string } | null = null;
+  try {
+    const response = await fetch(`../v1/${path}`, {
+      method,
+      headers: { 'content-type': 'application/json', 'x-timeout-ms': String(timeoutMs) },
+      body: body === undefined ? null : JSON.stringify(body),
+      cache: 'no-store',
+      signal: AbortSignal.timeout(timeoutMs + TRANSFER_MS),
+    });
+    if (response.ok) return await response.json();
+    status = response.status;
+    failure = await response.json();
+  } catch {
+    // The connection failed, or a proxy responded in place of the node. Both are reported below.
+  }
+  if (typeof failure?.error === 'string' && typeof failure.code === 'string') {
+    const isOutcomeUnknown = isWrite && failure.outcome !== 'not-applied';
+    throw new ApiError(failure.error, { code: failure.code, isOutcomeUnknown });
+  }
+  const message = status ? `A proxy responded with status ${status}` : 'The node does not respond';
+  throw new ApiError(message, { code: 'UNREACHABLE', isOutcomeUnknown: isWrite });
+}
+
+export function hasCode(error: unknown, code: string): boolean {
+  return error instanceof ApiError && error.code === code;
+}

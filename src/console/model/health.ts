@@ -1,0 +1,93 @@
+// States the health of the cluster in one sentence.
+
+import { rejectsWrites } from '../../kernel/disk-level.ts';
+import { countOf, formatList } from './format.ts';
+import { type ClusterNode, isOffline, type Topology } from './nodes.ts';
+
+/** `info` is planned work, and `neutral` means that the state is not known. */
+export type Tone = 'good' | 'info' | 'warning' | 'critical' | 'neutral';
+
+export interface Health {
+  readonly tone: Tone;
+  readonly label: string;
+  /** The sentence is `${verdict}: ${causes}.` */
+  readonly verdict: string;
+  readonly causes: string;
+}
+
+const NAMED_NODES_MAX = 3;
+
+export function healthOf(topology: Topology): Health {
+  const { cluster, nodes } = topology;
+  if (cluster.prophet.leader === '') return unknownHealth('Prophet has no leader');
+  const present = nodes.filter(({ state }) => state !== 'removed');
+  if (!cluster.bootstrapped) {
+    const stores = countOf(present.filter(({ store }) => store !== undefined).length, 'store');
+    const causes = `it waits for more stores, with ${stores} registered`;
+    return { tone: 'warning', label: 'Starting', verdict: 'The cluster is starting', causes };
+  }
+  const [outages, risks] = [outagesOf(topology), risksOf(topology)];
+  const drains = subjects(present, 'draining', ({ state }) => state === 'draining');
+  const causes = formatList([...outages, ...risks, ...drains]);
+  if (outages.length > 0) {
+    return { tone: 'critical', label: 'Impaired', verdict: 'Some keys are unavailable', causes };
+  }
+  if (risks.length > 0) {
+    return { tone: 'warning', label: 'Degraded', verdict: 'The cluster is degraded', causes };
+  }
+  const verdict = 'The cluster is healthy';
+  if (drains.length > 0) return { tone: 'info', label: 'Draining', verdict, causes };
+  const up = present.filter(({ state }) => state === 'up').length;
+  const replicas = countOf(cluster.maxReplicas, 'replica');
+  const facts = `${countOf(up, 'node')} ${up === 1 ? 'is' : 'are'} up, and every shard has a leader and ${replicas}`;
+  return { tone: 'good', label: 'Healthy', verdict, causes: facts };
+}
+
+export function unknownHealth(causes: string): Health {
+  return { tone: 'neutral', label: 'Unknown', verdict: 'The health is unknown', causes };
+}
+
+/** Problems that make requests fail. */
+function outagesOf({ cluster, nodes }: Topology): readonly string[] {
+  const isFull = ({ store, state }: ClusterNode): boolean =>
+    store !== undefined && state !== 'removed' && rejectsWrites(store.diskLevel);
+  return [
+    ...shardsHave(cluster.shardsWithoutLeader, 'no leader'),
+    ...subjects(nodes, 'out of disk space for writes', isFull),
+  ];
+}
+
+/** Problems that reduce the fault tolerance. */
+function risksOf({ cluster, nodes }: Topology): readonly string[] {
+  const corrupt = nodes.reduce((sum, { store }) => sum + (store?.damagedReplicas ?? 0), 0);
+  const isMemberLost = (node: ClusterNode): boolean =>
+    node.member?.isUp === false && node.state !== 'pending' && !isOffline(node);
+  return [
+    ...(['down', 'disconnected', 'unreachable'] as const).flatMap((offline) =>
+      subjects(nodes, offline, ({ state }) => state === offline),
+    ),
+    ...subjects(nodes, 'unreachable for Prophet', isMemberLost),
+    ...subjects(nodes, 'yet to join Prophet', ({ member }) => member?.state === 'pending'),
+    ...shardsHave(cluster.shardsUnderReplicated, 'too few replicas'),
+    ...(corrupt > 0
+      ? [`${countOf(corrupt, 'replica')} ${corrupt === 1 ? 'is' : 'are'} corrupt`]
+      : []),
+  ];
+}
+
+function shardsHave(count: number, what: string): readonly string[] {
+  return count === 0 ? [] : [`${countOf(count, 'shard')} ${count === 1 ? 'has' : 'have'} ${what}`];
+}
+
+/** For example `node1 and node2 are down`, or nothing if no node matches. */
+function subjects(
+  nodes: readonly ClusterNode[],
+  predicate: string,
+  matches: (node: ClusterNode) => boolean,
+): readonly string[] {
+  const names = nodes.filter(matches).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const subject =
+    names.length > NAMED_NODES_MAX ? countOf(names.length, 'node') : formatList(names);
+  return [`${subject} ${names.length === 1 ? 'is' : 'are'} ${predicate}`];
+}

@@ -1,0 +1,96 @@
+// The responses of the HTTP API, as far as the console reads them. docs/openapi.yaml defines them.
+
+import type { DiskLevel } from '../../kernel/disk-level.ts';
+
+export interface Cluster {
+  readonly clusterId: string;
+  readonly version: string;
+  readonly bootstrapped: boolean;
+  readonly maxReplicas: number;
+  readonly prophet: { readonly leader: string; readonly members: readonly Member[] };
+  readonly shards: number;
+  readonly shardsUnderReplicated: number;
+  readonly shardsWithoutLeader: number;
+}
+
+export interface Member {
+  readonly name: string;
+  readonly address: string;
+  readonly state: 'voter' | 'learner' | 'pending' | 'leaving';
+  readonly isUp?: boolean;
+}
+
+export interface Store {
+  readonly id: number;
+  readonly name: string;
+  readonly address: string;
+  readonly httpAddress: string;
+  readonly state: 'up' | 'disconnected' | 'down' | 'draining' | 'removed';
+  readonly shards: number;
+  readonly leaders: number;
+  readonly sizeBytes: number;
+  readonly lastHeartbeatMs: number;
+  readonly version: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly blockedBy: string;
+  readonly capacityBytes: number;
+  readonly freeBytes: number;
+  readonly diskLevel: DiskLevel;
+  readonly damagedReplicas: number;
+}
+
+export interface Safety {
+  readonly canRestart: boolean;
+  readonly blockers: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export interface Shard {
+  readonly id: number;
+  readonly start: string;
+  readonly end: string;
+  readonly encoding?: 'base64';
+  readonly epoch: { readonly generation: number; readonly confVersion: number };
+  readonly replicas: readonly Replica[];
+  /** 0 if no leader is known. */
+  readonly leaderStoreId: number;
+  readonly sizeBytes: number;
+  readonly keys: number;
+}
+
+export interface Replica {
+  readonly replicaId: number;
+  readonly storeId: number;
+  readonly role: 'voter' | 'learner';
+}
+
+export interface ClusterEvent {
+  readonly id: string;
+  readonly time: string;
+  readonly type: string;
+  readonly severity: 'info' | 'warning';
+  readonly message: string;
+  readonly reason?: string;
+  readonly shardId?: number;
+  readonly storeId?: number;
+}
+
+export interface Stats {
+  readonly latencyBucketsSeconds: readonly number[];
+  readonly nodes: readonly NodeStats[];
+  readonly unreachable: readonly string[];
+}
+
+export interface NodeStats {
+  readonly name: string;
+  readonly uptimeSeconds: number;
+  readonly reads: Counters;
+  readonly writes: Counters;
+}
+
+export interface Counters {
+  readonly requests: number;
+  readonly errors: number;
+  /** The count of each bucket, and one more for the overflow. */
+  readonly latency: readonly number[];
+}

@@ -1,0 +1,93 @@
+// Turns the counters of `GET /v1/stats` into a history of rates and latency quantiles.
+
+import type { NodeStats, Stats } from './responses.ts';
+
+export interface Traffic {
+  readonly stats: Stats;
+  /** Oldest first. */
+  readonly samples: readonly Sample[];
+}
+
+export interface Sample {
+  readonly timeMs: number;
+  /** Undefined where nothing was measured, which a chart shows as a gap. */
+  readonly reads?: Load;
+  readonly writes?: Load;
+}
+
+export interface Load {
+  readonly perSecond: number;
+  readonly errorsPerSecond: number;
+  /** In seconds, and undefined without requests. */
+  readonly p50: number | undefined;
+  readonly p99: number | undefined;
+}
+
+const HISTORY_MS = 300_000;
+/** An average over a longer time, as after a hidden tab, would hide what happened in it. */
+const INTERVAL_SECONDS_MAX = 30;
+
+export function recordTraffic(
+  traffic: Traffic | undefined,
+  { stats, timeMs }: { readonly stats: Stats; readonly timeMs: number },
+): Traffic {
+  if (traffic === undefined) return { stats, samples: [] };
+  const intervals = stats.nodes.flatMap((after) => {
+    const before = traffic.stats.nodes.find(({ name }) => name === after.name);
+    if (before === undefined) return [];
+    const seconds = after.uptimeSeconds - before.uptimeSeconds;
+    const isComparable = seconds > 0 && seconds <= INTERVAL_SECONDS_MAX;
+    // A restart resets the counters.
+    const isReset = KINDS.some((kind) => after[kind].requests < before[kind].requests);
+    return isComparable && !isReset ? [{ before, after, seconds }] : [];
+  });
+  const bounds = stats.latencyBucketsSeconds;
+  const [reads, writes] = KINDS.map((kind) => loadOf(intervals, { kind, bounds }));
+  const sample = reads && writes ? { timeMs, reads, writes } : { timeMs };
+  const kept = traffic.samples.filter((old) => old.timeMs > timeMs - HISTORY_MS);
+  return { stats, samples: [...kept, sample] };
+}
+
+/** Interpolates within the bucket, like `histogram_quantile` of Prometheus. */
+export function quantile(
+  share: number,
+  { bounds, counts }: { readonly bounds: readonly number[]; readonly counts: readonly number[] },
+): number | undefined {
+  let rank = share * counts.reduce((sum, count) => sum + count, 0);
+  for (const [bucket, count] of counts.entries()) {
+    const lower = bounds[bucket - 1] ?? 0;
+    const upper = bounds[bucket] ?? lower;
+    if (count > 0 && rank <= count) return lower + ((upper - lower) * rank) / count;
+    rank -= count;
+  }
+  return undefined;
+}
+
+const KINDS = ['reads', 'writes'] as const;
+
+interface Interval {
+  readonly before: NodeStats;
+  readonly after: NodeStats;
+  readonly seconds: number;
+}
+
+function loadOf(
+  intervals: readonly Interval[],
+  { kind, bounds }: { readonly kind: 'reads' | 'writes'; readonly bounds: readonly number[] },
+): Load | undefined {
+  if (intervals.length === 0) return undefined;
+  const rateOf = (counter: (node: NodeStats) => number): number =>
+    intervals.reduce(
+      (sum, { before, after, seconds }) => sum + (counter(after) - counter(before)) / seconds,
+      0,
+    );
+  const counts = [...bounds, Infinity].map((_, at) =>
+    rateOf((node) => node[kind].latency[at] ?? 0),
+  );
+  return {
+    perSecond: rateOf((node) => node[kind].requests),
+    errorsPerSecond: rateOf((node) => node[kind].errors),
+    p50: quantile(0.5, { bounds, counts }),
+    p99: quantile(0.99, { bounds, counts }),
+  };
+}

@@ -1,0 +1,96 @@
+// Connects components to the browser: polling, one-time requests, element sizes and the theme.
+
+import type { RefObject } from 'preact';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { asError, type Polled, Poller, type PollSource } from '../model/poller.ts';
+
+export type Theme = 'light' | 'dark';
+
+export interface Live<T> extends Polled<T> {
+  /** True if the last attempt failed, or if the tab was hidden since. */
+  readonly isStale: boolean;
+  readonly refresh: () => void;
+}
+
+const THEME_KEY = 'matrixkv-theme';
+const HIDDEN_FRESH_MS = 10_000;
+
+/** Polls while the tab is visible. `source` must keep its identity. */
+export function usePoll<T>(source: PollSource<T>): Live<T> {
+  const [state, setState] = useState<Polled<T> & { isOld?: boolean }>({});
+  const poller = useMemo(() => new Poller(source, setState), [source]);
+  useLayoutEffect(() => {
+    const follow = (): void => {
+      poller.setActive(!document.hidden);
+      const oldMs = Date.now() - HIDDEN_FRESH_MS;
+      setState((last) => ({ ...last, isOld: (last.updatedAtMs ?? Infinity) < oldMs }));
+    };
+    follow();
+    document.addEventListener('visibilitychange', follow);
+    return () => {
+      document.removeEventListener('visibilitychange', follow);
+      poller.setActive(false);
+    };
+  }, [poller]);
+  const isStale = state.error !== undefined || state.isOld === true;
+  return { ...state, isStale, refresh: () => poller.refresh() };
+}
+
+/** Calls `load` whenever its identity changes. The last result stays until the next one arrives. */
+export function useLoad<T>(load: () => Promise<T>): { data?: T; error?: Error; isDone: boolean } {
+  const [state, setState] = useState<{ data?: T; error?: Error; load?: unknown }>({});
+  useEffect(() => {
+    let isCurrent = true;
+    load().then(
+      (data) => isCurrent && setState({ data, load }),
+      (error) => isCurrent && setState({ error: asError(error), load }),
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [load]);
+  return { ...state, isDone: state.load === load };
+}
+
+export function useWidth(element: RefObject<HTMLElement | null>): number {
+  const [width, setWidth] = useState(0);
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(() => setWidth(element.current?.clientWidth ?? 0));
+    if (element.current !== null) observer.observe(element.current);
+    return () => observer.disconnect();
+  }, [element]);
+  return width;
+}
+
+/** Follows the system until the user picks the other theme. Returns the theme and its switch. */
+export function useTheme(): readonly [Theme, () => void] {
+  const media = useMemo(() => matchMedia('(prefers-color-scheme: dark)'), []);
+  const [isSystemDark, setSystemDark] = useState(media.matches);
+  const [choice, setChoice] = useState(() => withStorage((storage) => storage.getItem(THEME_KEY)));
+  media.onchange = () => setSystemDark(media.matches);
+  const system = isSystemDark ? 'dark' : 'light';
+  const theme = choice === 'light' || choice === 'dark' ? choice : system;
+  // An effect would run after those of the children, which read the colours to paint canvases.
+  if (document.documentElement.className !== theme) document.documentElement.className = theme;
+  const toggle = (): void => {
+    const other = theme === 'dark' ? 'light' : 'dark';
+    const next = other === system ? 'system' : other;
+    withStorage((storage) => storage.setItem(THEME_KEY, next));
+    setChoice(next);
+  };
+  return [theme, toggle];
+}
+
+/** The value of a CSS custom property in the current theme. */
+export function themeValue(name: string): string {
+  return getComputedStyle(document.documentElement).getPropertyValue(`--${name}`);
+}
+
+/** A browser that blocks site data throws at any access to the storage. */
+function withStorage<T>(use: (storage: Storage) => T): T | undefined {
+  try {
+    return use(localStorage);
+  } catch {
+    return undefined;
+  }
+}

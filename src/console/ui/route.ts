@@ -1,0 +1,27 @@
+// Routes by the fragment of the URL, such as `#/shards/5`, so that the server needs only one page.
+
+import { useLayoutEffect, useState } from 'preact/hooks';
+
+export interface Route {
+  readonly section: string;
+  /** Empty for the list of a section. */
+  readonly id: string;
+  readonly query: URLSearchParams;
+}
+
+export function useRoute(): Route {
+  const [hash, setHash] = useState(location.hash);
+  useLayoutEffect(() => {
+    const follow = (): void => setHash(location.hash);
+    addEventListener('hashchange', follow);
+    return () => removeEventListener('hashchange', follow);
+  }, []);
+  const [, section = '', id = '', query = ''] = /^#\/([^/?]*)\/?([^?]*)(.*)$/.exec(hash) ?? [];
+  return { section, id, query: new URLSearchParams(query) };
+}
+
+/** Leaves out empty parameters. */
+export function keysLink(parameters: { prefix?: string; key?: string }): string {
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, text]) => text !== ''));
+  return query.size === 0 ? '#/keys' : `#/keys?${query}`;
+}
