@@ -1,4 +1,4 @@
-// Converts between bytes and text without loss. The functions of kernel/bytes.ts need Node's Buffer.
+// Converts between bytes and text without loss. kernel/bytes.ts cannot run in a browser.
 
 export type Bytes = Uint8Array<ArrayBuffer>;
 

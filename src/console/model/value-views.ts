@@ -9,7 +9,7 @@ export interface Span {
 }
 
 const INVISIBLE_RUN = new RegExp(`((?:(?![\\n\\t])${INVISIBLE.source}){1,256})`, 'u');
-const JSON_TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|\{\s*\}|\[\s*\]|[{}[\],]|[^\s{}[\],]+/g;
+const JSON_TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*"?)(\s*:)?|\{\s*\}|\[\s*\]|[{}[\],]|[^\s{}[\],]+/g;
 /** Without a limit, the indentation of a deeply nested value would grow quadratically. */
 const INDENT_LEVELS_MAX = 24;
 

@@ -2,6 +2,8 @@
 
 import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { parseEndpoints } from '../../../src/cli/http/endpoints.ts';
+import { parseHex, toHex } from '../../../src/console/model/bytes.ts';
+import * as notation from '../../../src/console/model/key-notation.ts';
 import { AssertionError } from '../../../src/kernel/assert.ts';
 import { utf8, view } from '../../../src/kernel/bytes.ts';
 import { formatTime, parseTime } from '../../../src/kernel/clock.ts';
@@ -56,6 +58,18 @@ const HISTORY = [
 ].join('\n');
 
 export const TEXTS: readonly Target[] = [
+  textDecoder('console-key', {
+    samples: ['user/Zoë \\xFF\\\\'],
+    decode: notation.parseKey,
+    encode: notation.formatKey,
+    isRejection: (error) => error instanceof SyntaxError,
+  }),
+  textDecoder('console-hex', {
+    samples: ['00 ff\n7B'],
+    decode: parseHex,
+    encode: toHex,
+    isRejection: (error) => error instanceof SyntaxError,
+  }),
   textDecoder('options', {
     samples: [CONFIG],
     decode: (text) => parseConfig(text.split('\n'), {}),

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { sampleTopology } from '../testing/samples.ts';
+import { healthOf } from './health.ts';
+
+const member = { name: 'prophet-0', address: '', state: 'voter' } as const;
+const down = { state: 'down' } as const;
+
+const CASES: readonly (readonly [Parameters<typeof sampleTopology>[0], string, string])[] = [
+  [{}, 'good', '3 nodes are up, and every shard has a leader and 3 replicas'],
+  [
+    { stores: [{}, {}, {}, { state: 'removed', diskLevel: 'full', lastHeartbeatMs: 1e6 }] },
+    'good',
+    '3 nodes are up, and every shard has a leader and 3 replicas',
+  ],
+  [{ stores: [{ state: 'draining' }] }, 'info', 'node1 is draining'],
+  [{ stores: [{ state: 'draining', lastHeartbeatMs: 9_000 }] }, 'warning', 'node1 is unreachable'],
+  [{ stores: [{}, { lastHeartbeatMs: 3_000 }] }, 'warning', 'node2 is unreachable'],
+  [
+    { stores: [down], cluster: { shardsUnderReplicated: 1200 } },
+    'warning',
+    'node1 is down and 1,200 shards have too few replicas',
+  ],
+  [{ stores: [down, down, down, down] }, 'warning', '4 nodes are down'],
+  [{ stores: [{ damagedReplicas: 2 }] }, 'warning', '2 replicas are corrupt'],
+  [{ stores: [{ diskLevel: 'full' }] }, 'critical', 'node1 is out of disk space for writes'],
+  [{ cluster: { shardsWithoutLeader: 1 } }, 'critical', '1 shard has no leader'],
+  [
+    { cluster: { prophet: { leader: 'node1', members: [{ ...member, isUp: false }] } } },
+    'warning',
+    'prophet-0 is unreachable',
+  ],
+  [
+    { cluster: { bootstrapped: false } },
+    'warning',
+    'it waits for more stores, with 3 stores registered',
+  ],
+  [{ cluster: { prophet: { leader: '', members: [] } } }, 'neutral', 'Prophet has no leader'],
+];
+
+for (const [changes, tone, causes] of CASES) {
+  test(`healthOf() is ${tone} when ${causes}`, () => {
+    const health = healthOf(sampleTopology(changes));
+    assert.deepEqual([health.tone, health.causes], [tone, causes]);
+  });
+}
