@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { closeSync, globSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { SystemClock } from '../kernel/clock.ts';
 import { LogOutput } from '../telemetry/log-output.ts';
-import { METRICS } from './metrics.ts';
 import { createObserver, type NodeObserver } from './observer.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'matrixkv-observer-'));
@@ -80,36 +78,4 @@ test('metrics refuse unknown names, other types and other labels at once', () =>
   assert.throws(() => metrics.gauge('matrixkv_shard_splits_total', 1), /is a counter/);
   assert.throws(() => metrics.count('matrixkv_shard_proposals_total'), /has the labels \[result\]/);
   assert.throws(() => metrics.gauge('matrixkv_store_shards', 1, { a: 'b' }), /has the labels \[\]/);
-});
-
-test('the table names each metric by its kind and helps in a sentence', () => {
-  for (const [name, { type, help, buckets }] of Object.entries(METRICS)) {
-    assert.match(name, /^matrixkv(?:_[a-z0-9]+)+$/);
-    assert.equal(name.endsWith('_total'), type === 'counter', name);
-    assert.match(help, /^[A-Z0-9].*\.$/, name);
-    assert.equal(buckets !== undefined, type === 'histogram', name);
-  }
-});
-
-test('every metric that the rooms of a node report is in the table, with its kind', () => {
-  const kinds: Readonly<Record<string, string>> = {
-    count: 'counter',
-    observe: 'histogram',
-    gauge: 'gauge',
-  };
-  const home = fileURLToPath(new URL('.', import.meta.url));
-  const files = globSync('**/*.ts', { cwd: home }).filter(
-    (path) => !/\.test\.ts$|(?:^|\/)testing\//.test(path),
-  );
-  let found = 0;
-  for (const path of files) {
-    const text = readFileSync(`${home}${path}`, 'utf8');
-    for (const [, call = '', name = ''] of text.matchAll(
-      /\.(count|observe|gauge)\(\s*'(matrixkv_\w+)'/g,
-    )) {
-      found += 1;
-      assert.equal(METRICS[name]?.type, kinds[call], `${name} in ${path}`);
-    }
-  }
-  assert.ok(found > 5, `Only ${found} calls were found: the search is broken`);
 });

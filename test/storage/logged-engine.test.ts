@@ -3,11 +3,13 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { SystemClock, yieldToEventLoop } from '../../src/kernel/clock.ts';
 import { type Random, SeededRandom } from '../../src/kernel/random.ts';
+import { METRICS } from '../../src/node/metrics.ts';
 import type { Survives, WriteOperation } from '../../src/node/storage/engine.ts';
 import { dataKey, logKey, probeKey } from '../../src/node/storage/keys.ts';
 import { LoggedEngine } from '../../src/node/storage/logged-engine/logged-engine.ts';
 import { engineSuite } from '../../src/node/storage/testing/engine-suite.ts';
 import { MemoryEngine, MemoryState } from '../../src/node/storage/testing/memory-engine.ts';
+import { MetricValues } from '../../src/telemetry/metric-values.ts';
 import { HandClock } from '../operator/hand-clock.ts';
 import { PowerlessFiles } from './powerless-files.ts';
 
@@ -209,6 +211,46 @@ test('the log stays within 21 segments, with large records and a slow database',
   const reopened = await openSmall(files, new MemoryEngine({ state }));
   for (const { key, value } of entries) assert.deepEqual(reopened.get(key), value);
   await reopened.close();
+});
+
+test('the metrics time the WAL, the checkpoints, and the writes that wait for them', async () => {
+  const clock = new HandClock();
+  const metrics = new MetricValues(METRICS);
+  const random = new SeededRandom(1);
+  const databaseWrite = Promise.withResolvers<void>();
+  const engine = await LoggedEngine.open({
+    ...{ name: 'test', files: new PowerlessFiles(random), random, clock, metrics },
+    ...{ checkpointBytes: 10, segmentBytes: SEGMENT_BYTES },
+    database: new MemoryEngine({ commit: (apply) => databaseWrite.promise.then(apply) }),
+    onLoss: async (reason) => assert.fail(reason),
+  });
+  const write = (index: number): Promise<void> =>
+    engine.write(
+      [
+        entryOf(index, 100),
+        { type: 'put', key: dataKey(Buffer.of(index)), value: Buffer.alloc(20) },
+      ],
+      'log',
+    );
+  const shown = (name: string): number | undefined =>
+    metrics
+      .samples()
+      .flatMap((metric) => metric.values.map((sample) => ({ metricName: metric.name, ...sample })))
+      .find(({ metricName }) => metricName === `matrixkv_storage_${name}`)?.value;
+  // The first write starts a checkpoint, and the second fills the next memtable.
+  await write(1);
+  await write(2);
+  const stalled = write(3);
+  await yieldToEventLoop(new SystemClock());
+  clock.advance(500);
+  databaseWrite.resolve();
+  await stalled;
+  await engine.close();
+  assert.equal(shown('write_stall_seconds_total'), 0.5);
+  assert.equal(shown('checkpoint_seconds_sum'), 0.5);
+  assert.equal(shown('wal_fsync_seconds_count'), 3);
+  assert.equal(shown('wal_fsync_seconds_sum'), 0);
+  assert.ok((shown('wal_written_bytes_total') ?? 0) > 300);
 });
 
 test('oversized files that an earlier process left are removed, also the newest', async () => {

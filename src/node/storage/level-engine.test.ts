@@ -198,6 +198,12 @@ test('compact() gives space back, and scans leave nothing behind that holds it',
   await engine.scan({ ...ALL, limit: 10, bytesMax: 1000 });
   assert.ok(engine.stats().bytes >= value.length);
   assert.equal(engine.stats().filesAtLevel0, 0);
+  const { levels = [] } = engine.stats();
+  assert.equal(levels.length, 7);
+  assert.deepEqual(
+    levels.filter(({ files }) => files > 0),
+    [{ files: 1, bytes: 3 * 2 ** 20 }],
+  );
 
   await engine.write([{ type: 'delete', key }]);
   await engine.compact(ALL);

@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { HandClock } from '../../../test/operator/hand-clock.ts';
 import { NOOP_OBSERVER } from '../../kernel/observer.ts';
 import { SeededRandom } from '../../kernel/random.ts';
+import { MetricValues } from '../../telemetry/metric-values.ts';
 import { KubeError } from '../kube/kube-client.ts';
+import { OPERATOR_METRICS } from '../metrics.ts';
 import { WorkQueue } from './work-queue.ts';
 
 test('a key that waits is worked on once', async () => {
@@ -103,7 +105,37 @@ test('close() begins nothing more, and waits for what is running', async () => {
 });
 
 /** Runs that end when the test says so. */
+test('the metrics show waiting, stuck and failing reconciles', async () => {
+  const work = new Work({ parallelMax: 1 });
+  const shown = (...names: readonly string[]): unknown[] => {
+    work.queue.publishGauges();
+    const samples = work.metrics.samples();
+    return names.map((name) => {
+      const { values = [] } =
+        samples.find((metric) => metric.name === `matrixkv_operator_${name}`) ?? {};
+      return (values.find(({ metricName }) => metricName?.endsWith('_sum')) ?? values[0])?.value;
+    });
+  };
+  await work.add('a', 'b');
+  work.clock.advance(90_000);
+  await work.add('b');
+  assert.deepEqual(
+    shown('queue_depth', 'reconciles_in_flight', 'longest_running_reconcile_seconds'),
+    [1, 1, 90],
+  );
+  await work.fail('a', new Error('broken'));
+  assert.deepEqual(
+    shown('failing_clusters', 'queue_wait_seconds', 'longest_running_reconcile_seconds'),
+    [1, 90, 0],
+  );
+  await work.end('b');
+  await work.add('a');
+  await work.end('a');
+  assert.deepEqual(shown('failing_clusters', 'reconciles_in_flight'), [0, 0]);
+});
+
 class Work {
+  readonly metrics = new MetricValues(OPERATOR_METRICS);
   readonly clock = new HandClock();
   readonly begun: string[] = [];
   readonly queue: WorkQueue;
@@ -113,7 +145,7 @@ class Work {
     this.queue = new WorkQueue({
       clock: this.clock,
       random: new SeededRandom(1),
-      observer: NOOP_OBSERVER,
+      observer: { ...NOOP_OBSERVER, metrics: this.metrics },
       work: (key) => {
         this.begun.push(key);
         assert.ok(!this.#runs.has(key), `${key} runs twice at the same time`);

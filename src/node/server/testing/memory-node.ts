@@ -28,7 +28,7 @@ export interface MemoryNode {
 }
 
 export interface MemoryNodeOptions {
-  /** Receives the request metrics. */
+  /** Receives the metrics of requests and admission control. */
   readonly metrics?: Metrics;
   readonly httpClock?: Clock;
   readonly limits?: Partial<ServerLimits>;
@@ -40,13 +40,16 @@ export interface MemoryNodeOptions {
 export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<MemoryNode> {
   const clock = new SystemClock();
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
-  const { admin = new MemoryAdmin(), before = (kv) => kv } = changes;
+  const {
+    metrics = NOOP_OBSERVER.metrics,
+    admin = new MemoryAdmin(),
+    before = (kv) => kv,
+  } = changes;
   const kv = new MemoryKv(clock);
   const admission = new Admission(limits, {
     clock: changes.httpClock ?? clock,
-    observer: NOOP_OBSERVER,
+    observer: { ...NOOP_OBSERVER, metrics },
   });
-  const { metrics = NOOP_OBSERVER.metrics } = changes;
   const requests = new RequestMetrics(metrics);
   const services = {
     kv: before(kv),
