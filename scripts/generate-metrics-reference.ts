@@ -52,6 +52,21 @@ Nodes and the operator both export these. The three \`untyped\` metrics are gaug
 | Metric | Type | Description |
 |---|---|---|
 ${ofProcess.join('\n')}
+
+## Cost
+
+| Workload | CPU time in metrics code |
+|---|---|
+| Client library, put | 1.1 % |
+| Client library, get | 1.5 % |
+| HTTP, put | 1.2 % |
+| HTTP, get | 1.1 % |
+
+This is the share of the main thread's non-idle samples in a \`node --cpu-prof\` profile that have a metrics
+function on their stack. It was measured on 2026-12-26 on two shared AMD EPYC cores, in two runs of 8 seconds
+per workload, which ranged from 1.0 % to 1.9 %. The cluster was a single node, which has the least other work per
+operation, with 128-byte values and 256 concurrent calls or 64 HTTP connections. A scrape returns about 1,300
+series and took 20 ms of CPU time under the profiler.
 `;
 }
 
@@ -66,7 +81,7 @@ const NOTES: Readonly<Record<string, string>> = {
   Requests: `The first three metrics cover the key-value requests of all protocols. \`native\` is the client library's
 protocol, and \`grpc\` covers unary calls and streams. Each attempt that a client sends counts once. On every
 protocol, a missing key counts as \`NOT_FOUND\` and a failed precondition as \`PRECONDITION_FAILED\`. The
-operation is \`unknown\` if a stream's request was too large to be read, or has a type that the node lacks.
+operation is \`unknown\` if the node discarded a large request of a stream unread, or lacks its type.
 This is the fraction of requests that the cluster failed to serve:
 
 \`\`\`promql

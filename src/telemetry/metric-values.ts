@@ -2,7 +2,7 @@
 // scrape. Its own counters and histograms validate and hash their labels on every call, also when
 // they are bound with `labels()`, and that is too slow for the request path.
 
-import { assert, must } from '../kernel/assert.ts';
+import { AssertionError, assert, must } from '../kernel/assert.ts';
 import { countInBucket } from '../kernel/buckets.ts';
 import type { Labels, Metrics, Series } from '../kernel/observer.ts';
 import type { MetricDefinition, MetricTable } from './metric-table.ts';
@@ -58,13 +58,12 @@ export class MetricValues implements Metrics {
   }
 
   #family(name: string, type?: MetricDefinition['type']): Family {
-    const family = must(
-      this.#families.get(name),
-      () => `Metric ${name} is not defined for this program`,
-    );
-    const defined = family.definition.type;
-    assert(type === undefined || type === defined, () => `Metric ${name} is a ${defined}`);
-    return family;
+    const family = this.#families.get(name);
+    // Not `assert`, because the closure for its message would be allocated on every call.
+    if (family === undefined)
+      throw new AssertionError(`Metric ${name} is not defined for this program`);
+    if (type === undefined || type === family.type) return family;
+    throw new AssertionError(`Metric ${name} is a ${family.type}`);
   }
 }
 
@@ -76,19 +75,25 @@ interface LabelTree {
 
 /** All series of one metric. */
 class Family {
-  readonly definition: MetricDefinition;
+  readonly type: MetricDefinition['type'];
+  readonly #definition: MetricDefinition;
   readonly #name: string;
   readonly #labelNames: readonly string[];
   readonly #root: LabelTree = { children: new Map() };
 
   constructor(name: string, definition: MetricDefinition) {
-    this.definition = definition;
+    this.type = definition.type;
+    this.#definition = definition;
     this.#name = name;
     this.#labelNames = Object.keys(definition.labels ?? {});
     for (const labels of combinationsOf(definition)) this.series(labels);
   }
 
   series(labels: Labels): Series {
+    return (labels === NO_LABELS ? this.#root.series : undefined) ?? this.#find(labels);
+  }
+
+  #find(labels: Labels): Series {
     assert(Object.keys(labels).length === this.#labelNames.length, () => this.#mismatch(labels));
     let tree = this.#root;
     for (const label of this.#labelNames) {
@@ -105,7 +110,7 @@ class Family {
   }
 
   samples(): MetricSamples {
-    const { help, type } = this.definition;
+    const { help, type } = this.#definition;
     return { name: this.#name, help, type, values: this.#samplesUnder(this.#root, {}) };
   }
 
@@ -118,7 +123,7 @@ class Family {
   }
 
   #addChild(parent: LabelTree, { label, value }: { label: string; value: string }): LabelTree {
-    const allowed = this.definition.labels?.[label];
+    const allowed = this.#definition.labels?.[label];
     assert(
       typeof allowed === 'string' || allowed?.includes(value) === true,
       () => `Metric ${this.#name} does not list the ${label} ${value}`,
@@ -129,7 +134,7 @@ class Family {
   }
 
   #createSeries(): StoredSeries {
-    const { type, buckets } = this.definition;
+    const { type, buckets } = this.#definition;
     if (type === 'counter') return new CounterSeries();
     if (type !== 'histogram') return new GaugeSeries();
     return new HistogramSeries(must(buckets, `Histogram ${this.#name} has no buckets`));

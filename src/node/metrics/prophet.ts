@@ -57,7 +57,7 @@ export const PROPHET_METRICS: MetricTable = {
   },
   matrixkv_prophet_operations_total: {
     type: 'counter',
-    help: 'Placement operations that have ended, by kind and result.',
+    help: 'Placement operations that have ended. A replace or succeed operation repairs a dead replica, with a new replica or an existing learner.',
     labels: {
       kind: allOf<Plan['type']>({
         add: true,

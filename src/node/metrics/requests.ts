@@ -31,7 +31,7 @@ export const REQUEST_METRICS: MetricTable = {
   },
   matrixkv_request_bytes_total: {
     type: 'counter',
-    help: 'Approximate payload of key-value requests and their responses, without headers and framing.',
+    help: 'Approximate payload of key-value requests and their responses, without headers and framing. JSON responses count characters.',
     labels: { protocol: PROTOCOLS, operation: OPERATIONS, direction: ['received', 'sent'] },
   },
   matrixkv_http_requests_total: {

@@ -71,6 +71,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
    * with the next responses.
    */
   readonly #placesToReport = new Map<Uint8Array, Place>();
+  /** The time of the current burst of completions. */
+  #completedAt: number | undefined;
   #lastId = 0;
   #hasGreeted = false;
   #isPaused = false;
@@ -137,6 +139,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#lastId = Math.max(this.#lastId, operations.at(-1)?.id ?? 0);
     // One reading of the clock serves the slice, because its operations arrived together.
     const startedAt = this.#options.clock.now();
+    this.#completedAt = undefined;
     for (const operation of operations) this.#take(operation, startedAt);
   }
 
@@ -240,8 +243,22 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       this.#meters.unknown.rejected('UNSUPPORTED');
       return;
     }
-    const elapsedMs = this.#options.clock.now() - startedAt;
+    const elapsedMs = this.#completionTime() - startedAt;
     this.#meters[request.case].finished({ code, elapsedMs, receivedBytes: bytes, sentBytes });
+  }
+
+  /**
+   * One read round or commit completes many operations in consecutive microtasks. They share one
+   * reading of the clock, which would otherwise take 1 % of the CPU time of a read.
+   */
+  #completionTime(): number {
+    if (this.#completedAt === undefined) {
+      this.#completedAt = this.#options.clock.now();
+      void Promise.resolve().then(() => {
+        this.#completedAt = undefined;
+      });
+    }
+    return this.#completedAt;
   }
 
   #reject(operation: Pick<Operation, 'id'>, error: MatrixError): void {

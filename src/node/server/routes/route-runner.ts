@@ -8,7 +8,7 @@ import type { Ticket } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
-import type { Meters, RequestMetrics } from '../request-metrics.ts';
+import type { RequestMeter, RequestMetrics } from '../request-metrics.ts';
 import { errorResponse } from './http-errors.ts';
 import { type OwnNames, originRejection } from './origin-check.ts';
 import { parseInteger, Query } from './query.ts';
@@ -57,18 +57,19 @@ interface Execution {
 }
 
 interface RouteMeters {
+  readonly name: string;
+  /** The metrics that all protocols share. Only key-value routes have them. */
+  readonly shared: RequestMeter | undefined;
   readonly seconds: Series;
   readonly byStatus: Map<number, Series>;
 }
 
 export class RouteRunner {
   readonly #options: RunnerOptions;
-  readonly #requests: Meters;
   readonly #meters = new Map<Route, RouteMeters>();
 
   constructor(options: RunnerOptions) {
     this.#options = options;
-    this.#requests = options.requests.of('http');
   }
 
   /** Never rejects. */
@@ -124,8 +125,9 @@ export class RouteRunner {
     options: { readonly status?: number } = {},
   ): RouteResponse {
     const response = this.#failure(route, error, options);
-    this.#countStatus(route, response.status);
-    if (route.operation !== undefined) this.#requests[route.operation].rejected(error.code);
+    const meters = this.#metersOf(route);
+    this.#countStatus(meters, response.status);
+    meters.shared?.rejected(error.code);
     return response;
   }
 
@@ -136,25 +138,27 @@ export class RouteRunner {
     return errorResponse(failure, status === undefined ? { fields } : { fields, status });
   }
 
-  #measure(route: Route, response: RouteResponse, { call, elapsedMs }: Execution): void {
-    const { operation } = route;
-    this.#metersOf(route).seconds.record(elapsedMs / 1000);
-    this.#countStatus(route, response.status);
-    if (operation === undefined) return;
-    this.#requests[operation].finished({
-      code: response.code ?? 'OK',
+  #measure(
+    route: Route,
+    { status, code, body }: RouteResponse,
+    { call, elapsedMs }: Execution,
+  ): void {
+    const meters = this.#metersOf(route);
+    meters.seconds.record(elapsedMs / 1000);
+    this.#countStatus(meters, status);
+    meters.shared?.finished({
+      code: code ?? 'OK',
       elapsedMs,
       // The URL holds the key.
       receivedBytes: call.rawUrl.length + call.body.length,
-      sentBytes: Buffer.byteLength(response.body ?? ''),
+      sentBytes: body?.length ?? 0,
     });
   }
 
-  #countStatus(route: Route, status: number): void {
-    const { byStatus } = this.#metersOf(route);
+  #countStatus({ name, byStatus }: RouteMeters, status: number): void {
     let series = byStatus.get(status);
     if (series === undefined) {
-      const labels = { route: nameOf(route), status: String(status) };
+      const labels = { route: name, status: String(status) };
       series = this.#options.observer.metrics.series('matrixkv_http_requests_total', labels);
       byStatus.set(status, series);
     }
@@ -164,9 +168,14 @@ export class RouteRunner {
   #metersOf(route: Route): RouteMeters {
     let meters = this.#meters.get(route);
     if (meters === undefined) {
-      const { metrics } = this.#options.observer;
-      const seconds = metrics.series('matrixkv_http_request_seconds', { route: nameOf(route) });
-      meters = { seconds, byStatus: new Map() };
+      const { observer, requests } = this.#options;
+      const name = nameOf(route);
+      meters = {
+        name,
+        shared: route.operation && requests.of('http')[route.operation],
+        seconds: observer.metrics.series('matrixkv_http_request_seconds', { route: name }),
+        byStatus: new Map(),
+      };
       this.#meters.set(route, meters);
     }
     return meters;

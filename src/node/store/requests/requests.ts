@@ -27,6 +27,7 @@ import type {
   ScanResult,
   WriteResult,
 } from '../../../kernel/kv-types.ts';
+import type { Series } from '../../../kernel/observer.ts';
 import {
   type BatchCommand,
   encodeCommand,
@@ -84,10 +85,18 @@ const LARGE_PER_MESSAGE = 1024;
 export class Requests {
   readonly #options: RequestsOptions;
   readonly #pages: ItemPages;
+  readonly #proposals: Readonly<Record<'applied' | 'refused' | 'unknown', Series>>;
 
   constructor(options: RequestsOptions) {
     this.#options = options;
     this.#pages = new ItemPages(options.engine);
+    const series = (result: string): Series =>
+      options.observer.metrics.series('matrixkv_shard_proposals_total', { result });
+    this.#proposals = {
+      applied: series('applied'),
+      refused: series('refused'),
+      unknown: series('unknown'),
+    };
   }
 
   /** Reports completed writes. Must be called before any reader can see them. */
@@ -177,7 +186,7 @@ export class Requests {
   }
 
   #count(result: 'applied' | 'refused' | 'unknown'): void {
-    this.#options.observer.metrics.count('matrixkv_shard_proposals_total', 1, { result });
+    this.#proposals[result].record(1);
   }
 
   get(request: ShardGet, deadline: number): Promise<GetResult> {
