@@ -4,26 +4,20 @@
 
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
-import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { isObject, type JsonObject } from '../../src/kernel/json-reader.ts';
-import { findProgram, runProgram } from './programs.ts';
+import { runProgram } from './programs.ts';
+import { CHART, helm, template } from './rendered-chart.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const CHART = join(ROOT, 'deploy/helm/matrixkv-operator');
 const DEFINITION = join(ROOT, 'deploy/crds/matrixkvclusters.yaml');
 const GOLDEN = join(import.meta.dirname, 'golden');
 const isRewriting = process.env['GOLDEN_REWRITE'] === '1';
 
-const helm = findProgram('helm');
 const { skip } = helm;
-
-async function template(...options: readonly string[]): Promise<string> {
-  const release = ['template', 'matrixkv-operator', CHART, '--namespace', 'matrixkv-system'];
-  return await runProgram(helm, [...release, ...options]);
-}
 
 async function objects(...options: readonly string[]): Promise<readonly JsonObject[]> {
   const documents = parseAllDocuments(await template(...options));
@@ -50,11 +44,8 @@ for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.values.y
 }
 
 test('the chart has the same definition as deploy/crds', async () => {
-  // A copy, as helm warns of each symbolic link in a chart.
-  const [source, copy] = [DEFINITION, join(CHART, 'files/matrixkvclusters.yaml')];
-  if (isRewriting) await copyFile(source, copy);
-  const text = await readFile(source, 'utf8');
-  assert.ok(text === (await readFile(copy, 'utf8')), `Copy ${source} to ${copy}`);
+  const copy = await readFile(join(CHART, 'files/matrixkvclusters.yaml'), 'utf8');
+  assert.ok(copy === (await readFile(DEFINITION, 'utf8')), 'The copy is stale: run npm run gen');
 });
 
 test('the definition outlives the release, and can be left to others', { skip }, async () => {
@@ -112,6 +103,7 @@ const MISTAKES: readonly (readonly [mistake: string, complaint: RegExp])[] = [
   ['watchNamespaces=kv', /watchNamespaces/],
   ['watchNamespaces={Kv}', /watchNamespaces/],
   ['monitoring.podMonitors=true', /podMonitors/],
+  ['monitoring.prometheusRule=true', /prometheusRule/],
   ['crds.install=maybe', /install/],
 ];
 

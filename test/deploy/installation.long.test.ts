@@ -53,6 +53,8 @@ suite('The chart on an API server', { skip: kube.skip || helmProgram.skip }, () 
     const takeOver = ['--take-ownership', '--force-conflicts'];
     const notes = await helm('upgrade', CHART, '--install', '--create-namespace', ...takeOver);
     assert.match(notes, /kubectl apply/);
+    assert.match(notes, /\/console\/.*kubectl port-forward/s);
+    assert.match(notes, /--set monitoring\.podMonitorLabels\.release=/);
   });
 
   test('a protected cluster cannot be deleted until its protection is lifted', async () => {

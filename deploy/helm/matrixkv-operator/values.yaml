@@ -65,16 +65,22 @@ networkPolicy:
   # Allows ingress to the operator only on its metrics and health port. Clusters are not affected.
   install: false
   # The allowed sources, in the format of a NetworkPolicy's `from`. If empty, all sources are allowed.
+  # Otherwise the list must include Prometheus.
   metricsFrom: []
 
 monitoring:
   # Whether to create PodMonitors for the operator and its clusters: Auto, Always or Never. Auto creates
   # them if the Prometheus Operator is installed. Otherwise, scrape by the pods' prometheus.io annotations.
   podMonitors: Auto
-  # The labels by which your Prometheus selects PodMonitors, such as {release: kube-prometheus-stack}.
+  # Whether to create a PrometheusRule with the alerts in files/alerts.yaml: Auto, Always or Never. Auto
+  # creates it along with the PodMonitors if its CRD is installed.
+  prometheusRule: Auto
+  # The labels by which your Prometheus selects the PodMonitors and the PrometheusRule. kube-prometheus-stack
+  # ignores both unless they have the name of its Helm release, such as {release: kube-prometheus-stack}.
   podMonitorLabels: {}
+  # The scrape interval of the PodMonitors.
   interval: 30s
-  # Creates a dashboard ConfigMap with the label grafana_dashboard, which Grafana's sidecar loads.
+  # Creates a ConfigMap for each dashboard, with the label grafana_dashboard that Grafana's sidecar selects.
   dashboard: true
 
 # `helm test` writes and reads a key.

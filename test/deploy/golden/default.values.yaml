@@ -1,3 +1,3 @@
-# The defaults, except for the CRD and the dashboard, which are long and have their own tests.
+# The defaults, except for the CRD and the dashboards, which are long and have their own tests.
 crds: {install: false}
 monitoring: {dashboard: false}

@@ -18,6 +18,6 @@ priorityClassName: system-cluster-critical
 networkPolicy:
   install: true
   metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
-monitoring: {podMonitors: Never, interval: 10s, dashboard: false}
+monitoring: {podMonitors: Never, prometheusRule: Never, interval: 10s, dashboard: false}
 test: {timeout: 90s}
 fullnameOverride: kv

@@ -299,7 +299,7 @@ spec:
           matchLabelKeys: [pod-template-hash]
 
 ---
-# Source: matrixkv-operator/templates/monitoring.yaml
+# Source: matrixkv-operator/templates/pod-monitors.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -319,11 +319,20 @@ spec:
       app.kubernetes.io/name: matrixkv-operator
       app.kubernetes.io/instance: matrixkv-operator
   podMetricsEndpoints:
-    # honorLabels keeps the namespace label of the operator's metrics, which is that of each cluster.
-    - {port: http, interval: 30s, honorLabels: true}
+    - port: http
+      interval: 30s
+      # Keeps the namespace label of the operator's metrics, which is that of each cluster.
+      honorLabels: true
+      relabelings:
+        # A sidecar may also have a port named http.
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_container_name], regex: operator}
+        - action: replace
+          sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
+          targetLabel: matrixkv_operator
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
 
 ---
-# Source: matrixkv-operator/templates/monitoring.yaml
+# Source: matrixkv-operator/templates/pod-monitors.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
@@ -346,10 +355,17 @@ spec:
     matchNames:
       - orders
       - carts
-  # The dashboard selects a cluster by the instance label.
   podTargetLabels: [app.kubernetes.io/instance, app.kubernetes.io/component]
   podMetricsEndpoints:
-    - {port: http, interval: 30s}
+    - port: http
+      interval: 30s
+      relabelings:
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_container_name], regex: node}
+        - action: replace
+          sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
+          targetLabel: matrixkv_cluster
+        # The pod's name is the node's name. Unlike the address, it survives a restart.
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: v1

@@ -53,6 +53,27 @@ yes
 {{- end }}
 
 {{/*
+Non-empty if the chart should create the PrometheusRule. Auto needs the kind itself, because some
+collectors install only the CRDs of the monitors. It also needs the PodMonitors, because the rules select
+by their target labels. The value is absent after `helm upgrade --reuse-values` from an older chart.
+*/}}
+{{- define "operator.prometheusRule" -}}
+{{- $mode := .Values.monitoring.prometheusRule | default "Auto" -}}
+{{- $isServed := .Capabilities.APIVersions.Has "monitoring.coreos.com/v1/PrometheusRule" -}}
+{{- if or (eq $mode "Always") (and (eq $mode "Auto") $isServed (include "operator.podMonitors" .)) -}}
+yes
+{{- end -}}
+{{- end }}
+
+{{/* The labels of the PodMonitors and the PrometheusRule, by which a Prometheus selects them. */}}
+{{- define "operator.monitoringLabels" -}}
+{{ include "operator.labels" . }}
+{{- with .Values.monitoring.podMonitorLabels }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/*
 Non-empty when pods must leave their user and group IDs to the platform. Auto keeps the fixed IDs of an
 existing release, because a change restarts the pods of every cluster.
 */}}
@@ -79,4 +100,8 @@ seccompProfile: {type: RuntimeDefault}
 
 {{- define "operator.testNamespace" -}}
 {{- first (append .Values.watchNamespaces .Release.Namespace) -}}
+{{- end }}
+
+{{- define "operator.testCluster" -}}
+{{- .Values.test.cluster | default (printf "test-%s" (include "operator.fullname" .) | trunc 40 | trimSuffix "-") -}}
 {{- end }}

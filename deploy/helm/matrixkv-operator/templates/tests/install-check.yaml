@@ -3,10 +3,6 @@ helm.sh/hook: test
 helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end }}
 
-{{- define "operator.testCluster" -}}
-{{- .Values.test.cluster | default (printf "test-%s" (include "operator.fullname" .) | trunc 40 | trimSuffix "-") -}}
-{{- end }}
-
 {{/* The smallest possible cluster. The test deletes it and its volumes afterwards. */}}
 {{- define "operator.testSpec" -}}
 version: {{ .Values.image.tag | default .Chart.AppVersion | quote }}
