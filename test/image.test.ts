@@ -11,6 +11,7 @@ import { parseConfig } from '../src/node/config/config.ts';
 
 interface Service {
   readonly image: string;
+  readonly profiles?: readonly string[];
   readonly ports: readonly string[];
   readonly volumes: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -55,7 +56,9 @@ test('the build gets every file that it names', () => {
 
 test('Compose runs the published set-up: the nodes agree about each other and are where users look', () => {
   const published = planCluster({}, undefined).nodes;
-  const services = Object.entries(compose.services);
+  const services = Object.entries(compose.services).filter(
+    ([, { profiles }]) => profiles === undefined,
+  );
   assert.deepEqual(
     services.map(([name]) => name),
     published.map(({ name }) => name),

@@ -2,6 +2,9 @@
 #
 #   docker compose -f deploy/compose/docker-compose.yml up      Ctrl-C stops it; `down --volumes` deletes the data
 #
+# With `--profile monitoring` before `up` and `down`, it also runs Grafana on http://127.0.0.1:3000 and
+# Prometheus on http://127.0.0.1:9090.
+#
 # The first start builds the image. Set MATRIXKV_IMAGE to use an existing image instead.
 #
 # The nodes serve HTTP and gRPC on 127.0.0.1:8080 to 8083. They are reachable only from this machine, because
@@ -33,6 +36,12 @@ x-environment: &environment
   MATRIXKV_DISK_FULL_PERCENT: '98'
   MATRIXKV_DISK_EXHAUSTED_PERCENT: '99'
   MATRIXKV_BALLAST: '0'
+
+x-monitoring: &monitoring
+  profiles: [monitoring]
+  restart: unless-stopped
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
 
 services:
   node0:
@@ -77,8 +86,42 @@ services:
       MATRIXKV_HTTP: 0.0.0.0:8083
       MATRIXKV_HTTP_ADVERTISE: 127.0.0.1:8083
 
+  prometheus:
+    <<: *monitoring
+    image: prom/prometheus:v3.5.0
+    ports: ['127.0.0.1:9090:9090']
+    volumes:
+      - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ../helm/matrixkv-operator/files/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - prometheus:/prometheus
+
+  grafana:
+    <<: *monitoring
+    image: grafana/grafana:12.3.3
+    depends_on: [prometheus]
+    ports: ['127.0.0.1:3000:3000']
+    volumes:
+      - ./grafana-datasources.yml:/etc/grafana/provisioning/datasources/matrixkv.yml:ro
+      - ./grafana-dashboards.yml:/etc/grafana/provisioning/dashboards/matrixkv.yml:ro
+      - ../helm/matrixkv-operator/dashboards:/etc/grafana/dashboards:ro
+    environment:
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/matrixkv.json
+      # Viewing needs no login.
+      GF_AUTH_ANONYMOUS_ENABLED: 'true'
+      # By default, each of these features contacts a host on the internet.
+      GF_ANALYTICS_REPORTING_ENABLED: 'false'
+      GF_ANALYTICS_CHECK_FOR_UPDATES: 'false'
+      GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES: 'false'
+      GF_NEWS_NEWS_FEED_ENABLED: 'false'
+      GF_PLUGINS_PLUGIN_ADMIN_ENABLED: 'false'
+      GF_PLUGINS_PREINSTALL_DISABLED: 'true'
+      GF_PLUGINS_PUBLIC_KEY_RETRIEVAL_DISABLED: 'true'
+      GF_SECURITY_DISABLE_GRAVATAR: 'true'
+      GF_SNAPSHOTS_EXTERNAL_ENABLED: 'false'
+
 volumes:
   node0:
   node1:
   node2:
   node3:
+  prometheus:
