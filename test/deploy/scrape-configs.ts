@@ -119,6 +119,7 @@ function assertEmpty(fields: object): void {
   assert.deepEqual(Object.keys(fields), [], 'The PodMonitor has fields that are not translated');
 }
 
-function sanitize(labelName: string): string {
+/** Converts the name of a Kubernetes label to that of a Prometheus label. */
+export function sanitize(labelName: string): string {
   return labelName.replaceAll(/\W/g, '_');
 }

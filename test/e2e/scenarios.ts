@@ -7,6 +7,7 @@ export const SCENARIOS = {
   install: 'the chart installs, and a new cluster becomes ready',
   'from-release':
     'operator and nodes are upgraded from the previous release without a failed operation',
+  monitoring: 'Prometheus discovers and scrapes every pod, and no alert fires',
   failover: 'leadership fails over when the pod of a leader is deleted or killed',
   volume: 'the replicas of a lost volume are re-replicated',
   operators: 'only one of two operators leads, and the other takes over during a rollout',
@@ -31,6 +32,7 @@ export const SCENARIO_NAMES = Object.keys(SCENARIOS) as readonly ScenarioName[];
 export const CORE: readonly ScenarioName[] = [
   'install',
   'from-release',
+  'monitoring',
   'failover',
   'volume',
   'member',
