@@ -1,6 +1,7 @@
 // The alert rules. Each alert has a section in docs/operate/runbook.md, and cases in
 // test/monitoring/alert-cases.yaml. The rules cover every cluster in a Prometheus separately.
 
+import { ORDINARY_CODES } from '../../src/node/server/request-metrics.ts';
 import {
   ANY_NODE_METRIC,
   CLUSTER_LABELS,
@@ -74,12 +75,24 @@ function scrapeAlerts(): readonly Alert[] {
       summary: 'Prometheus does not scrape any node of a MatrixKV cluster.',
       description: `All nodes of ${CLUSTER_NAME} are down or missing from service discovery, so no other alert can fire for it.`,
     },
+    {
+      name: 'MatrixKVNodeRestarting',
+      severity: 'warning',
+      // A node that returns quickly after each crash resets the delay of every other alert.
+      when: [`max ${BY_NODE} (changes(${STARTS}[30m])) >= 3`],
+      summary: 'A MatrixKV node restarts repeatedly.',
+      description: `Node ${NODE_NAME} has restarted {{ $value }} times in half an hour.`,
+    },
   ];
 }
 
 function quorumAlerts(): readonly Alert[] {
   const leaderless = prophetGauge('matrixkv_prophet_shards_without_leader', EVERY_CLUSTER);
   const underReplicated = prophetGauge('matrixkv_prophet_shards_under_replicated', EVERY_CLUSTER);
+  const membersDown = prophetGauge('matrixkv_prophet_members', {
+    ...EVERY_CLUSTER,
+    where: 'state="down"',
+  });
   // The failure that takes a shard's quorum often takes Prophet's too. The nodes' own view then
   // counts, without their replica of Prophet's group.
   const leaderlessOnNode = `round((1 - matrixkv_raft_has_leader) * matrixkv_store_shards) - ignoring (role) matrixkv_node_role{role="prophet"}`;
@@ -114,6 +127,14 @@ function quorumAlerts(): readonly Alert[] {
       description: `Prophet receives no heartbeats from {{ $value }} of the stores of ${CLUSTER_NAME}.`,
     },
     {
+      name: 'MatrixKVProphetMemberDown',
+      severity: 'warning',
+      when: [`${acrossFailover(membersDown)} > 0 ${UNLESS_ROLLING}`],
+      for: '5m',
+      summary: "A member of MatrixKV's placement service is unreachable.",
+      description: `Prophet's leader cannot reach {{ $value }} of its members in ${CLUSTER_NAME}.`,
+    },
+    {
       name: 'MatrixKVProphetWithoutLeader',
       severity: 'critical',
       when: [`group ${BY_CLUSTER} (${ANY_NODE_METRIC}) ${unlessProphetLeads}`],
@@ -129,6 +150,7 @@ function resourceAlerts(): readonly Alert[] {
   const fsyncs = `sum by (${NODE_LABELS}, le) (rate(matrixkv_storage_wal_fsync_seconds_bucket[5m]))`;
   const requests = (where: string): string =>
     `sum ${BY_CLUSTER} (rate(matrixkv_requests_total${where}[5m]))`;
+  const failed = requests(`{code!~"${[...ORDINARY_CODES, 'OVERLOADED'].join('|')}"}`);
   return [
     {
       name: 'MatrixKVDiskFilling',
@@ -154,6 +176,15 @@ function resourceAlerts(): readonly Alert[] {
       for: '10m',
       summary: 'The disk of a MatrixKV node is slow.',
       description: `The 99th percentile of the WAL's fsync latency on ${NODE_NAME} is {{ $value | humanizeDuration }}.`,
+    },
+    {
+      name: 'MatrixKVRequestsFailing',
+      severity: 'critical',
+      // The symptom itself, because Prophet does not see every cause.
+      when: [`${failed} / ${requests('')} > 0.05`],
+      for: '10m',
+      summary: 'A MatrixKV cluster fails requests.',
+      description: `{{ $value | humanizePercentage }} of the requests to ${CLUSTER_NAME} fail with a server error.`,
     },
     {
       name: 'MatrixKVOverloaded',

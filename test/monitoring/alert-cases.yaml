@@ -97,6 +97,25 @@ tests:
       - {series: 'matrixkv_operator_leads{namespace="system",matrixkv_operator="op"}', values: 1x40}
     promql_expr_test: *silent
 
+  - name: MatrixKVNodeRestarting fires for a node that is back within a minute after each crash
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n1"}', values: 1x4 0 1x4 0 1x4 0 1x22}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n1"}', values: 0x4 stale 1x4 stale 2x4 stale 3x22}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVNodeRestarting",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVNodeRestarting is silent for an upgrade and its rollback, and for other programs
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n0"}', values: 0x4 1x4 2x30}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n1"}', values: 0x5 1x4 2x29}
+      - {series: 'process_start_time_seconds{instance="other"}', values: 0+1x40}
+    promql_expr_test: *silent
+
   - name: MatrixKVShardWithoutLeader fires for the affected cluster only
     interval: 1m
     input_series:
@@ -174,6 +193,7 @@ tests:
         eval_time: 13m
         exp_samples:
           - {labels: '{alertname="MatrixKVShardUnderReplicated",severity="warning",matrixkv_cluster="a"}', value: 1}
+          - {labels: '{alertname="MatrixKVNodeRestarting",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
 
   - name: MatrixKVShardUnderReplicated is silent during a long rolling restart
     interval: 1m
@@ -233,6 +253,32 @@ tests:
       - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n1"}', values: 0x4 1x35}
       - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n2"}', values: 0x8 1x31}
       - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n3"}', values: 0x12 1x27}
+    promql_expr_test: *silent
+
+  - name: MatrixKVProphetMemberDown fires for a member that is scraped but cut off from the others
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n1"}', values: 1x40}
+      - {series: 'up{matrixkv_cluster="a",instance="n2"}', values: 1x40}
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_members{matrixkv_cluster="a",instance="n0",state="up"}', values: 3 2x39}
+      - {series: 'matrixkv_prophet_members{matrixkv_cluster="a",instance="n0",state="down"}', values: 0 1x39}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVProphetMemberDown",severity="warning",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVProphetMemberDown is silent during a long rolling restart
+    interval: 1m
+    input_series:
+      - {series: 'up{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_members{matrixkv_cluster="a",instance="n0",state="down"}', values: 0 1x12 0x26}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n0"}', values: 0x0 1x39}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n1"}', values: 0x4 1x35}
+      - {series: 'process_start_time_seconds{matrixkv_cluster="a",instance="n2"}', values: 0x8 1x31}
     promql_expr_test: *silent
 
   - name: MatrixKVProphetWithoutLeader fires although a cluster of the same name has a leader
@@ -301,6 +347,29 @@ tests:
       - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="0.128"}', values: 0x40}
       - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="0.512"}', values: 0x9 1x30}
       - {series: 'matrixkv_storage_wal_fsync_seconds_bucket{matrixkv_cluster="a",instance="n1",le="+Inf"}', values: 0x9 1x30}
+    promql_expr_test: *silent
+
+  - name: MatrixKVRequestsFailing fires while Prophet sees no problem
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_prophet_view_ready{matrixkv_cluster="a",instance="n0"}', values: 1x40}
+      - {series: 'matrixkv_prophet_shards_without_leader{matrixkv_cluster="a",instance="n0"}', values: 0x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="OK"}', values: 0+90x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="TIMEOUT"}', values: 0+10x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="b",instance="n1",code="OK"}', values: 0+9000x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVRequestsFailing",severity="critical",matrixkv_cluster="a"}', value: 1}
+
+  - name: MatrixKVRequestsFailing is silent for a failover, and for the clients' own errors
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="OK"}', values: 0+100x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="TIMEOUT"}', values: 0x9 500x30}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="NOT_FOUND"}', values: 0+100x40}
+      - {series: 'matrixkv_requests_total{matrixkv_cluster="a",instance="n1",code="INVALID_ARGUMENT"}', values: 0+100x40}
     promql_expr_test: *silent
 
   - name: MatrixKVOverloaded fires although another cluster serves far more requests

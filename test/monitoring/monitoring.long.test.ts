@@ -11,13 +11,14 @@ import { openStorage } from '../../src/node/storage/open-storage.ts';
 import { findProgram } from '../deploy/programs.ts';
 import { storeIdOf } from '../process/cluster-views.ts';
 import { call, callJson } from '../process/http-calls.ts';
-import { until } from '../process/until.ts';
+import { pause, until } from '../process/until.ts';
 import { DashboardView } from './dashboard-view.ts';
 import { repeat, startLoad } from './load.ts';
 import { type MonitoredCluster, startMonitoredCluster } from './monitored-cluster.ts';
 import { ALERT_NAMES, PANELS } from './shipped-files.ts';
 
 const WAIT = { withinMs: 90_000, pollMs: 500 };
+const SCRAPE_MS = 1_000;
 const DEMO = { cluster: 'demo', namespace: 'kv' };
 const STORED_KEYS = Array.from({ length: 100 }, (_, index) => `stored-${index}`);
 const TILES = PANELS.filter(({ type }) => type === 'stat');
@@ -139,7 +140,10 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     await nodes.start(3, '--max-requests=1', '--disk-crowded-percent=1');
     await operator.stop();
     const urls = [solo.url(0), ...Array.from({ length: 8 }, () => nodes.url(3))];
-    const stop = repeat(() => Promise.allSettled(urls.map(write)));
+    const impatient = { method: 'PUT', body: 'value', headers: { 'x-timeout-ms': '50' } } as const;
+    const stop = repeat(() =>
+      Promise.allSettled([...urls.map(write), call(`${solo.url(0)}/v1/kv/load-1`, impatient)]),
+    );
     t.after(async () => {
       operator.start();
       await preload.slowSyncs(0, 0);
@@ -151,9 +155,11 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
       /^MatrixKVDiskFilling warning: The disk of node3 of cluster kv\/demo /,
       /^MatrixKVOverloaded warning: [\d.]+% of the requests to cluster kv\/demo /,
       /^MatrixKVSlowFsync warning: .* of cluster edge is [\d.]+m?s\.$/,
+      /^MatrixKVRequestsFailing critical: [\d.]+% of the requests to cluster edge /,
       /^MatrixKVOperatorNotReconciling warning: Operator system\/release /,
     ]);
     await untilShown({
+      Status: 'Requests failing (red)',
       'Disk space': 'Crowded (orange)',
       'Server errors': /^[\d.]+% \(red\)$/,
       'Replicas quarantined': /^[1-9]\d* \(orange\)$/,
@@ -181,9 +187,19 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     await callJson(drain, { method: 'DELETE' });
   });
 
-  test('a stopped node degrades the cluster', async () => {
-    await world.nodes.kill(2);
+  test('a stopped node degrades the cluster, and a crash loop fires its alert', async (t) => {
+    const { nodes, solo } = world;
+    await nodes.kill(2);
+    const crash = async (): Promise<void> => {
+      await solo.kill(0);
+      await solo.start(0);
+      await solo.untilReady([0], WAIT.withinMs);
+      await pause(SCRAPE_MS);
+    };
+    t.after(repeat(crash));
     await untilFiring([
+      /^MatrixKVNodeRestarting warning: .* of cluster edge has restarted \d+ times /,
+      /^MatrixKVProphetMemberDown warning: .* cannot reach 1 of its members in cluster kv\/demo\.$/,
       /^MatrixKVTargetAbsent warning: Scrapes of node2 fail in cluster kv\/demo\.$/,
       /^MatrixKVStoreDown warning: .* from 1 of the stores of cluster kv\/demo\.$/,
       /^MatrixKVShardUnderReplicated warning: \d+ shards of cluster kv\/demo /,

@@ -33,6 +33,8 @@ const CORRUPT = prophetGauge('matrixkv_prophet_damaged_replicas');
 const DRAINING = prophetGauge('matrixkv_prophet_stores', { where: 'state="draining"' });
 const DISK_LEVEL = `max(${select('matrixkv_node_disk_level', CLUSTER)})`;
 const SCRAPED = select(ANY_NODE_METRIC, CLUSTER);
+const FAILED_SHARE = `${rate(REQUESTS, { scope: CLUSTER, where: FAILED })} / ${rate(REQUESTS, { scope: CLUSTER })}`;
+const FAILED_SHARE_RED = 0.05;
 
 export function overview(): Dashboard {
   return dashboard({
@@ -61,6 +63,11 @@ function status(): Panel {
     },
     { text: 'Shards unavailable', color: 'red', query: `${LEADERLESS} > 0` },
     { text: 'Disk full', color: 'red', query: `${DISK_LEVEL} >= 2` },
+    {
+      text: 'Requests failing',
+      color: 'red',
+      query: `${FAILED_SHARE} >= ${FAILED_SHARE_RED} and on () ${SCRAPED}`,
+    },
     { text: 'Degraded', color: 'orange', query: problems.map((one) => `${one} > 0`).join(' or ') },
     {
       text: 'Node not scraped',
@@ -143,9 +150,9 @@ function requestTiles(): readonly Panel[] {
     tile('Server errors', {
       description:
         'The share of requests that the cluster failed. A missing key, a failed precondition and an invalid request do not count.',
-      ...orIdle(`${rate(REQUESTS, { scope, where: FAILED })} / ${all}`),
+      ...orIdle(FAILED_SHARE),
       unit: 'percentunit',
-      colors: { green: 0, orange: 0.001, red: 0.05 },
+      colors: { green: 0, orange: 0.001, red: FAILED_SHARE_RED },
     }),
     tile('Read latency, p99', { description: 'Of gets, scans and counts.', ...latency(READS) }),
     tile('Write latency, p99', {

@@ -25,6 +25,14 @@ groups:
           summary: Prometheus does not scrape any node of a MatrixKV cluster.
           description: All nodes of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} are down or missing from service discovery, so no other alert can fire for it.
           runbook: docs/operate/runbook.md#matrixkvtargetabsent
+      - alert: MatrixKVNodeRestarting
+        expr: max by (namespace, matrixkv_cluster, instance) (changes(process_start_time_seconds{matrixkv_cluster!=""}[30m])) >= 3
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKV node restarts repeatedly.
+          description: Node {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} has restarted {{ $value }} times in half an hour.
+          runbook: docs/operate/runbook.md#matrixkvnoderestarting
       - alert: MatrixKVShardWithoutLeader
         expr: |-
           last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards_without_leader and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0
@@ -55,6 +63,15 @@ groups:
           summary: A MatrixKV store sends no heartbeats.
           description: Prophet receives no heartbeats from {{ $value }} of the stores of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}.
           runbook: docs/operate/runbook.md#matrixkvstoredown
+      - alert: MatrixKVProphetMemberDown
+        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_members{state="down"} and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member of MatrixKV's placement service is unreachable.
+          description: Prophet's leader cannot reach {{ $value }} of its members in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}.
+          runbook: docs/operate/runbook.md#matrixkvprophetmemberdown
       - alert: MatrixKVProphetWithoutLeader
         expr: group by (namespace, matrixkv_cluster) (matrixkv_store_shards) unless on (namespace, matrixkv_cluster) (matrixkv_prophet_is_leader == 1 or matrixkv_prophet_shards > 0)
         for: 2m
@@ -91,6 +108,15 @@ groups:
           summary: The disk of a MatrixKV node is slow.
           description: The 99th percentile of the WAL's fsync latency on {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is {{ $value | humanizeDuration }}.
           runbook: docs/operate/runbook.md#matrixkvslowfsync
+      - alert: MatrixKVRequestsFailing
+        expr: sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total{code!~"OK|NOT_FOUND|PRECONDITION_FAILED|INVALID_ARGUMENT|TOO_LARGE|UNSUPPORTED|CANCELLED|SESSION_EXPIRED|OVERLOADED"}[5m])) / sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total[5m])) > 0.05
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: A MatrixKV cluster fails requests.
+          description: '{{ $value | humanizePercentage }} of the requests to cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} fail with a server error.'
+          runbook: docs/operate/runbook.md#matrixkvrequestsfailing
       - alert: MatrixKVOverloaded
         expr: sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total{code="OVERLOADED"}[5m])) / sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total[5m])) > 0.01
         for: 10m
