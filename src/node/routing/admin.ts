@@ -167,7 +167,8 @@ export class Admin implements AdminService {
       return await this.#options.router.split(key, context);
     } catch (error) {
       if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
-      const text = "The shard's leader runs an older release: upgrade all nodes first";
+      // An older follower rejects the operation too, instead of naming the leader.
+      const text = 'A store of the shard runs an older release: upgrade all nodes first';
       throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
     }
   }

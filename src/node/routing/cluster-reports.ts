@@ -55,6 +55,8 @@ interface Collected<Report> {
 
 /** Short, because the console polls these reports and a hanging node must not freeze it. */
 const CALL_TIMEOUT_MS = 750;
+/** The last time that a Date can hold. One later event would fail every response that has it. */
+const WALL_MS_MAX = 8.64e15;
 
 export class ClusterReports {
   readonly #options: ClusterReportsOptions;
@@ -73,7 +75,8 @@ export class ClusterReports {
       deadline,
       read: (response) => (response.case === 'events' ? response.value.events : undefined),
     });
-    const all = [...this.#options.reports.events(), ...reports.flat()];
+    const received = reports.flat().filter(({ wallMs }) => wallMs <= WALL_MS_MAX);
+    const all = [...this.#options.reports.events(), ...received];
     return { events: selectEvents(all, query), unreachable };
   }
 
