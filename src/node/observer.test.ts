@@ -72,6 +72,12 @@ test('metricsText() shows counters, gauges and histograms with their labels', as
   assert.match(text, /^process_resident_memory_bytes \d+/m);
 });
 
+test('no metric is a summary, which the OpenTelemetry Collector drops without a count', async () => {
+  const text = await observe('json').metricsText();
+  assert.match(text, /^matrixkv_node_event_loop_delay_seconds\{quantile="0.99"\} /m);
+  assert.doesNotMatch(text, /^# TYPE \w+ summary$/m);
+});
+
 test('metrics refuse unknown names, other types and other labels at once', () => {
   const { metrics } = observe('json').observer;
   assert.throws(() => metrics.count('matrixkv_surprise_total'), /is not defined for this program/);

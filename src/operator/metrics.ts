@@ -90,7 +90,7 @@ export const OPERATOR_METRICS: MetricTable = {
     help: 'Log lines dropped because standard output was blocked or failed.',
   },
   [LOOP_DELAY]: {
-    type: 'summary',
+    type: 'untyped',
     help: 'Event loop delay since the last scrape: median, 99th percentile and maximum.',
     labels: { quantile: ['0.5', '0.99', '1'] },
   },

@@ -3,8 +3,11 @@
 export type MetricTable = Readonly<Record<string, MetricDefinition>>;
 
 export interface MetricDefinition {
-  /** A summary is a set of quantiles that the program computes, and records like a gauge. */
-  readonly type: 'counter' | 'gauge' | 'histogram' | 'summary';
+  /**
+   * `untyped` is for quantiles that the program computes. promtool rejects a gauge with the label
+   * `quantile`, and the OpenTelemetry Collector drops a summary that has no count.
+   */
+  readonly type: 'counter' | 'gauge' | 'histogram' | 'untyped';
   /** For the reader of a dashboard. */
   readonly help: string;
   /**

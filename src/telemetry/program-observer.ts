@@ -26,7 +26,7 @@ export interface ObserverOptions {
   readonly format: 'auto' | 'json' | 'pretty';
   /** All metrics of the program. Using any other name fails an assertion. */
   readonly metrics: MetricTable;
-  /** The summary in `metrics` that reports event loop delay. It has the label `quantile`. */
+  /** The metric in `metrics` that reports event loop delay. It has the label `quantile`. */
   readonly loopDelayMetric: string;
   /** The counter in `metrics` for log lines that could not be written. */
   readonly droppedLinesMetric: string;
@@ -159,7 +159,7 @@ function withReadableErrors(fields: Fields): Fields {
 /**
  * Registers the default metrics (memory, CPU, garbage collection), which are read at each scrape.
  * prom-client's event loop sampling would wake an idle process 100 times per second and count the
- * interval as delay. It is therefore slowed down and its metrics are replaced by our own summary.
+ * interval as delay. It is therefore slowed down and its metrics are replaced by our own.
  */
 function collectProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 60_000 });

@@ -18,7 +18,7 @@ export const PROCESS_METRICS: MetricTable = {
     help: '1 while /readyz succeeds, and 0 while the node is starting or stopping or cannot serve.',
   },
   matrixkv_node_event_loop_delay_seconds: {
-    type: 'summary',
+    type: 'untyped',
     help: 'Event loop delay since the last scrape: median, 99th percentile and maximum.',
     labels: { quantile: ['0.5', '0.99', '1'] },
   },
