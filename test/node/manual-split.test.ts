@@ -65,3 +65,15 @@ test('a split continues on the new leader when the old one is killed', async () 
   await cluster.run(5000);
   assert.deepEqual(startsOf(await adminOf(cluster, name).shards()), ['', 'm']);
 });
+
+test('a split on the leader fails at its deadline while Prophet has no quorum', async () => {
+  const cluster = await NodeCluster.start(6, {
+    configOf: (name) => ({ roles: { isProphet: name <= 'n3', isData: name > 'n3' } }),
+  });
+  const { node, clock } = await cluster.leader();
+  for (const name of ['n1', 'n2']) cluster.kill(name);
+  const deadline = clock.now() + 500;
+  const split = node.admin.split(Buffer.from('m'), { deadline });
+  await cluster.settle(assert.rejects(split, { code: 'TIMEOUT', outcome: 'unknown' }));
+  assert.ok(clock.now() < deadline + 100, `${clock.now() - deadline} simulated ms late`);
+});

@@ -163,7 +163,8 @@ async function execute(
       return { result: { case: 'batch', value } };
     }
     case 'split': {
-      const value = await store.split({ ...address, key: checkedKey(operation.value.key) });
+      const key = checkedKey(operation.value.key);
+      const value = await store.split({ ...address, key }, deadline);
       return { result: { case: 'split', value } };
     }
     case undefined:

@@ -137,7 +137,7 @@ export function splitCall(key: Uint8Array): ShardCall<SplitOutcome> {
   return {
     key,
     isWrite: true,
-    runLocally: (store, address) => store.split({ ...address, key }),
+    runLocally: (store, address, deadline) => store.split({ ...address, key }, deadline),
     toRequest: (address) => ({
       case: 'shard',
       value: { ...address, operation: { case: 'split', value: { key } } },

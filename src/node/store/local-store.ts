@@ -139,7 +139,7 @@ export interface LocalStore {
   /** Counts a bounded number of keys in one shard. `next` has the same meaning as in `scan`. */
   count(request: ShardCount, deadline: number): Promise<CountResult>;
   /** Splits the shard at the key, unless it starts there. Resolves once the split is applied. */
-  split(request: ShardSplit): Promise<SplitOutcome>;
+  split(request: ShardSplit, deadline: number): Promise<SplitOutcome>;
 
   /** The initialised user shards with a local replica, in key order. */
   shards(): readonly LocalShard[];

@@ -52,7 +52,7 @@ import type {
   ShardWrite,
   SplitOutcome,
 } from '../local-store.ts';
-import type { Splitter } from '../splits/splitter.ts';
+import type { SplitAttempt, Splitter } from '../splits/splitter.ts';
 import type { StoreContext } from '../store-context.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
@@ -118,11 +118,20 @@ export class Requests {
     });
   }
 
-  async split({ shardId, generation, key }: ShardSplit): Promise<SplitOutcome> {
+  async split({ shardId, generation, key }: ShardSplit, deadline: number): Promise<SplitOutcome> {
     const replica = this.#leaderAt({ shardId, generation, range: pointRange(key) });
     if (equalBytes(key, replica.meta.start)) return { shardId, leftShardId: NO_ID };
+    const { clock, splitter } = this.#options;
+    const { promise, resolve, reject } = Promise.withResolvers<SplitAttempt>();
+    // The split continues after the deadline, so its outcome is unknown.
+    const timer = clock.after(Math.max(0, deadline - clock.now()), () => {
+      const text = `The split of shard ${shardId} still waits for its scan, Prophet or a quorum`;
+      reject(new MatrixError('TIMEOUT', text));
+    });
     // The key is copied, because it outlives the frame that it arrived in.
-    const attempt = await this.#options.splitter.splitAt(replica, [Uint8Array.from(key)]);
+    splitter.splitAt(replica, [Uint8Array.from(key)]).then(resolve, reject);
+    const attempt = await promise;
+    timer.cancel();
     if (attempt.type === 'done') return { shardId, leftShardId: attempt.created[0] ?? NO_ID };
     if (attempt.type === 'failed') throw attempt.error;
     throw new MatrixError('EPOCH_NOT_MATCH', `Shard ${shardId} changed before it could be split`);
