@@ -48,8 +48,10 @@ test('the build gets every file that it names', () => {
   const script = read('scripts/build-image-app.ts');
   const copied = /COPIED = \[([^\]]+)\]/.exec(script)?.[1]?.match(/[^', ]+/g) ?? [];
   assert.ok(copied.length > 0);
+  const scripts: readonly string[] = script.match(/scripts\/[\w-]+\.js/g) ?? [];
+  assert.ok(scripts.includes('scripts/build-console.js'));
   assert.deepEqual(
-    copied.filter((path) => !kept.includes(path)),
+    [...copied, ...scripts].filter((path) => !kept.includes(path)),
     [],
   );
 });

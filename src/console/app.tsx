@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { EVENTS, SHARDS, TOPOLOGY, TRAFFIC } from './api/cluster-api.ts';
 import { NodePage, NodesPage } from './cluster/node-pages.tsx';
 import { ShardPage, ShardsPage } from './cluster/shard-pages.tsx';
-import { currentHealth, HealthBanner } from './health-banner.tsx';
+import { HealthBanner, useHealth } from './health-banner.tsx';
 import { KeysPage } from './keys/keys-page.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { Empty, PageHeader, Pending, Status } from './ui/elements.tsx';
@@ -50,7 +50,7 @@ export function App() {
     <SessionContext.Provider value={{ topology, shards, traffic, events, theme, report }}>
       <TopBar section={route.section} onToggleTheme={toggleTheme} />
       <main ref={main} tabIndex={-1}>
-        {(route.section === '' || topology.error) && <HealthBanner topology={topology} />}
+        {(route.section === '' || topology.error) && <HealthBanner />}
         <Page key={page} route={route} />
       </main>
       <output class="toast">{toast?.message}</output>
@@ -60,6 +60,7 @@ export function App() {
 
 function TopBar({ section, onToggleTheme }: { section: string; onToggleTheme: () => void }) {
   const { topology, theme } = useSession();
+  const health = useHealth();
   const other = theme === 'dark' ? 'light' : 'dark';
   return (
     <header class="top-bar">
@@ -75,7 +76,7 @@ function TopBar({ section, onToggleTheme }: { section: string; onToggleTheme: ()
           </a>
         ))}
       </nav>
-      <Status {...currentHealth(topology)} />
+      <Status {...health} />
       <button type="button" aria-label={`Switch to the ${other} theme`} onClick={onToggleTheme}>
         <Icon name={other} />
       </button>

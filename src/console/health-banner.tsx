@@ -3,11 +3,13 @@
 import { hasCode } from './api/request.ts';
 import { formatClock } from './model/format.ts';
 import { type Health, healthOf, unknownHealth } from './model/health.ts';
-import type { Topology } from './model/nodes.ts';
-import type { Live } from './ui/hooks.ts';
+import { recentErrorShare } from './model/traffic.ts';
 import { Icon } from './ui/icon.tsx';
+import { useSession } from './ui/session.ts';
 
-export function currentHealth({ data, error, isStale }: Live<Topology>): Health {
+export function useHealth(): Health {
+  const { topology, traffic } = useSession();
+  const { data, error, isStale, updatedAtMs = 0 } = topology;
   if (hasCode(error, 'UNREACHABLE')) {
     return unknownHealth('the node that serves this console is unreachable');
   }
@@ -15,12 +17,14 @@ export function currentHealth({ data, error, isStale }: Live<Topology>): Health 
     return unknownHealth('Prophet has no leader, or this node cannot reach it');
   }
   if (error !== undefined) return unknownHealth(`the status request failed (${error.message})`);
-  return data === undefined || isStale ? unknownHealth('the status is loading') : healthOf(data);
+  if (data === undefined || isStale) return unknownHealth('the status is loading');
+  const errorShare = traffic.data && !traffic.isStale ? recentErrorShare(traffic.data) : 0;
+  return healthOf(data, { timeMs: updatedAtMs, errorShare });
 }
 
-export function HealthBanner({ topology }: { topology: Live<Topology> }) {
-  const { tone, verdict, causes } = currentHealth(topology);
-  const { isStale, updatedAtMs } = topology;
+export function HealthBanner() {
+  const { tone, verdict, causes } = useHealth();
+  const { isStale, updatedAtMs } = useSession().topology;
   return (
     <div class={`health ${tone}`}>
       <Icon name={tone} />

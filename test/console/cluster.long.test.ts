@@ -36,11 +36,8 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
       launchBrowser(),
       buildConsole(),
     ]);
-    const output = await cluster.start('--shard-capacity', '1KiB');
-    ({ page, violations } = await openTab(
-      browser,
-      must(/http:\S+\/console\//.exec(output)?.[0], output),
-    ));
+    await cluster.start('--shard-capacity', '1KiB');
+    ({ page, violations } = await openTab(browser, `${cluster.url(0)}/console/`));
   });
   afterEach(() => assert.deepEqual(violations.splice(0), []));
   after(() => Promise.all([browser?.close(), cluster?.close()]));
@@ -75,6 +72,10 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
       return colors.filter((color) => color === `${wanted}ff`).length;
     }, `--cell-${kind}`);
   }
+
+  test('is at the address that the cluster prints', () => {
+    assert.ok(cluster.output().includes(`Web console: ${page.url()}`), cluster.output());
+  });
 
   test('shows a new cluster as healthy, and without keys', async () => {
     await untilText(page, 'The cluster is healthy: 4 nodes are up');
@@ -166,14 +167,17 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
     assert.equal(await pixelsOf(name, 'offline'), 0);
     assert.ok((await pixelsOf(name, 'leader')) + (await pixelsOf(name, 'follower')) > 0);
     await cluster.kill(name);
-    await untilText(page, new RegExp(`degraded: ${name} is (unreachable|disconnected|down)`));
-    const isMoving = page.locator('.mark.added').first().waitFor({ state: 'attached' });
-    assert.ok((await pixelsOf(name, 'offline')) > 0);
-    await isMoving;
+    await until(
+      { what: 'its replicas are offline', withinMs: PATIENCE_MS, pollMs: 250 },
+      async () => ((await pixelsOf(name, 'offline')) > 0 ? '' : 'an offline cell'),
+    );
+    await page.locator('.mark.added').first().waitFor({ state: 'attached' });
     await untilText(page, `The cluster is degraded: ${name} is down.`);
     await page.getByRole('img', { name: `${name}: 0 replicas` }).waitFor();
     await untilText(card(page, 'Events'), /Replaced the replica of shard \d+/);
     await untilText(card(page, 'Throughput'), `without ${name}`);
+    await click(page, 'Warnings');
+    await untilText(card(page, 'Events'), `(${name}) is down`);
   });
 
   test('has no accessibility violations on any page', async () => {
@@ -190,7 +194,7 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
     }
   });
 
-  test('drains a node and cancels the drain, by keyboard', async () => {
+  test('confirms a drain by keyboard, and shows why the cluster rejects it', async () => {
     // The drain cannot finish, because the only spare store is down.
     await openNode('node0');
     await page.getByRole('heading', { name: 'node0' }).waitFor();
@@ -198,18 +202,16 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
     await page.getByRole('dialog', { name: 'Drain node0?' }).waitFor();
     await page.keyboard.press('Escape');
     await page.locator('dialog').waitFor({ state: 'detached' });
-    assert.ok((await stores()).every(({ state }) => state !== 'draining'));
-    for (const key of ['Enter', 'Tab', 'Enter']) {
-      await page.keyboard.press(key);
-      if (key === 'Enter') await page.locator('dialog, output:not(:empty)').first().waitFor();
-    }
-    await untilText(page, 'The drain is waiting');
-    await click(page, 'Cancel drain');
-    await confirm(page, { button: 'Return to service', result: 'node0 is back in service' });
-    assert.ok((await stores()).every(({ state }) => state !== 'draining'));
+    // The focus has returned to the button.
+    await page.keyboard.press('Enter');
+    await page.getByRole('dialog').waitFor();
+    const response = page.waitForResponse(/\/drain$/);
+    for (const key of ['Tab', 'Enter']) await page.keyboard.press(key);
+    await untilText(page.getByRole('alert'), (await (await response).json()).error);
+    await click(page, 'Cancel');
   });
 
-  test('decommissions a node, and shows why the cluster rejects the next drain', async () => {
+  test('decommissions a node', async () => {
     assert.equal((await cluster.local('start', stopped.name)).code, 0);
     await follow(page, 'Overview');
     await untilText(page, 'The cluster is healthy: 4 nodes are up');
@@ -217,12 +219,28 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
     await click(page, 'Drain');
     await confirm(page, { button: 'Drain', result: 'node3 is draining' });
     await untilText(page.locator('.page-header'), 'Removed');
-    await openNode('node0');
-    await click(page, 'Drain');
-    const response = page.waitForResponse(/\/drain$/);
-    await click(page.getByRole('dialog'), 'Drain');
-    await untilText(page.getByRole('alert'), (await (await response).json()).error);
-    await click(page, 'Cancel');
+  });
+
+  test('does not poll while its tab is hidden', async () => {
+    const { page: tab } = await openTab(browser, `${cluster.url(0)}/console/`);
+    await untilText(tab, 'The cluster is healthy');
+    // Headless Chromium never hides a tab.
+    const setHidden = (value: boolean) =>
+      tab.evaluate((isHidden) => {
+        Object.defineProperty(document, 'hidden', { value: isHidden, configurable: true });
+        document.dispatchEvent(new Event('visibilitychange'));
+      }, value);
+    await setHidden(true);
+    await page.waitForRequest('**/v1/cluster');
+    let polls = 0;
+    tab.on('request', (request) => {
+      if (request.url().endsWith('/v1/cluster')) polls += 1;
+    });
+    // The visible tab serves as the clock.
+    for (let round = 0; round < 2; round += 1) await page.waitForRequest('**/v1/cluster');
+    assert.equal(polls, 0);
+    await Promise.all([tab.waitForRequest('**/v1/cluster'), setHidden(false)]);
+    await tab.close();
   });
 
   test('says that a page, node or shard does not exist', async () => {

@@ -117,6 +117,19 @@ describe('The packed package', () => {
     );
   });
 
+  test('serves the web console', async () => {
+    const html = await (await fetch(`${cluster.url(0)}/console/`)).text();
+    const files = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, name]) => name);
+    assert.deepEqual(files, ['icon.svg', 'console.css', 'console.js']);
+    for (const name of files) {
+      assert.equal(
+        (await fetch(`${cluster.url(0)}/console/${name}`, { method: 'HEAD' })).status,
+        200,
+        name,
+      );
+    }
+  });
+
   test('contains every declaration file that another one imports', async () => {
     const home = join(directory, 'node_modules', 'matrixkv');
     const missing: string[] = [];

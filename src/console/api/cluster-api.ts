@@ -1,6 +1,7 @@
 // What the console polls about the cluster, and the administrative actions.
 
 import { type Bytes, toBase64 } from '../model/bytes.ts';
+import { mergeEvents } from '../model/events.ts';
 import { type Topology, topologyOf } from '../model/nodes.ts';
 import type { PollSource } from '../model/poller.ts';
 import type { Cluster, ClusterEvent, Safety, Shard, Stats, Store } from '../model/responses.ts';
@@ -17,17 +18,18 @@ export interface ShardList {
 
 /** Short, so that the console soon reports a Prophet without a leader. */
 const POLL = { timeoutMs: 3_000 };
-const EVENTS_MAX = 200;
 const CHANGE_SHOWN_MS = 4_000;
 const CHANGES_MAX = 300;
 
 export const TOPOLOGY: PollSource<Topology> = {
-  async load() {
+  async load(previous) {
     const [cluster, { stores }] = await Promise.all([
       request<Cluster>('cluster', POLL),
       request<{ stores: Store[] }>('stores', POLL),
     ]);
-    return topologyOf(cluster, stores);
+    const isElected = previous && previous.cluster.prophet.term !== cluster.prophet.term;
+    const electedAtMs = isElected ? Date.now() : previous?.electedAtMs;
+    return { ...topologyOf(cluster, stores), electedAtMs };
   },
   // Prophet visits every shard for both responses.
   intervalMs: (topology) => Math.max(1_000, (topology?.cluster.shards ?? 0) / 2),
@@ -52,14 +54,10 @@ export const TRAFFIC: PollSource<Traffic> = {
   intervalMs: (traffic) => Math.max(1_000, 100 * (traffic?.stats.nodes.length ?? 0)),
 };
 
-/** Newest first. Keeps the events of a member of Prophet that has stopped since. */
 export const EVENTS: PollSource<readonly ClusterEvent[]> = {
-  async load(previous = []) {
-    const { events } = await request<{ events: ClusterEvent[] }>('events?limit=100', POLL);
-    const all = [...events.toReversed(), ...previous];
-    const unique = new Map(all.map((event) => [`${event.id} ${event.time}`, event]));
-    const sorted = [...unique.values()].sort((a, b) => Date.parse(b.time) - Date.parse(a.time));
-    return sorted.slice(0, EVENTS_MAX);
+  async load(known = []) {
+    const { events } = await request<{ events: ClusterEvent[] }>('events?limit=300', POLL);
+    return mergeEvents({ known, received: events.toReversed() });
   },
   intervalMs: () => 2_000,
 };

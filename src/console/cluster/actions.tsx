@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { setDraining, splitAt, transferLeader } from '../api/cluster-api.ts';
 import { countOf } from '../model/format.ts';
 import { parseKey } from '../model/key-notation.ts';
-import { storeName, type Topology } from '../model/nodes.ts';
+import { isOffline, storeName, type Topology } from '../model/nodes.ts';
 import type { Shard, Store } from '../model/responses.ts';
 import { holdsKey, roleOf } from '../model/shards.ts';
 import { ActionDialog } from '../ui/action-dialog.tsx';
@@ -29,8 +29,8 @@ export function DrainAction({ store }: { store: Store }) {
         <ActionDialog title={`Drain ${store.name}?`} confirm="Drain" kind="danger" {...shared}>
           <p>
             Prophet moves {countOf(store.shards, 'replica')} to other stores, and then{' '}
-            <strong>removes store {store.id} permanently</strong>. You can cancel the drain only
-            while the store has replicas.
+            <strong>removes store {store.id} permanently</strong>. You can cancel the drain until
+            then.
           </p>
         </ActionDialog>
       )}
@@ -49,10 +49,17 @@ export function DrainAction({ store }: { store: Store }) {
 
 export function TransferAction({ shard, topology }: { shard: Shard; topology: Topology }) {
   const [storeId, setStoreId] = useState<number>();
-  const followers = shard.replicas.filter((replica) => roleOf(shard, replica) === 'follower');
+  const followers = shard.replicas.flatMap((replica) => {
+    const node = topology.byStoreId.get(replica.storeId);
+    return roleOf(shard, replica) === 'follower' && node && !isOffline(node)
+      ? [replica.storeId]
+      : [];
+  });
+  // The selection stays listed if the replicas change, so the dialog shows what it will send.
+  const options = [...new Set([...followers, storeId ?? 0])];
   return (
     <>
-      <Button disabled={followers.length === 0} onClick={() => setStoreId(followers[0]?.storeId)}>
+      <Button disabled={followers.length === 0} onClick={() => setStoreId(followers[0])}>
         Transfer leader
       </Button>
       {storeId !== undefined && (
@@ -72,9 +79,9 @@ export function TransferAction({ shard, topology }: { shard: Shard; topology: To
               value={storeId}
               onChange={(event) => setStoreId(Number(event.currentTarget.value))}
             >
-              {followers.map((replica) => (
-                <option key={replica.storeId} value={replica.storeId}>
-                  {storeName(topology, replica.storeId)}
+              {options.map((id) => (
+                <option key={id} value={id}>
+                  {storeName(topology, id)}
                 </option>
               ))}
             </select>

@@ -1,8 +1,10 @@
 // The log of what Prophet did and why.
 
+import { useMemo, useState } from 'preact/hooks';
+import { eventKey, withoutFinishedStarts } from '../model/events.ts';
 import { formatClock } from '../model/format.ts';
 import type { ClusterEvent } from '../model/responses.ts';
-import { Card, Empty, Pending } from '../ui/elements.tsx';
+import { Card, Choice, Empty, Pending } from '../ui/elements.tsx';
 import { Icon, type IconName } from '../ui/icon.tsx';
 import { useSession } from '../ui/session.ts';
 
@@ -12,28 +14,28 @@ const ICONS: Readonly<Record<string, IconName>> = {
   'operation-started': 'move',
   'operation-finished': 'done',
 };
+const SHOWN_MAX = 100;
 
-export function EventLog({ filter = () => true }: { filter?: (event: ClusterEvent) => boolean }) {
+export function EventLog({ filter }: { filter?: (event: ClusterEvent) => boolean }) {
   const { data, error, isStale } = useSession().events;
-  const events = data?.filter(filter);
+  const [view, setView] = useState<'All' | 'Warnings'>('All');
+  const items = useMemo(
+    () =>
+      withoutFinishedStarts(data ?? [])
+        .filter(
+          (event) => (view === 'All' || event.severity === 'warning') && (filter?.(event) ?? true),
+        )
+        .slice(0, SHOWN_MAX)
+        .map((event) => <EventItem key={eventKey(event)} event={event} />),
+    [data, view, filter],
+  );
+  const choice = (
+    <Choice label="Severity" options={['All', 'Warnings']} value={view} onChange={setView} />
+  );
+  const empty = <Empty title={view === 'All' ? 'No recent events' : 'No recent warnings'} />;
   return (
-    <Card
-      title="Events"
-      class="events"
-      aside="Newest first"
-      isStale={isStale && data !== undefined}
-    >
-      {events === undefined && <Pending error={error} />}
-      {events?.length === 0 && (
-        <Empty title="No recent events">Splits, moves and repairs appear here.</Empty>
-      )}
-      {events !== undefined && events.length > 0 && (
-        <ol>
-          {events.map((event) => (
-            <EventItem key={`${event.id} ${event.time}`} event={event} />
-          ))}
-        </ol>
-      )}
+    <Card title="Events" class="events" aside={choice} isStale={isStale && data !== undefined}>
+      {items.length > 0 ? <ol>{items}</ol> : data ? empty : <Pending error={error} />}
     </Card>
   );
 }
@@ -46,13 +48,13 @@ function EventItem({ event }: { event: ClusterEvent }) {
     <li class={severity === 'warning' ? 'warning' : undefined}>
       <Icon name={severity === 'warning' ? 'warning' : icon} />
       <div>
+        <time dateTime={time} title={time}>
+          {formatClock(Date.parse(time))}
+        </time>
         {severity === 'warning' && <span class="visually-hidden">Warning: </span>}
         <a href={shardId ? `#/shards/${shardId}` : other}>{message}</a>
         {reason && <p>{reason}</p>}
       </div>
-      <time dateTime={time} title={time}>
-        {formatClock(Date.parse(time))}
-      </time>
     </li>
   );
 }

@@ -6,7 +6,7 @@ import { formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { safetyOf } from '../api/cluster-api.ts';
 import { countOf, formatCount } from '../model/format.ts';
 import type { ClusterNode, Topology } from '../model/nodes.ts';
-import type { Store } from '../model/responses.ts';
+import type { ClusterEvent, Store } from '../model/responses.ts';
 import { Card, Empty, Facts, Notice, PageHeader, Pending, Status } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';
@@ -57,6 +57,9 @@ export function NodePage({ id, topology }: { id: string; topology: Topology }) {
   const held = session.shards.data?.shards.filter(({ replicas }) =>
     replicas.some(({ storeId }) => storeId === store?.id),
   );
+  // An event has the id of only one store, although a move involves two.
+  const isAboutNode = ({ storeId, message }: ClusterEvent): boolean =>
+    (store !== undefined && storeId === store.id) || message.split(/[ ()]/).includes(node.name);
   const facts = {
     Prophet: prophetRole(node) || 'Not a member',
     'Peer address': store?.address ?? member?.address,
@@ -81,11 +84,7 @@ export function NodePage({ id, topology }: { id: string; topology: Topology }) {
             )}
           </Card>
         )}
-        <EventLog
-          filter={({ storeId, type }) =>
-            store ? storeId === store.id : type === 'prophet-elected'
-          }
-        />
+        <EventLog filter={isAboutNode} />
       </div>
     </>
   );

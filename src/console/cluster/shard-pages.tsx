@@ -98,7 +98,7 @@ export function ShardPage({ id, topology }: { id: string; topology: Topology }) 
         <TransferAction shard={shard} topology={topology} />
         <SplitAction shard={shard} />
       </PageHeader>
-      <div class="detail">
+      <div class="detail shard">
         <Card title="Details" isStale={isStale}>
           <Facts facts={facts} />
         </Card>

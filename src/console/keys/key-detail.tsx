@@ -1,6 +1,6 @@
 // One key with its value, and the actions on it.
 
-import { useCallback, useMemo, useState } from 'preact/hooks';
+import { useCallback, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { deleteKey, type Entry, readKey } from '../api/keys-api.ts';
 import { hasCode } from '../api/request.ts';
 import { parseKey } from '../model/key-notation.ts';
@@ -28,6 +28,8 @@ export function KeyDetail({ name, revision, onChange }: KeyDetailProps) {
   } = useLoad(useCallback(async () => await readKey(parseKey(name)), [name, revision]));
   // A dialog keeps the version that the user saw when opening it.
   const [dialog, setDialog] = useState<{ action: 'edit' | 'delete'; entry: Entry }>();
+  // On a narrow screen, the value is above the list.
+  useLayoutEffect(() => scrollTo(0, 0), []);
   const close = (): void => {
     setDialog(undefined);
     onChange();

@@ -26,21 +26,32 @@ const CASES: readonly (readonly [Parameters<typeof sampleTopology>[0], string, s
   [{ stores: [{ diskLevel: 'full' }] }, 'critical', 'node1 is out of disk space for writes'],
   [{ cluster: { shardsWithoutLeader: 1 } }, 'critical', '1 shard has no leader'],
   [
-    { cluster: { prophet: { leader: 'node1', members: [{ ...member, isUp: false }] } } },
+    { cluster: { prophet: { leader: 'node1', term: 1, members: [{ ...member, isUp: false }] } } },
     'warning',
     'prophet-0 is unreachable',
   ],
+  [{ cluster: { bootstrapped: false } }, 'warning', 'it has 3 stores and waits for more'],
   [
-    { cluster: { bootstrapped: false } },
-    'warning',
-    'it waits for more stores, with 3 stores registered',
+    { cluster: { prophet: { leader: '', term: 1, members: [] } } },
+    'neutral',
+    'Prophet has no leader',
   ],
-  [{ cluster: { prophet: { leader: '', members: [] } } }, 'neutral', 'Prophet has no leader'],
 ];
 
 for (const [changes, tone, causes] of CASES) {
   test(`healthOf() is ${tone} when ${causes}`, () => {
-    const health = healthOf(sampleTopology(changes));
+    const health = healthOf(sampleTopology(changes), { timeMs: 0, errorShare: 0.04 });
     assert.deepEqual([health.tone, health.causes], [tone, causes]);
   });
 }
+
+test('healthOf() reports failing requests although all nodes are up', () => {
+  const { tone, causes } = healthOf(sampleTopology(), { timeMs: 0, errorShare: 0.3 });
+  assert.deepEqual([tone, causes], ['warning', '30 % of the requests fail']);
+});
+
+test('healthOf() gives the shards time to report to a new leader of Prophet', () => {
+  const topology = { ...sampleTopology({ cluster: { shardsWithoutLeader: 1 } }), electedAtMs: 0 };
+  const tones = [2_999, 3_000].map((timeMs) => healthOf(topology, { timeMs, errorShare: 0 }).tone);
+  assert.deepEqual(tones, ['neutral', 'critical']);
+});

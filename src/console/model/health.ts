@@ -16,21 +16,32 @@ export interface Health {
 }
 
 const NAMED_NODES_MAX = 3;
+const ERROR_SHARE_MAX = 0.05;
+/** A new leader of Prophet counts every shard as leaderless until the shard has reported. */
+const REPORTS_MS = 3_000;
 
-export function healthOf(topology: Topology): Health {
-  const { cluster, nodes } = topology;
+export function healthOf(
+  topology: Topology,
+  { timeMs, errorShare }: { readonly timeMs: number; readonly errorShare: number },
+): Health {
+  const { cluster, nodes, electedAtMs = -Infinity } = topology;
   if (cluster.prophet.leader === '') return unknownHealth('Prophet has no leader');
+  if (cluster.shardsWithoutLeader > 0 && timeMs - electedAtMs < REPORTS_MS) {
+    return unknownHealth("Prophet's new leader is waiting for the shards to report");
+  }
   const present = nodes.filter(({ state }) => state !== 'removed');
   if (!cluster.bootstrapped) {
     const stores = countOf(present.filter(({ store }) => store !== undefined).length, 'store');
-    const causes = `it waits for more stores, with ${stores} registered`;
+    const causes = `it has ${stores} and waits for more`;
     return { tone: 'warning', label: 'Starting', verdict: 'The cluster is starting', causes };
   }
-  const [outages, risks] = [outagesOf(topology), risksOf(topology)];
+  const errors =
+    errorShare >= ERROR_SHARE_MAX ? [`${Math.round(100 * errorShare)} % of the requests fail`] : [];
+  const [outages, risks] = [outagesOf(topology), [...risksOf(topology), ...errors]];
   const drains = subjects(present, 'draining', ({ state }) => state === 'draining');
   const causes = formatList([...outages, ...risks, ...drains]);
   if (outages.length > 0) {
-    return { tone: 'critical', label: 'Impaired', verdict: 'Some keys are unavailable', causes };
+    return { tone: 'critical', label: 'Impaired', verdict: 'Requests may fail', causes };
   }
   if (risks.length > 0) {
     return { tone: 'warning', label: 'Degraded', verdict: 'The cluster is degraded', causes };
@@ -47,7 +58,7 @@ export function unknownHealth(causes: string): Health {
   return { tone: 'neutral', label: 'Unknown', verdict: 'The health is unknown', causes };
 }
 
-/** Problems that make requests fail. */
+/** Problems that can make requests fail. */
 function outagesOf({ cluster, nodes }: Topology): readonly string[] {
   const isFull = ({ store, state }: ClusterNode): boolean =>
     store !== undefined && state !== 'removed' && rejectsWrites(store.diskLevel);

@@ -19,7 +19,7 @@ export interface Box {
   readonly height: number;
 }
 
-const LINE = { pitchXMin: 9, pitchXMax: 56, pitchY: 30 };
+const LINE = { pitchXMin: 8, pitchXMax: 104, pitchY: 30 };
 /** The sizes of square cells, for shards that do not fit on one line. */
 const PITCHES = [14, 11, 8, 6, 5];
 const PITCH_MIN = 4;

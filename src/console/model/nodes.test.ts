@@ -8,7 +8,7 @@ test('topologyOf() lists members without a store, and gives a membership to the 
     (name) => ({ name, address: '', state: 'voter', isUp: true }) as const,
   );
   const { nodes } = sampleTopology({
-    cluster: { prophet: { leader: 'prophet-0', members } },
+    cluster: { prophet: { leader: 'prophet-0', term: 1, members } },
     stores: [{ state: 'down' }, {}, { name: 'node1' }],
   });
   assert.deepEqual(

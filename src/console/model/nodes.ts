@@ -22,6 +22,8 @@ export interface Topology {
   /** Ordered by name. */
   readonly nodes: readonly ClusterNode[];
   readonly byStoreId: ReadonlyMap<number, ClusterNode>;
+  /** When the console last saw Prophet's term change. */
+  readonly electedAtMs?: number | undefined;
 }
 
 /** Prophet counts a silent store as up for ten seconds. `mkv status` has the same limit as this. */

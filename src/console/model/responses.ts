@@ -7,7 +7,11 @@ export interface Cluster {
   readonly version: string;
   readonly bootstrapped: boolean;
   readonly maxReplicas: number;
-  readonly prophet: { readonly leader: string; readonly members: readonly Member[] };
+  readonly prophet: {
+    readonly leader: string;
+    readonly term: number;
+    readonly members: readonly Member[];
+  };
   readonly shards: number;
   readonly shardsUnderReplicated: number;
   readonly shardsWithoutLeader: number;

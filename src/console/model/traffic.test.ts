@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeStats } from './responses.ts';
-import { quantile, recordTraffic, type Traffic } from './traffic.ts';
+import { quantile, recentErrorShare, recordTraffic, type Traffic } from './traffic.ts';
 
 function node(name: string, [uptimeSeconds, requests]: readonly [number, number]): NodeStats {
   const reads = { requests, errors: requests / 10, latency: [0, requests, 0] };
@@ -29,6 +29,7 @@ test('recordTraffic() adds the rates of the nodes, each over its own interval', 
     [node('a', [12, 300]), node('b', [54, 200])],
   ]);
   const [sample] = traffic?.samples ?? [];
+  assert.equal(traffic && recentErrorShare(traffic), 0.1);
   assert.deepEqual(sample?.reads, { perSecond: 150, errorsPerSecond: 15, p50: 2, p99: 2.98 });
   assert.deepEqual(sample?.writes, {
     perSecond: 0,

@@ -24,6 +24,7 @@ export interface Load {
 }
 
 const HISTORY_MS = 300_000;
+const RECENT_SAMPLES = 5;
 /** An average over a longer time, as after a hidden tab, would hide what happened in it. */
 const INTERVAL_SECONDS_MAX = 30;
 
@@ -46,6 +47,14 @@ export function recordTraffic(
   const sample = reads && writes ? { timeMs, reads, writes } : { timeMs };
   const kept = traffic.samples.filter((old) => old.timeMs > timeMs - HISTORY_MS);
   return { stats, samples: [...kept, sample] };
+}
+
+/** The share of the requests in the last samples that failed, or 0 without requests. */
+export function recentErrorShare({ samples }: Traffic): number {
+  const loads = samples.slice(-RECENT_SAMPLES).flatMap(({ reads, writes }) => [reads, writes]);
+  const sum = (field: 'perSecond' | 'errorsPerSecond'): number =>
+    loads.reduce((total, load) => total + (load?.[field] ?? 0), 0);
+  return sum('perSecond') === 0 ? 0 : sum('errorsPerSecond') / sum('perSecond');
 }
 
 /** Interpolates within the bucket, like `histogram_quantile` of Prometheus. */

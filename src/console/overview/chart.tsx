@@ -42,7 +42,11 @@ export function Chart({ kind, samples }: { kind: ChartKind; samples: readonly Sa
   }, [kind, theme]);
   useLayoutEffect(() => plot?.setSize({ width, height: HEIGHT }), [plot, width]);
   useLayoutEffect(() => {
-    const lines = kind.series.map((line) => samples.map((sample) => line.valueOf(sample) ?? null));
+    const lines = kind.series.map((line) => {
+      const values = samples.map((sample) => line.valueOf(sample) ?? null);
+      // A red line appears only if there are errors.
+      return line.color === 'errors' && !values.some(Boolean) ? values.fill(null) : values;
+    });
     plot?.setData([samples.map(({ timeMs }) => timeMs / 1_000), ...lines]);
   }, [plot, kind, samples]);
   const latest = traffic.isStale ? undefined : samples.at(-1);
@@ -74,7 +78,7 @@ function optionsOf({ series, format, axisMin }: ChartKind): uPlot.Options {
   return {
     width: 0,
     height: HEIGHT,
-    padding: [8, 4, 0, 0],
+    padding: [8, 24, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
     scales: {

@@ -3,7 +3,7 @@
 import { formatSize } from '../../kernel/quantity.ts';
 import { EventLog } from '../cluster/event-log.tsx';
 import { NodeLink } from '../cluster/labels.tsx';
-import { formatCount, formatLatency, formatList, formatRate } from '../model/format.ts';
+import { countOf, formatCount, formatLatency, formatList, formatRate } from '../model/format.ts';
 import { isOffline } from '../model/nodes.ts';
 import type { Sample } from '../model/traffic.ts';
 import { Card, Empty, Facts, Pending } from '../ui/elements.tsx';
@@ -39,13 +39,14 @@ const LATENCY: ChartKind = {
 };
 
 const NO_SAMPLES: readonly Sample[] = [];
-const LEGEND = ['Leader', 'Follower', 'Learner', 'Offline', 'Split', 'Moved'];
+const LEGEND = ['Leader', 'Follower', 'Learner', 'Offline', 'Split', 'New'];
 
 export function OverviewPage() {
   const { topology, shards, traffic } = useSession();
   const samples = traffic.data?.samples ?? NO_SAMPLES;
   const missing = traffic.data?.stats.unreachable ?? [];
-  const scope = missing.length === 0 ? 'all nodes' : `without ${formatList(missing)}`;
+  const names = missing.length > 2 ? countOf(missing.length, 'node') : formatList(missing);
+  const scope = missing.length === 0 ? 'all nodes' : `without ${names}`;
   const legend = LEGEND.map((name) => (
     <span key={name} class={`legend ${name.toLowerCase()}`}>
       {name}

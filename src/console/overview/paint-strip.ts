@@ -17,6 +17,7 @@ type CellKind = ReplicaRole | 'offline' | 'vacant';
 /** Smaller cells are plain squares, which differ in lightness. */
 const DETAILED_WIDTH_MIN = 6;
 const LABELLED_WIDTH_MIN = 40;
+const WORDED_WIDTH_MIN = 80;
 
 export function paintStrip(canvas: HTMLCanvasElement, strip: Strip): void {
   const { layout, shards } = strip;
@@ -28,6 +29,7 @@ export function paintStrip(canvas: HTMLCanvasElement, strip: Strip): void {
   context.font = `500 11px ${themeValue('sans')}`;
   context.textAlign = 'center';
   context.textBaseline = 'middle';
+  const noun = layout.pitchX >= WORDED_WIDTH_MIN ? 'Shard ' : '';
   const cells = shards.map((shard, index) => ({ shard, box: cellBox(layout, index) }));
   for (const [kind, group] of Map.groupBy(cells, ({ shard }) => kindOf(shard, strip))) {
     const [fill, ink] = [themeValue(`cell-${kind}`), themeValue(`cell-${kind}-ink`)];
@@ -40,7 +42,7 @@ export function paintStrip(canvas: HTMLCanvasElement, strip: Strip): void {
     }
     if (!isDetailed || kind === 'vacant') continue;
     context.fillStyle = ink;
-    for (const { box, shard } of group) paintMark(context, { box, kind, label: String(shard.id) });
+    for (const { box, shard } of group) paintMark(context, { box, kind, label: noun + shard.id });
   }
 }
 

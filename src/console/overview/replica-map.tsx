@@ -20,7 +20,7 @@ interface Pointer {
   readonly y: number;
 }
 
-const TOOLTIP = { width: 280, height: 150, offset: 16 };
+const TOOLTIP = { width: 240, height: 170, offset: 16 };
 
 export function ReplicaMap({ topology, list }: { topology: Topology; list: ShardList }) {
   const axis = useRef<HTMLDivElement>(null);
@@ -103,7 +103,10 @@ function NodeRow({ node, store, layout, shards, marks, pointer, onPoint }: NodeR
   return (
     <div class="map-row">
       <NodeLabel node={node} detail={detail} />
-      <div class={pointer ? 'strip pointing' : 'strip'} style={{ height: `${layout.height}px` }}>
+      <div
+        class={`strip ${pointer ? 'pointing' : ''} ${layout.columns < shards.length ? 'wrapped' : ''}`}
+        style={{ height: `${layout.height}px` }}
+      >
         <canvas
           ref={canvas}
           role="img"
@@ -147,19 +150,21 @@ function Tooltip({
   const left = Math.max(Math.min(pointer.x + TOOLTIP.offset, innerWidth - TOOLTIP.width - 24), 0);
   const isAbove = pointer.y + TOOLTIP.height > innerHeight;
   const top = pointer.y + (isAbove ? -TOOLTIP.height : TOOLTIP.offset);
-  const replicas = shard.replicas.map(
-    (replica) => `${storeName(topology, replica.storeId)} (${roleOf(shard, replica)})`,
-  );
+  const replicas = shard.replicas.map((replica) => (
+    <span key={replica.replicaId} class={`legend ${roleOf(shard, replica)}`}>
+      {storeName(topology, replica.storeId)} <span class="muted">{roleOf(shard, replica)}</span>
+    </span>
+  ));
   return (
     <div class="tooltip" role="tooltip" style={{ translate: `${left}px ${top}px` }}>
       <strong>
         Shard {shard.id} · {stateOf(shard, topology).label}
       </strong>
       <ShardRange shard={shard} />
-      <span>
+      <span class="muted">
         {countOf(shard.keys, 'key')} · {formatSize(shard.sizeBytes)}
       </span>
-      <span class="muted">{replicas.join(', ')}</span>
+      {replicas}
     </div>
   );
 }

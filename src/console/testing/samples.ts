@@ -11,6 +11,7 @@ export function sampleTopology(
     ...{ shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 },
     prophet: {
       leader: 'node1',
+      term: 1,
       members: [{ name: 'node1', address: '', state: 'voter', isUp: true }],
     },
     ...changes.cluster,

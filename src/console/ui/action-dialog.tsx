@@ -1,7 +1,7 @@
 // Asks for confirmation, runs an action, and stays open with the server's message if it fails.
 
 import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api/request.ts';
 import { asError } from '../model/poller.ts';
 import { Button, Notice } from './elements.tsx';
@@ -40,9 +40,16 @@ export function ActionDialog(props: ActionDialogProps) {
         setRunning(false);
       });
   };
-  const closedby = isDirty || isRunning ? 'none' : 'closerequest';
+  const isHeld = isDirty || isRunning;
+  useEffect(() => {
+    if (!isHeld) return undefined;
+    addEventListener('beforeunload', prevent);
+    return () => removeEventListener('beforeunload', prevent);
+  }, [isHeld]);
+  // Safari ignores `closedby`, and Chromium ignores a second prevented `cancel`.
+  const hold = isHeld ? ({ closedby: 'none', onCancel: prevent } as const) : {};
   return (
-    <dialog ref={dialog} aria-label={title} closedby={closedby} onClose={onClose}>
+    <dialog ref={dialog} aria-label={title} {...hold} onClose={onClose}>
       <form onSubmit={submit}>
         <h2>{title}</h2>
         {children}
@@ -51,13 +58,22 @@ export function ActionDialog(props: ActionDialogProps) {
           <Button disabled={isRunning} onClick={close}>
             Cancel
           </Button>
-          <button type="submit" class={kind} aria-disabled={isRunning}>
+          <button type="submit" class={kind} aria-disabled={isRunning} onClick={preventRepeat}>
             {isRunning ? 'Working…' : confirm}
           </button>
         </footer>
       </form>
     </dialog>
   );
+}
+
+function prevent(event: Event): void {
+  event.preventDefault();
+}
+
+/** After a conflict the button overwrites, which the second half of a double click must not do. */
+function preventRepeat(event: MouseEvent): void {
+  if (event.detail > 1) event.preventDefault();
 }
 
 function Failure({ error }: { error: Error }) {

@@ -65,7 +65,8 @@ export function useWidth(element: RefObject<HTMLElement | null>): number {
 /** Follows the system until the user picks the other theme. Returns the theme and its switch. */
 export function useTheme(): readonly [Theme, () => void] {
   const media = useMemo(() => matchMedia('(prefers-color-scheme: dark)'), []);
-  const [isSystemDark, setSystemDark] = useState(media.matches);
+  // Chromium skips the change event if a render reads `matches` first.
+  const [isSystemDark, setSystemDark] = useState(() => media.matches);
   const [choice, setChoice] = useState(() => withStorage((storage) => storage.getItem(THEME_KEY)));
   media.onchange = () => setSystemDark(media.matches);
   const system = isSystemDark ? 'dark' : 'light';
