@@ -15,6 +15,7 @@ import { until } from './until.ts';
 
 const PATIENCE_MS = 30_000;
 const SUCCESSES = 200;
+const CHECKPOINTS = 4;
 const VICTIM = 2;
 
 describe('damaged disks', () => {
@@ -40,6 +41,15 @@ describe('damaged disks', () => {
     );
   }
 
+  /** Without checkpoints, LevelDB's log holds nothing that the WAL could not restore. */
+  async function checkpointed(cluster: PlainNodes): Promise<void> {
+    await until({ what: 'the node writes checkpoints', withinMs: PATIENCE_MS }, async () => {
+      const metrics = await (await fetch(`${cluster.urls()[VICTIM]}/metrics`)).text();
+      const count = Number(/^matrixkv_storage_checkpoint_seconds_count (\d+)/m.exec(metrics)?.[1]);
+      return count >= CHECKPOINTS ? '' : `${count} checkpoints`;
+    });
+  }
+
   test('lesson 23: a node with damaged files says so, and nobody is served anything old', {
     timeout: 110_000,
   }, async () => {
@@ -58,6 +68,7 @@ describe('damaged disks', () => {
     await cluster.kill(VICTIM);
     await cluster.start(VICTIM);
     await cluster.untilReady([VICTIM], PATIENCE_MS);
+    await checkpointed(cluster);
     await served(clients);
     await cluster.kill(VICTIM);
     await damage(cluster, /\.ldb$/, 'flip');
