@@ -3653,7 +3653,7 @@ export function readStatsRequest(
 export interface RequestTotals {
   requests: number;
   errors: number;
-  /** The number of requests in each latency bucket. */
+  /** The number of requests in each latency bucket. The bounds double from 62.5 µs to 33 s. */
   latency: number[];
 }
 
