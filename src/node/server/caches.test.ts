@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Route } from './routes/route.ts';
+import { writeConsoleFiles } from './testing/console-files.ts';
 import { routesOfServer, startTestServer } from './testing/memory-services.ts';
 
 /** What makes a route succeed, where it wants more than an id. */
@@ -11,6 +12,7 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'POST /delete': { body: '{"key":"8"}' },
   'POST /v1/batch': { body: '{"writes":[{"type":"put","key":"7","value":"v"}]}' },
   'POST /v1/shards/{id}/leader': { body: '{"storeId":7}' },
+  'POST /v1/shards/split': { body: '{"key":"m"}' },
   'POST /v1/prophet/members': { body: '{"name":"node7","address":"127.0.0.1:9087"}' },
 };
 
@@ -21,13 +23,14 @@ function assertNotKept(answer: Response, name: string): void {
 }
 
 test('no cache gives away an answer of the past, whatever the route and whether it succeeds', async () => {
-  const { fetch, kv, admin } = await startTestServer();
+  const consoleDirectory = await writeConsoleFiles();
+  const { fetch, kv, admin } = await startTestServer({ consoleDirectory });
   await fetch('/v1/kv/7', { method: 'PUT', body: 'v' });
   const routes = routesOfServer();
   const ask = async ({ method, path }: Route, isBroken: boolean): Promise<Response> => {
     const name = `${method} ${path}`;
     const { query = '', body } = isBroken ? { query: '?timeout=x' } : (WANTED[name] ?? {});
-    const url = path.replace(/\{\w+\}/, '7') + query;
+    const url = path.replace('{file}', 'app.js').replace(/\{\w+\}/, '7') + query;
     const answer = await fetch(url, { method, ...(body === undefined ? {} : { body }) });
     assertNotKept(answer, name);
     return answer;
