@@ -51,7 +51,7 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
     '',
     formatTable(['NODE', 'HTTP', 'ROLES', 'PID'], rows).trimEnd(),
     '',
-    `Web console: ${strong(`http://${httpAddress(cluster, pidOf)}/console/`)}`,
+    `Web console: ${strong(`${httpAddress(cluster, pidOf)}/console/`)}`,
     '',
     `Shards split above ${capacity}. Data and logs: ${directory}/node*`,
     '',
