@@ -509,7 +509,7 @@ paths:
       parameters:
         - name: limit
           in: query
-          description: How many of the newest events to return.
+          description: How many events to return. They are the newest ones, or with `after` the next ones.
           schema: { type: integer, minimum: 1, maximum: 1000, default: 100 }
         - name: after
           in: query

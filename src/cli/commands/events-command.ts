@@ -31,7 +31,7 @@ export function addEventsCommand(program: Command, context: CommandContext): voi
     .description('list recent store failures, repairs, moves and splits, oldest first')
     .option(
       '--limit <count>',
-      'list the newest COUNT events',
+      'list the newest COUNT events, or the next COUNT with --after',
       parseInteger({ min: 1, max: 1000 }),
       100,
     )

@@ -86,13 +86,17 @@ export class EventLog {
   }
 }
 
-/** The newest `limit` events after the position, oldest first. */
+/**
+ * Oldest first. Without a position these are the newest events, and with one the next ones, so that
+ * a reader who follows the log skips none.
+ */
 export function selectEvents(
   events: readonly ClusterEvent[],
   { limit, after }: EventQuery,
 ): readonly ClusterEvent[] {
   const selected = events.filter((event) => comparePositions(event, after) > 0);
-  return selected.sort(comparePositions).slice(Math.max(0, selected.length - limit));
+  const first = after.term === BEFORE_ALL_EVENTS.term ? Math.max(0, selected.length - limit) : 0;
+  return selected.sort(comparePositions).slice(first, first + limit);
 }
 
 function comparePositions(a: EventPosition, b: EventPosition): number {

@@ -13,6 +13,7 @@ test('events omit the fields that do not apply, and can be selected', async () =
   assert.equal((await select('')).events.length, 2);
   assert.deepEqual(await select('?limit=1'), { events: [down], unreachable: ['node1'] });
   assert.deepEqual((await select('?after=4-1')).events, [down]);
+  assert.equal((await select('?after=3-9&limit=1')).events[0].id, '4-1');
   assert.deepEqual((await select('?after=10-0')).events, []);
 });
 
