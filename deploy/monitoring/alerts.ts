@@ -124,7 +124,7 @@ function quorumAlerts(): readonly Alert[] {
       when: [`${acrossFailover(unreachableStores(EVERY_CLUSTER))} > 0 ${UNLESS_ROLLING}`],
       for: '5m',
       summary: 'A MatrixKV store sends no heartbeats.',
-      description: `Prophet receives no heartbeats from {{ $value }} of the stores of ${CLUSTER_NAME}.`,
+      description: `Prophet receives no heartbeats from {{ $value }} of the stores of ${CLUSTER_NAME}. The command "mkv stores" names them.`,
     },
     {
       name: 'MatrixKVProphetMemberDown',

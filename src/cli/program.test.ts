@@ -474,7 +474,7 @@ test('events are a table with reasons, and missing members are noted', async () 
 
 test('a split reports the new shard, or that none was needed', async () => {
   respond(200, { shardId: 5, leftShardId: 9 });
-  assert.match((await mkv(['shards', 'split', 'm'])).out, /new shard 9 ends and shard 5 starts at/);
+  assert.match((await mkv(['shards', 'split', 'm'])).out, /shard 5 now starts at .* new shard 9/);
   assert.equal(seen.at(-1), 'POST /v1/shards/split');
   respond(200, { shardId: 5 });
   assert.match((await mkv(['shards', 'split', 'm'])).out, /shard 5 already starts at/);

@@ -11,7 +11,9 @@ export function useHealth(): Health {
   const { topology, traffic } = useSession();
   const { data, error, isStale, updatedAtMs = 0 } = topology;
   if (hasCode(error, 'UNREACHABLE')) {
-    return unknownHealth('the node that serves this console is unreachable');
+    return unknownHealth(
+      'the node that serves this console is unreachable, so open the console of another node',
+    );
   }
   if (hasCode(error, 'UNAVAILABLE') || hasCode(error, 'TIMEOUT')) {
     return unknownHealth('Prophet has no leader, or this node cannot reach it');

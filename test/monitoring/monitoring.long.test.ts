@@ -201,7 +201,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
       /^MatrixKVNodeRestarting warning: .* of cluster edge has restarted \d+ times /,
       /^MatrixKVProphetMemberDown warning: .* cannot reach 1 of its members in cluster kv\/demo\.$/,
       /^MatrixKVTargetAbsent warning: Scrapes of node2 fail in cluster kv\/demo\.$/,
-      /^MatrixKVStoreDown warning: .* from 1 of the stores of cluster kv\/demo\.$/,
+      /^MatrixKVStoreDown warning: .* from 1 of the stores of cluster kv\/demo\. /,
       /^MatrixKVShardUnderReplicated warning: \d+ shards of cluster kv\/demo /,
     ]);
     await untilShown({

@@ -67,6 +67,8 @@ const SPLIT_HELP = `
 Shards split automatically as they grow. Split one by hand to spread a hot range or a bulk load over
 more nodes. A split is permanent, and a batch cannot write keys on both sides of it.
 
+The key is UTF-8 text without escapes. For a binary key, use the web console or the HTTP API.
+
 Example:
   mkv shards split user:m`;
 
@@ -109,7 +111,7 @@ async function runSplit(
   const at = describeBytes(utf8(key));
   terminal.out(
     'leftShardId' in result
-      ? `OK, the new shard ${decode(() => numberIn(result, 'leftShardId'))} ends and shard ${shardId} starts at ${at}\n`
+      ? `OK, shard ${shardId} now starts at ${at}. Its keys before that are in the new shard ${decode(() => numberIn(result, 'leftShardId'))}\n`
       : `OK, shard ${shardId} already starts at ${at}\n`,
   );
 }

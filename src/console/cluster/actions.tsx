@@ -36,11 +36,11 @@ export function DrainAction({ store }: { store: Store }) {
       )}
       {action === 'cancel' && (
         <ActionDialog
-          title={`Cancel the drain of ${store.name}?`}
+          title={`Return ${store.name} to service?`}
           confirm="Return to service"
           {...shared}
         >
-          <p>The store keeps its remaining replicas, and can receive new ones.</p>
+          <p>The drain stops. The store keeps its remaining replicas, and can receive new ones.</p>
         </ActionDialog>
       )}
     </>

@@ -97,7 +97,7 @@ function storeFacts(store: Store) {
     Store: store.id,
     Labels: labels.join(', ') || 'None',
     Version: store.version,
-    Replicas: `${formatCount(store.shards)}, of which ${formatCount(store.leaders)} lead`,
+    Replicas: `${formatCount(store.shards)} (${countOf(store.leaders, 'leader')})`,
     ...(store.damagedReplicas > 0 && { 'Corrupt replicas': store.damagedReplicas }),
     Size: formatSize(store.sizeBytes),
     'Disk used': <Disk store={store} />,

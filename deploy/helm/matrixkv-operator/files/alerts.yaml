@@ -61,7 +61,7 @@ groups:
           severity: warning
         annotations:
           summary: A MatrixKV store sends no heartbeats.
-          description: Prophet receives no heartbeats from {{ $value }} of the stores of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}.
+          description: Prophet receives no heartbeats from {{ $value }} of the stores of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}. The command "mkv stores" names them.
           runbook: docs/operate/runbook.md#matrixkvstoredown
       - alert: MatrixKVProphetMemberDown
         expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_members{state="down"} and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)

@@ -49,7 +49,8 @@ export function skipFinishedSteps(operator: Operator, shard: ShardInfo, now: num
 export function evaluate(operator: Operator, shard: ShardInfo, cluster: ClusterInfo): Verdict {
   const { meta } = shard;
   const step = operator.steps[operator.done];
-  if (isNewerEpoch(meta.epoch, operator.epoch)) return cancel('Shard epoch changed unexpectedly');
+  if (isNewerEpoch(meta.epoch, operator.epoch))
+    return cancel('The shard was split or reconfigured meanwhile');
   if (step === undefined) return { type: 'done' };
   if (!sameEpoch(meta.epoch, operator.epoch)) return wait('Waiting for a newer shard report');
   if (cluster.now - operator.stepSince > timeoutMs(step)) return cancel('Step timed out');

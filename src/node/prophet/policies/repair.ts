@@ -77,7 +77,7 @@ function removeOrphan(shard: ShardInfo, { cluster }: PolicyContext): Verdict {
   if (orphan === undefined) return undefined;
   // An unresponsive learner may belong to a repair. Wait until it responds or is declared dead.
   if (votersOf(shard).length < cluster.maxReplicas) return 'leave';
-  return removal(shard, orphan, 'Leftover learner');
+  return removal(shard, orphan, 'An earlier operation left this learner behind');
 }
 
 function removeExtraVoter(shard: ShardInfo, context: PolicyContext): Verdict {
@@ -86,7 +86,9 @@ function removeExtraVoter(shard: ShardInfo, context: PolicyContext): Verdict {
   const [worst] = votersOf(shard)
     .filter((voter) => isSafeToLose(shard, context, voter))
     .sort((a, b) => rankForRemoval(shard, context, b) - rankForRemoval(shard, context, a));
-  return worst === undefined ? 'leave' : removal(shard, worst, 'Too many voters');
+  return worst === undefined
+    ? 'leave'
+    : removal(shard, worst, 'The shard has more replicas than configured');
 }
 
 function addMissingVoter(shard: ShardInfo, context: PolicyContext): Verdict {
