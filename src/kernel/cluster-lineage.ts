@@ -20,6 +20,11 @@ export function recoveredClusterId(clusterId: string): string {
   return `${first}-recovered-${times + 1}`;
 }
 
+/** The id that the cluster had before its first recovery. */
+export function initialClusterId(clusterId: string): string {
+  return lineageOf(clusterId).first;
+}
+
 /** The id of a copy that becomes an independent cluster. `mark` is eight hexadecimal digits. */
 export function copiedClusterId(clusterId: string, mark: string): string {
   return `${clusterId}-copy-${mark}`;

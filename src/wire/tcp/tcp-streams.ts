@@ -4,7 +4,7 @@
 // (RFC 9113, 3.4). No message has been sent at that point, so the stream is reopened over gRPC.
 // Callers never have to remember which protocol a peer supports.
 
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { utf8 } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -15,6 +15,7 @@ import { toTrailer } from '../protobuf/status.ts';
 import { FRAME_KINDS, smallFrame } from '../streams/frame-reader.ts';
 import { LateLink } from '../streams/late-link.ts';
 import type { Link, LinkEvents } from '../streams/link.ts';
+import { type Connector, connectPlain } from './connector.ts';
 import { detectProtocol, FRAMES_PREFACE, type Protocol } from './first-bytes.ts';
 import { FrameSocket } from './frame-socket.ts';
 import { TcpLink } from './tcp-link.ts';
@@ -42,7 +43,9 @@ export interface TcpTarget<Sent, Received> {
    * Falls back to gRPC if the peer accepts the connection and sends no preface within this time.
    */
   readonly prefaceTimeoutMs: number;
-  /** Opens the same stream over gRPC. */
+  /** Defaults to plain TCP. */
+  readonly connect?: Connector | undefined;
+  /** Opens the same stream over gRPC. With a TLS connector, it must use TLS too, or fail. */
   readonly dialGrpc: (events: LinkEvents<Received>) => Link<Sent>;
 }
 
@@ -50,20 +53,13 @@ export function dialTcp<Sent, Received>(
   target: TcpTarget<Sent, Received>,
   events: LinkEvents<Received>,
 ): Link<Sent> {
-  const { clock, prefaceTimeoutMs, dialGrpc } = target;
+  const { clock, prefaceTimeoutMs, dialGrpc, connect = connectPlain } = target;
   const place = parseHostPort(target.address);
   // gRPC supports more address formats, and reports invalid ones.
   if (place === undefined) return dialGrpc(events);
-  const socket = connect({ ...place, noDelay: true });
-  const link = new LateLink<Sent>({ events, giveUp: () => socket.destroy() });
-  let failure: Error | undefined;
-  const failDial = (): void => link.fail(new MatrixError('UNAVAILABLE', reasonOf(failure)));
-  socket.on('error', (error) => {
-    failure = error;
-  });
-  socket.once('close', failDial);
-  socket.once('connect', () => {
-    socket.off('close', failDial);
+  const abort = new AbortController();
+  const link = new LateLink<Sent>({ events, giveUp: () => abort.abort() });
+  const negotiate = (socket: Socket): void => {
     socket.write(FRAMES_PREFACE);
     const decide = (protocol: Protocol): void => {
       if (protocol === 'frames') {
@@ -74,7 +70,8 @@ export function dialTcp<Sent, Received>(
       link.carryBy(() => dialGrpc(events));
     };
     detectProtocol(socket, { clock, idleTimeoutMs: prefaceTimeoutMs, decide });
-  });
+  };
+  connect(place, abort.signal).then(negotiate, (error) => link.fail(MatrixError.from(error)));
   return link;
 }
 
@@ -92,13 +89,6 @@ function openStream<Sent, Received>(
     ...{ frames, sent: request, received: response, side: 'dialled' },
     accept: () => events,
   });
-}
-
-/** Describes why a connection attempt failed. */
-function reasonOf(error: (Error & { readonly code?: string }) | undefined): string {
-  if (error?.code === 'ECONNREFUSED') return 'connection refused';
-  // If a name resolves to several addresses, the error has only a code.
-  return error?.message || error?.code || 'Connection was lost';
 }
 
 /** Maps the path of each stream to the handler for its connections. */

@@ -1,0 +1,57 @@
+// Explains why a certificate failed verification: OpenSSL's code alone names neither the
+// certificate nor the remedy.
+
+import type { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
+import { formatTime, parseTime } from '../kernel/clock.ts';
+import { alternativeNames } from './identity.ts';
+
+const UNKNOWN_AUTHORITY: readonly string[] = [
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'CERT_SIGNATURE_FAILURE',
+];
+
+/** Why the other end's certificate is not trusted, or undefined if it is. */
+export function verificationProblem(socket: TLSSocket, wallMs: number): string | undefined {
+  const certificate = socket.getPeerX509Certificate();
+  // Checked first, because Node marks a resumed session without a certificate as authorized.
+  if (certificate === undefined) return 'No certificate was presented';
+  if (socket.authorized) return dateProblem(certificate, wallMs);
+  // Node's types declare an Error, but the value is OpenSSL's code.
+  const code = String(socket.authorizationError);
+  if (UNKNOWN_AUTHORITY.includes(code)) {
+    const issuer = JSON.stringify(certificate.issuer);
+    return `Certificate is signed by ${issuer}, which is not a trusted authority: add that authority to ca.crt, or use a certificate from one that is listed there`;
+  }
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return hostProblem(certificate);
+  const problem = dateProblem(certificate, wallMs);
+  if (problem !== undefined) return problem;
+  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') {
+    return 'The authority of the certificate has expired or is not valid yet: check the clock, or replace the authority';
+  }
+  return `Certificate cannot be verified (${code}): it must be issued for both server and client authentication by an authority in ca.crt`;
+}
+
+/** Why the certificate is not valid at this time, or undefined if it is. */
+export function dateProblem(certificate: X509Certificate, wallMs: number): string | undefined {
+  const notBefore = parseTime(certificate.validFrom) ?? 0;
+  const notAfter = parseTime(certificate.validTo) ?? 0;
+  if (wallMs > notAfter) {
+    return `Certificate expired at ${formatTime(notAfter)}: renew tls.crt, which the node reloads without a restart`;
+  }
+  if (wallMs >= notBefore) return undefined;
+  return `Certificate is not valid before ${formatTime(notBefore)}: check the clocks of both machines`;
+}
+
+function hostProblem(certificate: X509Certificate): string {
+  const hosts = [
+    ...alternativeNames(certificate, 'DNS'),
+    ...alternativeNames(certificate, 'IP Address'),
+  ];
+  const names = hosts.length === 0 ? 'no host' : `only ${hosts.join(', ')}`;
+  return `Certificate is valid for ${names}: connect by one of its names, or issue a certificate that includes this host`;
+}

@@ -1,0 +1,52 @@
+// The identity in a certificate: one URI among its subject alternative names. Host names identify
+// nothing between nodes, because pods change their addresses, and the common name is never read.
+
+import type { X509Certificate } from 'node:crypto';
+import { initialClusterId } from '../kernel/cluster-lineage.ts';
+
+export interface NodeIdentity {
+  /** The cluster's initial id, so that a recovery needs no new certificates. */
+  readonly cluster: string;
+  /** Absent if all nodes of the cluster share the certificate. */
+  readonly name?: string | undefined;
+}
+
+const SCHEME = 'matrixkv://';
+const NODE_URI = /^matrixkv:\/\/(?<cluster>[\w.-]+)\/node(?:\/(?<name>[\w.-]+))?$/;
+
+export function nodeUri({ cluster, name }: NodeIdentity): string {
+  return `${SCHEME}${initialClusterId(cluster)}/node${name === undefined ? '' : `/${name}`}`;
+}
+
+/** The subject alternative names of one type. */
+export function alternativeNames(
+  { subjectAltName = '' }: Pick<X509Certificate, 'subjectAltName'>,
+  type: 'URI' | 'DNS' | 'IP Address',
+): readonly string[] {
+  // Node joins the names with commas, and quotes a name that could be mistaken for two.
+  if (subjectAltName.includes('"')) return [];
+  return subjectAltName
+    .split(', ')
+    .filter((entry) => entry.startsWith(`${type}:`))
+    .map((entry) => entry.slice(type.length + 1));
+}
+
+export type NodeCheck =
+  | { readonly type: 'node'; readonly identity: NodeIdentity }
+  | { readonly type: 'rejected'; readonly reason: string };
+
+/** Checks the names of a certificate. The caller verifies its signature and its dates. */
+export function checkNodeIdentity(
+  certificate: Pick<X509Certificate, 'subjectAltName'>,
+  clusterId: string,
+): NodeCheck {
+  const cluster = initialClusterId(clusterId);
+  const uris = alternativeNames(certificate, 'URI').filter((uri) => uri.startsWith(SCHEME));
+  const groups = uris.length === 1 ? NODE_URI.exec(uris[0] ?? '')?.groups : undefined;
+  if (groups?.['cluster'] === cluster) {
+    return { type: 'node', identity: { cluster, name: groups['name'] } };
+  }
+  const actual = uris.length === 0 ? `has no ${SCHEME} URI` : `is for ${uris.join(' and ')}`;
+  const expected = `a node of cluster ${cluster} needs exactly one, such as ${nodeUri({ cluster })}`;
+  return { type: 'rejected', reason: `Certificate ${actual}, but ${expected}` };
+}

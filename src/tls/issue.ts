@@ -1,0 +1,92 @@
+// Creates certificate authorities and certificates. Only this file imports @peculiar/x509, which is
+// slow to load, so callers import it on demand.
+
+import 'reflect-metadata';
+import { createPrivateKey, KeyObject } from 'node:crypto';
+import { isIP } from 'node:net';
+import * as x509 from '@peculiar/x509';
+
+/** Both in PEM. */
+export interface KeyPair {
+  readonly cert: string;
+  readonly key: string;
+}
+
+export interface Validity {
+  /** Milliseconds since 1970. */
+  readonly notBefore: number;
+  readonly notAfter: number;
+}
+
+export interface CertificateRequest extends Validity {
+  readonly commonName: string;
+  readonly uris: readonly string[];
+  /** DNS names and IP addresses. */
+  readonly hosts: readonly string[];
+}
+
+const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
+const { keyCertSign, cRLSign, digitalSignature } = x509.KeyUsageFlags;
+
+export async function createAuthority(
+  request: Validity & { readonly commonName: string },
+): Promise<KeyPair> {
+  const keys = await generateKeys();
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+    ...datesOf(request),
+    name: [{ CN: [request.commonName] }],
+    signingAlgorithm: ALGORITHM,
+    keys,
+    extensions: [
+      new x509.BasicConstraintsExtension(true, 0, true),
+      new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
+      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+    ],
+  });
+  return toKeyPair(certificate, keys.privateKey);
+}
+
+/** The authority must have a P-256 key. The certificate serves both ends of a connection. */
+export async function issueCertificate(
+  authority: KeyPair,
+  request: CertificateRequest,
+): Promise<KeyPair> {
+  const issuer = new x509.X509Certificate(authority.cert);
+  const der = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' });
+  const keys = await generateKeys();
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...datesOf(request),
+    subject: [{ CN: [request.commonName] }],
+    issuer: issuer.subjectName,
+    signingAlgorithm: ALGORITHM,
+    publicKey: keys.publicKey,
+    signingKey: await crypto.subtle.importKey('pkcs8', der, ALGORITHM, false, ['sign']),
+    extensions: [
+      new x509.BasicConstraintsExtension(false, undefined, true),
+      new x509.KeyUsagesExtension(digitalSignature, true),
+      new x509.ExtendedKeyUsageExtension([
+        x509.ExtendedKeyUsage.serverAuth,
+        x509.ExtendedKeyUsage.clientAuth,
+      ]),
+      new x509.SubjectAlternativeNameExtension([
+        ...request.uris.map((value) => ({ type: 'url', value }) as const),
+        ...request.hosts.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value }) as const),
+      ]),
+      await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+    ],
+  });
+  return toKeyPair(certificate, keys.privateKey);
+}
+
+function generateKeys(): Promise<CryptoKeyPair> {
+  return crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+}
+
+function datesOf({ notBefore, notAfter }: Validity): { notBefore: Date; notAfter: Date } {
+  return { notBefore: new Date(notBefore), notAfter: new Date(notAfter) };
+}
+
+function toKeyPair(certificate: x509.X509Certificate, privateKey: CryptoKey): KeyPair {
+  const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
+  return { cert: `${certificate.toString('pem')}\n`, key };
+}
