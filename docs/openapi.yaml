@@ -1222,6 +1222,16 @@ components:
         storeId: { $ref: '#/components/schemas/Count' }
         live: { type: boolean }
         ready: { type: boolean }
+        tls:
+          type: object
+          description: Absent on nodes of releases without TLS.
+          required: [mode]
+          unevaluatedProperties: false
+          properties:
+            mode: { type: string, enum: ['off', prefer, require] }
+            notAfter:
+              type: string
+              description: When the node's certificate expires, in ISO 8601. Absent if the mode is `off`.
         checks:
           type: array
           items:

@@ -88,8 +88,17 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/shard',
     'node/prophet/events/event-log.ts',
   ],
+  'node/security': [
+    'kernel',
+    'tls',
+    'wire',
+    'node/routing/services.ts',
+    'node/server/routes/http-errors.ts',
+    'node/transport/peer-security.ts',
+  ],
   'node/metrics': [
     'kernel',
+    'node/security/tls-failures.ts',
     'telemetry/metric-table.ts',
     'node/prophet/operators/plan.ts',
     'node/server/admission.ts',
@@ -99,7 +108,9 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   node: [
     'kernel',
     'telemetry',
+    'tls',
     'wire',
+    'node/security',
     'node/raft',
     'node/storage',
     'node/shard',

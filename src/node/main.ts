@@ -75,6 +75,8 @@ try {
 } catch (error) {
   die(error, NODE_EXIT_CODES.usage);
 }
+// Without TLS, SIGHUP keeps its default action. With TLS, it must not end a node that is starting.
+if (config.tls !== undefined) process.on('SIGHUP', () => {});
 if (config.exitWithParent) {
   // Standard input ends when the supervisor that holds the other end of the pipe exits.
   process.stdin.on('end', onStopWanted).on('error', onStopWanted).resume();
@@ -97,6 +99,7 @@ const host = {
     hasOpened = true;
   },
   stopWanted: stop.promise,
+  onReloadWanted: (listener: () => void) => process.on('SIGHUP', listener),
 };
 runNode(config, { observed, host }).then(
   () => streams.exit(NODE_EXIT_CODES.stopped),

@@ -9,6 +9,7 @@ import { RAFT_METRICS } from './metrics/raft.ts';
 import { REQUEST_METRICS } from './metrics/requests.ts';
 import { STORAGE_METRICS } from './metrics/storage.ts';
 import { STORE_METRICS } from './metrics/store.ts';
+import { TLS_METRICS } from './metrics/tls.ts';
 
 /** By the heading of the area in the reference. */
 export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
@@ -17,6 +18,7 @@ export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Store: STORE_METRICS,
   Storage: STORAGE_METRICS,
   Prophet: PROPHET_METRICS,
+  TLS: TLS_METRICS,
   Node: PROCESS_METRICS,
 };
 

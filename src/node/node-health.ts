@@ -12,7 +12,7 @@ import {
 } from '../kernel/disk-level.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
 import type { MemberState } from './identity/prophet-member.ts';
-import type { HealthCheck } from './routing/services.ts';
+import type { Health, HealthCheck, TlsHealth } from './routing/services.ts';
 import type { QuarantinedShard } from './store/local-store.ts';
 
 export interface DiskState {
@@ -27,6 +27,8 @@ export interface NodeHealthOptions {
   readonly corrupt: () => readonly QuarantinedShard[];
   /** Whether the local Prophet member knows a leader of its group. */
   readonly hasProphetLeader: () => boolean;
+  /** Absent with `--tls off`. */
+  readonly tls?: (() => TlsHealth) | undefined;
 }
 
 /** The maximum number of corrupt replicas that a warning lists. */
@@ -45,17 +47,19 @@ export class NodeHealth {
   readonly #disk: NodeHealthOptions['disk'];
   readonly #corrupt: NodeHealthOptions['corrupt'];
   readonly #hasProphetLeader: NodeHealthOptions['hasProphetLeader'];
+  readonly #tls: NodeHealthOptions['tls'];
   #isOpen = false;
   #isRegistered = false;
   #member: MemberState = 'waiting';
   #isStopping = false;
   #isDraining = false;
 
-  constructor({ roles, disk, corrupt, hasProphetLeader }: NodeHealthOptions) {
+  constructor({ roles, disk, corrupt, hasProphetLeader, tls }: NodeHealthOptions) {
     this.#roles = roles;
     this.#disk = disk;
     this.#corrupt = corrupt;
     this.#hasProphetLeader = hasProphetLeader;
+    this.#tls = tls;
   }
 
   /** The replicas on disk are open and the transport has started. */
@@ -88,7 +92,7 @@ export class NodeHealth {
     this.#isStopping = true;
   }
 
-  report(): { readonly isLive: boolean; readonly checks: readonly HealthCheck[] } {
+  report(): Omit<Health, 'isReady'> {
     const corrupt = this.#corrupt();
     const checks = [
       check('storage', this.#isOpen, 'the replicas on disk are still being opened'),
@@ -103,7 +107,12 @@ export class NodeHealth {
     if (this.#roles.isProphet) {
       checks.push(this.#memberCheck(corrupt.find(({ meta }) => meta.id === PROPHET_SHARD)));
     }
-    return { isLive: true, checks };
+    const tls = this.#tls?.();
+    if (tls === undefined) return { isLive: true, checks };
+    // Only a warning, because certificates that expire together would make all nodes unready.
+    const { warning } = tls;
+    checks.push({ name: 'tls', problem: '', ...(warning !== undefined && { warning }) });
+    return { isLive: true, checks, tls };
   }
 
   #memberCheck(corrupt: QuarantinedShard | undefined): HealthCheck {

@@ -33,7 +33,7 @@ import { ProphetRole } from './prophet-role.ts';
 import { Admin } from './routing/admin.ts';
 import { type LocalReports, localReports } from './routing/cluster-reports.ts';
 import { Router } from './routing/router.ts';
-import type { AdminService, KvService, PlaceService } from './routing/services.ts';
+import type { AdminService, KvService, PlaceService, TlsHealth } from './routing/services.ts';
 import { Admission } from './server/admission.ts';
 import { ClientStream, type ClientStreamOptions } from './server/grpc/client-stream.ts';
 import { GrpcKv } from './server/grpc/grpc-kv.ts';
@@ -57,6 +57,8 @@ export interface NodePorts {
   readonly diskSpace: () => Promise<DiskSpace>;
   /** An optional ballast file on the same volume. */
   readonly ballast?: Ballast;
+  /** Absent with `--tls off`. */
+  readonly tlsHealth?: (() => TlsHealth) | undefined;
   /** Reports a fatal error. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -453,6 +455,7 @@ export class Node {
     return new NodeHealth({
       roles: this.#config.roles,
       disk: () => this.#disk,
+      tls: this.#ports.tlsHealth,
       corrupt: () => this.#store.quarantined(),
       hasProphetLeader: () => (this.#store.replica(PROPHET_SHARD)?.leader ?? NO_ID) !== NO_ID,
     });

@@ -1,17 +1,20 @@
 // The node program: opens the real storage and network, builds the node, and serves until a
 // shutdown is requested. main.ts provides the process around it.
 
-import { SystemClock } from '../kernel/clock.ts';
-import type { Metrics } from '../kernel/observer.ts';
+import { type Clock, SystemClock } from '../kernel/clock.ts';
+import { NODE_EXIT_CODES } from '../kernel/node-exit-codes.ts';
+import type { Metrics, Observer } from '../kernel/observer.ts';
 import { formatHostPort, formatSize } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { readVersion } from '../telemetry/version.ts';
+import { CredentialStore } from '../tls/credential-store.ts';
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
 import type { NodeConfig } from './node-config.ts';
 import type { NodeObserver } from './observer.ts';
+import { NodeTls } from './security/node-tls.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
@@ -29,10 +32,12 @@ export interface Host {
   readonly memoryBytesMax?: number | undefined;
   readonly v8Version?: string;
   /** Prints the reason and exits the process. */
-  readonly die: (error: unknown) => never;
+  readonly die: (error: unknown, exitCode?: number) => never;
   /** Reports that the storage is open. Until then, a stop request exits the process immediately. */
   readonly hasOpened: () => void;
   readonly stopWanted: Promise<void>;
+  /** Calls the listener at every SIGHUP. */
+  readonly onReloadWanted: (listener: () => void) => void;
 }
 
 /** Resolves after a graceful shutdown. */
@@ -47,6 +52,7 @@ export async function runNode(
     observer.log.error({ error }, 'Fatal error; the node is exiting');
     host.die(error);
   };
+  const tls = await openTls(config, { clock, observer, host });
   const opening = { clock, random, observer, v8Version: host.v8Version, onFailure: onFatal };
   const { engine, diskSpace, ballast, capacityBytes, isUpgraded } = await openDataDirectory(
     config,
@@ -59,6 +65,7 @@ export async function runNode(
   let grpc: KvServiceHandle | undefined;
   const wire = new TcpWire({
     clock,
+    security: tls,
     addServices: (server) => {
       if (node === undefined) return;
       const { kv, admin, admission, requests } = node;
@@ -66,10 +73,7 @@ export async function runNode(
     },
   });
   const transport = new NodeTransport({
-    wire,
-    clock,
-    random,
-    observer,
+    ...{ wire, clock, random, observer },
     clusterId: config.clusterId,
     listenAddress: formatHostPort(await anyAddressOf(config.listen)),
     address: config.advertise,
@@ -79,7 +83,10 @@ export async function runNode(
   const replicaLimits = { ...storeLimitsFor(capacityBytes), ...config.replicaLimits };
   const version = await readVersion();
   publishIdentity(observer.metrics, { version, roles: config.roles });
-  node = await build(ports, { ...config, replicaLimits, isUpgraded, memoryBytes, version });
+  node = await build(
+    { ...ports, tlsHealth: tls && (() => tls.health()) },
+    { ...config, replicaLimits, isUpgraded, memoryBytes, version },
+  );
   const { kv, admin, admission, requests } = node;
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
@@ -88,19 +95,39 @@ export async function runNode(
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
     ...{ kv, admin, admission, requests, clock, observer, limits },
-    metricsText: () => metricsOf(observed, node),
+    metricsText: () => metricsOf(observed, { node, tls }),
+    detect: tls?.detectOnClientPort,
     openConnections,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
-  const addresses = { http: config.httpAdvertise, peers: config.advertise };
+  const addresses = { http: config.httpAdvertise, peers: config.advertise, tls: config.tls?.mode };
   observer.log.info({ ...addresses, ...describeBudget(memoryBytes, limits) }, 'Node has started');
   await host.stopWanted;
   observer.log.info({}, 'Node is stopping');
   await stopServing({ node, http, grpc });
   await engine.close();
   openConnections.close();
+  tls?.close();
   observed.close();
   observer.log.info({}, 'Node has stopped');
+}
+
+/** Runs before the data directory is opened, so that invalid files leave no trace. */
+async function openTls(
+  { tls, clusterId, name }: Config,
+  {
+    clock,
+    observer,
+    host,
+  }: { readonly clock: Clock; readonly observer: Observer; readonly host: Host },
+): Promise<NodeTls | undefined> {
+  if (tls === undefined) return undefined;
+  const options = { ...tls, clusterId, name, clock, log: observer.log };
+  const store = await CredentialStore.open(options).catch((error: unknown) =>
+    host.die(error, NODE_EXIT_CODES.usage),
+  );
+  host.onReloadWanted(() => void store.reload());
+  return new NodeTls({ mode: tls.mode, clusterId, store, clock, observer });
 }
 
 function describeBudget(
@@ -140,7 +167,12 @@ function publishIdentity(
   metrics.gauge('matrixkv_node_role', Number(roles.isData), { role: 'data' });
 }
 
-async function metricsOf(observed: NodeObserver, { admin, admission }: Node): Promise<MetricsText> {
+async function metricsOf(
+  observed: NodeObserver,
+  { node, tls }: { readonly node: Node; readonly tls: NodeTls | undefined },
+): Promise<MetricsText> {
+  const { admin, admission } = node;
+  tls?.publishGauges();
   observed.observer.metrics.gauge('matrixkv_node_ready', Number(admin.health().isReady));
   admission.publishGauges();
   return { contentType: observed.metricsContentType, body: await observed.metricsText() };

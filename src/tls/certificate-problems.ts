@@ -1,7 +1,7 @@
 // Explains why a certificate failed verification: OpenSSL's code alone names neither the
 // certificate nor the remedy.
 
-import type { X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { formatTime, parseTime } from '../kernel/clock.ts';
 import { alternativeNames } from './identity.ts';
@@ -17,9 +17,11 @@ const UNKNOWN_AUTHORITY: readonly string[] = [
 
 /** Why the other end's certificate is not trusted, or undefined if it is. */
 export function verificationProblem(socket: TLSSocket, wallMs: number): string | undefined {
-  const certificate = socket.getPeerX509Certificate();
+  // On a client, some Node releases return the result of getPeerX509Certificate() only once.
+  const raw: Buffer | undefined = socket.getPeerCertificate()?.raw;
   // Checked first, because Node marks a resumed session without a certificate as authorized.
-  if (certificate === undefined) return 'No certificate was presented';
+  if (raw === undefined) return 'No certificate was presented';
+  const certificate = new X509Certificate(raw);
   if (socket.authorized) return dateProblem(certificate, wallMs);
   // Node's types declare an Error, but the value is OpenSSL's code.
   const code = String(socket.authorizationError);
@@ -37,7 +39,7 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
 }
 
 /** Why the certificate is not valid at this time, or undefined if it is. */
-export function dateProblem(certificate: X509Certificate, wallMs: number): string | undefined {
+function dateProblem(certificate: X509Certificate, wallMs: number): string | undefined {
   const notBefore = parseTime(certificate.validFrom) ?? 0;
   const notAfter = parseTime(certificate.validTo) ?? 0;
   if (wallMs > notAfter) {

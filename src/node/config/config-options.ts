@@ -52,6 +52,16 @@ export const OPTIONS = {
     default: '',
     help: 'additional host names to accept in the Host and Origin headers, for proxies and web pages, such as kv.example.com',
   },
+  tls: {
+    value: 'MODE',
+    derivedDefault: 'require with --tls-dir, else off',
+    help: 'TLS on both ports: off, require, or prefer, which also accepts plain text while a cluster moves to TLS or back',
+  },
+  'tls-dir': {
+    value: 'DIR',
+    default: '',
+    help: 'directory with tls.crt, tls.key and ca.crt; reloaded every 30 s and at SIGHUP',
+  },
   'initial-prophet': {
     value: 'NAME=HOST:PORT,...',
     help: "Prophet's members and their peer addresses; the same on all nodes of a new cluster",
@@ -149,7 +159,7 @@ type ExitCode = (typeof NODE_EXIT_CODES)[keyof typeof NODE_EXIT_CODES];
 export const EXITS: Readonly<Record<ExitCode, string>> = {
   [NODE_EXIT_CODES.stopped]: 'graceful shutdown',
   [NODE_EXIT_CODES.failed]: 'failure; restart the node',
-  [NODE_EXIT_CODES.usage]: 'invalid option',
+  [NODE_EXIT_CODES.usage]: 'invalid option or TLS files',
   [NODE_EXIT_CODES.storeRemoved]:
     'the store was decommissioned; the node can rejoin only with an empty data directory',
   [NODE_EXIT_CODES.leftBehind]:

@@ -33,6 +33,8 @@ export interface Config {
   readonly httpAdvertise: string;
   /** Host names that proxies use for this node, and allowed browser origins; in lower case. */
   readonly httpNames?: readonly string[];
+  /** Absent with `--tls off`. */
+  readonly tls?: { readonly mode: 'prefer' | 'require'; readonly directory: string };
   /** Sorted by name, so that every node derives the same replica ids. */
   readonly prophetMembers: readonly ProphetMember[];
   readonly isJoining: boolean;
@@ -98,6 +100,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     roles,
     ...addresses,
     ...readHttpNames(source),
+    ...readTls(source),
     prophetMembers,
     isJoining,
     maxReplicas,
@@ -133,6 +136,16 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
 function readMemory(source: OptionSource): Pick<Config, 'memoryBytes'> {
   if (source.text('memory') === 'auto') return {};
   return { memoryBytes: source.size('memory', { min: 2 ** 20, max: 2 ** 50 }) };
+}
+
+function readTls(source: OptionSource): Pick<Config, 'tls'> {
+  const directory = source.text('tls-dir') ?? '';
+  const implied = directory === '' ? 'off' : 'require';
+  const mode =
+    source.text('tls') === undefined ? implied : source.oneOf('tls', ['off', 'prefer', 'require']);
+  if (mode === 'off') return {};
+  if (directory !== '') return { tls: { mode, directory } };
+  return reject(`--tls ${mode} needs --tls-dir: a directory with tls.crt, tls.key and ca.crt`);
 }
 
 function readRoles(source: OptionSource): Config['roles'] {

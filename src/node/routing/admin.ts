@@ -46,7 +46,7 @@ export interface AdminOptions {
   /** The release of this node. */
   readonly version: string;
   /** Returns the node's liveness and readiness checks. Called for every health request. */
-  readonly health: () => Pick<Health, 'isLive' | 'checks'>;
+  readonly health: () => Omit<Health, 'isReady'>;
 }
 
 const ROUTES_PER_CALL = 1000;
@@ -118,9 +118,10 @@ export class Admin implements AdminService {
   }
 
   health(): Health {
-    const { isLive, checks } = this.#options.health();
+    const health = this.#options.health();
+    const { isLive, checks } = health;
     const isReady = isLive && checks.every(({ problem }) => problem === '');
-    return { isLive, isReady, checks };
+    return { ...health, isReady };
   }
 
   async safety(storeId: StoreId, context: CallContext): Promise<SafetyView> {

@@ -173,6 +173,15 @@ export interface Health {
    */
   readonly isReady: boolean;
   readonly checks: readonly HealthCheck[];
+  /** Absent with `--tls off`. */
+  readonly tls?: TlsHealth | undefined;
+}
+
+export interface TlsHealth {
+  readonly mode: 'prefer' | 'require';
+  /** When the node's certificate expires, in milliseconds since 1970. */
+  readonly notAfter: number;
+  readonly warning?: string;
 }
 
 export interface HealthCheck {

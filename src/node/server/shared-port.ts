@@ -5,11 +5,17 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../../kernel/clock.ts';
-import { detectProtocol, type Protocol } from '../../wire/tcp/first-bytes.ts';
+import {
+  detectProtocol,
+  type Protocol,
+  type ProtocolDetector,
+} from '../../wire/tcp/first-bytes.ts';
 
 export interface SharedPortOptions {
   readonly server: Server;
   readonly clock: Clock;
+  /** Defaults to plain text only. */
+  readonly detect?: ProtocolDetector | undefined;
   /**
    * Takes ownership of an HTTP/2 or native-protocol connection. Its first bytes are still unread.
    */
@@ -54,12 +60,13 @@ export class SharedPort {
       return;
     }
     this.#undecided.add(socket);
-    detectProtocol(socket, {
-      ...{ clock: this.#options.clock, idleTimeoutMs: PREFACE_TIMEOUT_MS },
-      decide: (protocol) => {
+    const { clock, detect = detectProtocol } = this.#options;
+    detect(socket, {
+      ...{ clock, idleTimeoutMs: PREFACE_TIMEOUT_MS },
+      decide: (protocol, connection) => {
         this.#undecided.delete(socket);
-        if (protocol === 'http1') this.#giveToHttp1(socket);
-        else if (protocol !== 'none') this.#giveToWire(socket, protocol);
+        if (protocol === 'http1') this.#giveToHttp1(connection);
+        else if (protocol !== 'none') this.#giveToWire(connection, protocol);
       },
     });
   }

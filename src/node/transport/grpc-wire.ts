@@ -24,7 +24,12 @@ import {
   type InstallSnapshotResponseInit,
   Peer,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import { toMethodDefinition, toServiceDefinition, toServiceOfBytes } from '../../wire/grpc/grpc.ts';
+import {
+  toMethodDefinition,
+  toServiceDefinition,
+  toServiceError,
+  toServiceOfBytes,
+} from '../../wire/grpc/grpc.ts';
 import { type CallGuard, GrpcHost, type ServiceHost } from '../../wire/grpc/grpc-host.ts';
 import { limitMessages, resetStream } from '../../wire/grpc/grpc-intake.ts';
 import {
@@ -34,9 +39,11 @@ import {
   dialUpload,
   STREAM_OPTIONS,
 } from '../../wire/grpc/grpc-streams.ts';
+import { toUnauthenticatedStatus } from '../../wire/protobuf/status.ts';
 import type { Intake, Link, LinkEvents } from '../../wire/streams/link.ts';
 import { closeServer, listenOn } from './listen.ts';
 import { OpenLinks } from './open-links.ts';
+import type { PeerSecurity } from './peer-security.ts';
 import type { Acceptor, Wire } from './wire-port.ts';
 
 const EXCHANGE = toMethodDefinition(Peer, Peer.methods.exchange);
@@ -50,6 +57,7 @@ const USER_OPTIONS = { ...SERVER_OPTIONS, 'grpc.max_receive_message_length': 9 *
 export interface GrpcWireOptions {
   /** Registers further services on both ports: the public API. */
   readonly addServices?: (host: ServiceHost) => void;
+  readonly security?: PeerSecurity | undefined;
 }
 
 export class GrpcWire implements Wire {
@@ -77,7 +85,7 @@ export class GrpcWire implements Wire {
     this.#servers = [forNodes, forUsers];
     this.#forNodes = forNodes;
     this.#forUsers = forUsers;
-    addPeer(forNodes, acceptor);
+    addPeer(forNodes, { acceptor, security: this.#options.security });
     const everywhere: ServiceHost = {
       addService: (service, handlers, guard) => {
         for (const server of this.#servers) server.addService(service, handlers, guard);
@@ -129,7 +137,10 @@ export class GrpcWire implements Wire {
   }
 }
 
-function addPeer(host: ServiceHost, acceptor: Acceptor): void {
+function addPeer(
+  host: ServiceHost,
+  { acceptor, security }: Pick<GrpcWireOptions, 'security'> & { readonly acceptor: Acceptor },
+): void {
   const handlers = {
     exchange: (call: ServerDuplexStream<ExchangeRequest, ExchangeResponseInit>) =>
       acceptDuplex(call, (link) => acceptor.onExchange(link)),
@@ -139,7 +150,16 @@ function addPeer(host: ServiceHost, acceptor: Acceptor): void {
     ) => acceptUpload({ call, respond }, (link) => acceptor.onSnapshot(link)),
   };
   // Only the message limit of the server applies to peers.
-  host.addService(toServiceDefinition(Peer), handlers, () => undefined);
+  const guard: CallGuard = ({ call, stream }) => {
+    if (security === undefined) return undefined;
+    const socket = must(stream.session, 'A new stream has no session').socket;
+    const error = security.peerRejection(socket);
+    if (error === undefined) return undefined;
+    // The handler starts, and messages are read, only if the metadata is passed on.
+    const status = { ...toServiceError(error), ...toUnauthenticatedStatus(error) };
+    return { onReceiveMetadata: () => call.sendStatus(status) };
+  };
+  host.addService(toServiceDefinition(Peer), handlers, guard);
 }
 
 function addOperations(host: ServiceHost, acceptor: Acceptor): void {

@@ -5,6 +5,7 @@
 // peer.
 
 import { createServer, type Server, type Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { Operations } from '../../wire/gen/matrixkv/v1/operations_pb.ts';
@@ -19,10 +20,14 @@ import {
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
 import { ENCODED_OPERATE_REQUEST } from '../../wire/protobuf/operation-slices.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';
+import { failedLink } from '../../wire/streams/one-close.ts';
+import type { Connector } from '../../wire/tcp/connector.ts';
 import { detectProtocol, type Protocol } from '../../wire/tcp/first-bytes.ts';
+import type { FrameSocket } from '../../wire/tcp/frame-socket.ts';
 import {
   acceptTcp,
   dialTcp,
+  rejectStream,
   type ServedStreams,
   served,
   type TcpTarget,
@@ -31,6 +36,7 @@ import {
 import { GrpcWire, type GrpcWireOptions } from './grpc-wire.ts';
 import { closeServer, listenOn } from './listen.ts';
 import { OpenLinks } from './open-links.ts';
+import type { PeerSecurity } from './peer-security.ts';
 import type { Acceptor, Wire } from './wire-port.ts';
 
 const EXCHANGE = toStreamMethod<ExchangeRequest, ExchangeResponse>(Peer, Peer.methods.exchange);
@@ -58,6 +64,7 @@ export interface TcpWireOptions extends GrpcWireOptions {
 
 export class TcpWire implements Wire {
   readonly #clock: Clock;
+  readonly #security: PeerSecurity | undefined;
   readonly #grpc: GrpcWire;
   readonly #server: Server;
   readonly #dialled = new OpenLinks();
@@ -65,12 +72,14 @@ export class TcpWire implements Wire {
   readonly #undecided = new Set<Socket>();
   /** Connections that use the native protocol. */
   readonly #accepted = new Set<Socket>();
+  /** The peer service. */
   #forNodes: ServedStreams = new Map();
   #forUsers: ServedStreams = new Map();
   #isClosed = false;
 
   constructor(options: TcpWireOptions) {
     this.#clock = options.clock;
+    this.#security = options.security;
     this.#grpc = new GrpcWire(options);
     this.#server = createServer({ noDelay: true }, (connection) => this.#take(connection));
   }
@@ -79,7 +88,6 @@ export class TcpWire implements Wire {
     const operate = served(OPERATE, (link) => acceptor.onOperations(link));
     this.#forUsers = new Map([operate]);
     this.#forNodes = new Map([
-      operate,
       served(EXCHANGE, (link) => acceptor.onExchange(link)),
       served(INSTALL, (link) => acceptor.onSnapshot(link)),
     ]);
@@ -125,19 +133,33 @@ export class TcpWire implements Wire {
     events: LinkEvents<Received>,
   ): Link<Sent> {
     const options = { ...target, clock: this.#clock, prefaceTimeoutMs: PREFACE_TIMEOUT_MS };
-    return this.#dialled.dial(events, (own) => dialTcp(options, own));
+    const secured = this.#security && dialSecurely(target, this.#security);
+    return this.#dialled.dial(events, (own) => dialTcp({ ...options, ...secured }, own));
   }
 
-  #take(connection: Socket): void {
-    this.#undecided.add(connection);
-    detectProtocol(connection, {
+  #take(socket: Socket): void {
+    this.#undecided.add(socket);
+    const detect = this.#security?.detectOnPeerPort ?? detectProtocol;
+    detect(socket, {
       ...{ clock: this.#clock, idleTimeoutMs: FIRST_BYTES_TIMEOUT_MS },
-      decide: (protocol) => {
-        this.#undecided.delete(connection);
-        if (protocol === 'frames') this.#serve(connection, this.#forNodes);
+      decide: (protocol, connection) => {
+        this.#undecided.delete(socket);
+        if (protocol === 'frames') this.#serve(connection, this.#peerPortStreams(connection));
         else if (protocol !== 'none') this.#grpc.acceptNode(connection);
       },
     });
+  }
+
+  #peerPortStreams(connection: Socket): ServedStreams {
+    const streams = new Map(this.#forUsers);
+    for (const [path, serve] of this.#forNodes) {
+      streams.set(path, (frames: FrameSocket) => {
+        const error = this.#security?.peerRejection(connection);
+        if (error === undefined) serve(frames);
+        else rejectStream(frames, error);
+      });
+    }
+    return streams;
   }
 
   #serve(connection: Socket, streams: ServedStreams): void {
@@ -145,4 +167,26 @@ export class TcpWire implements Wire {
     connection.once('close', () => this.#accepted.delete(connection));
     acceptTcp(connection, { clock: this.#clock, streams });
   }
+}
+
+/**
+ * The gRPC fallback uses plain text, so it is allowed only after `connect` has chosen plain text.
+ * Every node that supports TLS also supports the native protocol.
+ */
+function dialSecurely<Sent, Received>(
+  { address, dialGrpc }: Pick<TcpTarget<Sent, Received>, 'address' | 'dialGrpc'>,
+  security: PeerSecurity,
+): Pick<TcpTarget<Sent, Received>, 'connect' | 'dialGrpc'> {
+  let isPlaintext = false;
+  const connect: Connector = async (place, signal) => {
+    const socket = await security.connect(place, signal);
+    isPlaintext = !(socket instanceof TLSSocket);
+    return socket;
+  };
+  const text = `${JSON.stringify(address)} did not respond as a node over TLS`;
+  return {
+    connect,
+    dialGrpc: (events) =>
+      isPlaintext ? dialGrpc(events) : failedLink(new MatrixError('UNAVAILABLE', text), events),
+  };
 }

@@ -25,6 +25,7 @@ const TRAILER_BYTES_MAX = 4096;
 const UNKNOWN = 2;
 const DEADLINE_EXCEEDED = 4;
 const INTERNAL = 13;
+const UNAUTHENTICATED = 16;
 
 /** gRPC clients retry UNAVAILABLE automatically, so it is used only if nothing was applied. */
 const STATUS_CODES: Readonly<Record<ErrorCode, number>> = {
@@ -66,6 +67,11 @@ export function toStatus(error: MatrixError): Status {
   // The message may contain truncated input, and grpc-js throws on an unpaired surrogate.
   const details = error.message.toWellFormed();
   return { code: toStatusCode(error), details, trailer: toTrailer(error) };
+}
+
+/** For a call that is rejected because of its connection: it lacks TLS or a valid certificate. */
+export function toUnauthenticatedStatus(error: MatrixError): Status {
+  return { ...toStatus(error), code: UNAUTHENTICATED };
 }
 
 export function fromStatus(status: Status): MatrixError {

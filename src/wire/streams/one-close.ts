@@ -2,6 +2,7 @@
 // which the connection reports its events.
 
 import type { MatrixError } from '../../kernel/errors.ts';
+import type { Link, LinkEvents } from './link.ts';
 
 export class OneClose {
   readonly #report: (error: MatrixError | undefined) => void;
@@ -36,4 +37,13 @@ export class OneClose {
   unlessClosed(event: () => void): void {
     if (!this.#isClosed) event();
   }
+}
+
+/** A link that carries nothing and closes with the error. */
+export function failedLink<Sent>(
+  error: MatrixError,
+  events: Pick<LinkEvents<never>, 'onClose'>,
+): Link<Sent> {
+  new OneClose((reason) => events.onClose(reason)).soon(error);
+  return { write: () => true, end: () => {}, destroy: () => {}, pause: () => {}, resume: () => {} };
 }

@@ -5,7 +5,7 @@ import { type ConnectionOptions, connect as connectSecurely, type TLSSocket } fr
 import { MatrixError } from '../../kernel/errors.ts';
 import type { HostPort } from '../../kernel/quantity.ts';
 
-/** Rejects with UNAVAILABLE. Aborting the signal destroys the socket, also after it is connected. */
+/** Rejects with UNAVAILABLE. Aborting the signal destroys the socket, even a connected one. */
 export type Connector = (place: HostPort, signal: AbortSignal) => Promise<Socket>;
 
 export const connectPlain: Connector = (place, signal) =>

@@ -27,9 +27,22 @@ export interface DetectOptions {
   readonly idleTimeoutMs: number;
   /**
    * Called once, after all bytes are back in the socket and the detector has removed its listeners.
-   * With `none`, the socket is destroyed.
+   * With `none`, the socket is destroyed. `connection` carries the protocol.
    */
-  readonly decide: (protocol: Protocol) => void;
+  readonly decide: (protocol: Protocol, connection: Socket) => void;
+}
+
+/** `detectProtocol`, or a detector that first ends TLS and passes on the decrypted connection. */
+export type ProtocolDetector = (socket: Socket, options: DetectOptions) => void;
+
+/** The content type of the record that starts every TLS connection (RFC 8446, 5.1). */
+const TLS_HANDSHAKE = 0x16;
+
+/** Whether the bytes that `detectProtocol` has put back start a TLS handshake. */
+export function startsWithTls(socket: Socket): boolean {
+  const head: Buffer | null = socket.read();
+  if (head !== null) socket.unshift(head);
+  return head?.[0] === TLS_HANDSHAKE;
 }
 
 export function detectProtocol(
@@ -41,7 +54,7 @@ export function detectProtocol(
     timer.cancel();
     socket.off('readable', onReadable).off('end', giveUp).off('close', giveUp).off('error', ignore);
     if (protocol !== 'none' && head.length > 0) socket.unshift(head);
-    decide(protocol);
+    decide(protocol, socket);
   };
   const onReadable = (): void => {
     const bytes: Buffer | null = socket.read();

@@ -1,6 +1,5 @@
 // A socket that carries frames. It relies on TCP flow control: `write` reports backpressure, and a
-// receiver that stops reading blocks the sender. TLS can be added by passing another kind of
-// socket.
+// receiver that stops reading blocks the sender. The socket may be a TLS socket.
 //
 // Each end sends data or a keepalive every 2.5 seconds, and closes the connection after four
 // intervals without input. A dead host is therefore detected within 5 to 10 seconds. While paused,

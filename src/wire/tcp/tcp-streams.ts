@@ -118,6 +118,7 @@ export function served<Received, Sent>(
 /** A connection that has not named its stream within this time is closed. */
 const OPENING_MS = 5000;
 const OPENING_BYTES_MAX = 1024;
+const CLIENT_PORT = 'This is a client port; nodes must connect to the peer port (--listen)';
 
 /** Accepts a connection that starts with the native preface, which has not been consumed yet. */
 export function acceptTcp(
@@ -133,7 +134,7 @@ export function acceptTcp(
     onFrame: ({ kind, body }) => {
       timer.cancel();
       const take = kind === FRAME_KINDS.open ? streams.get(body.toString()) : undefined;
-      if (take === undefined) rejectStream(frames);
+      if (take === undefined) rejectStream(frames, new MatrixError('UNAVAILABLE', CLIENT_PORT));
       else take(frames);
     },
     onDrain: () => {},
@@ -141,9 +142,17 @@ export function acceptTcp(
   });
 }
 
-function rejectStream(frames: FrameSocket): void {
-  const text = 'This is a client port; nodes must connect to the peer port (--listen)';
-  const error = new MatrixError('UNAVAILABLE', text);
+/** Like `acceptTcp`, but responds with the error without reading which stream is wanted. */
+export function rejectTcp(
+  socket: Socket,
+  { clock, error }: { readonly clock: Clock; readonly error: MatrixError },
+): void {
+  socket.write(FRAMES_PREFACE);
+  rejectStream(new FrameSocket(socket, clock), error);
+}
+
+/** Sends the error and closes the connection. */
+export function rejectStream(frames: FrameSocket, error: MatrixError): void {
   frames.write(smallFrame(FRAME_KINDS.error, toTrailer(error)));
   frames.finish();
 }

@@ -1,6 +1,6 @@
 // Assembles the HTTP server, opens its port and shuts it down. A connection passes these stages:
 //
-// 1. `shared-port.ts` diverts gRPC and the native protocol.
+// 1. `shared-port.ts` ends TLS, and diverts gRPC and the native protocol.
 // 2. `fast-path-connection.ts` serves common requests directly from the socket. At the first
 // request
 //    that it cannot serve, it hands the connection to Node's HTTP server.
@@ -40,6 +40,8 @@ export interface HttpServerOptions extends RouteOptions {
   readonly requests?: RequestMetrics;
   /** Receives gRPC and native-protocol connections. Without it, they are rejected. */
   readonly acceptHttp2?: SharedPortOptions['acceptHttp2'];
+  /** Ends TLS before the protocol is detected. It applies only with `acceptHttp2`. */
+  readonly detect?: SharedPortOptions['detect'];
   /** Counts all connections of the process. */
   readonly openConnections?: OpenConnections;
 }
@@ -79,7 +81,7 @@ const LISTEN_REASONS: Readonly<Record<string, string>> = {
 };
 
 export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
-  const { host, port, clock, observer, limits, acceptHttp2 } = options;
+  const { host, port, clock, observer, limits, acceptHttp2, detect } = options;
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const requests = options.requests ?? new RequestMetrics(observer.metrics);
@@ -106,7 +108,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   server.maxConnections = limits.connectionsMax;
   // The dropped connection is lost, but the next one, which may be a liveness probe, gets a slot.
   server.on('drop', evictIdle);
-  const sharedPort = acceptHttp2 && new SharedPort({ server, clock, acceptHttp2 });
+  const sharedPort = acceptHttp2 && new SharedPort({ server, clock, acceptHttp2, detect });
   try {
     // `localhost` can resolve to ::1 first, which clients that use 127.0.0.1 could not reach.
     server.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port });

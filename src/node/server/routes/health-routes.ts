@@ -2,6 +2,7 @@
 // metrics for Prometheus. These routes are served from memory and bypass the memory budget, because
 // Kubernetes would kill an overloaded node that failed its probes.
 
+import { formatTime } from '../../../kernel/clock.ts';
 import type { AdminService, Health } from '../../routing/services.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse, textResponse } from './route.ts';
@@ -70,11 +71,13 @@ function probe({ query }: RouteRequest, { name, field }: Probe, health: Health):
 }
 
 function healthToJson(admin: AdminService): unknown {
-  const { isLive, isReady, checks } = admin.health();
+  const { isLive, isReady, checks, tls } = admin.health();
   return {
     storeId: admin.storeId,
     live: isLive,
     ready: isReady,
+    tls:
+      tls === undefined ? { mode: 'off' } : { mode: tls.mode, notAfter: formatTime(tls.notAfter) },
     checks: checks.map(({ name, problem, warning }) => ({
       name,
       ok: problem === '',

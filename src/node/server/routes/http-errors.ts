@@ -89,6 +89,11 @@ export function parserErrorResponse(errorCode: string, outcome: Outcome): string
     outcome === 'unknown'
       ? withUnknownOutcome(rejection)
       : { ...rejection, error: new MatrixError(rejection.code, rejection.text, { outcome }) };
+  return closingErrorResponse(error, status);
+}
+
+/** A raw HTTP response that is the last of its connection. `status` includes the reason phrase. */
+export function closingErrorResponse(error: MatrixError, status: string): string {
   const body = errorResponse(error).body ?? '';
   const head = [
     `HTTP/1.1 ${status}`,

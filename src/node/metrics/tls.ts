@@ -1,0 +1,21 @@
+// The metrics of TLS. A node with `--tls off` exports no series of them.
+
+import type { MetricTable } from '../../telemetry/metric-table.ts';
+import { TLS_FAILURE_REASONS } from '../security/tls-failures.ts';
+
+export const TLS_METRICS: MetricTable = {
+  matrixkv_tls_certificate_expiry_timestamp_seconds: {
+    type: 'gauge',
+    help: 'Unix time at which the certificate that this node presents expires.',
+  },
+  matrixkv_tls_connections: {
+    type: 'gauge',
+    help: 'Open connections on both ports and to other nodes, while --tls is prefer or require.',
+    labels: { transport: ['tls', 'plaintext'] },
+  },
+  matrixkv_tls_handshake_failures_total: {
+    type: 'counter',
+    help: 'Failed TLS handshakes, rejected peer certificates and rejected plain-text connections.',
+    labels: { reason: TLS_FAILURE_REASONS },
+  },
+};

@@ -1,0 +1,138 @@
+// Validates a node's certificate, key and trusted authorities as one set, so that a node never
+// presents a certificate that its peers would reject. No message contains any part of the key.
+
+import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { duplexPair } from 'node:stream';
+import {
+  connect,
+  createSecureContext,
+  createServer,
+  type SecureContext,
+  type SecureContextOptions,
+  type TLSSocket,
+} from 'node:tls';
+import { parseTime } from '../kernel/clock.ts';
+import { MatrixError } from '../kernel/errors.ts';
+import { verificationProblem } from './certificate-problems.ts';
+import type { TlsFiles } from './directory.ts';
+import { checkNodeIdentity } from './identity.ts';
+
+export interface Credentials {
+  readonly files: TlsFiles;
+  /** For a TLS server, which accepts no ready-made context. */
+  readonly options: SecureContextOptions;
+  readonly context: SecureContext;
+  /** The validity of the node's certificate, in milliseconds since 1970. */
+  readonly notBefore: number;
+  readonly notAfter: number;
+  /** The SHA-256 fingerprints of the certificates in ca.crt. */
+  readonly authorities: readonly string[];
+}
+
+export interface CredentialsOwner {
+  readonly clusterId: string;
+  readonly name: string;
+}
+
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
+
+/** Rejects with INVALID_ARGUMENT. */
+export async function checkCredentials(
+  files: TlsFiles,
+  { wallMs, ...owner }: CredentialsOwner & { readonly wallMs: number },
+): Promise<Credentials> {
+  const chain = certificatesIn(files.cert, { file: 'tls.crt' });
+  const authorities = certificatesIn(files.ca, { file: 'ca.crt' });
+  const [own] = chain;
+  if (!own.checkPrivateKey(privateKeyIn(files.key))) {
+    reject(
+      'tls.key does not match the first certificate in tls.crt: replace both files, and list ' +
+        "the node's certificate before any intermediate",
+    );
+  }
+  checkOwner(own, owner);
+  const options = {
+    ...{ cert: chain.join(''), key: files.key, ca: authorities.map(String) },
+    minVersion: 'TLSv1.3',
+    // A resumed session would skip the verification of the peer's certificate.
+    secureOptions: constants.SSL_OP_NO_TICKET,
+  } as const;
+  const problem = await handshakeProblem(options, wallMs).catch((error: Error) => error.message);
+  if (problem !== undefined) reject(`tls.crt would be rejected by other nodes. ${problem}`);
+  return {
+    ...{ files, options, context: createSecureContext(options) },
+    notBefore: parseTime(own.validFrom) ?? 0,
+    notAfter: parseTime(own.validTo) ?? 0,
+    authorities: authorities.map(({ fingerprint256 }) => fingerprint256),
+  };
+}
+
+/** OpenSSL would silently ignore an incomplete certificate at the end of ca.crt. */
+function certificatesIn(
+  pem: string,
+  { file }: { readonly file: string },
+): readonly [X509Certificate, ...X509Certificate[]] {
+  const blocks = pem.match(CERTIFICATE) ?? [];
+  const corrupt = `${file} has an incomplete or corrupt certificate: write the file again`;
+  if (/-----BEGIN CERT|-----END CERT/.test(pem.replace(CERTIFICATE, ''))) reject(corrupt);
+  let certificates: X509Certificate[];
+  try {
+    certificates = blocks.map((block) => new X509Certificate(block));
+  } catch {
+    reject(corrupt);
+  }
+  const [first, ...others] = certificates;
+  if (first !== undefined) return [first, ...others];
+  return reject(
+    `${file} has no certificate in PEM format, which starts with -----BEGIN CERTIFICATE-----`,
+  );
+}
+
+function privateKeyIn(pem: string): KeyObject {
+  if (/BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/.test(pem)) {
+    reject('tls.key is encrypted: remove its passphrase with `openssl pkey`');
+  }
+  try {
+    return createPrivateKey(pem);
+  } catch {
+    return reject('tls.key has no complete private key in PEM format');
+  }
+}
+
+function checkOwner(certificate: X509Certificate, { clusterId, name }: CredentialsOwner): void {
+  const check = checkNodeIdentity(certificate, clusterId);
+  if (check.type === 'rejected') reject(`tls.crt does not identify this node. ${check.reason}`);
+  const named = check.identity.name ?? name;
+  if (named === name) return;
+  reject(`tls.crt is for node ${named}, but this node is ${name}: use this node's certificate`);
+}
+
+/** Connects the set to itself in memory, so that OpenSSL verifies it as a server and a client. */
+async function handshakeProblem(
+  options: SecureContextOptions,
+  wallMs: number,
+): Promise<string | undefined> {
+  const server = createServer({ ...options, requestCert: true, rejectUnauthorized: false });
+  const accepted = new Promise<TLSSocket>((resolve, fail) => {
+    server.on('secureConnection', resolve).on('tlsClientError', fail);
+  });
+  const [near, far] = duplexPair();
+  const client = connect({
+    ...{ ...options, socket: near, rejectUnauthorized: false },
+    checkServerIdentity: () => undefined,
+  });
+  server.emit('connection', far);
+  try {
+    const [peer] = await Promise.all([accepted, once(client, 'secureConnect')]);
+    peer.on('error', () => {}); // The result is known, and the connection is about to be destroyed.
+    return verificationProblem(client, wallMs) ?? verificationProblem(peer, wallMs);
+  } finally {
+    client.on('error', () => {}).destroy();
+    far.destroy();
+  }
+}
+
+function reject(text: string): never {
+  throw new MatrixError('INVALID_ARGUMENT', text);
+}
