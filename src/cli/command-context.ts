@@ -3,10 +3,11 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../kernel/quantity.ts';
 import type { Random } from '../kernel/random.ts';
+import { readTrusted } from './certs/certificate-files.ts';
 import { Api } from './http/api.ts';
-import { DEFAULT_ENDPOINTS, parseEndpoints } from './http/endpoints.ts';
+import { DEFAULT_ENDPOINTS, isHttps, parseEndpoints, type Target } from './http/endpoints.ts';
 import { HttpCaller } from './http/http-caller.ts';
-import { DEFAULT_DIRECTORY } from './local/directory.ts';
+import { authorityDirectoryOf, DEFAULT_DIRECTORY } from './local/directory.ts';
 import { endpointsIn } from './local/running-cluster.ts';
 import type { Environment, Terminal } from './output/terminal.ts';
 
@@ -19,6 +20,7 @@ export interface CommandContext {
 
 export interface GlobalOptions {
   readonly endpoint?: string;
+  readonly tlsDir?: string;
   readonly output: 'table' | 'json';
   /** Milliseconds. */
   readonly timeout: number;
@@ -34,6 +36,10 @@ export function addGlobalOptions(program: Command): void {
           `${DEFAULT_DIRECTORY}, else http://127.0.0.1:8080 to :8083)`,
       ),
     )
+    .option(
+      '--tls-dir <dir>',
+      'connect with TLS, and trust the ca.crt in this directory (env: MKV_TLS_DIR)',
+    )
     .addOption(
       new Option('-o, --output <format>', 'output format')
         .choices(['table', 'json'])
@@ -46,8 +52,7 @@ export function addGlobalOptions(program: Command): void {
     );
 }
 
-export interface Endpoints {
-  readonly endpoints: readonly string[];
+export interface Endpoints extends Target {
   /** True if the user specified the endpoints; false if they are defaults. */
   readonly isExplicit: boolean;
 }
@@ -58,14 +63,28 @@ export async function endpointsOf(
   { environment }: CommandContext,
 ): Promise<Endpoints> {
   const named = options.endpoint ?? (environment['MKV_ENDPOINT'] || undefined);
-  if (named !== undefined) return { endpoints: parseEndpoints(named), isExplicit: true };
-  const running = await endpointsIn(DEFAULT_DIRECTORY);
-  return { endpoints: running ?? parseEndpoints(DEFAULT_ENDPOINTS), isExplicit: false };
+  const tlsDirectory = options.tlsDir ?? (environment['MKV_TLS_DIR'] || undefined);
+  const isExplicit = named !== undefined;
+  const list = named ?? (await endpointsIn(DEFAULT_DIRECTORY))?.join() ?? DEFAULT_ENDPOINTS;
+  if (tlsDirectory === undefined) {
+    const endpoints = parseEndpoints(list);
+    return { endpoints, isExplicit, ca: await localAuthorityFor(endpoints) };
+  }
+  const endpoints = parseEndpoints(isExplicit ? list : list.replaceAll('http://', ''), true);
+  return { endpoints, isExplicit, ca: await readTrusted(tlsDirectory) };
+}
+
+/** The authority of the running local cluster is trusted only for that cluster's own addresses. */
+async function localAuthorityFor(endpoints: readonly string[]): Promise<string | undefined> {
+  if (!endpoints.every(isHttps)) return undefined;
+  const local = (await endpointsIn(DEFAULT_DIRECTORY)) ?? [];
+  if (!endpoints.every((endpoint) => local.includes(endpoint))) return undefined;
+  return await readTrusted(authorityDirectoryOf(DEFAULT_DIRECTORY));
 }
 
 export async function apiOf(options: GlobalOptions, context: CommandContext): Promise<Api> {
-  const { endpoints } = await endpointsOf(options, context);
-  return new Api(new HttpCaller({ endpoints, timeoutMs: options.timeout }));
+  const target = await endpointsOf(options, context);
+  return new Api(new HttpCaller({ ...target, timeoutMs: options.timeout }));
 }
 
 /** Prints one JSON document on standard output. */

@@ -5,6 +5,7 @@ import type { CallOptions, Client } from '../client/connect.ts';
 import { type ErrorCode, MatrixError } from '../kernel/errors.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
 import { CliError, EXIT_CODES } from './exit-codes.ts';
+import { unreachableRemedy } from './http/endpoints.ts';
 
 /** Calls `work` with a connected client and the remainder of the command's timeout. */
 export async function withClient<Value>(
@@ -12,12 +13,13 @@ export async function withClient<Value>(
   context: CommandContext,
   work: (kv: Client, call: CallOptions) => Promise<Value>,
 ): Promise<Value> {
-  const { endpoints } = await endpointsOf(options, context);
+  const { endpoints, ca } = await endpointsOf(options, context);
   const { connect } = await import('../client/connect.ts');
   const deadline = performance.now() + options.timeout;
   const once = { discover: false, waitForReady: false } as const;
+  const tls = ca === undefined ? undefined : { ca };
   try {
-    await using kv = await connect({ endpoints, timeoutMs: options.timeout, ...once });
+    await using kv = await connect({ endpoints, tls, timeoutMs: options.timeout, ...once });
     return await work(kv, { timeoutMs: Math.max(1, deadline - performance.now()) });
   } catch (error) {
     throw withRemedy(error);
@@ -28,7 +30,6 @@ const CHECK_STATUS = '. Run `mkv status` to check the cluster';
 
 /** Appended to the message of an error. */
 const REMEDIES: Partial<Record<ErrorCode, string>> = {
-  UNAVAILABLE: ': start a local cluster with `npm start`, or specify a node with --endpoint',
   TIMEOUT: CHECK_STATUS,
   OUTCOME_UNKNOWN: CHECK_STATUS,
   DISK_FULL: ' (DISK_FULL)',
@@ -38,6 +39,7 @@ function withRemedy(error: unknown): unknown {
   if (!(error instanceof MatrixError)) return error;
   const { code, text, outcome } = error;
   const isUnknown = CliError.from(error).exitCode === EXIT_CODES.outcomeUnknown;
-  const parts = [text, isUnknown ? '. The write may still be applied' : '', REMEDIES[code] ?? ''];
+  const remedy = code === 'UNAVAILABLE' ? unreachableRemedy(text) : (REMEDIES[code] ?? '');
+  const parts = [text, isUnknown ? '. The write may still be applied' : '', remedy];
   return new MatrixError(code, parts.join(''), { cause: error, outcome });
 }

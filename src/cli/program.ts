@@ -2,6 +2,7 @@
 // sentence.
 
 import { Command, CommanderError } from 'commander';
+import { addCertsCommand } from './certs/certs-command.ts';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
 import { addClusterCommands } from './commands/cluster-commands.ts';
 import { addEventsCommand } from './commands/events-command.ts';
@@ -105,6 +106,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addEventsCommand(program, context);
   addProphetCommands(program, context);
   addVerifyCommand(program, context);
+  addCertsCommand(program, context);
   addRecoverCommand(program);
   return program;
 }

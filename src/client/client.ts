@@ -44,9 +44,10 @@ import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts'
 
 export interface ClientOptions {
   /**
-   * The client addresses of one or more nodes, as `host:port` or `http://host:port`. Nodes listen
-   * on port 8080 by default. One reachable node is enough to connect, but list several for
-   * failover: the client discovers other nodes only when they lead shards that it uses.
+   * The client addresses of one or more nodes, as `host:port`, `http://host:port` or
+   * `https://host:port`. Nodes listen on port 8080 by default. One reachable node is enough to
+   * connect, but list several for failover: the client discovers other nodes only when they lead
+   * shards that it uses.
    */
   readonly endpoints: readonly string[];
   /** The default timeout of a call in milliseconds, including retries. Default: 10,000. */
@@ -61,6 +62,19 @@ export interface ClientOptions {
    * immediately with UNAVAILABLE. Default: true.
    */
   readonly waitForReady?: boolean;
+  /**
+   * Encrypts all connections, and verifies each node's certificate and host name. The client never
+   * falls back to plain text. Default: true if an endpoint starts with `https://`.
+   */
+  readonly tls?: boolean | TlsOptions | undefined;
+}
+
+export interface TlsOptions {
+  /**
+   * The authorities to trust: the content of `ca.crt`, in PEM. A function is called for each new
+   * connection, so it can supply a replaced authority. Default: the authorities that Node trusts.
+   */
+  readonly ca?: Bytes | (() => Bytes | Promise<Bytes>) | undefined;
 }
 
 export interface WriteOptions extends CallOptions {

@@ -7,6 +7,7 @@ import { SystemRandom } from '../kernel/random.ts';
 import { Client, type ClientOptions } from './client.ts';
 import { toAddresses } from './endpoint.ts';
 import { dialTcpOn } from './ports.ts';
+import { toTrust } from './tls-options.ts';
 
 export type { ErrorCode, Outcome, RetryAdvice } from '../kernel/errors.ts';
 export type {
@@ -19,6 +20,7 @@ export type {
   ClientOptions,
   ParallelScanOptions,
   ScanOptions,
+  TlsOptions,
   WriteOptions,
 } from './client.ts';
 export type { Bytes, CallOptions, DeletedRange, Item, Range, Write } from './item.ts';
@@ -34,7 +36,7 @@ export async function connect(options: ClientOptions): Promise<Client> {
   const endpoints = toAddresses(options?.endpoints);
   const clock = new SystemClock();
   const client = new Client(
-    { clock, random: new SystemRandom(), dial: dialTcpOn(clock) },
+    { clock, random: new SystemRandom(), dial: dialTcpOn(clock, toTrust(options)) },
     { ...options, endpoints },
   );
   try {

@@ -8,6 +8,7 @@ test('an address is taken as people write it, and as a list or a file hands it o
     'node0:8080',
     'http://node0:8080',
     'HTTP://node0:8080/',
+    'https://node0:8080',
     ' node0:8080',
     'node0:8080\r',
     '\ufeffnode0:8080 ',
@@ -15,6 +16,7 @@ test('an address is taken as people write it, and as a list or a file hands it o
   ]) {
     assert.equal(toAddress(endpoint), 'node0:8080', JSON.stringify(endpoint));
   }
+  assert.equal(toAddress('https://node0'), 'node0:443');
   assert.equal(toAddress('[::1]:8080'), '[::1]:8080');
 });
 
@@ -24,7 +26,7 @@ test('what is no address is refused, with the remedy', () => {
     ' ',
     'node0',
     'node0 :8080',
-    'https://node0:8080',
+    'https://node0:8080/x',
     'http://node0/x',
   ]) {
     assert.throws(

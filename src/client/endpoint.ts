@@ -1,8 +1,13 @@
-// Parses node addresses, which users write as `host:port` or as an HTTP URL.
+// Parses node addresses, which users write as `host:port` or as an HTTP or HTTPS URL.
 
 import { MatrixError } from '../kernel/errors.ts';
 
-const REMEDY = 'use HOST:PORT or http://HOST:PORT, such as 127.0.0.1:8080';
+const REMEDY = 'use HOST:PORT, http://HOST:PORT or https://HOST:PORT, such as 127.0.0.1:8080';
+const HOST_PORT = /^[^/\s]+:\d+$/;
+const DEFAULT_PORTS: ReadonlyMap<string, number> = new Map([
+  ['http:', 80],
+  ['https:', 443],
+]);
 
 /**
  * Throws INVALID_ARGUMENT unless given an array of addresses. JavaScript callers can pass anything.
@@ -19,14 +24,19 @@ export function toAddresses(endpoints: readonly string[]): string[] {
 export function toAddress(text: string): string {
   // Addresses that were split from a list or read from a file often carry whitespace.
   const endpoint = text.trim();
-  if (/^[^/\s]+:\d+$/.test(endpoint)) return endpoint;
+  if (HOST_PORT.test(endpoint)) return endpoint;
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
-  if (url?.protocol === 'https:') {
-    throw invalid(endpoint, `requires TLS, which nodes do not support yet: ${REMEDY}`);
+  const port = DEFAULT_PORTS.get(url?.protocol ?? '');
+  if (url === undefined || port === undefined || url.href !== `${url.origin}/`) {
+    throw invalid(endpoint, `is not an address: ${REMEDY}`);
   }
-  const isBareUrl = url?.protocol === 'http:' && url.href === `http://${url.host}/`;
-  if (!isBareUrl) throw invalid(endpoint, `is not an address: ${REMEDY}`);
-  return `${url.hostname}:${url.port === '' ? 80 : url.port}`;
+  return `${url.hostname}:${url.port === '' ? port : url.port}`;
+}
+
+/** The endpoint must be valid. Returns `http:` or `https:`, or undefined for `host:port`. */
+export function schemeOf(endpoint: string): string | undefined {
+  const text = endpoint.trim();
+  return HOST_PORT.test(text) ? undefined : new URL(text).protocol;
 }
 
 function invalid(endpoint: string, wrong: string): MatrixError {

@@ -1,6 +1,7 @@
 // The client's stream over gRPC. This is the client's only path to grpc-js, and it is imported on
 // demand.
 
+import type { SecureContext } from 'node:tls';
 import {
   type OperateRequestInit,
   type OperateResponse,
@@ -17,9 +18,9 @@ import type { Link, LinkEvents } from '../wire/streams/link.ts';
 const KEEPALIVE_TIMEOUT_MS = 60_000;
 
 export function dialOperations(
-  address: string,
+  target: { readonly address: string; readonly secureContext: SecureContext | undefined },
   events: LinkEvents<OperateResponse>,
 ): Link<OperateRequestInit> {
   const method = toMethodDefinition(Operations, Operations.methods.operate);
-  return dialDuplex({ address, method, keepaliveTimeoutMs: KEEPALIVE_TIMEOUT_MS }, events);
+  return dialDuplex({ ...target, method, keepaliveTimeoutMs: KEEPALIVE_TIMEOUT_MS }, events);
 }

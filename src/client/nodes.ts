@@ -105,7 +105,12 @@ export class Nodes {
 
   /** Why no node is connected. */
   get failureReason(): string {
-    return this.#lastLoss?.text ?? `No handshake from ${[...this.#streams.keys()][0]}`;
+    const last = this.#lastLoss?.text;
+    if (last === undefined) return `No handshake from ${[...this.#streams.keys()][0]}`;
+    // A node that is merely down must not hide that another one's certificate was rejected.
+    const reasons = new Set([...this.#absences.values()].map(({ reason }) => reason));
+    const others = [...reasons].filter((reason) => !last.endsWith(reason)).slice(0, NAMED_MAX);
+    return others.length === 0 ? last : `${last} (other nodes: ${others.join(', ')})`;
   }
 
   /**

@@ -11,6 +11,8 @@ import {
 } from '../wire/gen/matrixkv/v1/operations_pb.ts';
 import { LateLink } from '../wire/streams/late-link.ts';
 import type { Link, LinkEvents } from '../wire/streams/link.ts';
+import type { Connector } from '../wire/tcp/connector.ts';
+import { type Trust, verifyingConnector } from '../wire/tcp/server-trust.ts';
 import { dialTcp, toStreamMethod } from '../wire/tcp/tcp-streams.ts';
 
 /** Opens a stream to the node at `host:port`. A failure is reported through `onClose`. */
@@ -29,18 +31,32 @@ export interface ClientPorts {
  * Dials with gRPC only. grpc-js is loaded on first use, because few programs need it, and an ES
  * module bundle without `require` cannot load it.
  */
-export const dialGrpc: Dial = (address, events) => {
+export function dialGrpc(
+  address: string,
+  events: LinkEvents<OperateResponse>,
+): Link<OperateRequestInit> {
+  return openGrpc({ address, trust: undefined }, events);
+}
+
+function openGrpc(
+  { address, trust }: { readonly address: string; readonly trust: Trust | undefined },
+  events: LinkEvents<OperateResponse>,
+): Link<OperateRequestInit> {
   const link = new LateLink<OperateRequestInit>({ events, giveUp: () => {} });
-  import('./grpc-dial.ts')
-    .then(({ dialOperations }) => link.carryBy(() => dialOperations(address, events)))
+  Promise.all([import('./grpc-dial.ts'), trust?.()])
+    .then(([{ dialOperations }, secureContext]) =>
+      link.carryBy(() => dialOperations({ address, secureContext }, events)),
+    )
     .catch((cause: unknown) => {
       const text =
         'the address does not speak the native protocol, and gRPC cannot be loaded ' +
         '(in a bundle, mark @grpc/grpc-js as external)';
-      link.fail(new MatrixError('UNAVAILABLE', text, { cause }));
+      link.fail(
+        cause instanceof MatrixError ? cause : new MatrixError('UNAVAILABLE', text, { cause }),
+      );
     });
   return link;
-};
+}
 
 const STREAM = toStreamMethod<OperateRequest, OperateResponse>(
   Operations,
@@ -52,16 +68,21 @@ const STREAM = toStreamMethod<OperateRequest, OperateResponse>(
  */
 const FALLBACK_DELAY_MS = 1000;
 
-/** Dials with the native protocol, and falls back to gRPC if the other end does not speak it. */
-export function dialTcpOn(clock: Clock): Dial {
+/**
+ * Dials with the native protocol, and falls back to gRPC if the other end does not speak it. With
+ * `trust`, both use TLS.
+ */
+export function dialTcpOn(clock: Clock, trust?: Trust): Dial {
+  const connect: Connector | undefined =
+    trust && (async (place, signal) => verifyingConnector(await trust(), clock)(place, signal));
   return (address, events) => {
-    const dial = (own: typeof events) => dialGrpc(address, own);
     const target = {
       address,
       stream: STREAM,
       clock,
+      connect,
       prefaceTimeoutMs: FALLBACK_DELAY_MS,
-      dialGrpc: dial,
+      dialGrpc: (own: typeof events) => openGrpc({ address, trust }, own),
     };
     return dialTcp(target, events);
   };

@@ -25,7 +25,7 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
   if (socket.authorized) return dateProblem(certificate, wallMs);
   // Node's types declare an Error, but the value is OpenSSL's code.
   const code = String(socket.authorizationError);
-  if (UNKNOWN_AUTHORITY.includes(code)) {
+  if (hasUnknownAuthority(socket)) {
     const issuer = JSON.stringify(certificate.issuer);
     return `Certificate is signed by ${issuer}, which is not a trusted authority: add that authority to ca.crt, or use a certificate from one that is listed there`;
   }
@@ -38,8 +38,12 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
   return `Certificate cannot be verified (${code}): it must be issued for both server and client authentication by an authority in ca.crt`;
 }
 
+export function hasUnknownAuthority(socket: TLSSocket): boolean {
+  return UNKNOWN_AUTHORITY.includes(String(socket.authorizationError));
+}
+
 /** Why the certificate is not valid at this time, or undefined if it is. */
-function dateProblem(certificate: X509Certificate, wallMs: number): string | undefined {
+export function dateProblem(certificate: X509Certificate, wallMs: number): string | undefined {
   const notBefore = parseTime(certificate.validFrom) ?? 0;
   const notAfter = parseTime(certificate.validTo) ?? 0;
   if (wallMs > notAfter) {

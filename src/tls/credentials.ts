@@ -1,7 +1,7 @@
 // Validates a node's certificate, key and trusted authorities as one set, so that a node never
 // presents a certificate that its peers would reject. No message contains any part of the key.
 
-import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { constants, createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { duplexPair } from 'node:stream';
 import {
@@ -17,6 +17,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { verificationProblem } from './certificate-problems.ts';
 import type { TlsFiles } from './directory.ts';
 import { checkNodeIdentity } from './identity.ts';
+import { certificatesIn, mentionsCertificate } from './pem.ts';
 
 export interface Credentials {
   readonly files: TlsFiles;
@@ -35,15 +36,13 @@ export interface CredentialsOwner {
   readonly name: string;
 }
 
-const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
-
 /** Rejects with INVALID_ARGUMENT. */
 export async function checkCredentials(
   files: TlsFiles,
   { wallMs, ...owner }: CredentialsOwner & { readonly wallMs: number },
 ): Promise<Credentials> {
-  const chain = certificatesIn(files.cert, { file: 'tls.crt' });
-  const authorities = certificatesIn(files.ca, { file: 'ca.crt' });
+  const chain = requireCertificates(files.cert, { file: 'tls.crt' });
+  const authorities = requireCertificates(files.ca, { file: 'ca.crt' });
   const [own] = chain;
   if (!own.checkPrivateKey(privateKeyIn(files.key))) {
     reject(
@@ -68,22 +67,15 @@ export async function checkCredentials(
   };
 }
 
-/** OpenSSL would silently ignore an incomplete certificate at the end of ca.crt. */
-function certificatesIn(
+function requireCertificates(
   pem: string,
   { file }: { readonly file: string },
 ): readonly [X509Certificate, ...X509Certificate[]] {
-  const blocks = pem.match(CERTIFICATE) ?? [];
-  const corrupt = `${file} has an incomplete or corrupt certificate: write the file again`;
-  if (/-----BEGIN CERT|-----END CERT/.test(pem.replace(CERTIFICATE, ''))) reject(corrupt);
-  let certificates: X509Certificate[];
-  try {
-    certificates = blocks.map((block) => new X509Certificate(block));
-  } catch {
-    reject(corrupt);
-  }
-  const [first, ...others] = certificates;
+  const [first, ...others] = certificatesIn(pem);
   if (first !== undefined) return [first, ...others];
+  if (mentionsCertificate(pem)) {
+    reject(`${file} has an incomplete or corrupt certificate: write the file again`);
+  }
   return reject(
     `${file} has no certificate in PEM format, which starts with -----BEGIN CERTIFICATE-----`,
   );

@@ -2,7 +2,7 @@
 // slow to load, so callers import it on demand.
 
 import 'reflect-metadata';
-import { createPrivateKey, KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
 
@@ -23,6 +23,8 @@ export interface CertificateRequest extends Validity {
   readonly uris: readonly string[];
   /** DNS names and IP addresses. */
   readonly hosts: readonly string[];
+  /** The P-256 key to certify, in PEM. Default: a new one. */
+  readonly key?: string | undefined;
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
@@ -52,15 +54,14 @@ export async function issueCertificate(
   request: CertificateRequest,
 ): Promise<KeyPair> {
   const issuer = new x509.X509Certificate(authority.cert);
-  const der = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' });
-  const keys = await generateKeys();
+  const keys = await (request.key === undefined ? generateKeys() : importKeys(request.key));
   const certificate = await x509.X509CertificateGenerator.create({
     ...datesOf(request),
     subject: [{ CN: [request.commonName] }],
     issuer: issuer.subjectName,
     signingAlgorithm: ALGORITHM,
     publicKey: keys.publicKey,
-    signingKey: await crypto.subtle.importKey('pkcs8', der, ALGORITHM, false, ['sign']),
+    signingKey: (await importKeys(authority.key)).privateKey,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(digitalSignature, true),
@@ -80,6 +81,15 @@ export async function issueCertificate(
 
 function generateKeys(): Promise<CryptoKeyPair> {
   return crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+}
+
+async function importKeys(pem: string): Promise<CryptoKeyPair> {
+  const pkcs8 = createPrivateKey(pem).export({ type: 'pkcs8', format: 'der' });
+  const spki = createPublicKey(pem).export({ type: 'spki', format: 'der' });
+  return {
+    privateKey: await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, true, ['sign']),
+    publicKey: await crypto.subtle.importKey('spki', spki, ALGORITHM, true, ['verify']),
+  };
 }
 
 function datesOf({ notBefore, notAfter }: Validity): { notBefore: Date; notAfter: Date } {

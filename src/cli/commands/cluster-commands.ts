@@ -229,10 +229,11 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
   const api = await apiOf(options, context);
   const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]);
   const problems = decode(() => findProblems(cluster, stores));
+  const tlsWarning = await api.tlsWarning();
   if (options.output === 'json') {
-    printJson(terminal, { healthy: problems.length === 0, problems, ...cluster });
+    printJson(terminal, { healthy: problems.length === 0, problems, tlsWarning, ...cluster });
   } else {
-    terminal.out(decode(() => formatStatus({ cluster, stores, problems })));
+    terminal.out(decode(() => formatStatus({ cluster, stores, problems, tlsWarning })));
   }
   if (problems.length > 0) {
     throw new CliError(

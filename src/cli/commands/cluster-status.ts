@@ -140,9 +140,11 @@ export interface ClusterStatus {
   readonly cluster: JsonObject;
   readonly stores: readonly JsonObject[];
   readonly problems: readonly string[];
+  /** From the node that responded. It does not make the cluster unhealthy. */
+  readonly tlsWarning?: string | undefined;
 }
 
-export function formatStatus({ cluster, stores, problems }: ClusterStatus): string {
+export function formatStatus({ cluster, stores, problems, tlsWarning }: ClusterStatus): string {
   const prophet = objectIn(cluster, 'prophet');
   const members = membersOf(cluster).map(({ name, state }) =>
     state === 'voter' ? name : `${name} (${state})`,
@@ -158,6 +160,7 @@ export function formatStatus({ cluster, stores, problems }: ClusterStatus): stri
     ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],
     ['Version', describeClusterVersion(cluster)],
   ];
+  if (tlsWarning !== undefined) rows.push(['TLS', `warning: ${tlsWarning}`]);
   return formatTable(
     [],
     rows.map(([name, text]) => [name === '' ? ' ' : `${name}:`, text]),

@@ -181,7 +181,7 @@ test('a write whose node is lost has an unknown outcome', async () => {
   assert.match(notes, /^mkv: /);
 });
 
-test('addresses that speak HTTP/1 alone, or ask for TLS, are refused in words', async () => {
+test('a key command explains that an address serves only HTTP/1', async () => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen({ host: '127.0.0.1', port: 0 }, resolve));
   const address = server.address();
@@ -190,9 +190,6 @@ test('addresses that speak HTTP/1 alone, or ask for TLS, are refused in words', 
   await new Promise((resolve) => server.close(resolve));
   assert.equal(code, 3);
   assert.match(notes, /Protocol error; the port may serve only HTTP\/1/);
-  const secure = await mkv(['-e', 'https://127.0.0.1:1', 'get', 'k']);
-  assert.equal(secure.code, 2);
-  assert.match(secure.notes, /https:\/\/127.0.0.1:1 requires TLS, .* use HOST:PORT/);
 });
 
 test('without an endpoint the local cluster that runs here is asked, whatever its ports', async () => {

@@ -7,14 +7,26 @@ import type { HttpResponse } from './http-exchange.ts';
 const MEMBERS = '/v1/prophet/members';
 
 export class Api {
-  readonly #caller: Pick<HttpCaller, 'call'>;
+  readonly #caller: HttpCaller;
 
-  constructor(caller: Pick<HttpCaller, 'call'>) {
+  constructor(caller: HttpCaller) {
     this.#caller = caller;
   }
 
   async cluster(): Promise<JsonObject> {
     return await this.#json({ method: 'GET', path: '/v1/cluster' });
+  }
+
+  /** The warning of the `tls` check, on the node that responded last. */
+  async tlsWarning(): Promise<string | undefined> {
+    try {
+      const { body } = await this.#caller.followUp('/v1/health');
+      const checks = objectsIn(parseObject(Buffer.from(body).toString('utf8')), 'checks');
+      const warning = checks.find(({ name }) => name === 'tls')?.['warning'];
+      return typeof warning === 'string' ? warning : undefined;
+    } catch {
+      return undefined; // The warning is an extra, and a proxy may not expose this route.
+    }
   }
 
   async stores(): Promise<readonly JsonObject[]> {

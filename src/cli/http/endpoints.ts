@@ -8,15 +8,45 @@ export const DEFAULT_ENDPOINTS =
 
 const ENDPOINTS_MAX = 64;
 
-/** Parses the comma-separated list of `--endpoint` or MKV_ENDPOINT. `http://` is optional. */
-export function parseEndpoints(text: string): readonly string[] {
-  const endpoints = text.split(',').map((part) => parseEndpoint(part.trim()));
+export interface Target {
+  /** URLs that all have the same scheme. */
+  readonly endpoints: readonly string[];
+  /** The authorities to trust for https, in PEM. Default: those of Node. */
+  readonly ca?: string | undefined;
+}
+
+/**
+ * Parses the comma-separated list of `--endpoint` or MKV_ENDPOINT. An address without a scheme uses
+ * TLS if `requiresTls` is set or another address does.
+ */
+export function parseEndpoints(text: string, requiresTls = false): readonly string[] {
+  const parts = text.split(',').map((part) => part.trim());
+  const scheme = requiresTls || parts.some(isHttps) ? 'https' : 'http';
+  const endpoints = parts.map((part) => parseEndpoint(part, scheme));
+  const plain = endpoints.find((endpoint) => !isHttps(endpoint));
+  if (plain !== undefined && endpoints.some((endpoint) => requiresTls || isHttps(endpoint))) {
+    const source = requiresTls ? '--tls-dir or MKV_TLS_DIR' : 'another endpoint';
+    throw new CliError(
+      'usage',
+      `--endpoint ${plain} is plain text, but ${source} requires TLS: use https://`,
+    );
+  }
   if (endpoints.length <= ENDPOINTS_MAX) return endpoints;
   throw new CliError('usage', `--endpoint has ${endpoints.length} addresses: use at most 64`);
 }
 
-function parseEndpoint(text: string): string {
-  const full = text.includes('://') ? text : `http://${text}`;
+export function isHttps(endpoint: string): boolean {
+  return /^https:\/\//i.test(endpoint);
+}
+
+/** The advice that follows "No node is reachable". A TLS failure already includes its own. */
+export function unreachableRemedy(text: string): string {
+  if (/\b(?:TLS|[Cc]ertificate)\b/.test(text)) return '';
+  return ': start a local cluster with `npm start`, or specify a node with --endpoint';
+}
+
+function parseEndpoint(text: string, scheme: 'http' | 'https'): string {
+  const full = text.includes('://') ? text : `${scheme}://${text}`;
   const url = URL.canParse(full) ? new URL(full) : undefined;
   const isBareUrl = url?.search === '' && url.hash === '' && url.username === '';
   if (url === undefined || !isBareUrl || !['http:', 'https:'].includes(url.protocol)) {

@@ -3,37 +3,31 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { attempt, wasNeverSent } from './http-attempt.ts';
+import { findFreeAddress } from '../../node/transport/testing/free-address.ts';
+import { attempt } from './http-attempt.ts';
 
 const GET = { method: 'GET', path: '/' } as const;
 const SLOW_BYTES = 35;
 
-/** As fetch throws it: the system's own error is its cause. */
-function fetchFailed(code: string, syscall?: string): TypeError {
-  const cause = Object.assign(new Error(`${syscall} ${code}`), {
-    code,
-    ...(syscall && { syscall }),
-  });
-  return new TypeError('fetch failed', { cause });
-}
+const POST = { method: 'POST', path: '/' } as const;
+const PATIENT = { timeoutMs: 60_000, totalMs: 60_000 };
 
-test('a request that failed while it connected was never sent', () => {
-  for (const code of ['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ETIMEDOUT']) {
-    assert.ok(wasNeverSent(fetchFailed(code, 'connect')), code);
+test('a write may be retried if no connection was established', async (context) => {
+  const plain = await serveSlowly(context, 0);
+  for (const endpoint of [`http://${await findFreeAddress()}`, plain.replace('http', 'https')]) {
+    const result = await attempt(POST, { endpoint, ...PATIENT });
+    assert.ok('error' in result && !result.isSent && result.mayRetry, endpoint);
   }
-  assert.ok(wasNeverSent(fetchFailed('ENOTFOUND', 'getaddrinfo')));
-  assert.ok(wasNeverSent(fetchFailed('UND_ERR_CONNECT_TIMEOUT')));
-  const tried = [fetchFailed('ECONNREFUSED', 'connect').cause];
-  assert.ok(wasNeverSent(new TypeError('fetch failed', { cause: new AggregateError(tried) })));
 });
 
-test('a request may have been sent when a connection broke, whatever the code', () => {
-  for (const code of ['EHOSTUNREACH', 'ENETUNREACH', 'ECONNRESET', 'ETIMEDOUT']) {
-    assert.ok(!wasNeverSent(fetchFailed(code, 'read')), code);
-    assert.ok(!wasNeverSent(fetchFailed(code, 'write')), code);
-  }
-  assert.ok(!wasNeverSent(fetchFailed('UND_ERR_SOCKET')));
-  assert.ok(!wasNeverSent(new Error('odd')));
+test('a write has an unknown outcome if its connection breaks', async (context) => {
+  const server = createServer((request) => request.socket.resetAndDestroy());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => server.close());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const result = await attempt(POST, { endpoint, ...PATIENT });
+  assert.ok('error' in result && !result.mayRetry);
+  assert.equal(result.error.code, 'OUTCOME_UNKNOWN');
 });
 
 /** Starts a server that sends `bytes` bytes, one every 100 ms, and resolves with its URL. */

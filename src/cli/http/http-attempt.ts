@@ -2,19 +2,11 @@
 
 import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
-import { exchange, type HttpResponse } from './http-exchange.ts';
+import { exchange, type HttpResponse, NotConnectedError } from './http-exchange.ts';
 
 /** Extra time to receive the node's own timeout error, which is more informative than ours. */
 const GRACE_MS = 1_000;
 const SERVER_TIMEOUT_MS_MAX = 60_000;
-
-/**
- * System calls that run before any byte is sent. The error code alone is not enough, because later
- * calls can fail with the same codes.
- */
-const CONNECTING: readonly string[] = ['connect', 'getaddrinfo'];
-/** Connection failures that fetch itself reports. */
-const NOT_CONNECTED_CODES: readonly string[] = ['UND_ERR_CONNECT_TIMEOUT'];
 
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
@@ -27,6 +19,7 @@ export interface ApiRequest {
 
 export interface Attempt {
   readonly endpoint: string;
+  readonly ca?: string | undefined;
   /** Measured from the most recently received part of the response. */
   readonly timeoutMs: number;
   /** The limit for the entire attempt, regardless of progress. */
@@ -42,7 +35,7 @@ export interface Failure {
 
 export async function attempt(
   request: ApiRequest,
-  { endpoint, timeoutMs, totalMs }: Attempt,
+  { endpoint, ca, timeoutMs, totalMs }: Attempt,
 ): Promise<HttpResponse | Failure> {
   const isRead = request.method === 'GET';
   const endsAt = performance.now() + Math.max(timeoutMs, totalMs);
@@ -55,6 +48,7 @@ export async function attempt(
       method: request.method,
       headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
       ...(request.body !== undefined && { body: request.body }),
+      ca,
       signal: controller.signal,
       onProgress: () => {
         clearTimeout(timer);
@@ -80,15 +74,13 @@ function translateFailure(
   { endpoint, isRead, timeoutMs }: Omit<Attempt, 'totalMs'> & { readonly isRead: boolean },
 ): Failure {
   const isTimeout = error instanceof DOMException && error.name === 'TimeoutError';
-  const code = isTimeout ? 'TIMEOUT' : causeCode(error);
-  if (!isTimeout && wasNeverSent(error)) {
-    const text = code === 'ECONNREFUSED' ? 'connection refused' : code;
-    const refused = new MatrixError('UNAVAILABLE', text, { cause: error });
+  if (error instanceof NotConnectedError) {
+    const refused = new MatrixError('UNAVAILABLE', error.message, { cause: error });
     return { error: refused, isSent: false, mayRetry: true };
   }
   const what = isTimeout
     ? `${endpoint} did not respond within ${timeoutMs} ms`
-    : `The connection to ${endpoint} broke (${code})`;
+    : `The connection to ${endpoint} broke (${codeOf(error)})`;
   if (isRead) {
     const options = { cause: error, outcome: 'not-applied' } as const;
     const lost = new MatrixError(isTimeout ? 'TIMEOUT' : 'UNAVAILABLE', what, options);
@@ -99,25 +91,10 @@ function translateFailure(
   return { error: unknown, isSent: true, mayRetry: false };
 }
 
-/** True if no byte of the request can have been sent, so that it certainly had no effect. */
-export function wasNeverSent(error: unknown): boolean {
-  const inner = innermost(error);
-  const syscall = inner instanceof Error && 'syscall' in inner ? String(inner.syscall) : '';
-  return CONNECTING.includes(syscall) || NOT_CONNECTED_CODES.includes(causeCode(inner));
-}
-
-/** The code of the innermost error, or its message if it has no code. */
-function causeCode(error: unknown): string {
-  const inner = innermost(error);
-  if (!(inner instanceof Error)) return String(inner);
-  return 'code' in inner && typeof inner.code === 'string' ? inner.code : inner.message;
-}
-
-function innermost(error: unknown): unknown {
-  if (!(error instanceof Error)) return error;
-  // The host name resolved to several addresses. The first failure represents them all.
-  const inner: unknown = error instanceof AggregateError ? error.errors[0] : error.cause;
-  return inner instanceof Error ? innermost(inner) : error;
+/** The error's code, or its message if it has no code. */
+function codeOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return 'code' in error && typeof error.code === 'string' ? error.code : error.message;
 }
 
 /**

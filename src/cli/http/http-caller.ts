@@ -3,17 +3,22 @@
 // connection was never established.
 
 import { MatrixError } from '../../kernel/errors.ts';
+import { type Target, unreachableRemedy } from './endpoints.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
-import type { HttpResponse } from './http-exchange.ts';
+import { exchange, type HttpResponse } from './http-exchange.ts';
 
 const ROUND_PAUSE_MS = 200;
 const ATTEMPT_MS_MIN = 500;
+const FOLLOW_UP_MS_MAX = 2_000;
 
 export class HttpCaller {
   readonly #endpoints: readonly string[];
+  readonly #ca: string | undefined;
   readonly #timeoutMs: number;
+  #lastResponder: string | undefined;
 
-  constructor(options: { readonly endpoints: readonly string[]; readonly timeoutMs: number }) {
+  constructor(options: Target & { readonly timeoutMs: number }) {
+    this.#ca = options.ca;
     this.#endpoints = options.endpoints;
     this.#timeoutMs = options.timeoutMs;
   }
@@ -29,8 +34,11 @@ export class HttpCaller {
         const isLast = endpoint === this.#endpoints.at(-1);
         const totalMs = deadline - performance.now();
         const timeoutMs = attemptTime(totalMs, request, isLast);
-        const result = await attempt(request, { endpoint, timeoutMs, totalMs });
-        if ('status' in result) return result;
+        const result = await attempt(request, { endpoint, ca: this.#ca, timeoutMs, totalMs });
+        if ('status' in result) {
+          this.#lastResponder = endpoint;
+          return result;
+        }
         if (request.isIdempotent === true && result.error.outcome === 'unknown') {
           uncertain = result.error;
         } else if (!result.mayRetry) {
@@ -48,14 +56,18 @@ export class HttpCaller {
     }
   }
 
+  /** Reads a path from the node that responded last, once, and accepts any status. */
+  async followUp(path: string): Promise<HttpResponse> {
+    const signal = AbortSignal.timeout(Math.min(this.#timeoutMs, FOLLOW_UP_MS_MAX));
+    const endpoint = this.#lastResponder ?? this.#endpoints[0];
+    return await exchange(`${endpoint}${path}`, { method: 'GET', ca: this.#ca, signal });
+  }
+
   #unreachableError(failures: readonly Failure[]): MatrixError {
     const reasons = [...new Set(failures.map(({ error }) => error.text))];
     const tried = this.#endpoints.slice(0, 4).join(', ');
-    return new MatrixError(
-      'UNAVAILABLE',
-      `No node is reachable at ${tried} (${reasons.join(', ')}): start a local cluster with \`npm start\`, ` +
-        'or specify a node with --endpoint',
-    );
+    const text = `No node is reachable at ${tried} (${reasons.join(', ')})`;
+    return new MatrixError('UNAVAILABLE', `${text}${unreachableRemedy(text)}`);
   }
 }
 

@@ -42,6 +42,8 @@ export interface LocalCluster {
   readonly prophetMembers?: readonly string[] | undefined;
   /** All nodes get `--join`, which a change of Prophet's members requires. */
   readonly isJoining?: boolean;
+  /** All nodes require TLS. */
+  readonly isTls?: boolean;
 }
 
 /** The requested settings. An undefined setting keeps its stored value or gets the default. */
@@ -49,6 +51,7 @@ export interface ClusterRequest {
   readonly nodes?: number | undefined;
   readonly port?: number | undefined;
   readonly shardCapacityBytes?: number | undefined;
+  readonly isTls?: boolean | undefined;
 }
 
 export const CLUSTER_DEFAULTS = { nodes: 4, port: 8080, shardCapacityBytes: 64 * 2 ** 20 } as const;
@@ -92,6 +95,7 @@ export function planCluster(
     nodes,
     prophetMembers: existing === undefined ? founderNamesOf(nodes) : existing.prophetMembers,
     ...(existing?.isJoining === true && { isJoining: true }),
+    ...((request.isTls ?? existing?.isTls) === true && { isTls: true }),
   };
 }
 
@@ -113,6 +117,7 @@ export function replaceCluster(
     nodes: request.nodes ?? former?.nodes.length,
     port: request.port ?? former?.nodes[0]?.httpPort,
     shardCapacityBytes: request.shardCapacityBytes ?? former?.shardCapacityBytes,
+    isTls: request.isTls ?? former?.isTls,
   };
   return planCluster(kept, undefined);
 }
@@ -192,6 +197,7 @@ function decodeCluster(json: JsonObject): LocalCluster {
     nodes,
     prophetMembers: prophetMembersIn(json),
     ...joinIn(json),
+    ...(json['tls'] !== undefined && booleanIn(json, 'tls') && { isTls: true }),
   };
 }
 
@@ -254,6 +260,7 @@ function encodeCluster(cluster: LocalCluster) {
     shardCapacityBytes: cluster.shardCapacityBytes,
     prophetMembers: cluster.prophetMembers,
     join: cluster.isJoining,
+    tls: cluster.isTls,
     nodes: cluster.nodes.map(({ name, httpPort, peerPort, isProphet, isJoining }) => ({
       name,
       httpPort,

@@ -55,16 +55,20 @@ export interface NodeDescription {
 }
 
 /** Describes a node for `status`. */
-export function describeNode(node: LocalNode, state: string, pid?: number): NodeDescription {
-  return { name: node.name, state, pid, http: httpAddressOf(node), roles: rolesOf(node) };
+export function describeNode(
+  node: LocalNode,
+  { state, pid, isTls }: { state: string; pid?: number | undefined; isTls: boolean | undefined },
+): NodeDescription {
+  return { name: node.name, state, pid, http: httpAddressOf(node, isTls), roles: rolesOf(node) };
 }
 
 function describeNodes(supervisor: Supervisor): Promise<readonly NodeDescription[]> {
   return Promise.all(
     supervisor.cluster.nodes.map(async (node) => {
       const pid = supervisor.pidOf(node.name);
-      const state = pid === undefined ? supervisor.stateOf(node.name) : await probeNode(node);
-      return describeNode(node, state, pid);
+      const state =
+        pid === undefined ? supervisor.stateOf(node.name) : await probeNode(node, supervisor.ca);
+      return describeNode(node, { state, pid, isTls: supervisor.cluster.isTls });
     }),
   );
 }

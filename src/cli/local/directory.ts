@@ -1,9 +1,10 @@
 // The directory of a local cluster: its layout, and the checks that protect unrelated files. A
 // directory that contains other files is never used, and --reset never empties it.
 
-import { mkdir, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import { CliError } from '../exit-codes.ts';
+import { makeDirectory } from '../make-directory.ts';
 import {
   clusterFileOf,
   isMissing,
@@ -22,6 +23,15 @@ export function dataDirectoryOf(directory: string, name: string): string {
 
 export function logFileOf(directory: string, name: string): string {
   return join(directory, `${name}.log`);
+}
+
+/** Holds the authority of `mkv local --tls`. A reset keeps it, so clients keep their trust. */
+export function authorityDirectoryOf(directory: string): string {
+  return join(directory, 'tls');
+}
+
+export function tlsDirectoryOf(directory: string, name: string): string {
+  return join(authorityDirectoryOf(directory), name);
 }
 
 export function runFileOf(directory: string): string {
@@ -64,33 +74,8 @@ export function cannotWrite(directory: string, error: unknown): CliError {
   );
 }
 
-/**
- * Creates the directory and its parents. Node's recursive mkdir loops forever if the system returns
- * ENOENT although the parent exists, which happens under /proc.
- */
-async function makeDirectory(path: string): Promise<void> {
-  try {
-    await mkdir(path);
-  } catch (error) {
-    if (isExisting(error)) return;
-    const parent = dirname(path);
-    if (!isMissing(error) || parent === path || (await isThere(parent))) throw error;
-    await makeDirectory(parent);
-    await mkdir(path);
-  }
-}
-
 export function isExisting(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EEXIST';
-}
-
-async function isThere(path: string): Promise<boolean> {
-  try {
-    await stat(path);
-    return true;
-  } catch {
-    return false; // The following mkdir reports the cause.
-  }
 }
 
 /** Returns undefined if the directory is missing or empty. */

@@ -25,6 +25,7 @@ interface LocalOptions extends GlobalOptions {
   readonly nodes?: number;
   readonly port?: number;
   readonly shardCapacity?: number;
+  readonly tls?: boolean;
   readonly reset?: boolean;
   readonly force?: boolean;
   readonly fresh?: boolean;
@@ -55,6 +56,8 @@ export function addLocalCommand(program: Command, context: CommandContext): void
         'size above which a shard is split, such as 1KiB (default: 64MiB)',
       ).argParser(parseCapacity),
     )
+    .option('--tls', 'require TLS, with an authority and certificates in DIR/tls')
+    .option('--no-tls', 'return to plain text')
     .option('--reset', 'delete all data first, but keep the stored options')
     .addHelpText('after', LOCAL_HELP)
     .configureHelp(LOCAL_HELP_STYLE)
@@ -90,13 +93,14 @@ const RESTART = 'stop nodes and start them again';
 const FRESH = 'delete the data of one drained node, so that it joins as a new store';
 
 const LOCAL_HELP = `
-The directory keeps the data and the options, so later starts need no options. --port and
+The directory keeps the data and the options, so later starts need no options. --port, --tls and
 --shard-capacity can change at any start. --nodes can only increase, and the added nodes only hold
 data. --reset deletes all data, allows any --nodes, and keeps the options that you do not specify.
 
 Examples:
   mkv local                              four nodes, HTTP on 8080 to 8083
   mkv local --shard-capacity 1KiB        watch shards split
+  mkv local --tls                        encrypt all connections
   mkv local --dir /tmp/a --port 9180     run a second cluster
   mkv local stop node3 --force           in another terminal: simulate a crash
   mkv local start node3
@@ -123,6 +127,12 @@ function addNodeCommand(local: Command, { name, description, context }: NodeComm
 }
 
 async function startLocal(options: LocalOptions, { terminal }: CommandContext): Promise<void> {
+  if (options.tlsDir !== undefined) {
+    throw new CliError(
+      'usage',
+      '`mkv local` creates its own certificates: use --tls, not --tls-dir',
+    );
+  }
   // A stopped terminal or a full pipe must not stop the supervisor.
   terminal.neverBlock();
   // Loaded on demand, so that other commands start faster.
@@ -133,6 +143,7 @@ async function startLocal(options: LocalOptions, { terminal }: CommandContext): 
     nodes: options.nodes,
     port: options.port,
     shardCapacityBytes: options.shardCapacity,
+    isTls: options.tls,
     isReset: options.reset === true,
   };
   try {
@@ -178,7 +189,9 @@ async function showStatus(options: LocalOptions, { terminal }: CommandContext): 
  */
 async function stoppedNodes(directory: string): Promise<readonly JsonObject[]> {
   const cluster = await readCluster(directory);
-  return (cluster?.nodes ?? []).map((node) => ({ ...describeNode(node, 'stopped') }));
+  return (cluster?.nodes ?? []).map((node) => ({
+    ...describeNode(node, { state: 'stopped', isTls: cluster?.isTls }),
+  }));
 }
 
 async function notRunning(directory: string): Promise<CliError> {

@@ -5,6 +5,7 @@ import type { JsonObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../output/terminal.ts';
+import { provideCertificates } from './certificates.ts';
 import {
   type ClusterRequest,
   clusterFileOf,
@@ -73,6 +74,9 @@ export async function runLocal(request: LocalRequest, ports: LocalPorts): Promis
 
 async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void> {
   const run = await prepare(request, ports.terminal);
+  const { cluster, directory } = run;
+  const note = (line: string): void => ports.terminal.note(line);
+  const ca = cluster.isTls ? await provideCertificates(directory, { cluster, note }) : undefined;
   const progress: Progress = { isReady: false, failure: undefined };
   const shutdown = new AbortController();
   const failed = new AbortController();
@@ -91,9 +95,8 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
   const onStart = (node: LocalNode, pid: number): void => {
     if (progress.isReady) ports.terminal.note(`${node.name} has started (pid ${pid})`);
   };
-  const { cluster, directory } = run;
   const { program } = ports;
-  const supervisor = new Supervisor({ cluster, directory, program, onStart, onExit });
+  const supervisor = new Supervisor({ cluster, directory, ca, program, onStart, onExit });
   const control = await openControl(directory, (request: JsonObject) =>
     handleControl(request, { supervisor, shutDown: () => shutdown.abort() }),
   );
@@ -172,6 +175,7 @@ async function waitForStart(
   };
   const isReady = await waitUntilReady(supervisor.cluster.nodes, {
     signal: stop,
+    ca: supervisor.ca,
     isGone: ({ name }) => supervisor.isOut(name),
     onProgress,
   });

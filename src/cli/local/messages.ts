@@ -1,10 +1,11 @@
 // The messages of `mkv local`: the banner for a ready cluster, and one line for each node that
 // exits.
 
+import { join } from 'node:path';
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { formatTable } from '../output/table.ts';
 import { CLUSTER_DEFAULTS, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
-import { DEFAULT_DIRECTORY, dataDirectoryOf } from './directory.ts';
+import { authorityDirectoryOf, DEFAULT_DIRECTORY, dataDirectoryOf } from './directory.ts';
 import {
   describeExit,
   hasUnusableDisk,
@@ -40,7 +41,7 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
   const { cluster, directory } = run;
   const rows = cluster.nodes.map((node) => [
     node.name,
-    httpAddressOf(node),
+    httpAddressOf(node, cluster.isTls),
     rolesOf(node),
     pidOf(node.name) ?? stateOf(node.name),
   ]);
@@ -52,6 +53,7 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
     formatTable(['NODE', 'HTTP', 'ROLES', 'PID'], rows).trimEnd(),
     '',
     `Web console: ${strong(`${httpAddress(cluster, pidOf)}/console/`)}`,
+    ...(cluster.isTls === true ? browserAdvice(directory) : []),
     '',
     `Shards split above ${capacity}. Data and logs: ${directory}/node*`,
     '',
@@ -63,6 +65,17 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
   ].join('\n');
 }
 
+function browserAdvice(directory: string): readonly string[] {
+  return [
+    "The browser does not know this cluster's authority. Accept its warning once, or import",
+    `${authorityFileOf(directory)} into a browser profile that you use only for testing.`,
+  ];
+}
+
+function authorityFileOf(directory: string): string {
+  return shellWord(join(authorityDirectoryOf(directory), 'ca.crt'));
+}
+
 function commandsToTry(
   { cluster, directory }: LocalRun,
   pidOf: ReadyDetails['pidOf'],
@@ -70,10 +83,11 @@ function commandsToTry(
   const mkv = `  npx mkv${endpointFlag(cluster, directory)}`;
   const last = cluster.nodes.findLast(({ name }) => pidOf(name) !== undefined)?.name ?? 'node0';
   const stop = `  npx mkv local stop ${last}${directoryFlag(directory)}`;
+  const curl = cluster.isTls === true ? `curl --cacert ${authorityFileOf(directory)}` : 'curl';
   return [
     [`${mkv} set greeting hello`, 'write a key'],
     [`${mkv} get greeting`, 'read it, from any node'],
-    [`  curl ${httpAddress(cluster, pidOf)}/v1/kv/greeting`, 'read it over HTTP'],
+    [`  ${curl} ${httpAddress(cluster, pidOf)}/v1/kv/greeting`, 'read it over HTTP'],
     [`${mkv} status`, 'show cluster health; see also stores, shards, scan'],
     [stop, 'stop a node; start restarts it'],
   ];
@@ -123,18 +137,23 @@ export function startCommand(directory: string, ...words: readonly string[]): st
 /** The suffix that makes a command find this cluster; empty for the default directory. */
 export function directoryFlag(directory: string): string {
   if (directory === DEFAULT_DIRECTORY) return '';
-  return ` --dir ${/^[\w./-]+$/.test(directory) ? directory : `'${directory.replaceAll("'", "'\\''")}'`}`;
+  return ` --dir ${shellWord(directory)}`;
+}
+
+function shellWord(path: string): string {
+  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
 /** The address of the first running node. */
-function httpAddress({ nodes }: LocalCluster, pidOf: ReadyDetails['pidOf']): string {
+function httpAddress({ nodes, isTls }: LocalCluster, pidOf: ReadyDetails['pidOf']): string {
   const node = nodes.find(({ name }) => pidOf(name) !== undefined) ?? nodes[0];
-  return httpAddressOf({ httpPort: node?.httpPort ?? CLUSTER_DEFAULTS.port });
+  return httpAddressOf({ httpPort: node?.httpPort ?? CLUSTER_DEFAULTS.port }, isTls);
 }
 
 /** Empty for the cluster that commands find by default. */
-function endpointFlag(cluster: LocalCluster, directory: string): string {
-  return directory === DEFAULT_DIRECTORY
-    ? ''
-    : ` -e ${cluster.nodes.map(httpAddressOf).slice(0, 2).join(',')}`;
+function endpointFlag({ nodes, isTls }: LocalCluster, directory: string): string {
+  if (directory === DEFAULT_DIRECTORY) return '';
+  const endpoints = nodes.slice(0, 2).map((node) => httpAddressOf(node, isTls));
+  const trust = isTls === true ? ` --tls-dir ${shellWord(authorityDirectoryOf(directory))}` : '';
+  return ` -e ${endpoints.join(',')}${trust}`;
 }

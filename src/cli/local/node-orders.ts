@@ -95,6 +95,7 @@ async function awaitStart(
   const lacksQuorum = describeMissingQuorum(supervisor) !== '';
   const isReady = await waitUntilReady([node], {
     signal: AbortSignal.timeout(lacksQuorum ? NO_QUORUM_WAIT_MS : READY_WAIT_MS),
+    ca: supervisor.ca,
     isGone: () => !supervisor.isRunning(node.name),
     onProgress: (problem) => {
       missing = problem;
@@ -103,7 +104,7 @@ async function awaitStart(
   if (!supervisor.isRunning(node.name)) return endedOutcome(supervisor, node);
   const took = formatDuration(performance.now() - startedAt);
   if (isReady) {
-    const how = `is ready after ${took}: ${httpAddressOf(node)}`;
+    const how = `is ready after ${took}: ${httpAddressOf(node, supervisor.cluster.isTls)}`;
     return outcomeOf(supervisor, { node, state: 'ready', how });
   }
   const missingQuorum = describeMissingQuorum(supervisor);

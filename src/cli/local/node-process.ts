@@ -9,7 +9,7 @@ import { CliError } from '../exit-codes.ts';
 import { PROGRAM_FLAGS } from '../programs.ts';
 import { RUNTIME_FLAGS } from '../runtime-flags.ts';
 import { isFounder, type LocalCluster, type LocalNode, reasonOf, rolesOf } from './cluster-file.ts';
-import { dataDirectoryOf, logFileOf } from './directory.ts';
+import { dataDirectoryOf, logFileOf, tlsDirectoryOf } from './directory.ts';
 import { logSize, readExitMessage } from './exit-message.ts';
 import { LOCAL_HOST } from './ports.ts';
 
@@ -63,6 +63,7 @@ function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'progr
     'prepare-after': PREPARE_AFTER,
     'log-format': 'json',
     ...DISK_FLAGS,
+    ...(cluster.isTls === true && { 'tls-dir': tlsDirectoryOf(directory, node.name) }),
   };
   const pairs = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
   // The founders need it too: with empty disks, they could start a second cluster.

@@ -12,17 +12,22 @@ const RESPONSE_MS_MAX = 2_000;
 const NAMES_MAX = 4;
 const REASON_LENGTH_MAX = 80;
 
-export interface Waiting {
+interface Probe {
   /** Cancels the wait. */
   readonly signal: AbortSignal;
+  /** The cluster's authority in PEM, if it uses TLS. */
+  readonly ca?: string | undefined;
+}
+
+export interface Waiting extends Probe {
   /** Called in each round. A node that is gone is not waited for. */
   isGone?(node: LocalNode): boolean;
   /** Called with a short description of what is missing, whenever that changes. */
   onProgress?(problem: string): void;
 }
 
-export function httpAddressOf(node: Pick<LocalNode, 'httpPort'>): string {
-  return `http://${LOCAL_HOST}:${node.httpPort}`;
+export function httpAddressOf(node: Pick<LocalNode, 'httpPort'>, isTls = false): string {
+  return `${isTls ? 'https' : 'http'}://${LOCAL_HOST}:${node.httpPort}`;
 }
 
 /**
@@ -31,15 +36,16 @@ export function httpAddressOf(node: Pick<LocalNode, 'httpPort'>): string {
  */
 export async function waitUntilReady(
   nodes: readonly LocalNode[],
-  { signal, isGone, onProgress }: Waiting,
+  { isGone, onProgress, ...probe }: Waiting,
 ): Promise<boolean> {
+  const { signal } = probe;
   const ready = new Set<LocalNode>();
   let known = '';
   while (!signal.aborted) {
     const present = nodes.filter((node) => isGone?.(node) !== true);
     if (present.length === 0) return false;
     const problem =
-      (await findProblems(present, { ready, signal })) || (await clusterProblem(present, signal));
+      (await findProblems(present, { ready, probe })) || (await clusterProblem(present, probe));
     if (problem === '') return !signal.aborted;
     if (problem !== known && !signal.aborted) onProgress?.(problem);
     known = problem;
@@ -51,11 +57,11 @@ export async function waitUntilReady(
 /** Probes the nodes that were not ready before. Returns an empty string if all are ready. */
 async function findProblems(
   nodes: readonly LocalNode[],
-  { ready, signal }: { readonly ready: Set<LocalNode>; readonly signal: AbortSignal },
+  { ready, probe }: { readonly ready: Set<LocalNode>; readonly probe: Probe },
 ): Promise<string> {
   const problems = await Promise.all(
     nodes.map(async (node) => {
-      const problem = ready.has(node) ? '' : await problemOf(node, signal);
+      const problem = ready.has(node) ? '' : await problemOf(node, probe);
       if (problem === '') ready.add(node);
       return problem;
     }),
@@ -86,8 +92,8 @@ function describeWaiting(waiting: readonly WaitingNode[]): string {
 }
 
 /** Returns why the node is not ready, or an empty string if it is. */
-async function problemOf(node: LocalNode, signal: AbortSignal): Promise<string> {
-  const response = await ask(`${httpAddressOf(node)}/readyz`, signal);
+async function problemOf(node: LocalNode, probe: Probe): Promise<string> {
+  const response = await ask(node, { path: '/readyz', ...probe });
   if (response === undefined) return 'no response yet';
   if (response.status === 200) return '';
   // Report the first failed check, because the others usually depend on it.
@@ -95,10 +101,10 @@ async function problemOf(node: LocalNode, signal: AbortSignal): Promise<string> 
   return message === '' ? `HTTP status ${response.status}` : message.slice(0, REASON_LENGTH_MAX);
 }
 
-async function clusterProblem(nodes: readonly LocalNode[], signal: AbortSignal): Promise<string> {
+async function clusterProblem(nodes: readonly LocalNode[], probe: Probe): Promise<string> {
   const [node] = nodes;
   if (node === undefined) return '';
-  const response = await ask(`${httpAddressOf(node)}/v1/cluster`, signal);
+  const response = await ask(node, { path: '/v1/cluster', ...probe });
   if (response?.status !== 200) return 'a Prophet leader';
   try {
     const json: unknown = JSON.parse(response.text);
@@ -109,19 +115,23 @@ async function clusterProblem(nodes: readonly LocalNode[], signal: AbortSignal):
 }
 
 /** Returns the state of one node for `status`. */
-export async function probeNode(node: LocalNode): Promise<'ready' | 'not ready' | 'no answer'> {
-  const response = await ask(`${httpAddressOf(node)}/readyz`, new AbortController().signal);
+export async function probeNode(
+  node: LocalNode,
+  ca: string | undefined,
+): Promise<'ready' | 'not ready' | 'no answer'> {
+  const response = await ask(node, { path: '/readyz', ca, signal: new AbortController().signal });
   if (response === undefined) return 'no answer';
   return response.status === 200 ? 'ready' : 'not ready';
 }
 
 async function ask(
-  url: string,
-  signal: AbortSignal,
+  node: LocalNode,
+  { path, ca, signal }: Probe & { readonly path: string },
 ): Promise<{ status: number; text: string } | undefined> {
+  const url = `${httpAddressOf(node, ca !== undefined)}${path}`;
   try {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_MS_MAX)]);
-    const { status, body } = await exchange(url, { method: 'GET', signal: limit });
+    const { status, body } = await exchange(url, { method: 'GET', ca, signal: limit });
     return { status, text: Buffer.from(body).toString('utf8') };
   } catch {
     return undefined; // The node is not listening yet or is too slow, so it is not ready.

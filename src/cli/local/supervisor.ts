@@ -20,6 +20,8 @@ export const STOP_GRACE_MS = 10_000;
 export interface SupervisorOptions {
   readonly cluster: LocalCluster;
   readonly directory: string;
+  /** The cluster's authority in PEM, if it uses TLS. */
+  readonly ca?: string | undefined;
   /** The program that each node runs. */
   readonly program: string;
   /** Called once for each process that was started. */
@@ -45,6 +47,10 @@ export class Supervisor {
 
   get cluster(): LocalCluster {
     return this.#options.cluster;
+  }
+
+  get ca(): string | undefined {
+    return this.#options.ca;
   }
 
   get directory(): string {

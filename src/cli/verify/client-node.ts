@@ -2,7 +2,7 @@
 // may retry a write, but its session deduplicates the attempts, so each call is one operation from
 // invocation to final result. Broken sessions would show up in the history.
 
-import { type Client, connect } from '../../client/connect.ts';
+import { type Client, type ClientOptions, connect } from '../../client/connect.ts';
 import { keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
 import type {
   CheckedCall,
@@ -14,7 +14,7 @@ import type { Result } from '../../verify/history.ts';
 
 /** The node's name in the output. */
 export function nameOf(endpoint: string): string {
-  return endpoint.replace(/^http:\/\//, '');
+  return endpoint.replace(/^https?:\/\//, '');
 }
 
 export class ClientNode implements CheckedNode {
@@ -27,9 +27,12 @@ export class ClientNode implements CheckedNode {
   }
 
   /** Throws if the node does not respond. */
-  static async open(endpoint: string, timeoutMs: number): Promise<ClientNode> {
+  static async open(
+    endpoint: string,
+    options: Pick<ClientOptions, 'timeoutMs' | 'tls'>,
+  ): Promise<ClientNode> {
     const alone = { discover: false, waitForReady: false } as const;
-    const kv = await connect({ endpoints: [endpoint], timeoutMs, ...alone });
+    const kv = await connect({ endpoints: [endpoint], ...options, ...alone });
     return new ClientNode(nameOf(endpoint), kv);
   }
 

@@ -10,6 +10,7 @@ import type { Random } from '../../kernel/random.ts';
 import type { CheckedNode, NodeSource } from '../../verify/checked-node.ts';
 import { CliError } from '../exit-codes.ts';
 import { Api, decode } from '../http/api.ts';
+import { isHttps, type Target } from '../http/endpoints.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 import { ClientNode, nameOf } from './client-node.ts';
 
@@ -38,8 +39,7 @@ interface Member {
   lastError: string;
 }
 
-export interface FindNodes {
-  readonly endpoints: readonly string[];
+export interface FindNodes extends Target {
   /** The user specified the addresses, so a cluster mismatch is an error. */
   readonly isExplicit: boolean;
   readonly timeoutMs: number;
@@ -49,17 +49,21 @@ export class LiveNodes implements NodeSource {
   readonly clusterId: string;
   readonly #members: Member[] = [];
   readonly #timeoutMs: number;
+  /** Undefined for plain text. It applies to discovered nodes too. */
+  readonly #tls: Pick<Target, 'ca'> | undefined;
 
-  private constructor(options: { readonly clusterId: string; readonly timeoutMs: number }) {
-    this.clusterId = options.clusterId;
-    this.#timeoutMs = options.timeoutMs;
+  private constructor(clusterId: string, { endpoints, ca, timeoutMs }: FindNodes) {
+    this.clusterId = clusterId;
+    this.#timeoutMs = timeoutMs;
+    this.#tls = endpoints.some(isHttps) ? { ca } : undefined;
   }
 
   /** Throws if no node responds, or if the addresses belong to different clusters. */
-  static async find({ endpoints, isExplicit, timeoutMs }: FindNodes): Promise<LiveNodes> {
-    const cluster = await new Api(new HttpCaller({ endpoints, timeoutMs })).cluster();
+  static async find(request: FindNodes): Promise<LiveNodes> {
+    const { endpoints, ca, isExplicit } = request;
+    const cluster = await new Api(new HttpCaller(request)).cluster();
     const clusterId = decode(() => stringIn(cluster, 'clusterId'));
-    const found = await Promise.all(endpoints.map(probeClusterId));
+    const found = await Promise.all(endpoints.map((endpoint) => probeClusterId(endpoint, { ca })));
     const members = endpoints.filter((endpoint, index) => {
       const other = found[index];
       if (isExplicit && other !== undefined && other !== clusterId) {
@@ -72,7 +76,7 @@ export class LiveNodes implements NodeSource {
       return other === clusterId || (isExplicit && other === undefined);
     });
     if (members.length === 0) throw allGone(clusterId);
-    const nodes = new LiveNodes({ clusterId, timeoutMs });
+    const nodes = new LiveNodes(clusterId, request);
     for (const endpoint of members) nodes.#add(endpoint);
     await nodes.refresh();
     if (nodes.#known().length > 0) return nodes;
@@ -83,7 +87,7 @@ export class LiveNodes implements NodeSource {
   /** Returns a client for work outside the test. It uses any node that responds. */
   connect(): Promise<Client> {
     const endpoints = this.#known().map(({ endpoint }) => endpoint);
-    return connect({ endpoints, timeoutMs: this.#timeoutMs });
+    return connect({ endpoints, tls: this.#tls, timeoutMs: this.#timeoutMs });
   }
 
   async close(): Promise<void> {
@@ -95,11 +99,12 @@ export class LiveNodes implements NodeSource {
     await this.#probeUnconnected();
     try {
       const endpoints = this.#known().map(({ endpoint }) => endpoint);
-      const api = new Api(new HttpCaller({ endpoints, timeoutMs: this.#timeoutMs }));
+      const api = new Api(new HttpCaller({ endpoints, ...this.#tls, timeoutMs: this.#timeoutMs }));
+      const scheme = this.#tls === undefined ? 'http' : 'https';
       const stores = await api.stores();
       for (const store of stores) {
         const address = decode(() => stringIn(store, 'httpAddress'));
-        if (store['state'] !== 'removed' && address !== '') this.#add(`http://${address}`);
+        if (store['state'] !== 'removed' && address !== '') this.#add(`${scheme}://${address}`);
       }
     } catch (error) {
       if (!(error instanceof MatrixError || error instanceof CliError)) throw error;
@@ -113,9 +118,9 @@ export class LiveNodes implements NodeSource {
   }
 
   async #connectTo(member: Member): Promise<void> {
-    if ((await probeClusterId(member.endpoint)) !== this.clusterId) return;
+    if ((await probeClusterId(member.endpoint, { ...this.#tls })) !== this.clusterId) return;
     try {
-      member.node = await ClientNode.open(member.endpoint, PROBE_MS);
+      member.node = await ClientNode.open(member.endpoint, { timeoutMs: PROBE_MS, tls: this.#tls });
     } catch (error) {
       member.lastError = MatrixError.from(error).text;
     }
@@ -176,9 +181,12 @@ function allGone(clusterId: string): MatrixError {
 }
 
 /** Returns the cluster id that an address reports, or undefined if it reports none. */
-async function probeClusterId(endpoint: string): Promise<string | undefined> {
+async function probeClusterId(
+  endpoint: string,
+  { ca }: Pick<Target, 'ca'>,
+): Promise<string | undefined> {
   try {
-    const caller = new HttpCaller({ endpoints: [endpoint], timeoutMs: PROBE_MS });
+    const caller = new HttpCaller({ endpoints: [endpoint], ca, timeoutMs: PROBE_MS });
     const cluster = await new Api(caller).cluster();
     return decode(() => stringIn(cluster, 'clusterId'));
   } catch (error) {

@@ -12,7 +12,7 @@ import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { HistoryOutput } from './history-output.ts';
 import { KeyRemoval } from './key-removal.ts';
-import { LiveNodes, type NodeCounts } from './live-nodes.ts';
+import { type FindNodes, LiveNodes, type NodeCounts } from './live-nodes.ts';
 import { generateRunId, prefixOf } from './run-id.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 
@@ -23,10 +23,7 @@ const PROGRESS_MS = 5_000;
 /** How long the final cleanup is retried, as a multiple of the call timeout. */
 export const SWEEP_TIMEOUTS = 3;
 
-export interface LiveRequest {
-  readonly endpoints: readonly string[];
-  readonly isExplicit: boolean;
-  readonly timeoutMs: number;
+export interface LiveRequest extends FindNodes {
   readonly durationMs: number;
   readonly clients: number;
   readonly keys: number;

@@ -2,6 +2,8 @@
 // dialled stream has its own channel, so it has its own TCP connection and DNS lookup, and grpc-js
 // never reconnects it. A broken stream is reported at once, and its owner decides when to retry.
 
+import { isIP } from 'node:net';
+import { checkServerIdentity, type SecureContext } from 'node:tls';
 import type {
   ChannelOptions,
   ClientDuplexStream,
@@ -14,10 +16,11 @@ import type {
 } from '@grpc/grpc-js';
 import { Client, credentials, status } from '@grpc/grpc-js';
 import { MatrixError } from '../../kernel/errors.ts';
+import { parseHostPort } from '../../kernel/quantity.ts';
 import { ERROR_TRAILER } from '../protobuf/status.ts';
 import { messageBytes } from '../streams/frame-queue.ts';
 import type { Link, LinkEvents } from '../streams/link.ts';
-import { OneClose } from '../streams/one-close.ts';
+import { failedLink, OneClose } from '../streams/one-close.ts';
 import { fromServiceError, toServiceError } from './grpc.ts';
 import { WINDOW_BYTES } from './server-windows.ts';
 
@@ -56,6 +59,8 @@ export interface DialTarget<Sent, Received> {
   readonly method: MethodDefinition<Sent, Received>;
   /** Replaces the default of 5 s. */
   readonly keepaliveTimeoutMs?: number;
+  /** Dials with TLS, and verifies the host name. Default: plain text. */
+  readonly secureContext?: SecureContext | undefined;
 }
 
 /** Opens a bidirectional stream. */
@@ -194,13 +199,35 @@ export function acceptUpload<Received, Sent>(
  * possible.
  */
 function openClient<Sent, Received>(target: DialTarget<Sent, Received>): Client | undefined {
-  const { address, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = target;
+  const { address, secureContext, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = target;
   const options = { ...DIAL_OPTIONS, 'grpc.keepalive_timeout_ms': keepaliveTimeoutMs };
   try {
-    return new Client(address, credentials.createInsecure(), options);
+    if (secureContext === undefined) {
+      return new Client(address, credentials.createInsecure(), options);
+    }
+    return openSecureClient(address, { secureContext, options });
   } catch {
     return undefined; // grpc-js cannot parse the address, and has no error code for that.
   }
+}
+
+/**
+ * grpc-js always sends the host as the TLS server name, and Node rejects an IP address there
+ * (grpc-node#1919). An address is therefore dialed under a placeholder, and verified as itself.
+ */
+function openSecureClient(
+  address: string,
+  { secureContext, options }: { secureContext: SecureContext; options: ChannelOptions },
+): Client {
+  const host = parseHostPort(address)?.host ?? '';
+  if (isIP(host) === 0) {
+    return new Client(address, credentials.createFromSecureContext(secureContext), options);
+  }
+  const verified = credentials.createFromSecureContext(secureContext, {
+    checkServerIdentity: (_placeholder, certificate) => checkServerIdentity(host, certificate),
+  });
+  const placeholder = { 'grpc.ssl_target_name_override': 'ip-address.invalid' };
+  return new Client(address, verified, { ...options, ...placeholder });
 }
 
 /** The sending side of a dialled stream. */
@@ -241,8 +268,7 @@ function dialled<Sent>(
 /** A link that reports an invalid address and closes. */
 function nowhere<Sent>(address: string, events: Pick<LinkEvents<never>, 'onClose'>): Link<Sent> {
   const text = `${JSON.stringify(address)} is not a valid address`;
-  new OneClose((error) => events.onClose(error)).soon(new MatrixError('UNAVAILABLE', text));
-  return { write: () => true, end: () => {}, destroy: () => {}, pause: () => {}, resume: () => {} };
+  return failedLink(new MatrixError('UNAVAILABLE', text), events);
 }
 
 function lost(): MatrixError {

@@ -67,5 +67,6 @@ function toDialError(error: (Error & { readonly code?: string }) | undefined): M
   if (error?.code === 'ERR_SSL_WRONG_VERSION_NUMBER') return new NotTlsError();
   if (error?.code === 'ECONNREFUSED') return new MatrixError('UNAVAILABLE', 'connection refused');
   // If a name resolves to several addresses, the error has only a code.
-  return new MatrixError('UNAVAILABLE', error?.message || error?.code || 'Connection was lost');
+  const text = error?.message || error?.code || 'Connection was lost';
+  return new MatrixError('UNAVAILABLE', text, { cause: error });
 }

@@ -1,0 +1,59 @@
+// Reads and writes the files of an authority's or a node's directory.
+
+import { open, readFile, rename, rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { certificatesIn } from '../../tls/pem.ts';
+import { CliError } from '../exit-codes.ts';
+import { makeDirectory } from '../make-directory.ts';
+
+type FileName = 'ca.crt' | 'ca.key' | 'tls.crt' | 'tls.key';
+
+/** Returns undefined if the file does not exist. */
+export async function readPem(directory: string, name: FileName): Promise<string | undefined> {
+  const path = join(directory, name);
+  try {
+    return await readFile(path, 'utf8');
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    throw new CliError('failed', `Cannot read ${path}: ${CliError.from(error).message}`);
+  }
+}
+
+/** Returns the authorities that a client trusts, in PEM. */
+export async function readTrusted(directory: string): Promise<string> {
+  const pem = await readPem(directory, 'ca.crt');
+  if (pem !== undefined && certificatesIn(pem).length > 0) return pem;
+  const problem = pem === undefined ? 'does not exist' : 'is not a list of PEM certificates';
+  throw new CliError(
+    'usage',
+    `${join(directory, 'ca.crt')} ${problem}: --tls-dir must name a directory with the cluster's ca.crt`,
+  );
+}
+
+/**
+ * Writes all files before it renames the first into place. A full disk therefore leaves the old set
+ * intact, and a running node never reads a partial file.
+ */
+export async function writePems(
+  directory: string,
+  files: Readonly<Partial<Record<FileName, string>>>,
+): Promise<void> {
+  const staged = Object.entries(files).map(([name, pem]) => {
+    const path = join(directory, name);
+    return { path, temporary: `${path}.new`, pem, mode: name.endsWith('.key') ? 0o600 : 0o644 };
+  });
+  try {
+    await makeDirectory(resolve(directory), 0o700);
+    for (const { temporary, pem, mode } of staged) {
+      // A leftover file would keep its own mode.
+      await rm(temporary, { force: true });
+      await using file = await open(temporary, 'wx', mode);
+      await file.writeFile(pem);
+      await file.sync();
+    }
+    for (const { temporary, path } of staged) await rename(temporary, path);
+  } catch (error) {
+    await Promise.allSettled(staged.map(({ temporary }) => rm(temporary, { force: true })));
+    throw new CliError('failed', `Cannot write to ${directory}: ${CliError.from(error).message}`);
+  }
+}

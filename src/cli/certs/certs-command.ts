@@ -1,0 +1,205 @@
+// Defines `mkv certs`, and protects existing files from it.
+
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import { type Command, type HelpConfiguration, InvalidArgumentError, Option } from 'commander';
+import { formatTime } from '../../kernel/clock.ts';
+import { nodeUri } from '../../tls/identity.ts';
+import { certificatesIn } from '../../tls/pem.ts';
+import {
+  type CommandContext,
+  type GlobalOptions,
+  parseInteger,
+  printJson,
+} from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { readPem } from './certificate-files.ts';
+import {
+  type Authority,
+  DEFAULT_DAYS,
+  readAuthority,
+  toPrivateKey,
+  writeAuthority,
+  writeNode,
+} from './issuing.ts';
+
+const AUTHORITY_DIRECTORY = 'authority';
+const ALL_NODES = '*';
+const NAME = /^[a-z0-9][\w.-]{0,63}$/i;
+const CLUSTER_ID = /^[a-z0-9][\w.-]{0,63}(?:-recovered-\d{1,6})?$/i;
+/** The last label is not a number, so a mistyped IP address is not taken for a name. */
+const HOST_NAME = /^(?=.{1,253}$)(?:\*\.)?(?:[\w-]{1,63}\.)*(?!\d+$)[\w-]{1,63}$/;
+
+interface AuthorityOptions extends GlobalOptions {
+  readonly dir: string;
+  readonly days: number;
+  readonly force?: boolean;
+}
+
+interface NodeOptions extends Omit<AuthorityOptions, 'dir'> {
+  readonly dir?: string;
+  readonly clusterId: string;
+  readonly host: readonly string[];
+  readonly authority: string;
+  readonly newKey?: boolean;
+}
+
+export function addCertsCommand(program: Command, context: CommandContext): void {
+  const certs = program
+    .command('certs')
+    .description('create a certificate authority and node certificates for TLS')
+    .configureHelp(HELP_STYLE)
+    .addHelpText('after', HELP)
+    .hook('preAction', () => {
+      if (program.opts<GlobalOptions>().tlsDir === undefined) return;
+      throw new CliError('usage', '--tls-dir does not apply to `mkv certs`: use --dir');
+    });
+  certs
+    .command('authority')
+    .description('create a certificate authority: ca.crt and ca.key')
+    .option('-d, --dir <dir>', 'directory to write', AUTHORITY_DIRECTORY)
+    .addOption(daysOption(DEFAULT_DAYS.authority))
+    .option('--force', 'replace an existing authority; its key is lost')
+    .action((_options: unknown, command: Command) =>
+      runAuthority(command.optsWithGlobals<AuthorityOptions>(), context),
+    );
+  certs
+    .command('node')
+    .description("issue a node's directory for --tls-dir: tls.crt, tls.key and ca.crt")
+    .argument('<name>', "the node's --name, or '*' for a certificate that all nodes share", toName)
+    .requiredOption('--cluster-id <id>', "the node's --cluster-id", toClusterId)
+    .requiredOption('--host <host,...>', 'names and IP addresses that clients dial', addHosts)
+    .option('--authority <dir>', "the authority's directory", AUTHORITY_DIRECTORY)
+    .option('-d, --dir <dir>', "directory to write (default: the name, or shared for '*')")
+    .addOption(daysOption(DEFAULT_DAYS.node))
+    .option('--force', 'renew: replace tls.crt, and keep tls.key and ca.crt')
+    .option('--new-key', 'with --force: replace tls.key too')
+    .addHelpText('after', HELP)
+    .action((name: string, _options: unknown, command: Command) =>
+      runNode({ ...command.optsWithGlobals<NodeOptions>(), name }, context),
+    );
+}
+
+/** These commands contact no cluster, so only one global option applies. */
+const HELP_STYLE: HelpConfiguration = {
+  showGlobalOptions: true,
+  visibleGlobalOptions: ({ parent }) =>
+    (parent?.parent ?? parent)?.options.filter(({ long }) => long === '--output') ?? [],
+};
+
+const HELP = `
+Keep ca.key off the nodes: whoever has it can join the cluster. Clients need only ca.crt. A
+certificate never outlives its authority. A running node loads a renewed certificate by itself.
+
+Examples:
+  mkv certs authority
+  mkv certs node node0 --cluster-id demo --host node0.example.com,10.0.0.10
+  mkv certs node node0 --cluster-id demo --host node0.example.com,10.0.0.10 --force
+  mkv certs node '*' --cluster-id demo --host '*.kv.example.com'`;
+
+async function runAuthority(
+  options: AuthorityOptions,
+  { terminal }: CommandContext,
+): Promise<void> {
+  const { dir: directory, days, force } = options;
+  if ((await readPem(directory, 'tls.key')) !== undefined) {
+    throw usage(
+      `${directory} is a node's directory, which must not hold ca.key: use another --dir`,
+    );
+  }
+  for (const name of force === true ? [] : (['ca.key', 'ca.crt'] as const)) {
+    if ((await readPem(directory, name)) === undefined) continue;
+    throw usage(`${join(directory, name)} exists: use another --dir, or replace it with --force`);
+  }
+  const { certificate } = await writeAuthority(directory, days);
+  const { subject } = certificate;
+  const notAfter = formatTime(Date.parse(certificate.validTo));
+  if (options.output === 'json') return printJson(terminal, { directory, subject, notAfter });
+  terminal.out(
+    `Created the authority "${subject}" in ${directory}, valid until ${notAfter}\n` +
+      'Give ca.crt to clients. Keep ca.key secret and off the nodes.\n',
+  );
+}
+
+async function runNode(
+  options: NodeOptions & { readonly name: string },
+  { terminal }: CommandContext,
+): Promise<void> {
+  const { clusterId: cluster, host: hosts, days } = options;
+  const name = options.name === ALL_NODES ? undefined : options.name;
+  const directory = options.dir ?? name ?? 'shared';
+  const authority = await readAuthority(options.authority);
+  if ((await readPem(directory, 'ca.key')) !== undefined) {
+    throw usage(`${directory} holds an authority's key, which no node may get: use another --dir`);
+  }
+  const key = await keyToKeep(directory, options);
+  const keepsTrusted = await hasTrustedFile(directory, authority);
+  const identity = { cluster, name };
+  const endMs = await writeNode(authority, { directory, identity, hosts, days, key, keepsTrusted });
+  const [uri, notAfter] = [nodeUri(identity), formatTime(endMs)];
+  if (options.output === 'json') return printJson(terminal, { directory, uri, hosts, notAfter });
+  const isCut = endMs === Date.parse(authority.certificate.validTo);
+  terminal.out(
+    `Issued ${uri} for ${hosts.join(', ')} in ${directory}, valid until ${notAfter}` +
+      `${isCut ? ', when the authority expires' : ''}\n`,
+  );
+}
+
+async function keyToKeep(
+  directory: string,
+  { force, newKey }: NodeOptions,
+): Promise<string | undefined> {
+  const key = await readPem(directory, 'tls.key');
+  if (force !== true && (key ?? (await readPem(directory, 'tls.crt'))) !== undefined) {
+    throw usage(`${directory} already holds a certificate or a key: renew it with --force`);
+  }
+  if (key === undefined || newKey === true) return undefined;
+  if (toPrivateKey(key) !== undefined) return key;
+  throw usage(`${join(directory, 'tls.key')} is not a P-256 key: replace it with --new-key`);
+}
+
+/** An existing ca.crt is never replaced, because it lists two authorities during a rotation. */
+async function hasTrustedFile(directory: string, authority: Authority): Promise<boolean> {
+  const trusted = await readPem(directory, 'ca.crt');
+  if (trusted === undefined) return false;
+  if (certificatesIn(trusted).some(({ raw }) => raw.equals(authority.certificate.raw))) return true;
+  throw usage(
+    `${join(directory, 'ca.crt')} does not list this authority, so the other nodes would reject the certificate: ` +
+      `first append ${join(authority.directory, 'ca.crt')} to the ca.crt of every node and client`,
+  );
+}
+
+function usage(text: string): CliError {
+  return new CliError('usage', text);
+}
+
+function daysOption(days: number): Option {
+  return new Option('--days <n>', 'lifetime in days')
+    .argParser(parseInteger({ min: 1, max: 36_500 }))
+    .default(days);
+}
+
+function toName(text: string): string {
+  if (text === ALL_NODES || NAME.test(text)) return text;
+  throw new InvalidArgumentError("Use the node's --name, such as node0, or '*' in quotes.");
+}
+
+function toClusterId(text: string): string {
+  if (CLUSTER_ID.test(text)) return text;
+  throw new InvalidArgumentError('Use up to 64 letters, digits, dots, dashes and underscores.');
+}
+
+function addHosts(text: string, known: readonly string[] = []): readonly string[] {
+  return [...new Set([...known, ...text.split(',').map(toHost)])];
+}
+
+function toHost(text: string): string {
+  const host = text.trim().toLowerCase();
+  if (isIP(host) === 4 || HOST_NAME.test(host)) return host;
+  const url = `http://${host.startsWith('[') ? host : `[${host}]`}`;
+  // The URL parser validates an IPv6 address and gives it its canonical form.
+  if (url.endsWith(']') && URL.canParse(url)) return new URL(url).hostname.slice(1, -1);
+  throw new InvalidArgumentError(
+    'Use host names or IP addresses without a scheme or port, such as node0.example.com,10.0.0.10.',
+  );
+}

@@ -1,0 +1,28 @@
+// Creates a directory and its parents. Node's recursive mkdir loops forever if the system returns
+// ENOENT although the parent exists, which happens under /proc.
+
+import { mkdir, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+
+/** `mode` applies only to the last directory, and only if it is new. */
+export async function makeDirectory(path: string, mode?: number): Promise<void> {
+  try {
+    await mkdir(path, { mode });
+  } catch (error) {
+    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    if (code === 'EEXIST') return;
+    const parent = dirname(path);
+    if (code !== 'ENOENT' || parent === path || (await isThere(parent))) throw error;
+    await makeDirectory(parent);
+    await mkdir(path, { mode });
+  }
+}
+
+async function isThere(path: string): Promise<boolean> {
+  try {
+    await stat(path);
+    return true;
+  } catch {
+    return false; // The following mkdir reports the cause.
+  }
+}

@@ -1,0 +1,29 @@
+// How clients verify a node or a proxy: by its authority and by the host name that was dialed.
+// Nodes verify each other differently, by the identity in the certificate.
+
+import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import type { Clock } from '../../kernel/clock.ts';
+import { hasUnknownAuthority, verificationProblem } from '../../tls/certificate-problems.ts';
+import { type Connector, connectTls } from './connector.ts';
+
+/** Called for each new connection. Rejects with a MatrixError. */
+export type Trust = () => Promise<SecureContext>;
+
+/** Trusts only the authorities in `ca` (PEM), or else the default authorities of Node. */
+export function trustOnly(ca: string | undefined): SecureContext {
+  // Nodes require TLS 1.3, but a proxy in front of them may offer only 1.2.
+  return createSecureContext({ minVersion: 'TLSv1.2', ...(ca !== undefined && { ca }) });
+}
+
+export function verifyingConnector(secureContext: SecureContext, clock: Clock): Connector {
+  const verify = (socket: TLSSocket): string | undefined =>
+    hasUnknownAuthority(socket)
+      ? authorityProblem(socket)
+      : verificationProblem(socket, clock.wallNow());
+  return (place, signal) => connectTls(place, { options: { secureContext }, verify, signal });
+}
+
+function authorityProblem(socket: TLSSocket): string {
+  const issuer = JSON.stringify(socket.getPeerX509Certificate()?.issuer);
+  return `Certificate is signed by ${issuer}, which is not a trusted authority: pass the cluster's ca.crt with --tls-dir, or with the tls.ca option of the client library`;
+}
