@@ -197,6 +197,8 @@ spec:
                           message: 'must not contain options that the operator sets, such as name, roles, cluster-id, labels or an address'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
                           message: 'must not contain max-replicas or store-down-after: use spec.replication and spec.failover.downAfter'
+                        - rule: "!('tls' in self) && !('tls-dir' in self)"
+                          message: 'must not contain tls or tls-dir: the operator does not support TLS'
                     template:
                       type: object
                       description: >-
@@ -301,6 +303,8 @@ spec:
                           message: 'must not contain options that the operator sets, such as name, roles, cluster-id, labels or an address'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
                           message: 'must not contain max-replicas or store-down-after: use spec.replication and spec.failover.downAfter'
+                        - rule: "!('tls' in self) && !('tls-dir' in self)"
+                          message: 'must not contain tls or tls-dir: the operator does not support TLS'
                     template:
                       type: object
                       description: >-

@@ -228,6 +228,14 @@ test('an option that the operator sets itself is refused in words, and nothing i
   assert.equal(writesIn(stage).length, 1);
 });
 
+test('the TLS options are rejected, because the probes would fail', async (t) => {
+  const data = { replicas: 4, storage: { size: '1Gi' }, config: { 'tls-dir': '/tls' } };
+  const stage = await setUp(t, clusterOf({ data }));
+  const { status } = await stage.controllerWith({}).reconcile(KEY);
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  assert.match(ready?.message ?? '', /tls-dir cannot be set: the operator does not support TLS/);
+});
+
 test('a cluster that is gone or being deleted is left alone', async (t) => {
   const stage = await setUp(t);
   const outcome = await stage.controllerWith({}).reconcile({ namespace: 'kv', name: 'other' });
