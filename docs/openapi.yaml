@@ -20,6 +20,9 @@ info:
 
     **Caching**: HTTP caches may store only values, and must revalidate them on every use.
 
+    **TLS**: a node with `--tls require` serves only HTTPS. It responds to plain HTTP with 400 and the code
+    `UNSUPPORTED`.
+
     **Browsers**: cross-site requests are rejected with 403. To prevent DNS rebinding, a node that listens on
     a loopback address also rejects unknown public names in `Host`. If a proxy forwards its own host name,
     add that name to the node's `--http-names`.
