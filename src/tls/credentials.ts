@@ -3,7 +3,7 @@
 
 import { constants, createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { duplexPair } from 'node:stream';
+import { Duplex } from 'node:stream';
 import {
   connect,
   createSecureContext,
@@ -109,7 +109,8 @@ async function handshakeProblem(
   const accepted = new Promise<TLSSocket>((resolve, fail) => {
     server.on('secureConnection', resolve).on('tlsClientError', fail);
   });
-  const [near, far] = duplexPair();
+  const near: Duplex = pipeEnd(() => far);
+  const far: Duplex = pipeEnd(() => near);
   const client = connect({
     ...{ ...options, socket: near, rejectUnauthorized: false },
     checkServerIdentity: () => undefined,
@@ -123,6 +124,19 @@ async function handshakeProblem(
     client.on('error', () => {}).destroy();
     far.destroy();
   }
+}
+
+/** One end of an in-memory connection. stream.duplexPair() is missing before Node 20.17. */
+function pipeEnd(other: () => Duplex): Duplex {
+  return new Duplex({
+    read: () => {},
+    write: (chunk, _encoding, done) => {
+      queueMicrotask(() => {
+        other().push(chunk);
+        done();
+      });
+    },
+  });
 }
 
 function reject(text: string): never {

@@ -101,6 +101,22 @@ test('parseConfig() leaves out the final dot of a whole name', () => {
   assert.deepEqual(config.prophetMembers, [{ name: 'node0', address: config.advertise }]);
 });
 
+test('parseConfig() derives the TLS mode from --tls and --tls-dir', () => {
+  assert.equal(parse({}).tls, undefined);
+  assert.equal(parse({ tls: 'off', 'tls-dir': 'pem' }).tls, undefined);
+  assert.deepEqual(parse({ 'tls-dir': 'pem' }).tls, { mode: 'require', directory: 'pem' });
+  const environment = { MATRIXKV_TLS: 'prefer', MATRIXKV_TLS_DIR: 'pem' };
+  assert.deepEqual(parse({}, environment).tls, { mode: 'prefer', directory: 'pem' });
+  assert.match(
+    refusal(() => parse({ tls: 'require' })),
+    /--tls require needs --tls-dir/,
+  );
+  assert.match(
+    refusal(() => parse({ tls: 'on' })),
+    /use one of off, prefer, require/,
+  );
+});
+
 test('parseConfig() reads the names that proxies use', () => {
   const names = parse({ 'http-names': 'KV.example.com, app' }).httpNames;
   assert.deepEqual(names, ['kv.example.com', 'app']);

@@ -5,8 +5,10 @@ import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { type Metrics, NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import { NOOP_EVENTS } from '../../../wire/streams/link.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../wire/streams/link.ts';
+import type { ProtocolDetector } from '../../../wire/tcp/first-bytes.ts';
 import type { KvService } from '../../routing/services.ts';
+import type { PeerSecurity } from '../../transport/peer-security.ts';
 import { TcpWire } from '../../transport/tcp-wire.ts';
 import { Admission } from '../admission.ts';
 import { ClientStream } from '../grpc/client-stream.ts';
@@ -19,6 +21,7 @@ import { MemoryAdmin, MemoryKv } from './memory-services.ts';
 
 export interface MemoryNode {
   readonly port: number;
+  readonly peerAddress: string;
   readonly kv: MemoryKv;
   readonly admin: MemoryAdmin;
   readonly admission: Admission;
@@ -35,6 +38,9 @@ export interface MemoryNodeOptions {
   readonly admin?: MemoryAdmin;
   /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
+  readonly tls?: PeerSecurity & { readonly detectOnClientPort: ProtocolDetector };
+  /** Serves the streams of the peer service. */
+  readonly onPeerStream?: (link: Link<object>) => LinkEvents<unknown>;
 }
 
 export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<MemoryNode> {
@@ -44,6 +50,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     metrics = NOOP_OBSERVER.metrics,
     admin = new MemoryAdmin(),
     before = (kv) => kv,
+    onPeerStream = () => NOOP_EVENTS,
   } = changes;
   const kv = new MemoryKv(clock);
   const admission = new Admission(limits, {
@@ -52,17 +59,13 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   });
   const requests = new RequestMetrics(metrics);
   const services = {
-    kv: before(kv),
-    admin,
-    admission,
-    requests,
-    clock,
-    observer: NOOP_OBSERVER,
-    limits,
+    ...{ kv: before(kv), admin, admission, requests },
+    ...{ clock, observer: NOOP_OBSERVER, limits },
   };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
     clock,
+    security: changes.tls,
     addServices: (server) => {
       const handle = addKvService(server, services);
       closers.push(() => handle.close());
@@ -74,19 +77,20 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     // One shard with an unknown leader.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };
-  await wire.listen('127.0.0.1:0', {
-    onExchange: () => NOOP_EVENTS,
-    onSnapshot: () => NOOP_EVENTS,
+  const peerAddress = await wire.listen('127.0.0.1:0', {
+    onExchange: onPeerStream,
+    onSnapshot: onPeerStream,
     onOperations: (link) => new ClientStream(link, streams),
   });
   const http = await startHttpServer({
     ...{ ...services, host: '127.0.0.1', port: 0, clock: changes.httpClock ?? clock },
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
+    detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });
   admin.httpAddress = `127.0.0.1:${http.port}`;
   return {
-    ...{ port: http.port, kv, admin, admission, requests, http },
+    ...{ port: http.port, peerAddress, kv, admin, admission, requests, http },
     close: async () => {
       await Promise.all([http.close(), ...closers.map((close) => close())]);
       await wire.close();
