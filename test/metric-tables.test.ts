@@ -61,6 +61,15 @@ test('only labels that the program or the number of clusters bounds omit their v
     .map(([label]) => label);
   assert.deepEqual(
     new Set(open),
-    new Set(['route', 'status', 'version', 'namespace', 'name', 'type']),
+    new Set([
+      'route',
+      'status',
+      'version',
+      'namespace',
+      'name',
+      'type',
+      'certificate',
+      'transport',
+    ]),
   );
 });

@@ -191,6 +191,7 @@ test(
   async () => {
     await underLoad('https', () => roll('prefer'));
     await underLoad('http', () => roll('off'));
+    assert.doesNotMatch(await curl(0, '/metrics'), /^matrixkv_tls_(?:certificate|connections)/m);
     assert.equal((await curl(2, '/v1/kv/big199')).length, 30_000);
   },
 );

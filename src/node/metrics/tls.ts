@@ -1,4 +1,5 @@
-// The metrics of TLS. A node with `--tls off` exports no series of them.
+// The metrics of TLS. The gauges do not list their label values, so that a node with `--tls off`
+// exports no series: 0 would mean an expired certificate and no plain-text connections.
 
 import type { MetricTable } from '../../telemetry/metric-table.ts';
 import { TLS_FAILURE_REASONS } from '../security/tls-failures.ts';
@@ -6,12 +7,13 @@ import { TLS_FAILURE_REASONS } from '../security/tls-failures.ts';
 export const TLS_METRICS: MetricTable = {
   matrixkv_tls_certificate_expiry_timestamp_seconds: {
     type: 'gauge',
-    help: 'Unix time at which the certificate that this node presents expires.',
+    help: 'Unix time at which the certificate that this node presents expires. Absent with --tls off.',
+    labels: { certificate: 'always node' },
   },
   matrixkv_tls_connections: {
     type: 'gauge',
-    help: 'Open connections on both ports and to other nodes, while --tls is prefer or require.',
-    labels: { transport: ['tls', 'plaintext'] },
+    help: 'Open connections on both ports and to other nodes. Absent with --tls off.',
+    labels: { transport: 'tls or plaintext' },
   },
   matrixkv_tls_handshake_failures_total: {
     type: 'counter',

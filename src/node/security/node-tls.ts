@@ -123,7 +123,9 @@ export class NodeTls implements PeerSecurity {
     const { observer, store } = this.#options;
     const { metrics } = observer;
     const expiry = store.current.notAfter / 1000;
-    metrics.gauge('matrixkv_tls_certificate_expiry_timestamp_seconds', expiry);
+    metrics.gauge('matrixkv_tls_certificate_expiry_timestamp_seconds', expiry, {
+      certificate: 'node',
+    });
     for (const [transport, open] of Object.entries(this.#connections)) {
       metrics.gauge('matrixkv_tls_connections', open, { transport });
     }

@@ -31,12 +31,11 @@ export class TlsFailures {
   constructor(options: { readonly clock: Clock; readonly observer: Observer }) {
     this.#clock = options.clock;
     this.#observer = options.observer;
-    for (const reason of TLS_FAILURE_REASONS) this.#count(reason, 0);
   }
 
   /** `address` is the other end: a host if it connected, and `host:port` if this node dialed. */
   report(address: string | undefined, { reason, text }: TlsFailure): void {
-    this.#count(reason, 1);
+    this.#observer.metrics.count('matrixkv_tls_handshake_failures_total', 1, { reason });
     if (this.#clock.now() - this.#intervalStart >= LOG_INTERVAL_MS) {
       this.#intervalStart = this.#clock.now();
       this.#logged.clear();
@@ -45,9 +44,5 @@ export class TlsFailures {
     if (this.#logged.has(key) || this.#logged.size >= LINES_PER_INTERVAL_MAX) return;
     this.#logged.add(key);
     this.#observer.log.warn({ address, kind: reason, reason: text }, 'TLS handshake failed');
-  }
-
-  #count(reason: TlsFailure['reason'], failures: number): void {
-    this.#observer.metrics.count('matrixkv_tls_handshake_failures_total', failures, { reason });
   }
 }
