@@ -248,6 +248,22 @@ test('the peer service rejects every certificate but that of a node of the clust
   assert.equal((await grpcExchange(grpcClient(peerAddress, good))).code, status.OK);
 });
 
+test('a gRPC peer call that is reset in its first packet is not served, and crashes nothing', async () => {
+  const { peerAddress, peerStreams } = await startNode('require');
+  const { path } = toMethodDefinition(Peer, Peer.methods.exchange);
+  const frame = (type: number, flags: number, body: string): string =>
+    `\0\0${String.fromCharCode(body.length, type, flags)}\0\0\0\x01${body}`;
+  // HPACK: POST and https by index, then :authority, :path and content-type with literal values.
+  const literal = (value: string): string => `${String.fromCharCode(value.length)}${value}`;
+  const headers = `\x83\x87\x01${literal('a')}\x04${literal(path)}\x0f\x10${literal('application/grpc')}`;
+  const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
+  const socket = await openTls(peerAddress);
+  socket.write(`${preface}${frame(1, 4, headers)}${frame(3, 0, '\0\0\0\x08')}`, 'latin1');
+  await once(socket, 'data');
+  assert.equal(await exchangeAs(good, peerAddress), 'served');
+  assert.equal(peerStreams.length, 1);
+});
+
 test('a session is never resumed', async () => {
   const { peerAddress } = await startNode('require');
   const first = connect({ host: '127.0.0.1', port: portOf(peerAddress), ...good });

@@ -90,8 +90,10 @@ export class NodeTls implements PeerSecurity {
   };
 
   peerRejection(socket: Socket): MatrixError | undefined {
-    // A connection without TLS gets this far only in `prefer` mode.
-    if (!(socket instanceof TLSSocket)) return undefined;
+    if (!(socket instanceof TLSSocket)) {
+      if (this.#options.mode === 'prefer') return undefined;
+      return new MatrixError('UNSUPPORTED', TLS_REQUIRED);
+    }
     const failure = this.#verify(socket);
     if (failure === undefined) return undefined;
     this.#failures.report(socket.remoteAddress, failure);

@@ -152,8 +152,12 @@ function addPeer(
   // Only the message limit of the server applies to peers.
   const guard: CallGuard = ({ call, stream }) => {
     if (security === undefined) return undefined;
-    const socket = must(stream.session, 'A new stream has no session').socket;
-    const error = security.peerRejection(socket);
+    // A stream that was reset in the packet that opened it has already lost its session.
+    const socket = stream.session?.socket;
+    const error =
+      socket === undefined
+        ? new MatrixError('UNAVAILABLE', 'The stream was reset')
+        : security.peerRejection(socket);
     if (error === undefined) return undefined;
     // The handler starts, and messages are read, only if the metadata is passed on.
     const status = { ...toServiceError(error), ...toUnauthenticatedStatus(error) };
