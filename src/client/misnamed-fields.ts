@@ -1,6 +1,6 @@
-// Detects misspelled bounds, conditions and TLS options. Ignoring one would make a call delete or
-// overwrite more than intended, or send plain text. Rejecting every unknown field is not possible,
-// because applications pass their own objects, which have other fields too.
+// Detects misspelled bounds and conditions. Ignoring one would make a call delete or overwrite more
+// than intended. Rejecting every unknown field is not possible, because applications pass their own
+// objects, which have other fields too.
 
 import { types } from 'node:util';
 import { MatrixError } from '../kernel/errors.ts';
@@ -15,7 +15,6 @@ const PREFIX: Field = { name: 'prefix', aliases: [] };
 const START: Field = { name: 'start', aliases: ['from', 'gt', 'gte', 'startkey'] };
 const END: Field = { name: 'end', aliases: ['to', 'lt', 'lte', 'endkey', 'rangeend'] };
 const CONDITION: Field = { name: 'onlyIf', aliases: ['if', 'ifversion', 'ifabsent', 'ifmatch'] };
-const TLS: Field = { name: 'tls', aliases: ['ssl', 'secure', 'usetls', 'tlsoptions', 'ca'] };
 
 /** Common fields, which skip the check. */
 const USUAL: ReadonlySet<string> = new Set(['type', 'key', 'value', 'timeoutMs', 'signal']);
@@ -32,13 +31,6 @@ export function rejectMisnamedBounds(range: object): void {
 export function rejectMisnamedCondition(write: object): void {
   for (const name in write) {
     if (!USUAL.has(name)) rejectInPlaceOf(CONDITION, { name, given: write });
-  }
-}
-
-/** Throws INVALID_ARGUMENT if the options of `connect` appear to request TLS by another name. */
-export function rejectMisnamedTls(options: object): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (value) rejectInPlaceOf(TLS, { name, given: options });
   }
 }
 

@@ -98,6 +98,13 @@ test('a node that is down does not hide the TLS failure of another', async () =>
   });
 });
 
+test("connect() ignores an application's own fields that do not request TLS", async () => {
+  const own = { ts: 1, tps: 50, cls: {}, ca: 'California', secure: true, ssl: 'disable' };
+  for (const fields of [own, { tls: null }, { tls: '' }] as object[]) {
+    await assertWorks({ endpoints: [`127.0.0.1:${node.port}`], ...fields });
+  }
+});
+
 test('connect() rejects options that would not encrypt as intended', async () => {
   const address = `127.0.0.1:${node.port}`;
   const cases: [object, RegExp][] = [

@@ -105,5 +105,6 @@ test('--tls-dir needs a ca.crt, and TLS excludes http:// endpoints', async () =>
   assertRejected(await status('--tls-dir', root, '-e', '127.0.0.1:1'), /ca.crt does not exist/);
   const plain = /http:\/\/127.0.0.1:1 is plain text/;
   assertRejected(await status('--tls-dir', join(root, 'a'), '-e', 'http://127.0.0.1:1'), plain);
-  assertRejected(await status('-e', 'https://127.0.0.1:2,http://127.0.0.1:1'), plain);
+  const mixed = await status('-e', 'https://127.0.0.1:2,http://127.0.0.1:1');
+  assert.match(mixed.notes, /No node is reachable at https:.*, http:/);
 });

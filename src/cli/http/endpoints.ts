@@ -9,7 +9,7 @@ export const DEFAULT_ENDPOINTS =
 const ENDPOINTS_MAX = 64;
 
 export interface Target {
-  /** URLs that all have the same scheme. */
+  /** URLs. With `ca`, all are https. */
   readonly endpoints: readonly string[];
   /** The authorities to trust for https, in PEM. Default: those of Node. */
   readonly ca?: string | undefined;
@@ -24,11 +24,10 @@ export function parseEndpoints(text: string, requiresTls = false): readonly stri
   const scheme = requiresTls || parts.some(isHttps) ? 'https' : 'http';
   const endpoints = parts.map((part) => parseEndpoint(part, scheme));
   const plain = endpoints.find((endpoint) => !isHttps(endpoint));
-  if (plain !== undefined && endpoints.some((endpoint) => requiresTls || isHttps(endpoint))) {
-    const source = requiresTls ? '--tls-dir or MKV_TLS_DIR' : 'another endpoint';
+  if (plain !== undefined && requiresTls) {
     throw new CliError(
       'usage',
-      `--endpoint ${plain} is plain text, but ${source} requires TLS: use https://`,
+      `--endpoint ${plain} is plain text, but --tls-dir or MKV_TLS_DIR requires TLS: use https://`,
     );
   }
   if (endpoints.length <= ENDPOINTS_MAX) return endpoints;

@@ -30,6 +30,16 @@ test('a write has an unknown outcome if its connection breaks', async (context) 
   assert.equal(result.error.code, 'OUTCOME_UNKNOWN');
 });
 
+test("a proxy's redirect is followed", async (context) => {
+  const location = await serveSlowly(context, 1);
+  const server = createServer((_request, response) => response.writeHead(308, { location }).end());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => server.close().closeAllConnections());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const result = await attempt(POST, { endpoint, ...PATIENT });
+  assert.equal('status' in result && result.status, 200);
+});
+
 /** Starts a server that sends `bytes` bytes, one every 100 ms, and resolves with its URL. */
 async function serveSlowly(context: TestContext, bytes: number): Promise<string> {
   const server = createServer((_request, response) => {

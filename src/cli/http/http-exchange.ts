@@ -1,6 +1,6 @@
-// Sends one HTTP request on a connection of its own, and reads the complete response. It does not
-// use `fetch`, which takes no certificate authority and rejects ports such as 10080. The connection
-// is opened first, so that its failure proves that nothing was sent.
+// Sends one HTTP request and reads the complete response. `fetch` follows redirects and Node's proxy
+// settings, but takes no certificate authority and rejects ports such as 10080. Those requests use
+// `node:http` on a connection that is opened first, so that its failure proves that nothing was sent.
 
 import { request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
@@ -10,6 +10,13 @@ import { connectPlain } from '../../wire/tcp/connector.ts';
 import { trustOnly, verifyingConnector } from '../../wire/tcp/server-trust.ts';
 
 const CONNECT_MS_MAX = 10_000;
+/**
+ * System calls that run before any byte is sent. The error code alone is not enough, because later
+ * calls can fail with the same codes.
+ */
+const CONNECTING: readonly string[] = ['connect', 'getaddrinfo'];
+/** The codes of a rejected certificate, which Node reports before it sends the request. */
+const UNTRUSTED = /^(?:CERT_|UNABLE_TO_|ERR_TLS_CERT_|INVALID_(?:CA|PURPOSE)$)|SELF_SIGNED_CERT/;
 
 export interface HttpResponse {
   readonly status: number;
@@ -36,13 +43,67 @@ export class NotConnectedError extends Error {
 /** Throws a NotConnectedError, the signal's reason, or the error that broke the connection. */
 export async function exchange(address: string, request: HttpRequest): Promise<HttpResponse> {
   const url = new URL(address);
+  if (request.ca !== undefined) return await exchangeDirectly(url, request);
+  let response: Response;
+  try {
+    response = await fetch(url, request);
+  } catch (error) {
+    if (request.signal.aborted) throw request.signal.reason;
+    const cause = innermost(error);
+    // fetch rejects a port before it sends anything.
+    if (cause.message === 'bad port') return await exchangeDirectly(url, request);
+    throw await toFetchFailure(cause, { url, request });
+  }
+  try {
+    return { status: response.status, body: await readBody(response.body ?? [], request) };
+  } catch (error) {
+    throw request.signal.aborted ? request.signal.reason : innermost(error);
+  }
+}
+
+function innermost(error: unknown): NodeJS.ErrnoException {
+  if (!(error instanceof Error)) return new Error(String(error));
+  // The host name resolved to several addresses. The first failure represents them all.
+  const inner: unknown = error instanceof AggregateError ? error.errors[0] : error.cause;
+  return inner instanceof Error ? innermost(inner) : error;
+}
+
+async function toFetchFailure(
+  cause: NodeJS.ErrnoException,
+  { url, request }: { readonly url: URL; readonly request: HttpRequest },
+): Promise<Error> {
+  const { code = '', syscall = '' } = cause;
+  if (CONNECTING.includes(syscall) || code === 'UND_ERR_CONNECT_TIMEOUT') {
+    return new NotConnectedError(code === 'ECONNREFUSED' ? 'connection refused' : code, { cause });
+  }
+  const isUntrusted = UNTRUSTED.test(code);
+  if (!isUntrusted && code !== 'ERR_SSL_WRONG_VERSION_NUMBER') return cause;
+  // fetch discards the certificate. A second handshake, without a request, explains the failure.
+  const explained = await withConnection(url, { request, use: async () => {} }).catch(
+    (error: unknown) => error,
+  );
+  const isExplained =
+    explained instanceof NotConnectedError && /TLS|Certificate|authority/.test(explained.message);
+  if (isExplained) return explained;
+  // A wrong version can also occur after the handshake, when the request has been sent.
+  return isUntrusted ? new NotConnectedError(`TLS failed: ${code}`, { cause }) : cause;
+}
+
+function exchangeDirectly(url: URL, request: HttpRequest): Promise<HttpResponse> {
+  return withConnection(url, { request, use: (socket) => send(socket, { url, request }) });
+}
+
+async function withConnection<Result>(
+  url: URL,
+  { request, use }: { readonly request: HttpRequest; use(socket: Socket): Promise<Result> },
+): Promise<Result> {
   const connection = new AbortController();
   const close = (): void => connection.abort();
   request.signal.throwIfAborted();
   request.signal.addEventListener('abort', close);
   try {
     const socket = await connect(url, { ca: request.ca, connection });
-    return await send(socket, { url, request });
+    return await use(socket);
   } catch (error) {
     throw request.signal.aborted ? request.signal.reason : error;
   } finally {
@@ -96,7 +157,7 @@ function send(
 }
 
 async function readBody(
-  body: AsyncIterable<Uint8Array>,
+  body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   { onProgress }: HttpRequest,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
