@@ -152,7 +152,7 @@ function addPeer(
   // Only the message limit of the server applies to peers.
   const guard: CallGuard = ({ call, stream }) => {
     if (security === undefined) return undefined;
-    // A stream that was reset in the packet that opened it has already lost its session.
+    // A destroyed stream has no session.
     const socket = stream.session?.socket;
     const error =
       socket === undefined

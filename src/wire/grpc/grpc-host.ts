@@ -15,7 +15,7 @@ import { Server, ServerCredentials, ServerInterceptingCall } from '@grpc/grpc-js
 import { must } from '../../kernel/assert.ts';
 import { limitMessages } from './grpc-intake.ts';
 import { clampTimeout } from './grpc-timeout.ts';
-import { http2ServersOf } from './server-internals.ts';
+import { http2ServersOf, skipClosedStreams } from './server-internals.ts';
 import { widenWindows } from './server-windows.ts';
 
 /** A call that grpc-js has created and has not yet started to read. */
@@ -62,6 +62,7 @@ export class GrpcHost implements ServiceHost {
     this.#injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     widenWindows(this.#server);
     for (const http2 of http2ServersOf(this.#server)) {
+      skipClosedStreams(http2);
       http2.prependListener('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
         clampTimeout(headers);
         this.#opening = { stream, headers };

@@ -1,8 +1,8 @@
 // The only file that depends on the internals of grpc-js. Its public API exposes neither the HTTP/2
-// servers nor the stream of a call, and three things need them: the flow-control windows, the
-// deadline clamp, and the memory budget, which must see a message before grpc-js buffers or
-// decompresses it (ADR 0037). grpc-js still serves every call. Its version is pinned, and the
-// tests of those three fail if an upgrade changes what this file assumes.
+// servers nor the stream of a call, and four things need them: the flow-control windows, the
+// deadline clamp, reset streams, and the memory budget, which must see a message before grpc-js
+// buffers or decompresses it (ADR 0037). grpc-js still serves every call. Its version is pinned,
+// and the tests of those four fail if an upgrade changes what this file assumes.
 
 import type { EventEmitter } from 'node:events';
 import type { Http2Server, ServerHttp2Stream } from 'node:http2';
@@ -13,6 +13,20 @@ export function http2ServersOf(server: object): Http2Server[] {
   const servers: unknown = Reflect.get(server, 'http2Servers');
   assert(servers instanceof Map, 'Cannot find the HTTP/2 servers of grpc-js');
   return [...servers.keys()];
+}
+
+/**
+ * Hides from grpc-js the streams that were reset in the packet that opened them. It would respond to
+ * an invalid one without checking, and the exception would end the process.
+ */
+export function skipClosedStreams(http2: Http2Server): void {
+  const emitter: EventEmitter = http2;
+  const listeners = emitter.listeners('stream');
+  http2.removeAllListeners('stream');
+  http2.on('stream', (stream: ServerHttp2Stream, ...rest: unknown[]) => {
+    if (stream.closed || stream.destroyed) stream.on('error', () => {}).destroy();
+    else for (const listener of listeners) listener.call(http2, stream, ...rest);
+  });
 }
 
 /**

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { test } from 'node:test';
+import { SystemClock } from '../../kernel/clock.ts';
+import { detectProtocol } from '../tcp/first-bytes.ts';
+import { GrpcHost } from './grpc-host.ts';
+
+const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0';
+const [HEADERS, RST_STREAM, END_HEADERS] = [1, 3, 4];
+const [INTERNAL_ERROR, CANCEL] = ['\0\0\0\x02', '\0\0\0\x08'];
+
+/** A short frame of stream 1. */
+function frame(type: number, flags: number, body: string): string {
+  return `\0\0${String.fromCharCode(body.length, type, flags)}\0\0\0\x01${body}`;
+}
+
+test('an invalid call that is reset in the first packet does not crash the server', async (context) => {
+  const host = new GrpcHost({});
+  const server = createServer((socket) =>
+    detectProtocol(socket, {
+      ...{ clock: new SystemClock(), idleTimeoutMs: 60_000 },
+      decide: () => host.accept(socket),
+    }),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  context.after(() => host.close().then(() => server.close()));
+  // HPACK: POST http://a/, first without a content type, then as a call of an unknown method.
+  const post = '\x83\x86\x01\x01a\x84';
+  for (const headers of [post, `${post}\x0f\x10\x10application/grpc`]) {
+    for (const code of [INTERNAL_ERROR, CANCEL]) {
+      const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+      context.after(() => socket.destroy());
+      const call = frame(HEADERS, END_HEADERS, headers) + frame(RST_STREAM, 0, code);
+      socket.write(PREFACE + call, 'latin1');
+      const [settings] = await once(socket, 'data');
+      socket.destroy();
+      assert.equal(settings[3], 4, 'The first frame is SETTINGS');
+    }
+  }
+});
