@@ -38,6 +38,8 @@ type Port = 'client' | 'peer';
 
 /** The health check warns in the last tenth of the certificate's life, and at most this early. */
 const EXPIRY_WARNING_MS_MAX = 14 * 86_400_000;
+/** TLS and HTTP together add more than 10 close listeners, at which Node warns of a leak. */
+const SOCKET_LISTENERS_MAX = 20;
 
 export class NodeTls implements PeerSecurity {
   readonly #options: NodeTlsOptions;
@@ -164,6 +166,7 @@ export class NodeTls implements PeerSecurity {
         options.decide('none', plain);
         return;
       }
+      socket.setMaxListeners(SOCKET_LISTENERS_MAX);
       // A failure matters only if the connection calls the peer service (`peerRejection`).
       if (options.port === 'peer') this.#verifyAndTrack(socket, credentials);
       detectProtocol(this.#counted(socket), {
