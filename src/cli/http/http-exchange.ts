@@ -1,6 +1,7 @@
-// Sends one HTTP request and reads the complete response. `fetch` follows redirects and Node's proxy
-// settings, but takes no certificate authority and rejects ports such as 10080. Those requests use
-// `node:http` on a connection that is opened first, so that its failure proves that nothing was sent.
+// Sends one HTTP request and reads the complete response. `fetch` follows redirects and Node's
+// proxy settings, but takes no certificate authority and rejects ports such as 10080. Those
+// requests use `node:http` on a connection that is opened first, so that its failure proves that
+// nothing was sent.
 
 import { request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';

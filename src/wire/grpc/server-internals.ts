@@ -16,8 +16,8 @@ export function http2ServersOf(server: object): Http2Server[] {
 }
 
 /**
- * Hides from grpc-js the streams that were reset in the packet that opened them. It would respond to
- * an invalid one without checking, and the exception would end the process.
+ * Hides from grpc-js the streams that were reset in the packet that opened them. It would respond
+ * to an invalid one without checking, and the exception would end the process.
  */
 export function skipClosedStreams(http2: Http2Server): void {
   const emitter: EventEmitter = http2;
