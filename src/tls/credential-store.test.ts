@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { createPrivateKey } from 'node:crypto';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -87,7 +87,13 @@ test('open() accepts files with a BOM, CRLF, UTF-16 or comments', async () => {
   }
 });
 
-test('open() accepts an RSA certificate from OpenSSL with its intermediate, for both purposes', async () => {
+// LibreSSL, which macOS installs under this name, lacks the options that the test uses.
+const opensslVersion = spawnSync('openssl', ['version'], { encoding: 'utf8' }).stdout ?? '';
+const skip = /^OpenSSL [3-9]/.test(opensslVersion) ? false : 'OpenSSL 3 or newer is not in PATH';
+
+test('open() accepts an RSA certificate from OpenSSL with its intermediate, for both purposes', {
+  skip,
+}, async () => {
   const cwd = await mkdtemp(join(root, 'openssl-'));
   const issue = async (name: string, options: string): Promise<string> => {
     const command = `req -x509 -config /dev/null -nodes -subj /CN=${name} -out ${name}.crt ${options}`;
