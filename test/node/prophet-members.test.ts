@@ -93,3 +93,32 @@ test('founders that never joined block no change, and can still join later', asy
   await cluster.run(5_000);
   assert.equal(await members(cluster), 'n1 voter,n2 voter,n3 voter,n4 voter');
 });
+
+test('three members that are reported as voters survive the immediate loss of the leader', async () => {
+  const configOf = (name: string): Partial<NodeConfig> => ({
+    ...{ roles: { isProphet: true, isData: name === 'n1' }, isJoining: name !== 'n1' },
+    ...{ prophetMembers: [{ name: 'n1', address: 'n1' }], maxReplicas: 1, bootstrapExpect: 1 },
+  });
+  // With these timings of an intermittent link, a status request overlaps the last promotion.
+  for (const [slow, offset] of [
+    ['n2', 0],
+    ['n3', 4],
+  ] as const) {
+    const cluster = await NodeCluster.open(3, { configOf });
+    await cluster.run(4_000);
+    for (const name of ['n2', 'n3']) {
+      await change(cluster, { action: 'add', name, address: name, isForced: true });
+      await cluster.run(offset * 37);
+    }
+    const origin = cluster.scheduler.now() - offset * 53;
+    cluster.isCut = ({ from, to }) =>
+      (from === slow || to === slow) && (cluster.scheduler.now() - origin) % 700 > 250;
+    while ((await cluster.view('n1')).prophet.members.some(({ state }) => state !== 'voter')) {
+      await cluster.run(1);
+    }
+    cluster.isCut = ({ from, to }) => from === 'n1' || to === 'n1';
+    cluster.kill('n1');
+    await cluster.run(10_000);
+    assert.match((await cluster.view('n2')).prophet.leader, /^n[23]$/, `${slow}, ${offset}`);
+  }
+});

@@ -315,11 +315,22 @@ export class Prophet {
     return decodeResult(await this.#options.group.propose(encodeCommand(command), deadline));
   }
 
-  /** Returns the leader state once every entry committed before the call is applied locally. */
+  /**
+   * Returns the leader state once every entry committed before the call is applied locally.
+   *
+   * If the voters change meanwhile, another barrier carries that commit to a quorum. Until then the
+   * followers use the old configuration, in which they may be unable to replace a lost leader.
+   */
   async #leadUpToDate(deadline: number): Promise<Leadership> {
+    const { group } = this.#options;
+    const countVoters = (): number => group.members().filter(({ isLearner }) => !isLearner).length;
     this.#lead();
-    await this.#options.group.barrier(deadline);
-    return this.#lead();
+    for (;;) {
+      const voters = countVoters();
+      await group.barrier(deadline);
+      const leadership = this.#lead();
+      if (countVoters() === voters) return leadership;
+    }
   }
 
   #lead(): Leadership {
