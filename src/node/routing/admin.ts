@@ -2,7 +2,7 @@
 // events, drains, splits and leader transfers. Any node serves it, using Prophet and its local
 // replicas.
 
-import { compareBytes, EMPTY } from '../../kernel/bytes.ts';
+import { compareBytes, EMPTY, endsAfter } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../kernel/ids.ts';
@@ -69,9 +69,7 @@ export class Admin implements AdminService {
     const { isLocal, start = EMPTY, limit = Number.POSITIVE_INFINITY } = query;
     if (isLocal) {
       const local = this.#options.localStore()?.shards() ?? [];
-      const rest = local.filter(
-        ({ meta }) => meta.end.length === 0 || compareBytes(meta.end, start) > 0,
-      );
+      const rest = local.filter(({ meta }) => endsAfter(meta.end, start));
       return rest.slice(0, limit).map(viewOfLocal);
     }
     const views: ShardView[] = [];

@@ -150,7 +150,10 @@ export interface RequestTotals {
   readonly requests: number;
   /** The requests that failed through no fault of the client. */
   readonly errors: number;
-  /** The number of requests in each latency bucket, and finally those above the last bound. */
+  /**
+   * The number of requests in each latency bucket, and finally those above the last bound. It omits
+   * the requests that were rejected on arrival.
+   */
   readonly latency: readonly number[];
 }
 

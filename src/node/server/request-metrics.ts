@@ -5,6 +5,7 @@
 import { countInBucket, doubling } from '../../kernel/buckets.ts';
 import type { ErrorCode } from '../../kernel/errors.ts';
 import type { Metrics, Series } from '../../kernel/observer.ts';
+import type { RequestTotals } from '../routing/services.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
 export const OPERATIONS = ['get', 'put', 'delete', 'batch', 'scan', 'count'] as const;
@@ -31,18 +32,6 @@ export interface FinishedRequest {
   readonly elapsedMs: number;
   readonly receivedBytes: number;
   readonly sentBytes: number;
-}
-
-/** Cumulative since the node started. */
-export interface RequestTotals {
-  readonly requests: number;
-  /** Server failures. */
-  readonly errors: number;
-  /**
-   * The count per bucket of REQUEST_SECONDS, and one more for the overflow. It omits the requests
-   * that were rejected on arrival.
-   */
-  readonly latency: readonly number[];
 }
 
 export class RequestMetrics {
