@@ -939,6 +939,8 @@ components:
             - STORE_MISMATCH
             - STORE_REMOVED
             - LEFT_BEHIND
+            - UNAUTHENTICATED
+            - PERMISSION_DENIED
             - OVERLOADED
             - UNAVAILABLE
             - TIMEOUT

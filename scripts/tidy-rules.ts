@@ -27,6 +27,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   verify: ['kernel'],
   wire: ['kernel', 'retry', 'tls'],
   tls: ['kernel'],
+  auth: ['kernel'],
   telemetry: ['kernel'],
   'node/transport': ['kernel', 'collections', 'retry', 'wire', 'node/raft', 'node/shard'],
   'node/cluster': [

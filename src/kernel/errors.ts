@@ -25,6 +25,8 @@ export const ERROR_CODES = [
   'DISK_FULL',
   'UNSUPPORTED',
   'INTERNAL',
+  'UNAUTHENTICATED',
+  'PERMISSION_DENIED',
 ] as const;
 
 export type ErrorCode = (typeof ERROR_CODES)[number];
@@ -64,6 +66,8 @@ const ADVICE: Readonly<Record<ErrorCode, { retry: RetryAdvice; outcome: Outcome 
   DISK_FULL: { retry: 'later', outcome: 'not-applied' },
   UNSUPPORTED: { retry: 'no', outcome: 'not-applied' },
   INTERNAL: { retry: 'no', outcome: 'unknown' },
+  UNAUTHENTICATED: { retry: 'no', outcome: 'not-applied' },
+  PERMISSION_DENIED: { retry: 'no', outcome: 'not-applied' },
 };
 
 /** Routing information that nodes attach to a rejection. Applications do not need it. */

@@ -18,6 +18,18 @@ export function nodeUri({ cluster, name }: NodeIdentity): string {
   return `${SCHEME}${initialClusterId(cluster)}/node${name === undefined ? '' : `/${name}`}`;
 }
 
+/**
+ * What a certificate lets its holder do. Only `user` depends on the access policy, so that the
+ * others still work when Prophet is down or nobody has the permission `admin`.
+ */
+export type ClientIdentity =
+  | { readonly type: 'user'; readonly name: string }
+  | { readonly type: 'admin' | 'monitor'; readonly name?: string | undefined };
+
+export function clientUri(clusterId: string, { type, name }: ClientIdentity): string {
+  return `${SCHEME}${initialClusterId(clusterId)}/${type}${name === undefined ? '' : `/${name}`}`;
+}
+
 /** The subject alternative names of one type. */
 export function alternativeNames(
   { subjectAltName = '' }: Pick<X509Certificate, 'subjectAltName'>,

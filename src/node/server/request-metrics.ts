@@ -21,6 +21,8 @@ export const ORDINARY_CODES: readonly RequestCode[] = [
   'UNSUPPORTED',
   'CANCELLED',
   'SESSION_EXPIRED',
+  'UNAUTHENTICATED',
+  'PERMISSION_DENIED',
 ];
 
 export type Protocol = (typeof PROTOCOLS)[number];

@@ -109,7 +109,7 @@ groups:
           description: The 99th percentile of the WAL's fsync latency on {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is {{ $value | humanizeDuration }}.
           runbook: docs/operate/runbook.md#matrixkvslowfsync
       - alert: MatrixKVRequestsFailing
-        expr: sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total{code!~"OK|NOT_FOUND|PRECONDITION_FAILED|INVALID_ARGUMENT|TOO_LARGE|UNSUPPORTED|CANCELLED|SESSION_EXPIRED|OVERLOADED"}[5m])) / sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total[5m])) > 0.05
+        expr: sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total{code!~"OK|NOT_FOUND|PRECONDITION_FAILED|INVALID_ARGUMENT|TOO_LARGE|UNSUPPORTED|CANCELLED|SESSION_EXPIRED|UNAUTHENTICATED|PERMISSION_DENIED|OVERLOADED"}[5m])) / sum by (namespace, matrixkv_cluster) (rate(matrixkv_requests_total[5m])) > 0.05
         for: 10m
         labels:
           severity: critical

@@ -169,7 +169,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       this.#reject(operation, failure);
       if (ticket !== undefined)
         this.#measure(operation, { code, startedAt, sentBytes: text.length });
-      else if (request.case !== 'places') this.#meters[request.case ?? 'unknown'].rejected(code);
+      else if (request.case !== 'places' && request.case !== 'authenticate')
+        this.#meters[request.case ?? 'unknown'].rejected(code);
       ticket?.release();
     };
     const respond = (value: Result['value']): void => {
@@ -216,6 +217,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         checkBound(request.value.start);
         checkBound(request.value.end);
         return places.places(request.value, context).then((found) => ({ places: [...found] }));
+      case 'authenticate':
       case undefined:
         throw new MatrixError('UNSUPPORTED', 'This node does not support the operation type');
     }
@@ -238,7 +240,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 
   /** A lookup of shard locations is the library's own request, and does not count. */
   #measure({ request, bytes }: ReadOperation, { code, startedAt, sentBytes }: Completion): void {
-    if (request.case === 'places') return;
+    if (request.case === 'places' || request.case === 'authenticate') return;
     if (request.case === undefined) {
       this.#meters.unknown.rejected('UNSUPPORTED');
       return;

@@ -11,6 +11,8 @@ const RETRY_AFTER_DEFAULT_MS = 1000;
 /** For generic HTTP clients. Our clients read `code` in the body, which is more specific. */
 const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   INVALID_ARGUMENT: 400,
+  UNAUTHENTICATED: 401,
+  PERMISSION_DENIED: 403,
   NOT_FOUND: 404,
   PRECONDITION_FAILED: 412,
   TOO_LARGE: 413,

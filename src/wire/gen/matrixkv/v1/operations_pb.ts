@@ -81,6 +81,7 @@ export interface Operation {
     | { case: 'batch'; value: BatchRequest }
     | { case: 'count'; value: CountRequest }
     | { case: 'places'; value: PlacesRequest }
+    | { case: 'authenticate'; value: AuthenticateRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -97,6 +98,7 @@ export interface OperationInit {
     | { readonly case: 'batch'; readonly value: BatchRequestInit }
     | { readonly case: 'count'; readonly value: CountRequestInit }
     | { readonly case: 'places'; readonly value: PlacesRequestInit }
+    | { readonly case: 'authenticate'; readonly value: AuthenticateRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -130,6 +132,9 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'places':
       writer.message(9, message.request.value, writePlacesRequest);
+      break;
+    case 'authenticate':
+      writer.message(10, message.request.value, writeAuthenticateRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -219,6 +224,16 @@ export function readOperation(
           ),
         };
         break;
+      case 10:
+        message.request = {
+          case: 'authenticate',
+          value: readAuthenticateRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'authenticate' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -239,6 +254,7 @@ export interface OperationAnswer {
     | { case: 'batch'; value: BatchResponse }
     | { case: 'count'; value: CountResponse }
     | { case: 'places'; value: PlacesResponse }
+    | { case: 'authenticate'; value: AuthenticateResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -253,6 +269,7 @@ export interface OperationAnswerInit {
     | { readonly case: 'batch'; readonly value: BatchResponseInit }
     | { readonly case: 'count'; readonly value: CountResponseInit }
     | { readonly case: 'places'; readonly value: PlacesResponseInit }
+    | { readonly case: 'authenticate'; readonly value: AuthenticateResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -285,6 +302,9 @@ export function writeOperationAnswer(writer: MessageWriter, message: OperationAn
       break;
     case 'places':
       writer.message(9, message.result.value, writePlacesResponse);
+      break;
+    case 'authenticate':
+      writer.message(10, message.result.value, writeAuthenticateResponse);
       break;
     case 'error':
       writer.message(15, message.result.value, writeError);
@@ -370,6 +390,16 @@ export function readOperationAnswer(
             reader,
             reader.end(),
             message.result.case === 'places' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 10:
+        message.result = {
+          case: 'authenticate',
+          value: readAuthenticateResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'authenticate' ? message.result.value : undefined,
           ),
         };
         break;
@@ -523,6 +553,73 @@ export function readPlacesResponse(
   return message;
 }
 
+/**
+ * Sets the bearer token for all later operations of the stream, which need not wait for the
+ * response. Send it again to replace a token that expires. If the token is invalid, later operations
+ * fail too. Older releases, which have no users, respond with UNSUPPORTED.
+ */
+export interface AuthenticateRequest {
+  token: string;
+}
+
+export interface AuthenticateRequestInit {
+  readonly token?: string | undefined;
+}
+
+export const AuthenticateRequest: MessageCodec<AuthenticateRequestInit, AuthenticateRequest> =
+  messageCodec('matrixkv.v1.AuthenticateRequest', {
+    write: writeAuthenticateRequest,
+    read: readAuthenticateRequest,
+  });
+
+export function writeAuthenticateRequest(
+  writer: MessageWriter,
+  message: AuthenticateRequestInit,
+): void {
+  writer.string(1, message.token);
+}
+
+export function readAuthenticateRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthenticateRequest = { token: '' },
+): AuthenticateRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.token = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthenticateResponse {}
+
+export interface AuthenticateResponseInit {}
+
+export const AuthenticateResponse: MessageCodec<AuthenticateResponseInit, AuthenticateResponse> =
+  messageCodec('matrixkv.v1.AuthenticateResponse', {
+    write: writeAuthenticateResponse,
+    read: readAuthenticateResponse,
+  });
+
+export function writeAuthenticateResponse(): void {}
+
+export function readAuthenticateResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthenticateResponse = {},
+): AuthenticateResponse {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
 export interface OperateRequest {
   /**
    * Set in the first message: the id of the cluster that the client expects, so that a reused
@@ -631,7 +728,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIuIDCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxIzCgdzZXNzaW9uGA8gASgLMhQubWF0cml4a3YudjEuU2Vzc2lvbkgBUgdzZXNzaW9uiAEBQgkKB3JlcXVlc3RCCgoIX3Nlc3Npb24iugMKD09wZXJhdGlvbkFuc3dlchIOCgJpZBgBIAEoBFICaWQSLAoDZ2V0GAMgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgEIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYBSABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgGIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAcgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgIIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSNQoGcGxhY2VzGAkgASgLMhsubWF0cml4a3YudjEuUGxhY2VzUmVzcG9uc2VIAFIGcGxhY2VzEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFiBnByb3RvMw==',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIqoECglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRIzCgdzZXNzaW9uGA8gASgLMhQubWF0cml4a3YudjEuU2Vzc2lvbkgBUgdzZXNzaW9uiAEBQgkKB3JlcXVlc3RCCgoIX3Nlc3Npb24igwQKD09wZXJhdGlvbkFuc3dlchIOCgJpZBgBIAEoBFICaWQSLAoDZ2V0GAMgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgEIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYBSABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgGIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAcgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgIIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSNQoGcGxhY2VzGAkgASgLMhsubWF0cml4a3YudjEuUGxhY2VzUmVzcG9uc2VIAFIGcGxhY2VzEkcKDGF1dGhlbnRpY2F0ZRgKIAEoCzIhLm1hdHJpeGt2LnYxLkF1dGhlbnRpY2F0ZVJlc3BvbnNlSABSDGF1dGhlbnRpY2F0ZRIqCgVlcnJvchgPIAEoCzISLm1hdHJpeGt2LnYxLkVycm9ySABSBWVycm9yQggKBnJlc3VsdCJJCgVQbGFjZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcyJNCg1QbGFjZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQiPAoOUGxhY2VzUmVzcG9uc2USKgoGcGxhY2VzGAEgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcyIrChNBdXRoZW50aWNhdGVSZXF1ZXN0EhQKBXRva2VuGAEgASgJUgV0b2tlbiIWChRBdXRoZW50aWNhdGVSZXNwb25zZSJnCg5PcGVyYXRlUmVxdWVzdBIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoKb3BlcmF0aW9ucxgCIAMoCzIWLm1hdHJpeGt2LnYxLk9wZXJhdGlvblIKb3BlcmF0aW9ucyLWAQoPT3BlcmF0ZVJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgdhbnN3ZXJzGAIgAygLMhwubWF0cml4a3YudjEuT3BlcmF0aW9uQW5zd2VyUgdhbnN3ZXJzEioKBnBsYWNlcxgDIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMSLAoPcmVjZWl2aW5nX2FmdGVyGAQgASgESABSDnJlY2VpdmluZ0FmdGVyiAEBQhIKEF9yZWNlaXZpbmdfYWZ0ZXIyVgoKT3BlcmF0aW9ucxJICgdPcGVyYXRlEhsubWF0cml4a3YudjEuT3BlcmF0ZVJlcXVlc3QaHC5tYXRyaXhrdi52MS5PcGVyYXRlUmVzcG9uc2UoATABYgZwcm90bzM=',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 

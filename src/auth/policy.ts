@@ -1,0 +1,60 @@
+// The access policy: users, their roles, and their API tokens. Prophet stores it, and every node
+// checks requests against its own copy. Whatever no role grants is denied.
+
+/** `read` and `write` cover the keys that start with the prefix. An empty one covers all keys. */
+export type Permission =
+  | { readonly type: 'read' | 'write'; readonly prefix: Uint8Array }
+  | { readonly type: 'monitor' | 'admin' };
+
+export interface Role {
+  readonly name: string;
+  readonly permissions: readonly Permission[];
+}
+
+export interface User {
+  readonly name: string;
+  readonly roles: readonly string[];
+}
+
+/** What the cluster keeps of an API token. The secret cannot be derived from it. */
+export interface TokenRecord {
+  /** The SHA-256 of the secret, in hex. */
+  readonly hash: string;
+  readonly user: string;
+  readonly description: string;
+  /** Milliseconds since 1970. */
+  readonly createdAt: number;
+  readonly expiresAt: number;
+}
+
+export interface Policy {
+  /** Grows with every change. A cluster that never had users or roles has revision 0. */
+  readonly revision: number;
+  readonly roles: readonly Role[];
+  readonly users: readonly User[];
+  readonly tokens: readonly TokenRecord[];
+}
+
+export const EMPTY_POLICY: Policy = { revision: 0, roles: [], users: [], tokens: [] };
+
+/** The start of every API token, by which secret scanners and nodes recognize one. */
+export const TOKEN_PREFIX = 'mkv_';
+
+/** The public name of a token, for lists, revocation and the audit log. */
+export function tokenId({ hash }: Pick<TokenRecord, 'hash'>): string {
+  return hash.slice(0, 16);
+}
+
+/** The user names of Kubernetes service accounts start with this, followed by NAMESPACE:NAME. */
+export const SERVICE_ACCOUNT_PREFIX = 'system:serviceaccount:';
+
+/** Fits the longest user name of a service account. */
+const NAME_LENGTH_MAX = 340;
+const NAME = /^[A-Za-z0-9][\w.:@-]*$/;
+
+/** Why the text cannot name a user or a role, or undefined if it can. */
+export function nameProblem(name: string): string | undefined {
+  if (name.length > NAME_LENGTH_MAX) return `has more than ${NAME_LENGTH_MAX} characters`;
+  if (NAME.test(name)) return undefined;
+  return 'must start with a letter or digit, and contain only letters, digits and . _ : @ -';
+}
