@@ -1237,6 +1237,19 @@ components:
             notAfter:
               type: string
               description: When the node's certificate expires, in ISO 8601. Absent if the mode is `off`.
+            fingerprint:
+              type: string
+              description: The SHA-256 fingerprint of the node's certificate. Absent if the mode is `off`.
+            authorities:
+              type: array
+              items: { type: string }
+              description: The SHA-256 fingerprints of the certificates in `ca.crt`. Absent if the mode is `off`.
+        auth:
+          type: object
+          required: [enabled]
+          unevaluatedProperties: false
+          properties:
+            enabled: { type: boolean, description: Whether the node runs with `--auth`. }
         checks:
           type: array
           items:

@@ -84,6 +84,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'node/disk': ['kernel'],
   'node/server': [
     'kernel',
+    'auth',
     'wire',
     'node/routing',
     'node/shard',

@@ -6,6 +6,12 @@ export type Permission =
   | { readonly type: 'read' | 'write'; readonly prefix: Uint8Array }
   | { readonly type: 'monitor' | 'admin' };
 
+/**
+ * What a route or an RPC requires of its caller. Key-value operations require `authenticated`,
+ * and their keys are checked when they are known.
+ */
+export type Requirement = 'none' | 'authenticated' | 'monitor' | 'admin';
+
 export interface Role {
   readonly name: string;
   readonly permissions: readonly Permission[];

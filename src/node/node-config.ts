@@ -39,6 +39,15 @@ export interface NodeConfig {
   readonly valueBytesMax: number;
   /** The memory that the process may use; undefined if it has no limit. */
   readonly memoryBytes?: number | undefined;
+  /** Absent without `--auth`. */
+  readonly auth?: {
+    /** How long the node uses its copy of the policy without a confirmation from Prophet. */
+    readonly maxAgeMs: number;
+  };
+  /** Defaults to `off`. */
+  readonly tlsMode?: 'off' | 'prefer' | 'require';
+  /** A port listens beyond loopback without `--auth`, and `--unprotected` is not set. */
+  readonly isUnprotected?: boolean;
   /** The release of this program. */
   readonly version: string;
   /** Overrides the highest cluster version that this release supports. */

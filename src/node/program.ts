@@ -85,7 +85,14 @@ export async function runNode(
   publishIdentity(observer.metrics, { version, roles: config.roles });
   node = await build(
     { ...ports, tlsHealth: tls && (() => tls.health()) },
-    { ...config, replicaLimits, isUpgraded, memoryBytes, version },
+    {
+      ...config,
+      replicaLimits,
+      isUpgraded,
+      memoryBytes,
+      version,
+      tlsMode: config.tls?.mode ?? 'off',
+    },
   );
   const { kv, admin, admission, requests } = node;
   const openConnections = new OpenConnections({ ...host, clock, observer });

@@ -27,6 +27,8 @@ export interface Credentials {
   /** The validity of the node's certificate, in milliseconds since 1970. */
   readonly notBefore: number;
   readonly notAfter: number;
+  /** The SHA-256 fingerprint of the node's certificate. */
+  readonly fingerprint: string;
   /** The SHA-256 fingerprints of the certificates in ca.crt. */
   readonly authorities: readonly string[];
 }
@@ -63,6 +65,7 @@ export async function checkCredentials(
     ...{ files, options, context: createSecureContext(options) },
     notBefore: parseTime(own.validFrom) ?? 0,
     notAfter: parseTime(own.validTo) ?? 0,
+    fingerprint: own.fingerprint256,
     authorities: authorities.map(({ fingerprint256 }) => fingerprint256),
   };
 }

@@ -62,6 +62,36 @@ export const OPTIONS = {
     default: '',
     help: 'directory with tls.crt, tls.key and ca.crt; reloaded every 30 s and at SIGHUP',
   },
+  auth: {
+    default: 'false',
+    isSwitch: true,
+    help: 'require credentials from clients and check their permissions; needs --tls require',
+  },
+  'auth-max-age': {
+    value: 'TIME',
+    default: '1h',
+    help: 'how long the node uses its copy of the users and roles while Prophet is unreachable; after that, users get UNAVAILABLE',
+  },
+  'service-account-keys': {
+    value: 'FILE',
+    default: '',
+    help: 'JSON Web Key Set that verifies the tokens of Kubernetes service accounts; reloaded every 30 s and at SIGHUP',
+  },
+  'service-account-issuer': {
+    value: 'URL',
+    default: '',
+    help: 'issuer that service account tokens must name; required with --service-account-keys',
+  },
+  'service-account-audience': {
+    value: 'TEXT',
+    derivedDefault: 'matrixkv/ and the initial cluster id',
+    help: 'audience that service account tokens must name',
+  },
+  unprotected: {
+    default: 'false',
+    isSwitch: true,
+    help: 'acknowledge that a port listens beyond loopback without --auth; otherwise the node warns',
+  },
   'initial-prophet': {
     value: 'NAME=HOST:PORT,...',
     help: "Prophet's members and their peer addresses; the same on all nodes of a new cluster",

@@ -8,6 +8,7 @@ import type { HostPort } from '../../kernel/quantity.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
 import type { OptionName } from './config-options.ts';
 import { type Environment, type OptionSource, readSource, reject } from './config-source.ts';
+import { readSecurity, type SecurityConfig } from './security-config.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 /** `auto` is `pretty` on a terminal and `json` elsewhere. */
@@ -19,7 +20,7 @@ export interface ProphetMember {
   readonly address: string;
 }
 
-export interface Config {
+export interface Config extends SecurityConfig {
   readonly name: string;
   readonly dataDirectory: string;
   readonly clusterId: string;
@@ -33,8 +34,6 @@ export interface Config {
   readonly httpAdvertise: string;
   /** Host names that proxies use for this node, and allowed browser origins; in lower case. */
   readonly httpNames?: readonly string[];
-  /** Absent with `--tls off`. */
-  readonly tls?: { readonly mode: 'prefer' | 'require'; readonly directory: string };
   /** Sorted by name, so that every node derives the same replica ids. */
   readonly prophetMembers: readonly ProphetMember[];
   readonly isJoining: boolean;
@@ -93,14 +92,15 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
   }
   const maxReplicas = source.integer('max-replicas', { min: 1, max: 7 });
   const addresses = readAddresses(source, ownMember?.address);
+  const clusterId = source.matching('cluster-id', CLUSTER_ID, 'my-cluster');
   return deepFreeze({
     name,
     dataDirectory: source.required('data-dir'),
-    clusterId: source.matching('cluster-id', CLUSTER_ID, 'my-cluster'),
+    clusterId,
     roles,
     ...addresses,
     ...readHttpNames(source),
-    ...readTls(source),
+    ...readSecurity(source, { clusterId, ...addresses }),
     prophetMembers,
     isJoining,
     maxReplicas,
@@ -136,16 +136,6 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
 function readMemory(source: OptionSource): Pick<Config, 'memoryBytes'> {
   if (source.text('memory') === 'auto') return {};
   return { memoryBytes: source.size('memory', { min: 2 ** 20, max: 2 ** 50 }) };
-}
-
-function readTls(source: OptionSource): Pick<Config, 'tls'> {
-  const directory = source.text('tls-dir') ?? '';
-  const implied = directory === '' ? 'off' : 'require';
-  const mode =
-    source.text('tls') === undefined ? implied : source.oneOf('tls', ['off', 'prefer', 'require']);
-  if (mode === 'off') return {};
-  if (directory !== '') return { tls: { mode, directory } };
-  return reject(`--tls ${mode} needs --tls-dir: a directory with tls.crt, tls.key and ca.crt`);
 }
 
 function readRoles(source: OptionSource): Config['roles'] {

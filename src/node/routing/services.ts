@@ -178,12 +178,17 @@ export interface Health {
   readonly checks: readonly HealthCheck[];
   /** Absent with `--tls off`. */
   readonly tls?: TlsHealth | undefined;
+  readonly isAuthEnabled?: boolean;
 }
 
 export interface TlsHealth {
   readonly mode: 'prefer' | 'require';
   /** When the node's certificate expires, in milliseconds since 1970. */
   readonly notAfter: number;
+  /** The SHA-256 fingerprint of the node's certificate. */
+  readonly fingerprint: string;
+  /** The SHA-256 fingerprints of the certificates in ca.crt. */
+  readonly authorities: readonly string[];
   readonly warning?: string;
 }
 

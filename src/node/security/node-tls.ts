@@ -105,7 +105,7 @@ export class NodeTls implements PeerSecurity {
 
   health(): TlsHealth {
     const { mode, store, clock } = this.#options;
-    const { notBefore, notAfter } = store.current;
+    const { notBefore, notAfter, fingerprint, authorities } = store.current;
     const { plaintext } = this.#connections;
     const leftMs = notAfter - clock.wallNow();
     const warnings: string[] = [];
@@ -120,7 +120,8 @@ export class NodeTls implements PeerSecurity {
       const subject = plaintext === 1 ? '1 connection is' : `${plaintext} connections are`;
       warnings.push(`${subject} not encrypted: move all nodes and clients to TLS`);
     }
-    return { mode, notAfter, ...(warnings.length > 0 && { warning: warnings.join('; ') }) };
+    const warning = warnings.length > 0 && { warning: warnings.join('; ') };
+    return { mode, notAfter, fingerprint, authorities, ...warning };
   }
 
   publishGauges(): void {

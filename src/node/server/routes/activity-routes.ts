@@ -22,6 +22,7 @@ export function activityRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/events',
+      permission: 'monitor',
       summary: 'Lists what Prophet did recently, and why: ?limit=&after=',
       kind: 'read',
       bodyBytesMax: 0,
@@ -31,6 +32,7 @@ export function activityRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/stats',
+      permission: 'monitor',
       summary: 'Request counts and latency histograms of every node since it started',
       kind: 'read',
       bodyBytesMax: 0,

@@ -24,6 +24,7 @@ function storeRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/cluster',
+      permission: 'monitor',
       summary:
         'Cluster status: id, Prophet members, and the number and health of stores and shards',
       kind: 'read',
@@ -34,6 +35,7 @@ function storeRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/stores',
+      permission: 'monitor',
       summary: 'Lists all stores: address, state, size, and why a drain is blocked',
       kind: 'read',
       bodyBytesMax: 0,
@@ -43,6 +45,7 @@ function storeRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/stores/{id}/safety',
+      permission: 'monitor',
       summary:
         'Checks whether it is safe to restart a store or destroy its disk, and lists blockers',
       kind: 'read',
@@ -54,6 +57,7 @@ function storeRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/stores/{id}/drain',
+      permission: 'admin',
       summary: 'Starts draining a store: moves all its replicas to other stores',
       kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
@@ -63,6 +67,7 @@ function storeRoutes(admin: AdminService): Route[] {
     {
       method: 'DELETE',
       path: '/v1/stores/{id}/drain',
+      permission: 'admin',
       summary: 'Cancels the drain and returns the store to service',
       kind: 'write',
       bodyBytesMax: 0,
@@ -77,6 +82,7 @@ function shardRoutes(admin: AdminService): Route[] {
     {
       method: 'GET',
       path: '/v1/shards',
+      permission: 'monitor',
       summary: 'Lists shards: range, epoch, replicas, leader, size; ?local=&limit=&continue=',
       kind: 'read',
       bodyBytesMax: 0,
@@ -86,6 +92,7 @@ function shardRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/shards/split',
+      permission: 'admin',
       summary: 'Splits a shard so that a shard starts at the key: {"key":"user:m"}',
       kind: 'write',
       bodyBytesMax: KEY_BODY_BYTES_MAX,
@@ -95,6 +102,7 @@ function shardRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/shards/{id}/leader',
+      permission: 'admin',
       summary: 'Transfers the leadership of a shard to a store: {"storeId":2}',
       kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,

@@ -26,6 +26,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'POST',
       path: '/set',
+      permission: 'authenticated',
       summary: 'Writes a key: {"key":"k","value":"v"}',
       kind: 'write',
       operation: 'put',
@@ -37,6 +38,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'POST',
       path: '/delete',
+      permission: 'authenticated',
       summary: 'Deletes a key: {"key":"k"}',
       kind: 'write',
       operation: 'delete',
@@ -48,6 +50,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'GET',
       path: '/get',
+      permission: 'authenticated',
       summary: 'Reads a key: /get?key=k',
       kind: 'read',
       operation: 'get',
@@ -59,6 +62,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'GET',
       path: '/shards',
+      permission: 'monitor',
       summary: 'Lists shards and their replicas; ?local=true for this node only',
       kind: 'read',
       bodyBytesMax: 0,

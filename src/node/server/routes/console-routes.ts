@@ -52,7 +52,13 @@ interface ConsoleFile {
 
 type ConsoleFiles = ReadonlyMap<string, ConsoleFile>;
 
-const STATIC = { method: 'GET', kind: 'probe', bodyBytesMax: 0, query: 'any' } as const;
+const STATIC = {
+  method: 'GET',
+  permission: 'none',
+  kind: 'probe',
+  bodyBytesMax: 0,
+  query: 'any',
+} as const;
 
 export function consoleRoutes(directory: URL = BUILD_DIRECTORY): Route[] {
   // The first request loads all files. A request then only selects one, and never names a path.

@@ -3,7 +3,7 @@
 // Kubernetes would kill an overloaded node that failed its probes.
 
 import { formatTime } from '../../../kernel/clock.ts';
-import type { AdminService, Health } from '../../routing/services.ts';
+import type { AdminService, Health, TlsHealth } from '../../routing/services.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse, textResponse } from './route.ts';
 
@@ -25,6 +25,7 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
     {
       ...PROBE,
       path: '/livez',
+      permission: 'none',
       allowsAnyOrigin: true,
       summary: 'Liveness probe: 200 or 503; ?verbose lists all checks',
       handle: (request) => probe(request, { name: 'livez', field: 'isLive' }, admin.health()),
@@ -32,6 +33,7 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
     {
       ...PROBE,
       path: '/readyz',
+      permission: 'none',
       allowsAnyOrigin: true,
       summary: 'Readiness probe: 200, or 503 with the reasons; ?verbose lists all checks',
       handle: (request) => probe(request, { name: 'readyz', field: 'isReady' }, admin.health()),
@@ -39,12 +41,14 @@ export function healthRoutes({ admin, metricsText }: HealthOptions): Route[] {
     {
       ...PROBE,
       path: '/v1/health',
+      permission: 'monitor',
       summary: 'All health checks as JSON',
       handle: () => jsonResponse(healthToJson(admin)),
     },
     {
       ...PROBE,
       path: '/metrics',
+      permission: 'monitor',
       summary: 'Prometheus metrics',
       handle: async () => {
         const { contentType, body } = await metricsText();
@@ -71,13 +75,13 @@ function probe({ query }: RouteRequest, { name, field }: Probe, health: Health):
 }
 
 function healthToJson(admin: AdminService): unknown {
-  const { isLive, isReady, checks, tls } = admin.health();
+  const { isLive, isReady, checks, tls, isAuthEnabled = false } = admin.health();
   return {
     storeId: admin.storeId,
     live: isLive,
     ready: isReady,
-    tls:
-      tls === undefined ? { mode: 'off' } : { mode: tls.mode, notAfter: formatTime(tls.notAfter) },
+    tls: tls === undefined ? { mode: 'off' } : tlsToJson(tls),
+    auth: { enabled: isAuthEnabled },
     checks: checks.map(({ name, problem, warning }) => ({
       name,
       ok: problem === '',
@@ -85,4 +89,8 @@ function healthToJson(admin: AdminService): unknown {
       ...(warning === undefined ? {} : { warning }),
     })),
   };
+}
+
+function tlsToJson({ mode, notAfter, fingerprint, authorities }: TlsHealth): unknown {
+  return { mode, notAfter: formatTime(notAfter), fingerprint, authorities };
 }

@@ -20,6 +20,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'GET',
       path: KEY_PATH,
+      permission: 'authenticated',
       summary: 'Reads a key: the body is the raw value, and the ETag is its version',
       kind: 'read',
       operation: 'get',
@@ -31,6 +32,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'PUT',
       path: KEY_PATH,
+      permission: 'authenticated',
       summary: 'Writes the body as the value; use If-Match or If-None-Match for compare-and-set',
       kind: 'write',
       operation: 'put',
@@ -41,6 +43,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'DELETE',
       path: KEY_PATH,
+      permission: 'authenticated',
       summary: 'Deletes a key; succeeds even if the key does not exist',
       kind: 'write',
       operation: 'delete',

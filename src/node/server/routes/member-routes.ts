@@ -17,6 +17,7 @@ export function memberRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/prophet/members',
+      permission: 'admin',
       summary: 'Adds a member to Prophet: {"name":"node3","address":"10.0.0.4:9080"}',
       kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,
@@ -26,6 +27,7 @@ export function memberRoutes(admin: AdminService): Route[] {
     {
       method: 'DELETE',
       path: '/v1/prophet/members/{name}',
+      permission: 'admin',
       summary: 'Removes a member from Prophet',
       kind: 'write',
       bodyBytesMax: 0,
@@ -35,6 +37,7 @@ export function memberRoutes(admin: AdminService): Route[] {
     {
       method: 'POST',
       path: '/v1/prophet/members/{name}/replace',
+      permission: 'admin',
       summary: 'Replaces a Prophet member that lost its disk: it rejoins under a new id',
       kind: 'write',
       bodyBytesMax: BODY_BYTES_MAX,

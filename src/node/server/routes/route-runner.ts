@@ -82,6 +82,7 @@ export class RouteRunner {
       return this.reject(route, new MatrixError('UNSUPPORTED', rejection), { status: 403 });
     }
     const startedAt = clock.now();
+    const details = {};
     let request: RouteRequest | undefined;
     let response: RouteResponse;
     try {
@@ -99,6 +100,7 @@ export class RouteRunner {
         headers: call.headers,
         body: call.body,
         context: { deadline: startedAt + timeoutMs, signal: call.abort.signal, budget, ticket },
+        audit: (more) => Object.assign(details, more),
       };
       response = await withinDeadline(Promise.resolve(route.handle(request)), {
         clock,

@@ -47,7 +47,13 @@ export function allRoutes(options: RouteOptions): Route[] {
 
 /** The routes that describe the API: the route list and the OpenAPI document. */
 function aboutRoutes(others: readonly Route[]): Route[] {
-  const probe = { method: 'GET', kind: 'probe', bodyBytesMax: 0, query: 'any' } as const;
+  const probe = {
+    method: 'GET',
+    permission: 'none',
+    kind: 'probe',
+    bodyBytesMax: 0,
+    query: 'any',
+  } as const;
   const description: Route = {
     ...probe,
     path: '/v1/openapi.yaml',

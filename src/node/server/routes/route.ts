@@ -1,6 +1,7 @@
 // The types between the HTTP server and the handlers: route, request and response. A handler is a
 // function from request to response, and never sees a socket.
 
+import type { Requirement } from '../../../auth/policy.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import type { CallContext } from '../../routing/services.ts';
 import type { KvOperation } from '../request-metrics.ts';
@@ -16,6 +17,8 @@ export interface Route {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   /** In OpenAPI syntax: `/v1/stores/{id}/drain`. Every GET route also serves HEAD. */
   readonly path: string;
+  /** What a caller needs with `--auth`. Requests to an `admin` route other than GET are audited. */
+  readonly permission: Requirement;
   /** One line for the list of routes at `/`. */
   readonly summary: string;
   readonly kind: RouteKind;
@@ -46,6 +49,8 @@ export interface RouteRequest {
   readonly headers: Headers;
   readonly body: Uint8Array;
   readonly context: CallContext;
+  /** Adds details to the audit record of an administrative change. Never pass a secret. */
+  audit(details: Readonly<Record<string, unknown>>): void;
 }
 
 /** Indexed by lower-case name, as in Node. */
