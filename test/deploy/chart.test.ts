@@ -78,6 +78,27 @@ test('the operator has no rights outside of the namespaces that it watches', { s
   ]);
 });
 
+const SECRET_VERBS: readonly (readonly [value: string, verbs: readonly string[]])[] = [
+  ['true', ['get', 'create', 'patch', 'delete']],
+  ['false', []],
+  // `helm upgrade --reuse-values` does not add the defaults of a newer chart.
+  ['null', ['get', 'create', 'patch', 'delete']],
+];
+
+for (const [value, verbs] of SECRET_VERBS) {
+  test(`rbac.manageSecrets=${value} allows [${verbs}] on Secrets`, { skip }, async () => {
+    const only = ['--show-only', 'templates/rbac.yaml', '--set', `rbac.manageSecrets=${value}`];
+    const rules: { readonly resources?: string[]; readonly verbs: string[] }[] = (
+      await objects(...only)
+    ).flatMap((object) => Object(object).rules ?? []);
+    const onSecrets = rules.filter(({ resources }) => resources?.includes('secrets'));
+    assert.deepEqual(
+      onSecrets.flatMap((rule) => rule.verbs),
+      verbs,
+    );
+  });
+}
+
 const OPENSHIFT = ['--api-versions', 'security.openshift.io/v1'];
 const USER_IDS: readonly (readonly [options: readonly string[], areFixed: boolean])[] = [
   [[], true],

@@ -24,6 +24,9 @@ rbac:
   # Lets the operator read Nodes and PersistentVolumes, to detect lost Nodes and the volumes pinned to
   # them. Both kinds are cluster-scoped, so this creates a ClusterRole even with watchNamespaces.
   readNodes: true
+  # Lets the operator read and write Secrets in the watched namespaces, which clusters with spec.tls need.
+  # It cannot list Secrets, but Kubernetes lets it read any Secret there whose name it knows.
+  manageSecrets: true
   # Adds permissions for MatrixKVClusters to the built-in roles view, edit and admin.
   extendUserRoles: true
 

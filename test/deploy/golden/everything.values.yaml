@@ -5,6 +5,7 @@ image:
   pullPolicy: Always
   pullSecrets: [{name: registry}]
 crds: {install: false}
+rbac: {manageSecrets: false}
 replicas: 1
 logLevel: debug
 resources: {requests: {cpu: 100m, memory: 256Mi}}

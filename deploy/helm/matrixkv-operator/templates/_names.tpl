@@ -44,6 +44,16 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
+{{/*
+Non-empty if the operator may read and write Secrets. The value is absent after `helm upgrade
+--reuse-values` from an older chart, and `default` would also replace false.
+*/}}
+{{- define "operator.managesSecrets" -}}
+{{- if dig "manageSecrets" true .Values.rbac -}}
+yes
+{{- end -}}
+{{- end }}
+
 {{/* Non-empty if the chart should create PodMonitors. */}}
 {{- define "operator.podMonitors" -}}
 {{- $mode := .Values.monitoring.podMonitors -}}
