@@ -42,7 +42,7 @@ const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
   [{ data: { config: { '--ballast': 0 } } }, /spec.data.config.*without the leading dashes/],
   [{ data: { config: { 'cluster-id': 'a' } } }, /spec.data.config.*options that the operator sets/],
   [{ prophet: { config: { 'max-replicas': 5 } } }, /spec.prophet.config.*use spec.replication/],
-  [{ data: { config: { 'tls-dir': '/tls' } } }, /spec.data.config.*does not support TLS/],
+  [{ data: { config: { 'tls-dir': '/tls' } } }, /spec.data.config.*use spec.tls/],
   [{ failover: { downAfter: '5s' } }, /spec.failover.downAfter.*must be a duration .*such as 90s/],
   [
     { failover: { downAfter: '5 minutes' } },

@@ -44,6 +44,7 @@ spec:
         - {name: Data, type: integer, jsonPath: .status.data.readyReplicas}
         - {name: Desired, type: integer, jsonPath: .spec.data.replicas}
         - {name: Version, type: string, jsonPath: .status.version}
+        - {name: TLS, type: string, jsonPath: .status.tls.mode, priority: 1}
         - {name: Operation, type: string, jsonPath: .status.operation.type, priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
@@ -197,8 +198,10 @@ spec:
                           message: 'must not contain options that the operator sets, such as name, roles, cluster-id, labels or an address'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
                           message: 'must not contain max-replicas or store-down-after: use spec.replication and spec.failover.downAfter'
-                        - rule: "!('tls' in self) && !('tls-dir' in self)"
-                          message: 'must not contain tls or tls-dir: the operator does not support TLS'
+                        - rule: >-
+                            !self.exists(key, key in ['tls', 'tls-dir', 'auth', 'service-account-keys',
+                            'service-account-issuer', 'service-account-audience'])
+                          message: 'must not contain tls, tls-dir, auth or a service-account option: use spec.tls'
                     template:
                       type: object
                       description: >-
@@ -303,8 +306,10 @@ spec:
                           message: 'must not contain options that the operator sets, such as name, roles, cluster-id, labels or an address'
                         - rule: "!('max-replicas' in self) && !('store-down-after' in self)"
                           message: 'must not contain max-replicas or store-down-after: use spec.replication and spec.failover.downAfter'
-                        - rule: "!('tls' in self) && !('tls-dir' in self)"
-                          message: 'must not contain tls or tls-dir: the operator does not support TLS'
+                        - rule: >-
+                            !self.exists(key, key in ['tls', 'tls-dir', 'auth', 'service-account-keys',
+                            'service-account-issuer', 'service-account-audience'])
+                          message: 'must not contain tls, tls-dir, auth or a service-account option: use spec.tls'
                     template:
                       type: object
                       description: >-
@@ -365,6 +370,155 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]+(s|m|h))+$')
                           message: 'must be a duration such as 90s, 15m or 1h30m'
+                tls:
+                  type: object
+                  description: >-
+                    Enables TLS and authentication. With {}, the operator creates a certificate authority and renews all
+                    certificates. Adding or removing it restarts each pod twice, because the nodes pass through Prefer.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.issuerRef) || self.issuerRef.kind == 'Issuer' || self.sharedIssuer"
+                      fieldPath: .sharedIssuer
+                      message: 'must be true for any kind but Issuer: first make sure that no other namespace can get a certificate with a matrixkv:// URI from it'
+                    - rule: "!has(self.issuerRef) || duration(self.certificateDuration) >= duration('1h')"
+                      fieldPath: .certificateDuration
+                      message: 'must be at least 1h with issuerRef, which is the minimum of cert-manager'
+                    # Clients that work with Prefer would otherwise lose their connections without warning.
+                    - rule: >-
+                        oldSelf.mode != 'Prefer' || self.mode != 'Require'
+                        || !self.networkPolicy.enabled || has(self.networkPolicy.clients)
+                      fieldPath: .networkPolicy
+                      message: 'Require adds a NetworkPolicy that blocks other namespaces: list them in clients, set clients to [] if there are none, or set enabled to false'
+                  properties:
+                    mode:
+                      type: string
+                      enum: [Require, Prefer]
+                      default: Require
+                      description: >-
+                        Require accepts only TLS and authenticates every client. Prefer also accepts plain text and
+                        authenticates nobody: use it while the clients of a running cluster move to TLS and tokens.
+                    hosts:
+                      type: array
+                      maxItems: 32
+                      description: Additional DNS names and IP addresses for the node certificate, such as that of a load balancer.
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: isIP(self) || self.matches('^([*][.])?[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            message: 'must be a lowercase DNS name or an IP address, without a scheme or port'
+                    certificateDuration:
+                      type: string
+                      maxLength: 16
+                      default: 2160h
+                      description: The lifetime of a certificate. It is renewed after two thirds of it, without a restart.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('10m') && duration(self) <= duration('8760h')
+                          message: 'must be a duration from 10m to 8760h, such as 720h'
+                    authorityGeneration:
+                      type: integer
+                      minimum: 1
+                      default: 1
+                      description: Change this number to replace the operator's certificate authority and all keys. It has no effect with issuerRef.
+                    trustOverlap:
+                      type: string
+                      maxLength: 16
+                      default: 24h
+                      description: >-
+                        The time that clients get to load a changed ca.crt. Nodes present a new authority this long after it
+                        was published, and trust the old one for this long afterwards.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([0-9]+(s|m|h))+$')
+                          message: 'must be a duration such as 5m or 24h'
+                    issuerRef:
+                      type: object
+                      required: [name]
+                      description: A cert-manager issuer that signs the certificates in place of the operator. It must provide ca.crt.
+                      properties:
+                        name: {type: string, minLength: 1, maxLength: 253, description: The name of the issuer.}
+                        kind: {type: string, minLength: 1, maxLength: 63, default: Issuer, description: 'Issuer, ClusterIssuer or the kind of an external issuer.'}
+                        group: {type: string, minLength: 1, maxLength: 253, default: cert-manager.io, description: The API group of the issuer.}
+                    sharedIssuer:
+                      type: boolean
+                      default: false
+                      description: >-
+                        Permits an issuer that may serve other namespaces. Anyone who gets a certificate with this cluster's
+                        URI from it has full access, so an approval policy must prevent that.
+                    networkPolicy:
+                      type: object
+                      default: {enabled: true}
+                      description: >-
+                        With Require, a NetworkPolicy admits only the cluster's namespace, the operator, Prometheus and the
+                        listed clients. It does not restrict egress.
+                      properties:
+                        enabled: {type: boolean, default: true, description: Whether the operator creates the NetworkPolicy.}
+                        clients:
+                          type: array
+                          maxItems: 64
+                          description: Other sources that may connect, in the format of a NetworkPolicy's from.
+                          items:
+                            type: object
+                            x-kubernetes-validations:
+                              - rule: has(self.ipBlock) != (has(self.namespaceSelector) || has(self.podSelector))
+                                message: 'must have either ipBlock, or at least one of namespaceSelector and podSelector'
+                            properties:
+                              namespaceSelector:
+                                type: object
+                                description: Selects namespaces. {} selects all.
+                                properties:
+                                  matchLabels:
+                                    type: object
+                                    description: Labels that must all match.
+                                    additionalProperties: {type: string, maxLength: 63}
+                                  matchExpressions:
+                                    type: array
+                                    maxItems: 16
+                                    description: Requirements that must all hold.
+                                    items:
+                                      type: object
+                                      required: [key, operator]
+                                      properties:
+                                        key: {type: string, maxLength: 317, description: The name of the label.}
+                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared.}
+                                        values:
+                                          type: array
+                                          maxItems: 64
+                                          description: The values for In and NotIn.
+                                          items: {type: string, maxLength: 63}
+                              podSelector:
+                                type: object
+                                description: Selects pods in those namespaces.
+                                properties:
+                                  matchLabels:
+                                    type: object
+                                    description: Labels that must all match.
+                                    additionalProperties: {type: string, maxLength: 63}
+                                  matchExpressions:
+                                    type: array
+                                    maxItems: 16
+                                    description: Requirements that must all hold.
+                                    items:
+                                      type: object
+                                      required: [key, operator]
+                                      properties:
+                                        key: {type: string, maxLength: 317, description: The name of the label.}
+                                        operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist], description: How the label is compared.}
+                                        values:
+                                          type: array
+                                          maxItems: 64
+                                          description: The values for In and NotIn.
+                                          items: {type: string, maxLength: 63}
+                              ipBlock:
+                                type: object
+                                required: [cidr]
+                                description: Selects addresses, such as those of clients outside Kubernetes.
+                                properties:
+                                  cidr: {type: string, maxLength: 49, description: 'An address range, such as 10.0.0.0/16.'}
+                                  except:
+                                    type: array
+                                    maxItems: 16
+                                    description: Ranges to exclude.
+                                    items: {type: string, maxLength: 49}
                 persistentVolumeClaimRetentionPolicy:
                   type: object
                   default: {whenDeleted: Retain, whenScaled: Delete}
@@ -474,6 +628,34 @@ spec:
                         enum: [Up, Disconnected, Down, Draining, Removed]
                         description: A store that misses heartbeats is Disconnected, and Down after spec.failover.downAfter.
                       since: {type: string, format: date-time, description: When the operator first saw this state.}
+                tls:
+                  type: object
+                  description: The state of TLS. Absent for a cluster without it.
+                  properties:
+                    mode:
+                      type: string
+                      enum: ['Off', Prefer, Require]
+                      description: The weakest mode that any pod runs.
+                    audience: {type: string, maxLength: 128, description: The audience that service account tokens must have.}
+                    expiresAt: {type: string, format: date-time, description: When the first of the certificates expires.}
+                    rotation:
+                      type: string
+                      enum: [Trusting, Switching, Retiring]
+                      description: >-
+                        The step of an authority replacement: nodes and clients load the new authority, the certificates
+                        change, and the old authority awaits its removal. Absent at other times.
+                    authorities:
+                      type: array
+                      description: The authorities in ca.crt of the ConfigMap NAME-trust.
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        required: [fingerprint]
+                        properties:
+                          fingerprint: {type: string, maxLength: 95, description: The SHA-256 fingerprint of its certificate.}
+                          expiresAt: {type: string, format: date-time, description: When it expires.}
+                          trustedSince: {type: string, format: date-time, description: When the operator first saw it in ca.crt.}
+                          unusedSince: {type: string, format: date-time, description: When the operator first saw that no certificate depends on it.}
                 leavingPod:
                   type: string
                   maxLength: 253
@@ -495,14 +677,14 @@ spec:
                 conditions:
                   type: array
                   maxItems: 16
-                  description: The conditions of the cluster. Ready summarizes the other three.
+                  description: The conditions of the cluster. Ready summarizes Available, Progressing and Degraded.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Available, Progressing or Degraded.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Available, Progressing, Degraded, or TLSReady for a cluster with TLS.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration:
                         type: integer
