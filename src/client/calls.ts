@@ -3,7 +3,7 @@
 // so the client only has to fail over from a node that is down, partitioned or overloaded. All
 // attempts of a write carry the same stamp, so the write is applied once (lesson 4).
 
-import type { Clock } from '../kernel/clock.ts';
+import { type Clock, sleep } from '../kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../kernel/errors.ts';
 import { promised, unlessAborted } from '../kernel/promised.ts';
 import type { Random } from '../kernel/random.ts';
@@ -12,6 +12,7 @@ import { type SessionStamp, WriteSession } from '../kernel/write-session.ts';
 import type { Attempt } from '../retry/attempt.ts';
 import { Retry, type RetryPolicy } from '../retry/retry.ts';
 import { MESSAGE_BYTES_MAX } from '../wire/streams/frame-reader.ts';
+import type { CredentialCache } from './credentials.ts';
 import { type CallOptions, toNumber } from './item.ts';
 import type { ClientLimits } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';
@@ -24,6 +25,7 @@ interface CallContext {
   readonly random: Random;
   readonly limits: ClientLimits;
   readonly nodes: Nodes;
+  readonly credentials: CredentialCache | undefined;
   /** Whether a call waits while no node is reachable. */
   readonly waitForReady: boolean;
 }
@@ -140,6 +142,8 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   readonly #session: SessionStamp | undefined;
   /** Nodes that failed this call since the last backoff. */
   #tried = NO_NODES;
+  /** The generation of the credentials after this call reloaded them, which it does once. */
+  #reloaded: Promise<number> | undefined;
 
   constructor(context: CallContext, operation: Operation, session?: SessionStamp) {
     this.request = operation;
@@ -154,11 +158,40 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
 
   attempt(stream: NodeStream, attempt: Attempt): Promise<Result> {
     const { request, bytes } = this.request;
-    return stream.call(request, { bytes, attempt, session: this.#session });
+    const { credentials, nodes } = this.#context;
+    const response = stream.call(request, { bytes, attempt, session: this.#session });
+    if (credentials === undefined) return response;
+    const sent = stream.credentialsGeneration;
+    return response.catch(async (error: unknown) => {
+      if (!(error instanceof MatrixError && error.code === 'UNAUTHENTICATED')) throw error;
+      this.#reloaded ??= this.#reload(credentials, error);
+      if ((await this.#reloaded) <= sent) throw error;
+      if (stream.hasOldCertificate) nodes.reconnect(stream);
+      throw new MatrixError(error.code, error.text, { retry: 'elsewhere' });
+    });
+  }
+
+  /** Resolves with the generation of the credentials. Rejects if they cannot be loaded in time. */
+  async #reload(credentials: CredentialCache, rejection: MatrixError): Promise<number> {
+    const { clock } = this.#context;
+    const done = new AbortController();
+    const timeout = sleep(clock, Math.max(0, this.request.deadline - clock.now()), done.signal);
+    try {
+      const loaded = await Promise.race([credentials.reload(), timeout]);
+      if (loaded !== undefined) return loaded.generation;
+      throw new MatrixError('TIMEOUT', 'The token or certificate function has not returned');
+    } catch (cause) {
+      const text = `${rejection.text}. ${MatrixError.from(cause).text}`;
+      throw new MatrixError(rejection.code, text, { cause });
+    } finally {
+      done.abort();
+    }
   }
 
   /** Fails over immediately, except after OVERLOADED: the other nodes are probably busy too. */
   learn({ code }: MatrixError, { address }: NodeStream): boolean {
+    // The credentials were at fault and have been replaced, so the same node may be tried again.
+    if (code === 'UNAUTHENTICATED') return false;
     this.#tried = new Set([...this.#tried, address]);
     if (code === 'TIMEOUT') {
       this.#context.nodes.suspect(address);

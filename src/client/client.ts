@@ -14,6 +14,8 @@ import type {
 import { promised } from '../kernel/promised.ts';
 import { SharedTimers } from '../retry/shared-timers.ts';
 import { Calls } from './calls.ts';
+import { toCredentialLoader } from './credential-options.ts';
+import { CredentialCache } from './credentials.ts';
 import {
   type Bytes,
   type CallOptions,
@@ -67,14 +69,29 @@ export interface ClientOptions {
    * falls back to plain text. Default: true if an endpoint starts with `https://`.
    */
   readonly tls?: boolean | TlsOptions | undefined;
+  /**
+   * An API token, or the token of a Kubernetes service account. It requires TLS, and takes
+   * precedence over a client certificate. A function is called every minute and when a node rejects
+   * the token, so it can supply a replacement: `() => readFile(path)`.
+   */
+  readonly token?: Reloadable | undefined;
 }
+
+/** A value, or a function that returns its current version. */
+export type Reloadable = Bytes | (() => Bytes | Promise<Bytes>);
 
 export interface TlsOptions {
   /**
    * The authorities to trust: the content of `ca.crt`, in PEM. A function is called for each new
    * connection, so it can supply a replaced authority. Default: the authorities that Node trusts.
    */
-  readonly ca?: Bytes | (() => Bytes | Promise<Bytes>) | undefined;
+  readonly ca?: Reloadable | undefined;
+  /**
+   * A client certificate and its private key: the contents of `tls.crt` and `tls.key`, in PEM.
+   * Functions are called as for `token`.
+   */
+  readonly cert?: Reloadable | undefined;
+  readonly key?: Reloadable | undefined;
 }
 
 export interface WriteOptions extends CallOptions {
@@ -118,15 +135,22 @@ export class Client implements AsyncDisposable {
     }
     const known = discover ? {} : { nodes: endpoints.length, places: 0 };
     const limits = { ...CLIENT_LIMITS, timeoutMs, ...given, ...known };
-    const nodes = new Nodes({ endpoints, clock, dial, limits });
+    const load = toCredentialLoader(options);
+    const credentials = load && new CredentialCache({ load, clock, limits });
+    const nodes = new Nodes({ endpoints, clock, dial, limits, credentials });
     const timers = new SharedTimers(clock);
-    this.#calls = new Calls({ clock, timers, random, limits, nodes, waitForReady });
+    this.#calls = new Calls({ clock, timers, random, limits, nodes, credentials, waitForReady });
     this.#pageItems = limits.scanPage;
   }
 
   /** Resolves when a node has responded. */
   async ready(options: CallOptions = {}): Promise<void> {
-    await this.#calls.send(placesRequest(toKeyRange({}), 1), options);
+    try {
+      await this.#calls.send(placesRequest(toKeyRange({}), 1), options);
+    } catch (error) {
+      // The node has accepted the credentials of a user who may not read all keys.
+      if (!(error instanceof MatrixError && error.code === 'PERMISSION_DENIED')) throw error;
+    }
   }
 
   /** Returns the current value of a key, or undefined if the key does not exist. */

@@ -19,6 +19,7 @@ export type {
 export type {
   ClientOptions,
   ParallelScanOptions,
+  Reloadable,
   ScanOptions,
   TlsOptions,
   WriteOptions,
@@ -30,7 +31,8 @@ export { MatrixError };
 /**
  * Connects to a cluster and resolves when a node has located the first shard. Rejects with TIMEOUT
  * if no node can, for example without a quorum, or with UNAVAILABLE if no node is reachable and
- * `waitForReady` is false. The message gives the reason.
+ * `waitForReady` is false. Rejects with UNAUTHENTICATED if the cluster does not accept the
+ * credentials. The message gives the reason.
  */
 export async function connect(options: ClientOptions): Promise<Client> {
   const endpoints = toAddresses(options?.endpoints);

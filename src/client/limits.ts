@@ -26,6 +26,10 @@ export interface ClientLimits {
   /** How long an unreachable node is tried last. */
   readonly redialBackoffMs: number;
   readonly redialBackoffMsMax: number;
+  /** How often a client that is in use calls its token and certificate functions. */
+  readonly credentialsReloadMs: number;
+  /** If those functions have not returned after this time, they may be called again. */
+  readonly credentialsLoadMs: number;
   /** The limit on queued bytes per node. */
   readonly queueBytes: number;
   readonly frameBytes: number;
@@ -52,6 +56,8 @@ export const CLIENT_LIMITS: ClientLimits = {
   pingTimeoutMs: 500,
   redialBackoffMs: 20,
   redialBackoffMsMax: 2000,
+  credentialsReloadMs: 60_000,
+  credentialsLoadMs: 5000,
   queueBytes: 64 * MIB,
   frameBytes: MIB,
   nodes: 4096,

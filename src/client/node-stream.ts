@@ -1,6 +1,7 @@
 // One stream to one node. It multiplexes all operations in flight, and usually sends those of one
 // event-loop tick in one message. Responses arrive in any order. It accepts no calls before the
-// handshake completes, so that no call waits for a node that may never respond.
+// handshake completes, so that no call waits for a node that may never respond. The token is
+// sent ahead of the first operations, and therefore only to a node of the expected cluster.
 
 import { assert } from '../kernel/assert.ts';
 import type { Clock, Timer } from '../kernel/clock.ts';
@@ -16,8 +17,10 @@ import type {
 } from '../wire/gen/matrixkv/v1/operations_pb.ts';
 import { fromErrorMessage } from '../wire/protobuf/error-codec.ts';
 import { FrameQueue } from '../wire/streams/frame-queue.ts';
+import { LateLink } from '../wire/streams/late-link.ts';
 import type { Link, LinkEvents } from '../wire/streams/link.ts';
 import { OpenCalls } from '../wire/streams/open-calls.ts';
+import { type CredentialCache, hasSameCertificate, type LoadedCredentials } from './credentials.ts';
 import type { ClientLimits } from './limits.ts';
 import type { Dial } from './ports.ts';
 
@@ -29,6 +32,7 @@ export interface NodeStreamOptions {
   readonly clock: Clock;
   readonly dial: Dial;
   readonly limits: ClientLimits;
+  readonly credentials?: CredentialCache | undefined;
   /** The cluster id that the client has learned; empty before the first handshake. */
   readonly clusterId: string;
   /** Called when the node has completed the handshake and reported its cluster id. */
@@ -44,6 +48,8 @@ interface Waiting {
 }
 
 const OPERATION_BYTES = 48;
+/** The id of pings and of `authenticate`, which no call waits for. */
+const NO_CALL = 0;
 /**
  * A read-only workload flushes a frame at this size, before the tick ends, so that the node works
  * while the application creates more calls. Writes gain more from staying together, because they
@@ -61,13 +67,16 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   /** The timeout for the node's handshake, or for the end of its side of the stream. */
   #handshakeTimer: Timer;
   #pingTimer: Timer | undefined;
+  /** The credentials with which the connection was opened. */
+  #dialledWith: LoadedCredentials | undefined;
+  #sentToken: string | undefined;
   #isUnresponsive = false;
   #readsInRow = 0;
   #hasHandshake = false;
   #isClosed = false;
 
   constructor(options: NodeStreamOptions) {
-    const { address, clock, dial, limits, clusterId } = options;
+    const { address, clock, dial, limits, credentials, clusterId } = options;
     this.#options = options;
     this.#calls = new OpenCalls({ clock, address });
     this.#queue = new FrameQueue({
@@ -76,7 +85,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
       frameBytes: limits.frameBytes,
       write: (waiting) => this.#send(waiting),
     });
-    this.#link = dial(address, this);
+    this.#link = credentials === undefined ? dial(address, this) : this.#dialWith(credentials);
     this.#handshakeTimer = this.#expect('handshake');
     this.#link.write({ clusterId });
   }
@@ -93,6 +102,18 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   /** Nothing has arrived since the last ping. */
   get isUnresponsive(): boolean {
     return this.#isUnresponsive;
+  }
+
+  /** The client certificate has been replaced since the connection was opened. */
+  get hasOldCertificate(): boolean {
+    const [dialled, current] = [this.#dialledWith, this.#options.credentials?.current];
+    return dialled !== undefined && current !== undefined && !hasSameCertificate(dialled, current);
+  }
+
+  /** A call that starts now is sent with credentials of at least this generation. */
+  get credentialsGeneration(): number {
+    const used = this.hasOldCertificate ? this.#dialledWith : this.#options.credentials?.current;
+    return used?.generation ?? 0;
   }
 
   /**
@@ -196,6 +217,19 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     this.#calls.failAll(loss);
   }
 
+  #dialWith(credentials: CredentialCache): Link<OperateRequestInit> {
+    const { address, dial } = this.#options;
+    const link = new LateLink<OperateRequestInit>({ events: this, giveUp: () => {} });
+    credentials.forConnection().then(
+      (loaded) => {
+        this.#dialledWith = loaded;
+        link.carryBy(() => dial(address, this, loaded.keyPair));
+      },
+      (error: unknown) => link.fail(MatrixError.from(error)),
+    );
+    return link;
+  }
+
   #endPing(): void {
     this.#pingTimer?.cancel();
     this.#pingTimer = undefined;
@@ -203,14 +237,18 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   }
 
   #expect(what: 'handshake' | 'end of stream'): Timer {
-    const { clock, limits, address } = this.#options;
+    const { clock, limits, address, credentials } = this.#options;
     return clock.after(limits.handshakeTimeoutMs, () => {
-      this.#link.destroy(new MatrixError('UNAVAILABLE', `No ${what} from ${address}`));
+      const text =
+        credentials !== undefined && this.#dialledWith === undefined
+          ? 'The token or certificate function has not returned'
+          : `No ${what} from ${address}`;
+      this.#link.destroy(new MatrixError('UNAVAILABLE', text));
     });
   }
 
   #send(waiting: readonly Waiting[]): boolean {
-    const operations: OperationInit[] = [];
+    const operations = this.#authentication();
     for (const { id, request, session } of waiting) {
       const timeoutMs = this.#calls.markSent(id);
       // The caller no longer waits for this operation.
@@ -220,8 +258,25 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     return operations.length === 0 || this.#link.write({ operations });
   }
 
+  /** The operation that gives the node the current token, unless it already has it. */
+  #authentication(): OperationInit[] {
+    const { credentials } = this.#options;
+    credentials?.reloadIfDue();
+    const token = credentials?.current?.token;
+    if (token === undefined || token === this.#sentToken) return [];
+    this.#sentToken = token;
+    return [{ id: NO_CALL, request: { case: 'authenticate', value: { token } } }];
+  }
+
   #settle({ id, result }: OperationAnswer): void {
-    if (result.case === 'error') this.#calls.reject(id, fromErrorMessage(result.value));
-    else this.#calls.resolve(id, result);
+    if (result.case !== 'error') {
+      this.#calls.resolve(id, result);
+    } else if (id !== NO_CALL) {
+      this.#calls.reject(id, fromErrorMessage(result.value));
+    } else if (result.value.code !== 'UNSUPPORTED') {
+      // The node may accept the token later. UNSUPPORTED is the response to a ping, or comes from a
+      // release that has no users.
+      this.#sentToken = undefined;
+    }
   }
 }

@@ -12,6 +12,7 @@ import { compareBytes, endsAfter, isEmptyRange, type KeyRange } from '../kernel/
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Place } from '../kernel/kv-types.ts';
+import type { CredentialCache } from './credentials.ts';
 import type { ClientLimits } from './limits.ts';
 import { NodeStream } from './node-stream.ts';
 import type { Dial } from './ports.ts';
@@ -21,6 +22,7 @@ export interface NodesOptions {
   readonly clock: Clock;
   readonly dial: Dial;
   readonly limits: ClientLimits;
+  readonly credentials?: CredentialCache | undefined;
 }
 
 interface Absence {
@@ -131,6 +133,13 @@ export class Nodes {
     }
   }
 
+  /** Dials the node again, because a connection cannot change its client certificate. */
+  reconnect(stream: NodeStream): void {
+    if (this.#isClosed || this.#streams.get(stream.address) !== stream) return;
+    this.#dial(stream.address);
+    stream.drain();
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const spare of this.#spares.values()) spare.destroy();
@@ -165,12 +174,13 @@ export class Nodes {
   }
 
   #open(address: string): NodeStream {
-    const { clock, dial, limits } = this.#options;
+    const { clock, dial, limits, credentials } = this.#options;
     const stream: NodeStream = new NodeStream({
       address,
       clock,
       dial,
       limits,
+      credentials,
       clusterId: this.#clusterId,
       onHandshake: (clusterId) => this.#onHandshake(stream, clusterId),
       onPlaces: (places) => this.#learn(places),
@@ -222,6 +232,8 @@ export class Nodes {
       this.#spares.delete(address);
       return;
     }
+    // `reconnect` has replaced it.
+    if (this.#streams.get(address) !== stream) return;
     this.#streams.delete(address);
     this.#lastLoss = error;
     if (this.#isClosed) return;

@@ -3,6 +3,7 @@
 import type { Clock } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Random } from '../kernel/random.ts';
+import type { KeyPair } from '../tls/pem.ts';
 import {
   type OperateRequest,
   type OperateRequestInit,
@@ -19,6 +20,7 @@ import { dialTcp, toStreamMethod } from '../wire/tcp/tcp-streams.ts';
 export type Dial = (
   address: string,
   events: LinkEvents<OperateResponse>,
+  keyPair?: KeyPair,
 ) => Link<OperateRequestInit>;
 
 export interface ClientPorts {
@@ -73,16 +75,17 @@ const FALLBACK_DELAY_MS = 1000;
  * `trust`, both use TLS.
  */
 export function dialTcpOn(clock: Clock, trust?: Trust): Dial {
-  const connect: Connector | undefined =
-    trust && (async (place, signal) => verifyingConnector(await trust(), clock)(place, signal));
-  return (address, events) => {
+  return (address, events, keyPair) => {
+    const secure = trust && (() => trust(keyPair));
+    const connect: Connector | undefined =
+      secure && (async (place, signal) => verifyingConnector(await secure(), clock)(place, signal));
     const target = {
       address,
       stream: STREAM,
       clock,
       connect,
       prefaceTimeoutMs: FALLBACK_DELAY_MS,
-      dialGrpc: (own: typeof events) => openGrpc({ address, trust }, own),
+      dialGrpc: (own: typeof events) => openGrpc({ address, trust: secure }, own),
     };
     return dialTcp(target, events);
   };

@@ -6,8 +6,10 @@ import { certificatesIn, mentionsCertificate } from '../tls/pem.ts';
 import { type Trust, trustOnly } from '../wire/tcp/server-trust.ts';
 import type { ClientOptions } from './client.ts';
 import { schemeOf } from './endpoint.ts';
+import { resolveOption, textOf } from './option-values.ts';
 
 const TLS_ALIAS = /^(?:ssl|tsl|use_?(?:tls|ssl)|(?:tls|ssl)_?options|tls)$/i;
+const TLS_FIELDS: readonly string[] = ['ca', 'cert', 'key'];
 
 /** Returns undefined for plain text. Throws INVALID_ARGUMENT for invalid or conflicting options. */
 export function toTrust(options: ClientOptions): Trust | undefined {
@@ -18,16 +20,20 @@ export function toTrust(options: ClientOptions): Trust | undefined {
   }
   if (!tls && secure === undefined) {
     if (tls !== false) rejectMisnamedTls(options);
-    return undefined;
+    if (options.token === undefined) return undefined;
+    throw invalid('A token is never sent in plain text: use https:// endpoints or the tls option');
   }
   const plain = endpoints.find((endpoint) => schemeOf(endpoint) === 'http:');
   if (plain !== undefined) {
     throw invalid(`Endpoint ${plain} is plain text, but the client uses TLS: use https://`);
   }
   const ca = !tls || tls === true ? undefined : caOf(tls);
-  if (typeof ca === 'function') return async () => trustOnly(toPem(await load(() => ca())));
-  const context = trustOnly(ca === undefined ? undefined : toPem(ca));
-  return () => Promise.resolve(context);
+  if (typeof ca === 'function') {
+    return async (keyPair) => trustOnly(toPem(await resolveOption('tls.ca', ca)), keyPair);
+  }
+  const pem = ca === undefined ? undefined : toPem(ca);
+  const anonymous = trustOnly(pem);
+  return async (keyPair) => (keyPair === undefined ? anonymous : trustOnly(pem, keyPair));
 }
 
 /** Applications pass their own objects, so only an unmistakable request for TLS is rejected. */
@@ -41,28 +47,14 @@ function rejectMisnamedTls(options: object): void {
   }
 }
 
-function textOf(value: unknown): string {
-  if (types.isUint8Array(value)) return Buffer.from(value).toString();
-  return typeof value === 'string' ? value : '';
-}
-
 /** Every unknown field is rejected, because the caller would rely on a setting without effect. */
 function caOf(tls: unknown): unknown {
   if (typeof tls !== 'object' || tls === null || Array.isArray(tls) || types.isUint8Array(tls)) {
     throw invalid("The tls option must be true or an object: use { ca: readFileSync('ca.crt') }");
   }
-  const unknown = Object.keys(tls).find((name) => name !== 'ca');
+  const unknown = Object.keys(tls).find((name) => !TLS_FIELDS.includes(name));
   if (unknown === undefined) return 'ca' in tls ? tls.ca : undefined;
-  throw invalid(`Field ${JSON.stringify(unknown)} of tls is unknown: the only field is "ca"`);
-}
-
-async function load(ca: () => unknown): Promise<unknown> {
-  try {
-    return await ca();
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new MatrixError('UNAVAILABLE', `The tls.ca function failed: ${reason}`, { cause });
-  }
+  throw invalid(`Field ${JSON.stringify(unknown)} of tls is unknown: use "ca", "cert" and "key"`);
 }
 
 function toPem(ca: unknown): string {

@@ -5,12 +5,9 @@ import 'reflect-metadata';
 import { createPrivateKey, createPublicKey, KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
+import type { KeyPair } from './pem.ts';
 
-/** Both in PEM. */
-export interface KeyPair {
-  readonly cert: string;
-  readonly key: string;
-}
+export type { KeyPair };
 
 export interface Validity {
   /** Milliseconds since 1970. */
@@ -25,6 +22,8 @@ export interface CertificateRequest extends Validity {
   readonly hosts: readonly string[];
   /** The P-256 key to certify, in PEM. Default: a new one. */
   readonly key?: string | undefined;
+  /** No server can present the certificate. Default: it serves both ends of a connection. */
+  readonly isClientOnly?: boolean;
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
@@ -48,7 +47,7 @@ export async function createAuthority(
   return toKeyPair(certificate, keys.privateKey);
 }
 
-/** The authority must have a P-256 key. The certificate serves both ends of a connection. */
+/** The authority must have a P-256 key. */
 export async function issueCertificate(
   authority: KeyPair,
   request: CertificateRequest,
@@ -66,7 +65,7 @@ export async function issueCertificate(
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([
-        x509.ExtendedKeyUsage.serverAuth,
+        ...(request.isClientOnly === true ? [] : [x509.ExtendedKeyUsage.serverAuth]),
         x509.ExtendedKeyUsage.clientAuth,
       ]),
       new x509.SubjectAlternativeNameExtension([

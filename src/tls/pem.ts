@@ -1,7 +1,13 @@
-// Reads a list of certificates in PEM. OpenSSL silently ignores text that is not a complete
+// Reads certificates and keys in PEM. OpenSSL silently ignores text that is not a complete
 // certificate, which would surface later as a misleading "unknown authority".
 
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+
+/** A certificate, optionally followed by its intermediates, and its private key. Both in PEM. */
+export interface KeyPair {
+  readonly cert: string;
+  readonly key: string;
+}
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 
@@ -18,4 +24,24 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
 /** Whether the text has the first or the last line of a certificate. */
 export function mentionsCertificate(pem: string): boolean {
   return /-----BEGIN CERT|-----END CERT/.test(pem);
+}
+
+/** Why a client cannot present the pair, or undefined if it can. `names` are for the message. */
+export function keyPairProblem({ cert, key }: KeyPair, names: KeyPair): string | undefined {
+  const [certificate] = certificatesIn(cert);
+  if (certificate === undefined) return `${names.cert} is not a PEM certificate`;
+  const privateKey = privateKeyIn(key);
+  if (privateKey === undefined) return `${names.key} is not an unencrypted PEM private key`;
+  if (certificate.checkPrivateKey(privateKey)) return undefined;
+  return `${names.key} does not match the first certificate in ${names.cert}`;
+}
+
+/** Returns undefined unless the text is a complete, unencrypted private key. */
+export function privateKeyIn(pem: string): KeyObject | undefined {
+  try {
+    // With a passphrase, OpenSSL does not prompt for one.
+    return createPrivateKey({ key: pem, passphrase: '' });
+  } catch {
+    return undefined; // The caller names the file or the option.
+  }
 }

@@ -4,15 +4,23 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Clock } from '../../kernel/clock.ts';
 import { hasUnknownAuthority, verificationProblem } from '../../tls/certificate-problems.ts';
+import type { KeyPair } from '../../tls/pem.ts';
 import { type Connector, connectTls } from './connector.ts';
 
-/** Called for each new connection. Rejects with a MatrixError. */
-export type Trust = () => Promise<SecureContext>;
+/** Called for each new connection, with the client certificate. Rejects with a MatrixError. */
+export type Trust = (keyPair?: KeyPair) => Promise<SecureContext>;
 
-/** Trusts only the authorities in `ca` (PEM), or else the default authorities of Node. */
-export function trustOnly(ca: string | undefined): SecureContext {
+/**
+ * Trusts only the authorities in `ca` (PEM), or else the default authorities of Node. `keyPair` is
+ * presented to a server that requests a certificate.
+ */
+export function trustOnly(ca: string | undefined, keyPair?: KeyPair): SecureContext {
   // Nodes require TLS 1.3, but a proxy in front of them may offer only 1.2.
-  return createSecureContext({ minVersion: 'TLSv1.2', ...(ca !== undefined && { ca }) });
+  return createSecureContext({
+    minVersion: 'TLSv1.2',
+    ...(ca !== undefined && { ca }),
+    ...keyPair,
+  });
 }
 
 export function verifyingConnector(secureContext: SecureContext, clock: Clock): Connector {
