@@ -130,7 +130,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/metrics',
   ],
   client: ['kernel', 'collections', 'retry', 'tls', 'wire'],
-  cli: ['client', 'kernel', 'telemetry/standard-streams.ts', 'tls', 'verify', 'wire'],
+  cli: ['auth', 'client', 'kernel', 'telemetry/standard-streams.ts', 'tls', 'verify', 'wire'],
   recover: [
     'kernel',
     'cli/exit-codes.ts',

@@ -4,10 +4,13 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../kernel/quantity.ts';
 import type { Random } from '../kernel/random.ts';
 import { readTrusted } from './certs/certificate-files.ts';
+import { findKeyPair, findToken } from './credentials.ts';
+import { CliError } from './exit-codes.ts';
 import { Api } from './http/api.ts';
 import { DEFAULT_ENDPOINTS, isHttps, parseEndpoints, type Target } from './http/endpoints.ts';
 import { HttpCaller } from './http/http-caller.ts';
-import { authorityDirectoryOf, DEFAULT_DIRECTORY } from './local/directory.ts';
+import { readCluster } from './local/cluster-file.ts';
+import { clientDirectoryOf, DEFAULT_DIRECTORY } from './local/directory.ts';
 import { endpointsIn } from './local/running-cluster.ts';
 import type { Environment, Terminal } from './output/terminal.ts';
 
@@ -21,6 +24,7 @@ export interface CommandContext {
 export interface GlobalOptions {
   readonly endpoint?: string;
   readonly tlsDir?: string;
+  readonly tokenFile?: string;
   readonly output: 'table' | 'json';
   /** Milliseconds. */
   readonly timeout: number;
@@ -38,7 +42,12 @@ export function addGlobalOptions(program: Command): void {
     )
     .option(
       '--tls-dir <dir>',
-      'connect with TLS, and trust the ca.crt in this directory (env: MKV_TLS_DIR)',
+      'connect with TLS: trust the ca.crt in this directory, and present its tls.crt and tls.key ' +
+        'if they exist (env: MKV_TLS_DIR)',
+    )
+    .option(
+      '--token-file <file>',
+      'authenticate with the token in this file (env: MKV_TOKEN_FILE, or the token in MKV_TOKEN)',
     )
     .addOption(
       new Option('-o, --output <format>', 'output format')
@@ -57,34 +66,68 @@ export interface Endpoints extends Target {
   readonly isExplicit: boolean;
 }
 
-/** Returns the specified endpoints, else those of the running local cluster, else the defaults. */
+/**
+ * Returns the specified endpoints, else those of the running local cluster, else the defaults, with
+ * the credentials for them.
+ */
 export async function endpointsOf(
   options: GlobalOptions,
-  { environment }: CommandContext,
+  context: CommandContext,
 ): Promise<Endpoints> {
+  const { environment } = context;
   const named = options.endpoint ?? (environment['MKV_ENDPOINT'] || undefined);
   const tlsDirectory = options.tlsDir ?? (environment['MKV_TLS_DIR'] || undefined);
   const isExplicit = named !== undefined;
   const list = named ?? (await endpointsIn(DEFAULT_DIRECTORY))?.join() ?? DEFAULT_ENDPOINTS;
-  if (tlsDirectory === undefined) {
-    const endpoints = parseEndpoints(list);
-    return { endpoints, isExplicit, ca: await localAuthorityFor(endpoints) };
+  const endpoints =
+    tlsDirectory === undefined
+      ? parseEndpoints(list)
+      : parseEndpoints(isExplicit ? list : list.replaceAll('http://', ''), true);
+  const token = await findToken(options.tokenFile, environment);
+  const plain = endpoints.find((endpoint) => !isHttps(endpoint));
+  if (token !== undefined && plain !== undefined) {
+    throw new CliError(
+      'usage',
+      `A token is never sent in plain text, but ${plain} does not use TLS: use https://, or remove --token-file, MKV_TOKEN_FILE and MKV_TOKEN`,
+    );
   }
-  const endpoints = parseEndpoints(isExplicit ? list : list.replaceAll('http://', ''), true);
-  return { endpoints, isExplicit, ca: await readTrusted(tlsDirectory) };
+  const directory = tlsDirectory ?? (await localTlsDirectoryFor(endpoints));
+  if (directory === undefined) return { endpoints, isExplicit, token };
+  const ca = await readTrusted(directory);
+  const keyPair = token === undefined ? await usableKeyPair(directory, context) : undefined;
+  return { endpoints, isExplicit, ca, keyPair, token };
 }
 
-/** The authority of the running local cluster is trusted only for that cluster's own addresses. */
-async function localAuthorityFor(endpoints: readonly string[]): Promise<string | undefined> {
+/** The certificates of the running local cluster are used only for that cluster's own addresses. */
+async function localTlsDirectoryFor(endpoints: readonly string[]): Promise<string | undefined> {
   if (!endpoints.every(isHttps)) return undefined;
   const local = (await endpointsIn(DEFAULT_DIRECTORY)) ?? [];
   if (!endpoints.every((endpoint) => local.includes(endpoint))) return undefined;
-  return await readTrusted(authorityDirectoryOf(DEFAULT_DIRECTORY));
+  return clientDirectoryOf(DEFAULT_DIRECTORY, (await readCluster(DEFAULT_DIRECTORY)) ?? {});
+}
+
+/** Only warns, because a node without authentication needs no certificate. */
+async function usableKeyPair(
+  directory: string,
+  { terminal }: CommandContext,
+): Promise<Target['keyPair']> {
+  try {
+    return await findKeyPair(directory);
+  } catch (error) {
+    terminal.note(`Warning: connecting without a certificate. ${CliError.from(error).message}`);
+    return undefined;
+  }
+}
+
+export async function callerOf(
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<HttpCaller> {
+  return new HttpCaller({ ...(await endpointsOf(options, context)), timeoutMs: options.timeout });
 }
 
 export async function apiOf(options: GlobalOptions, context: CommandContext): Promise<Api> {
-  const target = await endpointsOf(options, context);
-  return new Api(new HttpCaller({ ...target, timeoutMs: options.timeout }));
+  return new Api(await callerOf(options, context));
 }
 
 /** Prints one JSON document on standard output. */

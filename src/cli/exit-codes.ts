@@ -11,6 +11,7 @@ export const EXIT_CODES = {
   failed: 5,
   notLinearizable: 6,
   undecided: 7,
+  denied: 8,
 } as const;
 
 export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
@@ -23,7 +24,8 @@ export const EXIT_CODE_HELP = `Exit codes:
   4  outcome unknown: the write may have been applied, or may be later; read before you retry
   5  any other failure, such as a full disk, a port in use, or an unwritable directory or output
   6  verify: the history is not linearizable
-  7  verify: undecided, because the checker reached its search limit`;
+  7  verify: undecided, because the checker reached its search limit
+  8  the credentials are missing or invalid, or lack a permission`;
 
 /** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {
@@ -92,6 +94,7 @@ const DEFAULT_CODES = {
   failed: 'FAILED',
   notLinearizable: 'NOT_LINEARIZABLE',
   undecided: 'UNDECIDED',
+  denied: 'PERMISSION_DENIED',
 } as const;
 
 function kindOf(error: MatrixError): Exclude<keyof typeof EXIT_CODES, 'ok'> {
@@ -103,6 +106,9 @@ function kindOf(error: MatrixError): Exclude<keyof typeof EXIT_CODES, 'ok'> {
     case 'INVALID_ARGUMENT':
     case 'TOO_LARGE':
       return 'usage';
+    case 'UNAUTHENTICATED':
+    case 'PERMISSION_DENIED':
+      return 'denied';
     case 'INTERNAL':
     case 'UNSUPPORTED':
     case 'DISK_FULL':

@@ -1,11 +1,11 @@
 // Gives a command its own client library connection. The library is loaded on demand, so that
 // commands that do not use it start faster.
 
-import type { CallOptions, Client } from '../client/connect.ts';
+import type { CallOptions, Client, ClientOptions } from '../client/connect.ts';
 import { type ErrorCode, MatrixError } from '../kernel/errors.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
 import { CliError, EXIT_CODES } from './exit-codes.ts';
-import { unreachableRemedy } from './http/endpoints.ts';
+import { isHttps, type Target, unreachableRemedy } from './http/endpoints.ts';
 
 /** Calls `work` with a connected client and the remainder of the command's timeout. */
 export async function withClient<Value>(
@@ -13,17 +13,29 @@ export async function withClient<Value>(
   context: CommandContext,
   work: (kv: Client, call: CallOptions) => Promise<Value>,
 ): Promise<Value> {
-  const { endpoints, ca } = await endpointsOf(options, context);
+  const target = await endpointsOf(options, context);
   const { connect } = await import('../client/connect.ts');
   const deadline = performance.now() + options.timeout;
   const once = { discover: false, waitForReady: false } as const;
-  const tls = ca === undefined ? undefined : { ca };
   try {
-    await using kv = await connect({ endpoints, tls, timeoutMs: options.timeout, ...once });
+    await using kv = await connect({
+      ...toClientOptions(target),
+      timeoutMs: options.timeout,
+      ...once,
+    });
     return await work(kv, { timeoutMs: Math.max(1, deadline - performance.now()) });
   } catch (error) {
     throw withRemedy(error);
   }
+}
+
+export function toClientOptions({ endpoints, ca, keyPair, token }: Target): ClientOptions {
+  if (!endpoints.some(isHttps)) return { endpoints };
+  const certificate = keyPair && {
+    cert: async () => (await keyPair()).cert,
+    key: async () => (await keyPair()).key,
+  };
+  return { endpoints, token, tls: { ca, ...certificate } };
 }
 
 const CHECK_STATUS = '. Run `mkv status` to check the cluster';

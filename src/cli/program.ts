@@ -2,6 +2,10 @@
 // sentence.
 
 import { Command, CommanderError } from 'commander';
+import { addRoleCommands } from './auth/role-commands.ts';
+import { addTokenCommands } from './auth/token-commands.ts';
+import { addUserCommands } from './auth/user-commands.ts';
+import { addWhoamiCommand } from './auth/whoami-command.ts';
 import { addCertsCommand } from './certs/certs-command.ts';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
 import { addClusterCommands } from './commands/cluster-commands.ts';
@@ -33,6 +37,7 @@ Examples:
   mkv events                             what Prophet did recently, and why
   mkv stores drain node3                 drain a store and decommission it
   mkv prophet replace node1              let a Prophet member that lost its disk join again
+  mkv user add alice --read shop/        add a user; \`mkv token create alice\` gives it a token
   mkv verify --duration 60s              check that the cluster is linearizable
 
 Global options can precede or follow any command except \`server\`. Run \`mkv <command> --help\` for
@@ -93,7 +98,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
     .configureOutput({
       writeOut: (text) => context.terminal.out(text),
       writeErr: (text) => context.terminal.note(text.trimEnd()),
-      outputError: (text, write) => write(`${text}${hintFor(text)}`),
+      outputError: (text, write) => write(`${withoutTokens(text)}${hintFor(text)}`),
     })
     .showHelpAfterError('Run with --help for usage.')
     .exitOverride();
@@ -105,6 +110,10 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addClusterCommands(program, context);
   addEventsCommand(program, context);
   addProphetCommands(program, context);
+  addUserCommands(program, context);
+  addRoleCommands(program, context);
+  addTokenCommands(program, context);
+  addWhoamiCommand(program, context);
   addVerifyCommand(program, context);
   addCertsCommand(program, context);
   addRecoverCommand(program);
@@ -121,15 +130,27 @@ const POSITIONAL_EXAMPLES: ReadonlyMap<string, string> = new Map([
 
 function hintFor(error: string): string {
   const name = /^error: unknown option '--(\w+)/.exec(error)?.[1] ?? '';
+  if (name === 'token') return '(Pass a token with --token-file or MKV_TOKEN)\n';
   const example = POSITIONAL_EXAMPLES.get(name);
   return example === undefined ? '' : `(The ${name} is a positional argument: ${example})\n`;
 }
 
+/** An error may quote an argument, and a user may have put an API token or a JWT there. */
+function withoutTokens(text: string): string {
+  return text.replaceAll(/mkv_[0-9a-f]{64}|eyJ[\w-]+\.eyJ[\w-]+\.[\w-]+/g, '[token]');
+}
+
+const DENIAL_HINTS: ReadonlyMap<string, string> = new Map([
+  ['UNAUTHENTICATED', ' mkv uses --token-file, MKV_TOKEN, or the certificate in --tls-dir.'],
+  ['PERMISSION_DENIED', ' `mkv whoami` shows your permissions.'],
+]);
+
 function report(error: CliError, { program, options }: Invocation): ExitCode {
   const isJson = program.opts<{ output?: string }>().output === 'json';
-  const sentence = `${error.message}${/[.!?]$/.test(error.message) ? '' : '.'}`;
+  const message = withoutTokens(error.message);
+  const sentence = `${message}${/[.!?]$/.test(message) ? '' : '.'}${DENIAL_HINTS.get(error.code) ?? ''}`;
   options.terminal.note(
-    isJson ? JSON.stringify({ error: error.message, code: error.code }) : `mkv: ${sentence}`,
+    isJson ? JSON.stringify({ error: message, code: error.code }) : `mkv: ${sentence}`,
   );
   return error.exitCode;
 }

@@ -23,19 +23,26 @@ const READ_PROBLEMS: Readonly<Record<string, string>> = {
 /** Rejects with INVALID_ARGUMENT. */
 export async function readTlsFiles(directory: string): Promise<TlsFiles> {
   return {
-    cert: await readPem(directory, { name: 'tls.crt' }),
-    key: await readPem(directory, { name: 'tls.key' }),
-    ca: await readPem(directory, { name: 'ca.crt' }),
+    cert: await readNodeFile(directory, { name: 'tls.crt' }),
+    key: await readNodeFile(directory, { name: 'tls.key' }),
+    ca: await readNodeFile(directory, { name: 'ca.crt' }),
   };
 }
 
-async function readPem(directory: string, { name }: { readonly name: string }): Promise<string> {
-  const path = join(directory, name);
+/** Rejects with the error of the file system, which the caller translates. */
+export async function readPem(path: string): Promise<string> {
+  const info = await stat(path);
+  if (!info.isFile() || info.size > FILE_BYTES_MAX) throw new Error('not a file of up to 1MiB');
+  // PEM is ASCII, so dropping all other bytes removes a BOM and converts UTF-16 and CRLF.
+  return (await readFile(path, 'latin1')).replace(/[^\n -~]/g, '');
+}
+
+async function readNodeFile(
+  directory: string,
+  { name }: { readonly name: string },
+): Promise<string> {
   try {
-    const info = await stat(path);
-    if (!info.isFile() || info.size > FILE_BYTES_MAX) throw new Error('not a file of up to 1MiB');
-    // PEM is ASCII, so dropping all other bytes removes a BOM and converts UTF-16 and CRLF.
-    return (await readFile(path, 'latin1')).replace(/[^\n -~]/g, '');
+    return await readPem(join(directory, name));
   } catch (cause) {
     const { code = '', message }: NodeJS.ErrnoException =
       cause instanceof Error ? cause : new Error(String(cause));

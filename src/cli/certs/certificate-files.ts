@@ -1,7 +1,8 @@
-// Reads and writes the files of an authority's or a node's directory.
+// Reads and writes the files of the directory of an authority, a node or a client.
 
-import { open, readFile, rename, rm } from 'node:fs/promises';
+import { open, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { readPem } from '../../tls/directory.ts';
 import { certificatesIn } from '../../tls/pem.ts';
 import { CliError } from '../exit-codes.ts';
 import { makeDirectory } from '../make-directory.ts';
@@ -9,10 +10,13 @@ import { makeDirectory } from '../make-directory.ts';
 type FileName = 'ca.crt' | 'ca.key' | 'tls.crt' | 'tls.key';
 
 /** Returns undefined if the file does not exist. */
-export async function readPem(directory: string, name: FileName): Promise<string | undefined> {
+export async function readOptionalPem(
+  directory: string,
+  name: FileName,
+): Promise<string | undefined> {
   const path = join(directory, name);
   try {
-    return await readFile(path, 'utf8');
+    return await readPem(path);
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
     throw new CliError('failed', `Cannot read ${path}: ${CliError.from(error).message}`);
@@ -21,7 +25,7 @@ export async function readPem(directory: string, name: FileName): Promise<string
 
 /** Returns the authorities that a client trusts, in PEM. */
 export async function readTrusted(directory: string): Promise<string> {
-  const pem = await readPem(directory, 'ca.crt');
+  const pem = await readOptionalPem(directory, 'ca.crt');
   if (pem !== undefined && certificatesIn(pem).length > 0) return pem;
   const problem = pem === undefined ? 'does not exist' : 'is not a list of PEM certificates';
   throw new CliError(

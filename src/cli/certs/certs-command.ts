@@ -3,9 +3,10 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { type Command, type HelpConfiguration, InvalidArgumentError, Option } from 'commander';
+import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
-import { nodeUri } from '../../tls/identity.ts';
 import { certificatesIn } from '../../tls/pem.ts';
+import { toName as toUserName } from '../auth/permissions.ts';
 import {
   type CommandContext,
   type GlobalOptions,
@@ -13,14 +14,17 @@ import {
   printJson,
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { readPem } from './certificate-files.ts';
+import { readOptionalPem } from './certificate-files.ts';
 import {
   type Authority,
+  clientSubject,
   DEFAULT_DAYS,
+  nodeSubject,
   readAuthority,
+  type Subject,
   toPrivateKey,
   writeAuthority,
-  writeNode,
+  writeCertificate,
 } from './issuing.ts';
 
 const AUTHORITY_DIRECTORY = 'authority';
@@ -36,10 +40,9 @@ interface AuthorityOptions extends GlobalOptions {
   readonly force?: boolean;
 }
 
-interface NodeOptions extends Omit<AuthorityOptions, 'dir'> {
+interface IssueOptions extends Omit<AuthorityOptions, 'dir'> {
   readonly dir?: string;
   readonly clusterId: string;
-  readonly host: readonly string[];
   readonly authority: string;
   readonly newKey?: boolean;
 }
@@ -47,7 +50,7 @@ interface NodeOptions extends Omit<AuthorityOptions, 'dir'> {
 export function addCertsCommand(program: Command, context: CommandContext): void {
   const certs = program
     .command('certs')
-    .description('create a certificate authority and node certificates for TLS')
+    .description('create a certificate authority, and certificates for nodes and clients')
     .configureHelp(HELP_STYLE)
     .addHelpText('after', HELP)
     .hook('preAction', () => {
@@ -63,21 +66,58 @@ export function addCertsCommand(program: Command, context: CommandContext): void
     .action((_options: unknown, command: Command) =>
       runAuthority(command.optsWithGlobals<AuthorityOptions>(), context),
     );
-  certs
+  addNodeCommand(certs, context);
+  addClientCommands(certs, context);
+}
+
+function addNodeCommand(certs: Command, context: CommandContext): void {
+  const command = certs
     .command('node')
     .description("issue a node's directory for --tls-dir: tls.crt, tls.key and ca.crt")
     .argument('<name>', "the node's --name, or '*' for a certificate that all nodes share", toName)
-    .requiredOption('--cluster-id <id>', "the node's --cluster-id", toClusterId)
-    .requiredOption('--host <host,...>', 'names and IP addresses that clients dial', addHosts)
+    .requiredOption('--host <host,...>', 'names and IP addresses that clients dial', addHosts);
+  const defaults = { directory: "the name, or shared for '*'", days: DEFAULT_DAYS.node };
+  addIssueOptions(command, defaults).action((given: string) => {
+    const options = command.optsWithGlobals<IssueOptions & { host: readonly string[] }>();
+    const name = given === ALL_NODES ? undefined : given;
+    const subject = nodeSubject({ cluster: options.clusterId, name }, options.host);
+    return runIssue({ ...options, dir: options.dir ?? name ?? 'shared', subject }, context);
+  });
+}
+
+function addClientCommands(certs: Command, context: CommandContext): void {
+  for (const [type, description] of [
+    ['user', 'issue a client certificate with the permissions of a user'],
+    ['admin', 'issue a client certificate that may do everything, without a user'],
+    ['monitor', 'issue a client certificate that may only monitor, without a user'],
+  ] as const) {
+    const command = certs.command(type).description(description);
+    if (type === 'user') command.argument('<name>', 'the name in `mkv user add`', toUserName);
+    else command.argument('[name]', 'names the holder in the audit log', toUserName);
+    const defaults = { directory: type === 'user' ? 'the name' : type, days: DEFAULT_DAYS[type] };
+    addIssueOptions(command, defaults).action((name: string | undefined) => {
+      const options = command.optsWithGlobals<IssueOptions>();
+      const identity =
+        type === 'user' ? { type, name: must(name, 'It is required') } : { type, name };
+      const dir = options.dir ?? (identity.type === 'user' ? identity.name : type);
+      const subject = clientSubject(options.clusterId, identity);
+      return runIssue({ ...options, dir, subject }, context);
+    });
+  }
+}
+
+function addIssueOptions(
+  command: Command,
+  defaults: { readonly directory: string; readonly days: number },
+): Command {
+  return command
+    .requiredOption('--cluster-id <id>', "the nodes' --cluster-id", toClusterId)
     .option('--authority <dir>', "the authority's directory", AUTHORITY_DIRECTORY)
-    .option('-d, --dir <dir>', "directory to write (default: the name, or shared for '*')")
-    .addOption(daysOption(DEFAULT_DAYS.node))
+    .option('-d, --dir <dir>', `directory to write (default: ${defaults.directory})`)
+    .addOption(daysOption(defaults.days))
     .option('--force', 'renew: replace tls.crt, and keep tls.key and ca.crt')
     .option('--new-key', 'with --force: replace tls.key too')
-    .addHelpText('after', HELP)
-    .action((name: string, _options: unknown, command: Command) =>
-      runNode({ ...command.optsWithGlobals<NodeOptions>(), name }, context),
-    );
+    .addHelpText('after', HELP);
 }
 
 /** These commands contact no cluster, so only one global option applies. */
@@ -88,27 +128,32 @@ const HELP_STYLE: HelpConfiguration = {
 };
 
 const HELP = `
-Keep ca.key off the nodes: whoever has it can join the cluster. Clients need only ca.crt. A
-certificate never outlives its authority. A running node loads a renewed certificate by itself.
+Keep ca.key off the nodes: whoever has it can join the cluster. A client with a token needs only
+ca.crt. A certificate never outlives its authority. A running node loads a renewed one by itself.
+
+A certificate cannot be revoked. That of a user loses its permissions when you delete the user; an
+admin or monitor certificate works until it expires.
 
 Examples:
   mkv certs authority
   mkv certs node node0 --cluster-id demo --host node0.example.com,10.0.0.10
   mkv certs node node0 --cluster-id demo --host node0.example.com,10.0.0.10 --force
-  mkv certs node '*' --cluster-id demo --host '*.kv.example.com'`;
+  mkv certs node '*' --cluster-id demo --host '*.kv.example.com'
+  mkv certs admin --cluster-id demo      then: mkv --tls-dir admin user add alice --read shop/
+  mkv certs user alice --cluster-id demo`;
 
 async function runAuthority(
   options: AuthorityOptions,
   { terminal }: CommandContext,
 ): Promise<void> {
   const { dir: directory, days, force } = options;
-  if ((await readPem(directory, 'tls.key')) !== undefined) {
+  if ((await readOptionalPem(directory, 'tls.key')) !== undefined) {
     throw usage(
       `${directory} is a node's directory, which must not hold ca.key: use another --dir`,
     );
   }
   for (const name of force === true ? [] : (['ca.key', 'ca.crt'] as const)) {
-    if ((await readPem(directory, name)) === undefined) continue;
+    if ((await readOptionalPem(directory, name)) === undefined) continue;
     throw usage(`${join(directory, name)} exists: use another --dir, or replace it with --force`);
   }
   const { certificate } = await writeAuthority(directory, days);
@@ -121,36 +166,38 @@ async function runAuthority(
   );
 }
 
-async function runNode(
-  options: NodeOptions & { readonly name: string },
+async function runIssue(
+  options: IssueOptions & { readonly dir: string; readonly subject: Subject },
   { terminal }: CommandContext,
 ): Promise<void> {
-  const { clusterId: cluster, host: hosts, days } = options;
-  const name = options.name === ALL_NODES ? undefined : options.name;
-  const directory = options.dir ?? name ?? 'shared';
+  const { dir: directory, subject, days } = options;
+  const { uri, hosts } = subject;
   const authority = await readAuthority(options.authority);
-  if ((await readPem(directory, 'ca.key')) !== undefined) {
-    throw usage(`${directory} holds an authority's key, which no node may get: use another --dir`);
+  if ((await readOptionalPem(directory, 'ca.key')) !== undefined) {
+    const holder = hosts.length === 0 ? 'client' : 'node';
+    throw usage(
+      `${directory} holds an authority's key, which no ${holder} may get: use another --dir`,
+    );
   }
   const key = await keyToKeep(directory, options);
   const keepsTrusted = await hasTrustedFile(directory, authority);
-  const identity = { cluster, name };
-  const endMs = await writeNode(authority, { directory, identity, hosts, days, key, keepsTrusted });
-  const [uri, notAfter] = [nodeUri(identity), formatTime(endMs)];
+  const endMs = await writeCertificate(authority, { directory, subject, days, key, keepsTrusted });
+  const notAfter = formatTime(endMs);
   if (options.output === 'json') return printJson(terminal, { directory, uri, hosts, notAfter });
   const isCut = endMs === Date.parse(authority.certificate.validTo);
+  const names = hosts.length === 0 ? '' : ` for ${hosts.join(', ')}`;
   terminal.out(
-    `Issued ${uri} for ${hosts.join(', ')} in ${directory}, valid until ${notAfter}` +
+    `Issued ${uri}${names} in ${directory}, valid until ${notAfter}` +
       `${isCut ? ', when the authority expires' : ''}\n`,
   );
 }
 
 async function keyToKeep(
   directory: string,
-  { force, newKey }: NodeOptions,
+  { force, newKey }: IssueOptions,
 ): Promise<string | undefined> {
-  const key = await readPem(directory, 'tls.key');
-  if (force !== true && (key ?? (await readPem(directory, 'tls.crt'))) !== undefined) {
+  const key = await readOptionalPem(directory, 'tls.key');
+  if (force !== true && (key ?? (await readOptionalPem(directory, 'tls.crt'))) !== undefined) {
     throw usage(`${directory} already holds a certificate or a key: renew it with --force`);
   }
   if (key === undefined || newKey === true) return undefined;
@@ -160,7 +207,7 @@ async function keyToKeep(
 
 /** An existing ca.crt is never replaced, because it lists two authorities during a rotation. */
 async function hasTrustedFile(directory: string, authority: Authority): Promise<boolean> {
-  const trusted = await readPem(directory, 'ca.crt');
+  const trusted = await readOptionalPem(directory, 'ca.crt');
   if (trusted === undefined) return false;
   if (certificatesIn(trusted).some(({ raw }) => raw.equals(authority.certificate.raw))) return true;
   throw usage(

@@ -1,15 +1,21 @@
-// Creates the directory of an authority, and issues node directories from it.
+// Creates the directory of an authority, and issues those of nodes and clients from it.
 
-import { createPrivateKey, type KeyObject, randomBytes, type X509Certificate } from 'node:crypto';
+import { type KeyObject, randomBytes, type X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { dateProblem } from '../../tls/certificate-problems.ts';
-import { type NodeIdentity, nodeUri } from '../../tls/identity.ts';
-import { certificatesIn } from '../../tls/pem.ts';
+import { type ClientIdentity, clientUri, type NodeIdentity, nodeUri } from '../../tls/identity.ts';
+import { certificatesIn, privateKeyIn } from '../../tls/pem.ts';
 import { CliError } from '../exit-codes.ts';
-import { readPem, writePems } from './certificate-files.ts';
+import { readOptionalPem, writePems } from './certificate-files.ts';
 
 export const DAY_MS = 86_400_000;
-export const DEFAULT_DAYS = { authority: 3650, node: 365 } as const;
+export const DEFAULT_DAYS = {
+  authority: 3650,
+  node: 365,
+  user: 90,
+  monitor: 365,
+  admin: 1,
+} as const;
 /** Certificates start in the past, so that a machine with a slow clock accepts them. */
 const BACKDATE_MS = 3_600_000;
 /** RFC 5280, appendix A.1. */
@@ -37,8 +43,8 @@ export async function writeAuthority(directory: string, days: number): Promise<A
 }
 
 export async function readAuthority(directory: string): Promise<Authority> {
-  const trusted = await readPem(directory, 'ca.crt');
-  const key = await readPem(directory, 'ca.key');
+  const trusted = await readOptionalPem(directory, 'ca.crt');
+  const key = await readOptionalPem(directory, 'ca.key');
   if (trusted === undefined || key === undefined) {
     throw new CliError(
       'usage',
@@ -55,20 +61,42 @@ export async function readAuthority(directory: string): Promise<Authority> {
   );
 }
 
-export interface NodeRequest {
-  readonly directory: string;
-  readonly identity: NodeIdentity;
+/** Whom a certificate identifies. */
+export interface Subject {
+  readonly uri: string;
+  /** Shown by other tools. Its spaces keep clients from taking it for a host name. */
+  readonly commonName: string;
+  /** Empty for a client, whose certificate no server can present. */
   readonly hosts: readonly string[];
+}
+
+export function nodeSubject(identity: NodeIdentity, hosts: readonly string[]): Subject {
+  const commonName = `MatrixKV node ${identity.name ?? `of ${identity.cluster}`}`;
+  return { uri: nodeUri(identity), commonName, hosts };
+}
+
+export function clientSubject(clusterId: string, identity: ClientIdentity): Subject {
+  const commonName = `MatrixKV ${identity.type} ${identity.name ?? `of ${clusterId}`}`;
+  return { uri: clientUri(clusterId, identity), commonName, hosts: [] };
+}
+
+export interface IssueRequest {
+  readonly directory: string;
+  readonly subject: Subject;
   readonly days: number;
-  /** The key in the directory, to keep it. Then one rename renews the node. */
+  /** The key in the directory, to keep it. Then one rename renews the certificate. */
   readonly key?: string | undefined;
   /** The directory's ca.crt stays as it is. */
   readonly keepsTrusted?: boolean;
 }
 
 /** Returns when the certificate expires, which is never after its authority. */
-export async function writeNode(authority: Authority, request: NodeRequest): Promise<number> {
-  const { directory, identity, hosts, days, key, keepsTrusted } = request;
+export async function writeCertificate(
+  authority: Authority,
+  request: IssueRequest,
+): Promise<number> {
+  const { directory, subject, days, key, keepsTrusted } = request;
+  const { uri, commonName, hosts } = subject;
   const { certificate } = authority;
   if (dateProblem(certificate, Date.now()) !== undefined) {
     throw new CliError(
@@ -78,13 +106,12 @@ export async function writeNode(authority: Authority, request: NodeRequest): Pro
   }
   const notAfter = Math.min(Date.now() + days * DAY_MS, Date.parse(certificate.validTo));
   const { issueCertificate } = await loadIssuer();
-  // The spaces keep clients from taking the common name for a host name.
-  const commonName = `MatrixKV node ${identity.name ?? `of ${identity.cluster}`}`;
   const issued = await issueCertificate(
     { cert: certificate.toString(), key: authority.key },
     {
       commonName: commonName.slice(0, COMMON_NAME_LENGTH_MAX),
-      ...{ uris: [nodeUri(identity)], hosts, key, notBefore: Date.now() - BACKDATE_MS, notAfter },
+      ...{ uris: [uri], hosts, key, notBefore: Date.now() - BACKDATE_MS, notAfter },
+      isClientOnly: hosts.length === 0,
     },
   );
   await writePems(directory, {
@@ -97,13 +124,8 @@ export async function writeNode(authority: Authority, request: NodeRequest): Pro
 
 /** Returns undefined unless the text is a key of the only type that `issue.ts` supports. */
 export function toPrivateKey(pem: string): KeyObject | undefined {
-  try {
-    // With a passphrase, OpenSSL does not prompt for one.
-    const key = createPrivateKey({ key: pem, passphrase: '' });
-    return key.asymmetricKeyDetails?.namedCurve === 'prime256v1' ? key : undefined;
-  } catch {
-    return undefined; // The caller names the file.
-  }
+  const key = privateKeyIn(pem);
+  return key?.asymmetricKeyDetails?.namedCurve === 'prime256v1' ? key : undefined;
 }
 
 async function loadIssuer(): Promise<typeof import('../../tls/issue.ts')> {

@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander';
 import { describeBytes, utf8 } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import {
   type JsonObject,
   numberIn,
@@ -16,6 +17,7 @@ import { decode } from '../http/api.ts';
 import { bytesFromJson } from '../output/byte-json.ts';
 import { formatTable } from '../output/table.ts';
 import { corruptReplicasOn, describeDisk, findProblems, formatStatus } from './cluster-status.ts';
+import { summarizeSecurity } from './security-status.ts';
 
 export function addClusterCommands(program: Command, context: CommandContext): void {
   const shards = program
@@ -227,13 +229,20 @@ function findStore(stores: readonly JsonObject[], wanted: string): JsonObject | 
 async function runStatus(options: GlobalOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
   const api = await apiOf(options, context);
-  const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]);
+  const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]).catch(explainDenial);
   const problems = decode(() => findProblems(cluster, stores));
-  const tlsWarning = await api.tlsWarning();
+  const [tlsWarning, settings] = await Promise.all([api.tlsWarning(), api.authStatus()]);
+  const security = settings && decode(() => summarizeSecurity(settings));
   if (options.output === 'json') {
-    printJson(terminal, { healthy: problems.length === 0, problems, tlsWarning, ...cluster });
+    printJson(terminal, {
+      healthy: problems.length === 0,
+      problems,
+      tlsWarning,
+      security,
+      ...cluster,
+    });
   } else {
-    terminal.out(decode(() => formatStatus({ cluster, stores, problems, tlsWarning })));
+    terminal.out(decode(() => formatStatus({ cluster, stores, problems, tlsWarning, security })));
   }
   if (problems.length > 0) {
     throw new CliError(
@@ -242,4 +251,11 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
       'UNHEALTHY',
     );
   }
+}
+
+/** A user who checks the connection with `mkv status` must not take a denial for an outage. */
+function explainDenial(error: unknown): never {
+  if (!(error instanceof MatrixError && error.code === 'PERMISSION_DENIED')) throw error;
+  const text = `The node responded and accepted your credentials, but they do not allow \`mkv status\`. ${error.text}`;
+  throw new MatrixError(error.code, text, { cause: error });
 }

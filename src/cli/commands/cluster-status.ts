@@ -13,6 +13,7 @@ import {
 import { counted } from '../../kernel/quantity.ts';
 import { membersOf } from '../http/listed-members.ts';
 import { formatTable } from '../output/table.ts';
+import type { SecurityStatus } from './security-status.ts';
 
 /** Further corrupt replicas are only counted, because a bad disk can corrupt hundreds. */
 const CORRUPT_LISTED_MAX = 10;
@@ -142,9 +143,12 @@ export interface ClusterStatus {
   readonly problems: readonly string[];
   /** From the node that responded. It does not make the cluster unhealthy. */
   readonly tlsWarning?: string | undefined;
+  /** Older releases do not report it. */
+  readonly security?: SecurityStatus | undefined;
 }
 
-export function formatStatus({ cluster, stores, problems, tlsWarning }: ClusterStatus): string {
+export function formatStatus(status: ClusterStatus): string {
+  const { cluster, stores, problems, tlsWarning, security } = status;
   const prophet = objectIn(cluster, 'prophet');
   const members = membersOf(cluster).map(({ name, state }) =>
     state === 'voter' ? name : `${name} (${state})`,
@@ -160,6 +164,10 @@ export function formatStatus({ cluster, stores, problems, tlsWarning }: ClusterS
     ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],
     ['Version', describeClusterVersion(cluster)],
   ];
+  if (security !== undefined) {
+    rows.push(['Security', `TLS ${security.tls}, authentication ${security.authentication}`]);
+    for (const warning of security.warnings) rows.push(['', `warning: ${warning}`]);
+  }
   if (tlsWarning !== undefined) rows.push(['TLS', `warning: ${tlsWarning}`]);
   return formatTable(
     [],

@@ -10,7 +10,7 @@ import {
   printJson,
 } from '../command-context.ts';
 import { decode } from '../http/api.ts';
-import { formatTable } from '../output/table.ts';
+import { formatTable, toSeconds } from '../output/table.ts';
 
 interface EventsOptions extends GlobalOptions {
   readonly limit: number;
@@ -62,7 +62,7 @@ function eventRow(event: JsonObject): string[] {
   const message = stringIn(event, 'message');
   return [
     stringIn(event, 'id'),
-    stringIn(event, 'time').replace(/\.\d+Z$/, 'Z'),
+    toSeconds(stringIn(event, 'time')),
     stringIn(event, 'severity'),
     'reason' in event ? `${message}. ${stringIn(event, 'reason')}` : message,
   ];

@@ -2,7 +2,6 @@ import { type JsonObject, objectsIn, parseObject, stringIn } from '../../kernel/
 import { CliError } from '../exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
 import type { HttpCaller } from './http-caller.ts';
-import type { HttpResponse } from './http-exchange.ts';
 
 const MEMBERS = '/v1/prophet/members';
 
@@ -26,6 +25,17 @@ export class Api {
       return typeof warning === 'string' ? warning : undefined;
     } catch {
       return undefined; // The warning is an extra, and a proxy may not expose this route.
+    }
+  }
+
+  /** The security settings of all nodes. Undefined if the node does not report them. */
+  async authStatus(): Promise<JsonObject | undefined> {
+    try {
+      const { status, body } = await this.#caller.followUp('/v1/auth/status');
+      const json = parseObject(Buffer.from(body).toString('utf8'));
+      return status === 200 && 'nodes' in json ? json : undefined;
+    } catch {
+      return undefined; // Like the TLS warning, this is an extra.
     }
   }
 
@@ -86,10 +96,14 @@ export class Api {
     await this.#caller.call({ method, path: `${path}?${query}`, isIdempotent: true });
   }
 
-  async #json(request: ApiRequest): Promise<JsonObject> {
-    const response: HttpResponse = await this.#caller.call(request);
-    return decode(() => parseObject(Buffer.from(response.body).toString('utf8')));
+  #json(request: ApiRequest): Promise<JsonObject> {
+    return callJson(this.#caller, request);
   }
+}
+
+export async function callJson(caller: HttpCaller, request: ApiRequest): Promise<JsonObject> {
+  const { body } = await caller.call(request);
+  return decode(() => parseObject(Buffer.from(body).toString('utf8')));
 }
 
 /**

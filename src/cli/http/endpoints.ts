@@ -1,5 +1,7 @@
 // The nodes that a command contacts. Any node serves any request, so a list only provides failover.
 
+import type { KeyPair } from '../../tls/pem.ts';
+import type { Current } from '../credentials.ts';
 import { CliError } from '../exit-codes.ts';
 
 /** All nodes of the default local cluster, so that commands work while one is down. */
@@ -8,11 +10,17 @@ export const DEFAULT_ENDPOINTS =
 
 const ENDPOINTS_MAX = 64;
 
-export interface Target {
-  /** URLs. With `ca`, all are https. */
+export interface Target extends Security {
+  /** URLs. With any field of `Security`, all are https. */
   readonly endpoints: readonly string[];
+}
+
+/** How a command verifies the nodes and authenticates to them. */
+export interface Security {
   /** The authorities to trust for https, in PEM. Default: those of Node. */
   readonly ca?: string | undefined;
+  readonly keyPair?: Current<KeyPair> | undefined;
+  readonly token?: Current<string> | undefined;
 }
 
 /**

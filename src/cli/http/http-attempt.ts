@@ -2,6 +2,7 @@
 
 import { type ErrorCode, isErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import type { Security } from './endpoints.ts';
 import { exchange, type HttpResponse, NotConnectedError } from './http-exchange.ts';
 
 /** Extra time to receive the node's own timeout error, which is more informative than ours. */
@@ -17,9 +18,8 @@ export interface ApiRequest {
   readonly isIdempotent?: boolean;
 }
 
-export interface Attempt {
+export interface Attempt extends Security {
   readonly endpoint: string;
-  readonly ca?: string | undefined;
   /** Measured from the most recently received part of the response. */
   readonly timeoutMs: number;
   /** The limit for the entire attempt, regardless of progress. */
@@ -35,7 +35,7 @@ export interface Failure {
 
 export async function attempt(
   request: ApiRequest,
-  { endpoint, ca, timeoutMs, totalMs }: Attempt,
+  { endpoint, timeoutMs, totalMs, ...security }: Attempt,
 ): Promise<HttpResponse | Failure> {
   const isRead = request.method === 'GET';
   const endsAt = performance.now() + Math.max(timeoutMs, totalMs);
@@ -48,7 +48,7 @@ export async function attempt(
       method: request.method,
       headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
       ...(request.body !== undefined && { body: request.body }),
-      ca,
+      ...security,
       signal: controller.signal,
       onProgress: () => {
         clearTimeout(timer);

@@ -3,7 +3,7 @@
 // connection was never established.
 
 import { MatrixError } from '../../kernel/errors.ts';
-import { type Target, unreachableRemedy } from './endpoints.ts';
+import { type Security, type Target, unreachableRemedy } from './endpoints.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
 import { exchange, type HttpResponse } from './http-exchange.ts';
 
@@ -13,12 +13,13 @@ const FOLLOW_UP_MS_MAX = 2_000;
 
 export class HttpCaller {
   readonly #endpoints: readonly string[];
-  readonly #ca: string | undefined;
+  readonly #security: Security;
   readonly #timeoutMs: number;
   #lastResponder: string | undefined;
 
   constructor(options: Target & { readonly timeoutMs: number }) {
-    this.#ca = options.ca;
+    const { ca, keyPair, token } = options;
+    this.#security = { ca, keyPair, token };
     this.#endpoints = options.endpoints;
     this.#timeoutMs = options.timeoutMs;
   }
@@ -34,7 +35,7 @@ export class HttpCaller {
         const isLast = endpoint === this.#endpoints.at(-1);
         const totalMs = deadline - performance.now();
         const timeoutMs = attemptTime(totalMs, request, isLast);
-        const result = await attempt(request, { endpoint, ca: this.#ca, timeoutMs, totalMs });
+        const result = await attempt(request, { endpoint, ...this.#security, timeoutMs, totalMs });
         if ('status' in result) {
           this.#lastResponder = endpoint;
           return result;
@@ -60,7 +61,7 @@ export class HttpCaller {
   async followUp(path: string): Promise<HttpResponse> {
     const signal = AbortSignal.timeout(Math.min(this.#timeoutMs, FOLLOW_UP_MS_MAX));
     const endpoint = this.#lastResponder ?? this.#endpoints[0];
-    return await exchange(`${endpoint}${path}`, { method: 'GET', ca: this.#ca, signal });
+    return await exchange(`${endpoint}${path}`, { method: 'GET', ...this.#security, signal });
   }
 
   #unreachableError(failures: readonly Failure[]): MatrixError {

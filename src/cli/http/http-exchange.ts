@@ -1,14 +1,16 @@
 // Sends one HTTP request and reads the complete response. `fetch` follows redirects and Node's
 // proxy settings, but takes no certificate authority and rejects ports such as 10080. Those
 // requests use `node:http` on a connection that is opened first, so that its failure proves that
-// nothing was sent.
+// nothing was sent. So do requests with credentials, which must never follow a redirect.
 
 import { request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
+import { assert } from '../../kernel/assert.ts';
 import { SystemClock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { connectPlain } from '../../wire/tcp/connector.ts';
 import { trustOnly, verifyingConnector } from '../../wire/tcp/server-trust.ts';
+import type { Security } from './endpoints.ts';
 
 const CONNECT_MS_MAX = 10_000;
 /**
@@ -24,12 +26,10 @@ export interface HttpResponse {
   readonly body: Uint8Array;
 }
 
-export interface HttpRequest {
+export interface HttpRequest extends Security {
   readonly method: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** The authorities to trust for an https URL, in PEM. Default: those of Node. */
-  readonly ca?: string | undefined;
   /** An aborted exchange fails with the signal's reason. */
   readonly signal: AbortSignal;
   /** Called whenever a part of the body has arrived. */
@@ -44,7 +44,9 @@ export class NotConnectedError extends Error {
 /** Throws a NotConnectedError, the signal's reason, or the error that broke the connection. */
 export async function exchange(address: string, request: HttpRequest): Promise<HttpResponse> {
   const url = new URL(address);
-  if (request.ca !== undefined) return await exchangeDirectly(url, request);
+  const { ca, keyPair, token } = request;
+  assert(token === undefined || url.protocol === 'https:', 'A token requires TLS');
+  if ((ca ?? keyPair ?? token) !== undefined) return await exchangeDirectly(url, request);
   let response: Response;
   try {
     response = await fetch(url, request);
@@ -90,8 +92,11 @@ async function toFetchFailure(
   return isUntrusted ? new NotConnectedError(`TLS failed: ${code}`, { cause }) : cause;
 }
 
-function exchangeDirectly(url: URL, request: HttpRequest): Promise<HttpResponse> {
-  return withConnection(url, { request, use: (socket) => send(socket, { url, request }) });
+async function exchangeDirectly(url: URL, given: HttpRequest): Promise<HttpResponse> {
+  const token = await given.token?.();
+  const headers = { ...given.headers, ...(token && { authorization: `Bearer ${token}` }) };
+  const request = { ...given, headers };
+  return await withConnection(url, { request, use: (socket) => send(socket, { url, request }) });
 }
 
 async function withConnection<Result>(
@@ -103,7 +108,7 @@ async function withConnection<Result>(
   request.signal.throwIfAborted();
   request.signal.addEventListener('abort', close);
   try {
-    const socket = await connect(url, { ca: request.ca, connection });
+    const socket = await connect(url, { request, connection });
     return await use(socket);
   } catch (error) {
     throw request.signal.aborted ? request.signal.reason : error;
@@ -115,12 +120,14 @@ async function withConnection<Result>(
 
 async function connect(
   url: URL,
-  { ca, connection }: { readonly ca: string | undefined; readonly connection: AbortController },
+  { request, connection }: { readonly request: HttpRequest; readonly connection: AbortController },
 ): Promise<Socket> {
   const isTls = url.protocol === 'https:';
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const port = Number(url.port || (isTls ? 443 : 80));
-  const connector = isTls ? verifyingConnector(trustOnly(ca), new SystemClock()) : connectPlain;
+  const connector = isTls
+    ? verifyingConnector(trustOnly(request.ca, await request.keyPair?.()), new SystemClock())
+    : connectPlain;
   const timer = setTimeout(() => connection.abort(), CONNECT_MS_MAX);
   try {
     return await connector({ host, port }, connection.signal);

@@ -44,6 +44,8 @@ export interface LocalCluster {
   readonly isJoining?: boolean;
   /** All nodes require TLS. */
   readonly isTls?: boolean;
+  /** All nodes authenticate their clients. Implies `isTls`. */
+  readonly isAuth?: boolean;
 }
 
 /** The requested settings. An undefined setting keeps its stored value or gets the default. */
@@ -52,6 +54,7 @@ export interface ClusterRequest {
   readonly port?: number | undefined;
   readonly shardCapacityBytes?: number | undefined;
   readonly isTls?: boolean | undefined;
+  readonly isAuth?: boolean | undefined;
 }
 
 export const CLUSTER_DEFAULTS = { nodes: 4, port: 8080, shardCapacityBytes: 64 * 2 ** 20 } as const;
@@ -95,8 +98,22 @@ export function planCluster(
     nodes,
     prophetMembers: existing === undefined ? founderNamesOf(nodes) : existing.prophetMembers,
     ...(existing?.isJoining === true && { isJoining: true }),
-    ...((request.isTls ?? existing?.isTls) === true && { isTls: true }),
+    ...planSecurity(request, existing),
   };
+}
+
+function planSecurity(
+  request: ClusterRequest,
+  existing: LocalCluster | undefined,
+): Pick<LocalCluster, 'isTls' | 'isAuth'> {
+  if ((request.isAuth ?? existing?.isAuth) !== true) {
+    return (request.isTls ?? existing?.isTls) === true ? { isTls: true } : {};
+  }
+  if (request.isTls !== false) return { isTls: true, isAuth: true };
+  throw new CliError(
+    'usage',
+    'Authentication requires TLS: omit --no-tls, or use it with --no-auth',
+  );
 }
 
 /** The nodes that `--initial-prophet` lists. */
@@ -117,7 +134,7 @@ export function replaceCluster(
     nodes: request.nodes ?? former?.nodes.length,
     port: request.port ?? former?.nodes[0]?.httpPort,
     shardCapacityBytes: request.shardCapacityBytes ?? former?.shardCapacityBytes,
-    isTls: request.isTls ?? former?.isTls,
+    ...planSecurity(request, former),
   };
   return planCluster(kept, undefined);
 }
@@ -198,6 +215,7 @@ function decodeCluster(json: JsonObject): LocalCluster {
     prophetMembers: prophetMembersIn(json),
     ...joinIn(json),
     ...(json['tls'] !== undefined && booleanIn(json, 'tls') && { isTls: true }),
+    ...(json['auth'] !== undefined && booleanIn(json, 'auth') && { isTls: true, isAuth: true }),
   };
 }
 
@@ -261,6 +279,7 @@ function encodeCluster(cluster: LocalCluster) {
     prophetMembers: cluster.prophetMembers,
     join: cluster.isJoining,
     tls: cluster.isTls,
+    auth: cluster.isAuth,
     nodes: cluster.nodes.map(({ name, httpPort, peerPort, isProphet, isJoining }) => ({
       name,
       httpPort,

@@ -67,7 +67,7 @@ function describeNodes(supervisor: Supervisor): Promise<readonly NodeDescription
     supervisor.cluster.nodes.map(async (node) => {
       const pid = supervisor.pidOf(node.name);
       const state =
-        pid === undefined ? supervisor.stateOf(node.name) : await probeNode(node, supervisor.ca);
+        pid === undefined ? supervisor.stateOf(node.name) : await probeNode(node, supervisor.tls);
       return describeNode(node, { state, pid, isTls: supervisor.cluster.isTls });
     }),
   );

@@ -30,6 +30,14 @@ export function authorityDirectoryOf(directory: string): string {
   return join(directory, 'tls');
 }
 
+/** The `--tls-dir` for commands. With authentication, it holds an admin certificate. */
+export function clientDirectoryOf(
+  directory: string,
+  { isAuth }: Pick<LocalCluster, 'isAuth'>,
+): string {
+  return isAuth === true ? tlsDirectoryOf(directory, 'admin') : authorityDirectoryOf(directory);
+}
+
 export function tlsDirectoryOf(directory: string, name: string): string {
   return join(authorityDirectoryOf(directory), name);
 }

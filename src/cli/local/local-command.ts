@@ -26,6 +26,7 @@ interface LocalOptions extends GlobalOptions {
   readonly port?: number;
   readonly shardCapacity?: number;
   readonly tls?: boolean;
+  readonly auth?: boolean;
   readonly reset?: boolean;
   readonly force?: boolean;
   readonly fresh?: boolean;
@@ -58,6 +59,8 @@ export function addLocalCommand(program: Command, context: CommandContext): void
     )
     .option('--tls', 'require TLS, with an authority and certificates in DIR/tls')
     .option('--no-tls', 'return to plain text')
+    .option('--auth', 'require credentials, with an admin certificate for mkv; implies --tls')
+    .option('--no-auth', 'allow everything without credentials')
     .option('--reset', 'delete all data first, but keep the stored options')
     .addHelpText('after', LOCAL_HELP)
     .configureHelp(LOCAL_HELP_STYLE)
@@ -93,14 +96,15 @@ const RESTART = 'stop nodes and start them again';
 const FRESH = 'delete the data of one drained node, so that it joins as a new store';
 
 const LOCAL_HELP = `
-The directory keeps the data and the options, so later starts need no options. --port, --tls and
---shard-capacity can change at any start. --nodes can only increase, and the added nodes only hold
-data. --reset deletes all data, allows any --nodes, and keeps the options that you do not specify.
+The directory keeps the data and the options, so later starts need no options. --port, --tls, --auth
+and --shard-capacity can change at any start. --nodes can only increase, and the added nodes only
+hold data. --reset deletes all data, allows any --nodes, and keeps the options that you do not specify.
 
 Examples:
   mkv local                              four nodes, HTTP on 8080 to 8083
   mkv local --shard-capacity 1KiB        watch shards split
   mkv local --tls                        encrypt all connections
+  mkv local --auth                       also require credentials
   mkv local --dir /tmp/a --port 9180     run a second cluster
   mkv local stop node3 --force           in another terminal: simulate a crash
   mkv local start node3
@@ -144,6 +148,7 @@ async function startLocal(options: LocalOptions, { terminal }: CommandContext): 
     port: options.port,
     shardCapacityBytes: options.shardCapacity,
     isTls: options.tls,
+    isAuth: options.auth,
     isReset: options.reset === true,
   };
   try {

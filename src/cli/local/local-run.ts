@@ -76,7 +76,7 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
   const run = await prepare(request, ports.terminal);
   const { cluster, directory } = run;
   const note = (line: string): void => ports.terminal.note(line);
-  const ca = cluster.isTls ? await provideCertificates(directory, { cluster, note }) : undefined;
+  const tls = cluster.isTls ? await provideCertificates(directory, { cluster, note }) : undefined;
   const progress: Progress = { isReady: false, failure: undefined };
   const shutdown = new AbortController();
   const failed = new AbortController();
@@ -96,7 +96,7 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
     if (progress.isReady) ports.terminal.note(`${node.name} has started (pid ${pid})`);
   };
   const { program } = ports;
-  const supervisor = new Supervisor({ cluster, directory, ca, program, onStart, onExit });
+  const supervisor = new Supervisor({ cluster, directory, tls, program, onStart, onExit });
   const control = await openControl(directory, (request: JsonObject) =>
     handleControl(request, { supervisor, shutDown: () => shutdown.abort() }),
   );
@@ -175,7 +175,7 @@ async function waitForStart(
   };
   const isReady = await waitUntilReady(supervisor.cluster.nodes, {
     signal: stop,
-    ca: supervisor.ca,
+    tls: supervisor.tls,
     isGone: ({ name }) => supervisor.isOut(name),
     onProgress,
   });

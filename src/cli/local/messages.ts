@@ -5,7 +5,12 @@ import { join } from 'node:path';
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { formatTable } from '../output/table.ts';
 import { CLUSTER_DEFAULTS, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
-import { authorityDirectoryOf, DEFAULT_DIRECTORY, dataDirectoryOf } from './directory.ts';
+import {
+  authorityDirectoryOf,
+  clientDirectoryOf,
+  DEFAULT_DIRECTORY,
+  dataDirectoryOf,
+} from './directory.ts';
 import {
   describeExit,
   hasUnusableDisk,
@@ -54,6 +59,7 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
     '',
     `Web console: ${strong(`${httpAddress(cluster, pidOf)}/console/`)}`,
     ...(cluster.isTls === true ? browserAdvice(directory) : []),
+    ...(cluster.isAuth === true ? signInAdvice(run) : []),
     '',
     `Shards split above ${capacity}. Data and logs: ${directory}/node*`,
     '',
@@ -72,6 +78,26 @@ function browserAdvice(directory: string): readonly string[] {
   ];
 }
 
+function signInAdvice({ cluster, directory }: LocalRun): readonly string[] {
+  const mkv = `  npx mkv${endpointFlag(cluster, directory)}`;
+  return [
+    '',
+    `Authentication is on. mkv uses the admin certificate in ${clientDirectoryOf(directory, cluster)}.`,
+    'The console needs a token:',
+    `${mkv} user add me --admin --read '' --write ''`,
+    `${mkv} token create me`,
+  ];
+}
+
+function curlCommand({ cluster, directory }: Omit<LocalRun, 'isNew'>): string {
+  if (cluster.isTls !== true) return 'curl';
+  const curl = `curl --cacert ${authorityFileOf(directory)}`;
+  if (cluster.isAuth !== true) return curl;
+  const file = (name: string): string =>
+    shellWord(join(clientDirectoryOf(directory, cluster), name));
+  return `${curl} --cert ${file('tls.crt')} --key ${file('tls.key')}`;
+}
+
 function authorityFileOf(directory: string): string {
   return shellWord(join(authorityDirectoryOf(directory), 'ca.crt'));
 }
@@ -83,7 +109,7 @@ function commandsToTry(
   const mkv = `  npx mkv${endpointFlag(cluster, directory)}`;
   const last = cluster.nodes.findLast(({ name }) => pidOf(name) !== undefined)?.name ?? 'node0';
   const stop = `  npx mkv local stop ${last}${directoryFlag(directory)}`;
-  const curl = cluster.isTls === true ? `curl --cacert ${authorityFileOf(directory)}` : 'curl';
+  const curl = curlCommand({ cluster, directory });
   return [
     [`${mkv} set greeting hello`, 'write a key'],
     [`${mkv} get greeting`, 'read it, from any node'],
@@ -151,9 +177,11 @@ function httpAddress({ nodes, isTls }: LocalCluster, pidOf: ReadyDetails['pidOf'
 }
 
 /** Empty for the cluster that commands find by default. */
-function endpointFlag({ nodes, isTls }: LocalCluster, directory: string): string {
+function endpointFlag(cluster: LocalCluster, directory: string): string {
+  const { nodes, isTls } = cluster;
   if (directory === DEFAULT_DIRECTORY) return '';
   const endpoints = nodes.slice(0, 2).map((node) => httpAddressOf(node, isTls));
-  const trust = isTls === true ? ` --tls-dir ${shellWord(authorityDirectoryOf(directory))}` : '';
+  const trust =
+    isTls === true ? ` --tls-dir ${shellWord(clientDirectoryOf(directory, cluster))}` : '';
   return ` -e ${endpoints.join(',')}${trust}`;
 }

@@ -95,7 +95,7 @@ async function awaitStart(
   const lacksQuorum = describeMissingQuorum(supervisor) !== '';
   const isReady = await waitUntilReady([node], {
     signal: AbortSignal.timeout(lacksQuorum ? NO_QUORUM_WAIT_MS : READY_WAIT_MS),
-    ca: supervisor.ca,
+    tls: supervisor.tls,
     isGone: () => !supervisor.isRunning(node.name),
     onProgress: (problem) => {
       missing = problem;

@@ -68,7 +68,8 @@ function nodeFlags({ cluster, node, directory }: Omit<NodeProcessOptions, 'progr
   const pairs = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
   // The founders need it too: with empty disks, they could start a second cluster.
   const join = [cluster, ...cluster.nodes].some(({ isJoining }) => isJoining) ? ['--join'] : [];
-  return [...pairs, ...join, '--exit-with-parent'];
+  const auth = cluster.isAuth === true ? ['--auth'] : [];
+  return [...pairs, ...join, ...auth, '--exit-with-parent'];
 }
 
 export class NodeProcess {

@@ -3,6 +3,7 @@
 
 import { isObject } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
+import type { Security } from '../http/endpoints.ts';
 import { exchange } from '../http/http-exchange.ts';
 import type { LocalNode } from './cluster-file.ts';
 import { LOCAL_HOST } from './ports.ts';
@@ -15,8 +16,8 @@ const REASON_LENGTH_MAX = 80;
 interface Probe {
   /** Cancels the wait. */
   readonly signal: AbortSignal;
-  /** The cluster's authority in PEM, if it uses TLS. */
-  readonly ca?: string | undefined;
+  /** Undefined for plain text. */
+  readonly tls?: Security | undefined;
 }
 
 export interface Waiting extends Probe {
@@ -117,21 +118,21 @@ async function clusterProblem(nodes: readonly LocalNode[], probe: Probe): Promis
 /** Returns the state of one node for `status`. */
 export async function probeNode(
   node: LocalNode,
-  ca: string | undefined,
+  tls: Security | undefined,
 ): Promise<'ready' | 'not ready' | 'no answer'> {
-  const response = await ask(node, { path: '/readyz', ca, signal: new AbortController().signal });
+  const response = await ask(node, { path: '/readyz', tls, signal: new AbortController().signal });
   if (response === undefined) return 'no answer';
   return response.status === 200 ? 'ready' : 'not ready';
 }
 
 async function ask(
   node: LocalNode,
-  { path, ca, signal }: Probe & { readonly path: string },
+  { path, tls, signal }: Probe & { readonly path: string },
 ): Promise<{ status: number; text: string } | undefined> {
-  const url = `${httpAddressOf(node, ca !== undefined)}${path}`;
+  const url = `${httpAddressOf(node, tls !== undefined)}${path}`;
   try {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_MS_MAX)]);
-    const { status, body } = await exchange(url, { method: 'GET', ca, signal: limit });
+    const { status, body } = await exchange(url, { method: 'GET', ...tls, signal: limit });
     return { status, text: Buffer.from(body).toString('utf8') };
   } catch {
     return undefined; // The node is not listening yet or is too slow, so it is not ready.

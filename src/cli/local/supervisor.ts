@@ -3,6 +3,7 @@
 
 import { rm } from 'node:fs/promises';
 import { CliError } from '../exit-codes.ts';
+import type { Security } from '../http/endpoints.ts';
 import type { LocalCluster, LocalNode } from './cluster-file.ts';
 import { deleteData, runFileOf } from './directory.ts';
 import { leftBehindText } from './messages.ts';
@@ -20,8 +21,8 @@ export const STOP_GRACE_MS = 10_000;
 export interface SupervisorOptions {
   readonly cluster: LocalCluster;
   readonly directory: string;
-  /** The cluster's authority in PEM, if it uses TLS. */
-  readonly ca?: string | undefined;
+  /** Undefined for plain text. */
+  readonly tls?: Security | undefined;
   /** The program that each node runs. */
   readonly program: string;
   /** Called once for each process that was started. */
@@ -49,8 +50,8 @@ export class Supervisor {
     return this.#options.cluster;
   }
 
-  get ca(): string | undefined {
-    return this.#options.ca;
+  get tls(): Security | undefined {
+    return this.#options.tls;
   }
 
   get directory(): string {

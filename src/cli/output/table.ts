@@ -35,6 +35,11 @@ export function formatTable(
   return lines.map((line) => `${line.trimEnd()}\n`).join('');
 }
 
+/** Drops the milliseconds of an ISO time. */
+export function toSeconds(time: string): string {
+  return time.replace(/\.\d+Z$/, 'Z');
+}
+
 /** Replaces control characters, so that a key or address cannot break the table or the terminal. */
 function oneLine(text: string): string {
   const clean = text.replaceAll(/\p{Cc}/gu, '\ufffd');

@@ -2,7 +2,7 @@
 // may retry a write, but its session deduplicates the attempts, so each call is one operation from
 // invocation to final result. Broken sessions would show up in the history.
 
-import { type Client, type ClientOptions, connect } from '../../client/connect.ts';
+import { type Client, connect } from '../../client/connect.ts';
 import { keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
 import type {
   CheckedCall,
@@ -11,6 +11,8 @@ import type {
   CheckedScan,
 } from '../../verify/checked-node.ts';
 import type { Result } from '../../verify/history.ts';
+import type { Security } from '../http/endpoints.ts';
+import { toClientOptions } from '../key-client.ts';
 
 /** The node's name in the output. */
 export function nameOf(endpoint: string): string {
@@ -29,10 +31,11 @@ export class ClientNode implements CheckedNode {
   /** Throws if the node does not respond. */
   static async open(
     endpoint: string,
-    options: Pick<ClientOptions, 'timeoutMs' | 'tls'>,
+    { timeoutMs, ...security }: Security & { readonly timeoutMs: number },
   ): Promise<ClientNode> {
     const alone = { discover: false, waitForReady: false } as const;
-    const kv = await connect({ endpoints: [endpoint], ...options, ...alone });
+    const options = toClientOptions({ endpoints: [endpoint], ...security });
+    const kv = await connect({ ...options, timeoutMs, ...alone });
     return new ClientNode(nameOf(endpoint), kv);
   }
 

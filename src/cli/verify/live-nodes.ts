@@ -10,8 +10,9 @@ import type { Random } from '../../kernel/random.ts';
 import type { CheckedNode, NodeSource } from '../../verify/checked-node.ts';
 import { CliError } from '../exit-codes.ts';
 import { Api, decode } from '../http/api.ts';
-import { isHttps, type Target } from '../http/endpoints.ts';
+import { isHttps, type Security, type Target } from '../http/endpoints.ts';
 import { HttpCaller } from '../http/http-caller.ts';
+import { toClientOptions } from '../key-client.ts';
 import { ClientNode, nameOf } from './client-node.ts';
 
 const NODES_MAX = 64;
@@ -50,20 +51,20 @@ export class LiveNodes implements NodeSource {
   readonly #members: Member[] = [];
   readonly #timeoutMs: number;
   /** Undefined for plain text. It applies to discovered nodes too. */
-  readonly #tls: Pick<Target, 'ca'> | undefined;
+  readonly #tls: Security | undefined;
 
-  private constructor(clusterId: string, { endpoints, ca, timeoutMs }: FindNodes) {
+  private constructor(clusterId: string, { endpoints, ca, keyPair, token, timeoutMs }: FindNodes) {
     this.clusterId = clusterId;
     this.#timeoutMs = timeoutMs;
-    this.#tls = endpoints.some(isHttps) ? { ca } : undefined;
+    this.#tls = endpoints.some(isHttps) ? { ca, keyPair, token } : undefined;
   }
 
   /** Throws if no node responds, or if the addresses belong to different clusters. */
   static async find(request: FindNodes): Promise<LiveNodes> {
-    const { endpoints, ca, isExplicit } = request;
+    const { endpoints, isExplicit } = request;
     const cluster = await new Api(new HttpCaller(request)).cluster();
     const clusterId = decode(() => stringIn(cluster, 'clusterId'));
-    const found = await Promise.all(endpoints.map((endpoint) => probeClusterId(endpoint, { ca })));
+    const found = await Promise.all(endpoints.map((endpoint) => probeClusterId(endpoint, request)));
     const members = endpoints.filter((endpoint, index) => {
       const other = found[index];
       if (isExplicit && other !== undefined && other !== clusterId) {
@@ -87,7 +88,7 @@ export class LiveNodes implements NodeSource {
   /** Returns a client for work outside the test. It uses any node that responds. */
   connect(): Promise<Client> {
     const endpoints = this.#known().map(({ endpoint }) => endpoint);
-    return connect({ endpoints, tls: this.#tls, timeoutMs: this.#timeoutMs });
+    return connect({ ...toClientOptions({ endpoints, ...this.#tls }), timeoutMs: this.#timeoutMs });
   }
 
   async close(): Promise<void> {
@@ -120,7 +121,7 @@ export class LiveNodes implements NodeSource {
   async #connectTo(member: Member): Promise<void> {
     if ((await probeClusterId(member.endpoint, { ...this.#tls })) !== this.clusterId) return;
     try {
-      member.node = await ClientNode.open(member.endpoint, { timeoutMs: PROBE_MS, tls: this.#tls });
+      member.node = await ClientNode.open(member.endpoint, { timeoutMs: PROBE_MS, ...this.#tls });
     } catch (error) {
       member.lastError = MatrixError.from(error).text;
     }
@@ -181,12 +182,9 @@ function allGone(clusterId: string): MatrixError {
 }
 
 /** Returns the cluster id that an address reports, or undefined if it reports none. */
-async function probeClusterId(
-  endpoint: string,
-  { ca }: Pick<Target, 'ca'>,
-): Promise<string | undefined> {
+async function probeClusterId(endpoint: string, security: Security): Promise<string | undefined> {
   try {
-    const caller = new HttpCaller({ endpoints: [endpoint], ca, timeoutMs: PROBE_MS });
+    const caller = new HttpCaller({ ...security, endpoints: [endpoint], timeoutMs: PROBE_MS });
     const cluster = await new Api(caller).cluster();
     return decode(() => stringIn(cluster, 'clusterId'));
   } catch (error) {

@@ -3,6 +3,7 @@
 
 import type { Client } from '../../client/connect.ts';
 import type { Clock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import { counted, formatDuration } from '../../kernel/quantity.ts';
 import { type Random, SeededRandom } from '../../kernel/random.ts';
 import { Availability } from '../../verify/availability.ts';
@@ -46,12 +47,24 @@ export async function verifyLive(request: LiveRequest, ports: LivePorts): Promis
   let history: HistoryOutput | undefined;
   try {
     kv = await nodes.connect();
+    await checkPermissions(kv, prefixOf(runId));
     if (request.historyPath !== undefined) history = await HistoryOutput.open(request.historyPath);
     const outcome = await new LiveRun({ request, ports, nodes, kv, runId, history }).run();
     await history?.close();
     return { ...outcome, historyFailure: history?.failure };
   } finally {
     await Promise.all([history?.close(), kv?.close(), nodes.close()]);
+  }
+}
+
+/** A run in which every call is denied verifies nothing. Other failures are part of the test. */
+async function checkPermissions(kv: Client, prefix: string): Promise<void> {
+  const call = { timeoutMs: CALL_MS_MAX };
+  for (const result of await Promise.allSettled([kv.get(prefix, call), kv.delete(prefix, call)])) {
+    if (result.status === 'fulfilled') continue;
+    const { code, text } = MatrixError.from(result.reason);
+    if (code !== 'PERMISSION_DENIED') continue;
+    throw new MatrixError(code, `${text}. A run needs monitor, and read and write on mkv-verify/`);
   }
 }
 

@@ -66,7 +66,7 @@ operation, including the client library's retries.
 
 The keys start with mkv-verify/RUN/, where RUN is a random id, so a run touches neither your keys nor
 those of another run. It exercises only the shards that hold its keys, and deletes the keys at the
-end, also after Ctrl-C.
+end, also after Ctrl-C. With authentication, it needs monitor, and read and write on mkv-verify/.
 
 After a violation, the history and an HTML report of the conflicting operations are written to the
 current directory, or to --history and --report. A passing run shows only that no violation was seen.

@@ -1,0 +1,86 @@
+// Permissions on the command line, in the JSON of the HTTP API, and in tables.
+
+import { type Command, InvalidArgumentError } from 'commander';
+import { nameProblem, type Permission } from '../../auth/policy.ts';
+import { compareBytes, describeBytes, utf8 } from '../../kernel/bytes.ts';
+import { type JsonObject, objectsIn, stringIn } from '../../kernel/json-reader.ts';
+import { bytesFromJson, bytesToJson } from '../output/byte-json.ts';
+
+export interface PermissionOptions {
+  readonly read?: readonly string[];
+  readonly write?: readonly string[];
+  readonly monitor?: boolean;
+  readonly admin?: boolean;
+}
+
+export const PERMISSION_HELP = `
+A prefix is UTF-8 text without escapes or wildcards, and '' covers all keys. For a binary prefix, use
+the HTTP API. write does not imply read. admin implies monitor, but neither read nor write.`;
+
+export function addPermissionOptions(command: Command): Command {
+  return command
+    .option('--read <prefix>', 'get, scan and count the keys with this prefix (repeatable)', append)
+    .option('--write <prefix>', 'set and delete the keys with this prefix (repeatable)', append)
+    .option('--monitor', 'see the status, stores, shards, events and metrics')
+    .option('--admin', 'manage stores, shards, Prophet, users, roles and tokens');
+}
+
+export function append(text: string, known: readonly string[] = []): readonly string[] {
+  return [...new Set([...known, text])];
+}
+
+/** Parses the name of a user or a role. */
+export function toName(text: string): string {
+  const problem = nameProblem(text);
+  if (problem === undefined) return text;
+  throw new InvalidArgumentError(`The name ${problem}.`);
+}
+
+export function permissionsOf(options: PermissionOptions): readonly Permission[] {
+  return [
+    ...(['read', 'write'] as const).flatMap((type) =>
+      (options[type] ?? []).map((prefix) => ({ type, prefix: utf8(prefix) })),
+    ),
+    ...(['monitor', 'admin'] as const).filter((type) => options[type]).map((type) => ({ type })),
+  ];
+}
+
+export function permissionToJson(permission: Permission): JsonObject {
+  if (!('prefix' in permission)) return permission;
+  return { type: permission.type, ...bytesToJson({ prefix: permission.prefix }) };
+}
+
+/** Reads the field `permissions`, and skips the types of newer releases. */
+export function permissionsIn(owner: JsonObject): readonly Permission[] {
+  return objectsIn(owner, 'permissions').flatMap((json): Permission[] => {
+    const type = stringIn(json, 'type');
+    if (type === 'monitor' || type === 'admin') return [{ type }];
+    if (type !== 'read' && type !== 'write') return [];
+    return [{ type, prefix: bytesFromJson(stringIn(json, 'prefix'), json['encoding']) }];
+  });
+}
+
+/** Whether `granted` allows everything that `wanted` does. */
+export function covers(granted: Permission, wanted: Permission): boolean {
+  if (granted.type !== wanted.type) return granted.type === 'admin' && wanted.type === 'monitor';
+  if (!('prefix' in granted && 'prefix' in wanted)) return true;
+  return compareBytes(wanted.prefix.subarray(0, granted.prefix.length), granted.prefix) === 0;
+}
+
+/** For example `read "shop/", monitor`. */
+export function describePermissions(permissions: readonly Permission[]): string {
+  return permissions.map(describePermission).join(', ');
+}
+
+function describePermission(permission: Permission): string {
+  if (!('prefix' in permission)) return permission.type;
+  const { type, prefix } = permission;
+  return `${type} ${prefix.length === 0 ? '(all keys)' : describeBytes(prefix)}`;
+}
+
+/** Other tools take patterns, and a literal `*` would silently grant nothing useful. */
+export function wildcardWarning({ read = [], write = [] }: PermissionOptions): string | undefined {
+  const pattern = [...read, ...write].find((prefix) => prefix.endsWith('*'));
+  if (pattern === undefined) return undefined;
+  return `Warning: the * in ${JSON.stringify(pattern)} is not a wildcard. A prefix already covers all keys that start with it`;
+}

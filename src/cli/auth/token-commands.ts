@@ -1,0 +1,165 @@
+// `mkv token`: creates, lists and revokes API tokens.
+
+import { type FileHandle, open, rm } from 'node:fs/promises';
+import { type Command, InvalidArgumentError } from 'commander';
+import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
+import { parseDuration } from '../../kernel/quantity.ts';
+import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { decode } from '../http/api.ts';
+import { formatTable, toSeconds } from '../output/table.ts';
+import { authApiOf } from './auth-api.ts';
+import { reportChange, warnOfPendingNodes } from './change-report.ts';
+import { toName } from './permissions.ts';
+
+interface CreateOptions extends GlobalOptions {
+  /** Seconds. */
+  readonly ttl?: number;
+  readonly description?: string;
+  readonly file?: string;
+}
+
+const DAY_SECONDS = 86_400;
+
+const HELP = `
+A token has the permissions of its user. The cluster stores only a hash, so the secret is shown once.
+To rotate a token, create a new one, give it to the application, and revoke the old one.
+
+Examples:
+  mkv token create alice --file alice.token
+  mkv --token-file alice.token whoami
+  mkv token create alice --ttl 8h --description console
+  mkv token list alice
+  mkv token revoke 3f9c0a1b2d4e5f60`;
+
+export function addTokenCommands(program: Command, context: CommandContext): void {
+  const token = program
+    .command('token')
+    .description('list, create or revoke API tokens')
+    .addHelpText('afterAll', HELP)
+    .action((_options: unknown, command: Command) =>
+      runList(undefined, command.optsWithGlobals(), context),
+    );
+  token
+    .command('list')
+    .description('list the tokens, without their secrets')
+    .argument('[user]', 'list only the tokens of this user', toName)
+    .action((user: string | undefined, _options: unknown, command: Command) =>
+      runList(user, command.optsWithGlobals(), context),
+    );
+  token
+    .command('create')
+    .description('create a token and print its secret')
+    .argument('<user>', 'an existing user', toName)
+    .option('--ttl <time>', 'lifetime, such as 30m, 8h or 365d (default: 90d)', toTtlSeconds)
+    .option('--description <text>', 'what the token is for')
+    .option('--file <file>', 'write the secret to a new file that only you can read')
+    .action((user: string, _options: unknown, command: Command) =>
+      runCreate(user, command.optsWithGlobals(), context),
+    );
+  token
+    .command('revoke')
+    .description('revoke a token, also on open connections')
+    .argument('<id>', 'the id, as listed by `mkv token list`', toTokenId)
+    .action((id: string, _options: unknown, command: Command) =>
+      runRevoke(id, command.optsWithGlobals(), context),
+    );
+}
+
+async function runList(
+  user: string | undefined,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const tokens = await (await authApiOf(options, context)).tokens(user);
+  if (options.output === 'json') return printJson(terminal, tokens);
+  if (tokens.length === 0) return terminal.note('No tokens');
+  const rows = decode(() => tokens.map(tokenRow));
+  terminal.out(formatTable(['ID', 'USER', 'CREATED', 'EXPIRES', 'DESCRIPTION'], rows));
+}
+
+function tokenRow(token: JsonObject): string[] {
+  const expiresAt = stringIn(token, 'expiresAt');
+  return [
+    stringIn(token, 'id'),
+    stringIn(token, 'user'),
+    toSeconds(stringIn(token, 'createdAt')),
+    `${toSeconds(expiresAt)}${Date.parse(expiresAt) <= Date.now() ? ' (expired)' : ''}`,
+    stringIn(token, 'description'),
+  ];
+}
+
+async function runCreate(
+  user: string,
+  options: CreateOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const { file, description, ttl: ttlSeconds } = options;
+  const api = await authApiOf(options, context);
+  const create = () => api.createToken({ user, description, ttlSeconds });
+  const response = file === undefined ? await create() : await createInFile(file, create);
+  if (options.output === 'json') printJson(terminal, response);
+  else {
+    const field = (name: string): string => decode(() => stringIn(response, name));
+    if (file === undefined) terminal.out(`${field('token')}\n`);
+    terminal.note(
+      `Created token ${field('id')} for user ${user}, valid until ${toSeconds(field('expiresAt'))}. ` +
+        (file === undefined ? 'The secret is not shown again' : `The secret is in ${file}`),
+    );
+  }
+  warnOfPendingNodes(terminal, response);
+}
+
+/** The file is created first, so that a wrong path wastes no token. Returns all but the secret. */
+async function createInFile(path: string, create: () => Promise<JsonObject>): Promise<JsonObject> {
+  const file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'EEXIST') throw new CliError('usage', `${path} exists: use another --file`);
+    throw new CliError('failed', `Cannot create ${path}: ${error.message}`);
+  });
+  try {
+    const response = await create();
+    await writeSecret(file, response);
+    return { ...response, token: undefined, file: path };
+  } catch (error) {
+    await rm(path, { force: true });
+    throw error;
+  } finally {
+    await file.close();
+  }
+}
+
+async function writeSecret(file: FileHandle, response: JsonObject): Promise<void> {
+  const secret = decode(() => stringIn(response, 'token'));
+  try {
+    await file.writeFile(`${secret}\n`);
+    await file.sync();
+  } catch (error) {
+    const remedy = `run \`mkv token revoke ${String(response['id'])}\` and try again`;
+    const reason = CliError.from(error).message;
+    throw new CliError('failed', `Cannot save the new token (${reason}): ${remedy}`);
+  }
+}
+
+async function runRevoke(
+  id: string,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<void> {
+  const response = await (await authApiOf(options, context)).delete('tokens', id);
+  reportChange(context.terminal, { ...options, response, text: `revoked token ${id}` });
+}
+
+function toTtlSeconds(text: string): number {
+  const days = /^(\d{1,5})d$/.exec(text)?.[1];
+  const seconds = days ? Number(days) * DAY_SECONDS : (parseDuration(text) ?? 0) / 1000;
+  if (Number.isInteger(seconds) && seconds >= 1) return seconds;
+  throw new InvalidArgumentError('Use a number with s, m, h or d, such as 8h or 30d.');
+}
+
+/** The check also keeps a secret that was given by mistake out of the URL. */
+function toTokenId(text: string): string {
+  if (/^[0-9a-f]{16}$/.test(text)) return text;
+  throw new InvalidArgumentError('Use the id that `mkv token list` shows, not the secret.');
+}

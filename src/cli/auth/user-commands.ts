@@ -1,0 +1,242 @@
+// `mkv user`. Only roles have permissions, so those that are granted directly to a user go into the
+// user's own role, which has the same name.
+
+import type { Command } from 'commander';
+import type { Permission, Role, User } from '../../auth/policy.ts';
+import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { formatTable } from '../output/table.ts';
+import { type AuthApi, authApiOf } from './auth-api.ts';
+import { reportChange } from './change-report.ts';
+import {
+  addPermissionOptions,
+  append,
+  covers,
+  describePermissions,
+  PERMISSION_HELP,
+  type PermissionOptions,
+  permissionsOf,
+  permissionToJson,
+  toName,
+  wildcardWarning,
+} from './permissions.ts';
+import { addUserArgument, type UserOptions, userOf } from './user-argument.ts';
+
+interface ChangeOptions extends GlobalOptions, UserOptions, PermissionOptions {
+  readonly role?: readonly string[];
+}
+
+/** The roles and the direct permissions that a command names. */
+interface Change extends User {
+  readonly permissions: readonly Permission[];
+}
+
+const HELP = `${PERMISSION_HELP}
+
+Permissions that you grant directly go into a role with the user's name, which is deleted with the
+user. A user authenticates with an API token (\`mkv token create\`), a certificate (\`mkv certs user\`)
+or the token of its service account.
+
+Examples:
+  mkv user add alice --read shop/ --write shop/
+  mkv user add --service-account shop/app --read shop/ --write shop/
+  mkv user grant alice --role auditors
+  mkv user revoke alice --write shop/
+  mkv user delete alice`;
+
+export function addUserCommands(program: Command, context: CommandContext): void {
+  const list = (_options: unknown, command: Command) => runList(command.optsWithGlobals(), context);
+  const user = program
+    .command('user')
+    .description('list, add or delete users; grant or revoke their permissions')
+    .addHelpText('afterAll', HELP)
+    .action(list);
+  user.command('list').description('list the users with their roles and permissions').action(list);
+  for (const [verb, description, run] of [
+    ['add', 'add a user unless it exists, and grant roles or permissions', runAdd],
+    ['grant', 'grant roles or permissions to an existing user', runGrant],
+    ['revoke', 'revoke roles, or permissions that were granted directly', runRevoke],
+  ] as const) {
+    const command = addUserArgument(user.command(verb).description(description));
+    command.option('--role <role>', 'a role (repeatable)', (text, known?: readonly string[]) =>
+      append(toName(text), known),
+    );
+    addPermissionOptions(command).action((name: string | undefined) => {
+      const options = command.optsWithGlobals<ChangeOptions>();
+      const roles = options.role ?? [];
+      const change = { name: userOf(name, options), roles, permissions: permissionsOf(options) };
+      if (verb !== 'add' && describeChange(change) === '') {
+        throw new CliError('usage', 'Specify --role, --read, --write, --monitor or --admin');
+      }
+      return run(change, options, context);
+    });
+  }
+  addUserArgument(user.command('delete'))
+    .description('delete a user with its tokens and its own role')
+    .action((name: string | undefined, _options: unknown, command: Command) => {
+      const options = command.optsWithGlobals<GlobalOptions & UserOptions>();
+      return runDelete(userOf(name, options), options, context);
+    });
+}
+
+async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
+  const { terminal } = context;
+  const api = await authApiOf(options, context);
+  const [users, roles] = await Promise.all([api.users(), api.roles()]);
+  const byName = new Map(roles.map(({ name, permissions }) => [name, permissions]));
+  const listed = users.map((user) => ({
+    ...user,
+    permissions: user.roles.flatMap((role) => byName.get(role) ?? []),
+  }));
+  if (options.output === 'json') {
+    const toJson = (user: Change) => ({
+      ...user,
+      permissions: user.permissions.map(permissionToJson),
+    });
+    return printJson(terminal, listed.map(toJson));
+  }
+  if (listed.length === 0) return terminal.note('No users: add one with `mkv user add`');
+  const rows = listed.map((user) => [
+    user.name,
+    user.roles.map((role) => (role === user.name ? '(own)' : role)).join(','),
+    describePermissions(user.permissions),
+  ]);
+  terminal.out(formatTable(['USER', 'ROLES', 'PERMISSIONS'], rows));
+}
+
+async function runAdd(
+  change: Change,
+  options: ChangeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const { name, roles, permissions } = change;
+  const api = await authApiOf(options, context);
+  if (permissions.length > 0) {
+    await checkDirectGrant(api, change);
+    await api.changeRole('grant', { name, permissions });
+  }
+  const all = permissions.length > 0 ? append(name, roles) : roles;
+  const response = await api.changeUser('grant', { name, roles: all });
+  const granted = describeChange(change);
+  const text = granted === '' ? `user ${name} exists` : `user ${name} has ${granted}`;
+  reportChange(terminal, { ...options, response, text });
+  const warning = wildcardWarning(options);
+  if (warning !== undefined) terminal.note(warning);
+}
+
+async function runGrant(
+  change: Change,
+  options: ChangeOptions,
+  context: CommandContext,
+): Promise<void> {
+  findUser(await (await authApiOf(options, context)).users(), change.name);
+  await runAdd(change, options, context);
+}
+
+/** Nothing is changed if the grant would fail halfway, or give anyone more than it names. */
+async function checkDirectGrant(api: AuthApi, change: Change): Promise<void> {
+  const { name, permissions } = change;
+  const [users, roles] = await Promise.all([api.users(), api.roles()]);
+  const unknown = change.roles.find((role) => role !== name && !findRole(roles, role));
+  if (unknown !== undefined) {
+    throw new CliError('notFound', `There is no role ${unknown}: \`mkv role list\` lists them`);
+  }
+  rejectSharedRole(users, name);
+  if (change.roles.includes(name) || holdersOf(users, name).length > 0) return;
+  const extra = (findRole(roles, name)?.permissions ?? []).filter(
+    (existing) => !permissions.some((wanted) => covers(wanted, existing)),
+  );
+  if (extra.length === 0) return;
+  throw new CliError(
+    'usage',
+    `A role ${name} already exists, and would also grant ${describePermissions(extra)}: confirm that with --role ${name}, or delete the role`,
+  );
+}
+
+async function runRevoke(
+  change: Change,
+  options: ChangeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const { name, permissions } = change;
+  const api = await authApiOf(options, context);
+  const [users, roles] = await Promise.all([api.users(), api.roles()]);
+  const user = findUser(users, name);
+  const lacking = change.roles.find((role) => !user.roles.includes(role));
+  if (lacking !== undefined) {
+    throw new CliError('notFound', `User ${name} does not have the role ${lacking}`);
+  }
+  if (permissions.length > 0) {
+    rejectSharedRole(users, name);
+    if (!user.roles.includes(name)) {
+      const text = `User ${name} has no direct permissions: revoke a role with --role, or use \`mkv role revoke\``;
+      throw new CliError('notFound', text);
+    }
+  }
+  const direct = permissions.length > 0 ? await api.changeRole('revoke', change) : undefined;
+  const response =
+    direct !== undefined && change.roles.length === 0
+      ? direct
+      : await api.changeUser('revoke', change);
+  const text = `revoked ${describeChange(change)} from user ${name}`;
+  reportChange(terminal, { ...options, response, text });
+  const kept = user.roles.filter((role) => !change.roles.includes(role));
+  for (const role of roles.filter((one) => kept.includes(one.name))) {
+    const remaining = stillGranted(role, change);
+    if (remaining.length === 0) continue;
+    terminal.note(`Warning: the role ${role.name} still grants ${describePermissions(remaining)}`);
+  }
+}
+
+/** The permissions of the role that outlast the revocation and cover a revoked one. */
+function stillGranted(role: Role, { name, permissions }: Change): readonly Permission[] {
+  const isRevoked = (one: Permission): boolean =>
+    role.name === name && permissions.some((other) => covers(one, other) && covers(other, one));
+  return role.permissions.filter(
+    (one) => !isRevoked(one) && permissions.some((revoked) => covers(one, revoked)),
+  );
+}
+
+async function runDelete(
+  name: string,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<void> {
+  const api = await authApiOf(options, context);
+  const holders = holdersOf(await api.users(), name);
+  let response = await api.delete('users', name);
+  const hasOwnRole = holders.length === 1 && holders[0] === name;
+  if (hasOwnRole) response = await api.delete('roles', name);
+  const text = `deleted user ${name} with its tokens${hasOwnRole ? ' and its own role' : ''}`;
+  reportChange(context.terminal, { ...options, response, text });
+}
+
+function findUser(users: readonly User[], name: string): User {
+  const user = users.find((one) => one.name === name);
+  if (user !== undefined) return user;
+  throw new CliError('notFound', `There is no user ${name}: \`mkv user list\` lists them`);
+}
+
+function findRole(roles: readonly Role[], name: string): Role | undefined {
+  return roles.find((role) => role.name === name);
+}
+
+function holdersOf(users: readonly User[], role: string): readonly string[] {
+  return users.filter(({ roles }) => roles.includes(role)).map(({ name }) => name);
+}
+
+function rejectSharedRole(users: readonly User[], name: string): void {
+  const other = holdersOf(users, name).find((holder) => holder !== name);
+  if (other === undefined) return;
+  throw new CliError(
+    'usage',
+    `The direct permissions of ${name} belong to the role ${name}, which user ${other} has too: change it with \`mkv role\`, or use another role`,
+  );
+}
+
+function describeChange({ roles, permissions }: Change): string {
+  const parts = [...roles.map((role) => `the role ${role}`), describePermissions(permissions)];
+  return parts.filter((part) => part !== '').join(', ');
+}

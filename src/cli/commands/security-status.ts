@@ -1,0 +1,78 @@
+// The lines of `mkv status` about TLS and authentication, from `GET /v1/auth/status`.
+
+import {
+  booleanIn,
+  type JsonObject,
+  objectsIn,
+  stringIn,
+  stringsIn,
+} from '../../kernel/json-reader.ts';
+
+export interface SecurityStatus {
+  /** The setting of all nodes that responded, or `mixed`. */
+  readonly tls: string;
+  readonly authentication: string;
+  /** They do not make the cluster unhealthy. */
+  readonly warnings: readonly string[];
+}
+
+const NAMES_MAX = 4;
+
+export function summarizeSecurity(status: JsonObject): SecurityStatus {
+  const nodes = objectsIn(status, 'nodes');
+  // Nodes of older releases do not report their TLS mode.
+  const reporting = nodes.filter(({ tlsMode }) => tlsMode !== 'unknown');
+  const tls = groupNames(reporting, (node) => stringIn(node, 'tlsMode'));
+  const auth = groupNames(nodes, (node) => (booleanIn(node, 'authEnabled') ? 'on' : 'off'));
+  const unprotected = namesOf(nodes.filter((node) => booleanIn(node, 'isUnprotected')));
+  const outdated = namesOf(nodes.filter((node) => usesOldPolicy(node, status)));
+  const unreachable = stringsIn(status, 'unreachable');
+  const warnings: string[] = [];
+  if (unprotected.length > 0) {
+    warnings.push(
+      `anyone who can reach ${listNames(unprotected)} can read and write all keys: use --tls require and --auth`,
+    );
+  }
+  if (tls.size > 1) warnings.push(`--tls differs: ${describeGroups(tls)}`);
+  if (auth.size > 1) warnings.push(`--auth differs: ${describeGroups(auth)}`);
+  if (outdated.length > 0) {
+    warnings.push(`the latest change of users or roles has not reached ${listNames(outdated)}`);
+  }
+  // Without protection, a node that is down is no matter of security, and is reported elsewhere.
+  if (unreachable.length > 0 && auth.has('on')) {
+    warnings.push(`the settings of ${listNames(unreachable)} are unknown`);
+  }
+  return { tls: commonValue(tls), authentication: commonValue(auth), warnings };
+}
+
+type Groups = ReadonlyMap<string, readonly string[]>;
+
+function groupNames(nodes: readonly JsonObject[], read: (node: JsonObject) => string): Groups {
+  const values = new Set(nodes.map(read));
+  return new Map(
+    [...values].map((value) => [value, namesOf(nodes.filter((node) => read(node) === value))]),
+  );
+}
+
+function commonValue(groups: Groups): string {
+  return groups.size > 1 ? 'mixed' : ([...groups.keys()][0] ?? 'unknown');
+}
+
+function describeGroups(groups: Groups): string {
+  return [...groups].map(([value, names]) => `${value} (${listNames(names)})`).join(', ');
+}
+
+function usesOldPolicy({ authEnabled, revision }: JsonObject, status: JsonObject): boolean {
+  const latest = status['revision'];
+  if (authEnabled !== true || typeof latest !== 'number') return false;
+  return (typeof revision === 'number' ? revision : 0) < latest;
+}
+
+function namesOf(nodes: readonly JsonObject[]): readonly string[] {
+  return nodes.map((node) => stringIn(node, 'name'));
+}
+
+function listNames(names: readonly string[]): string {
+  const more = names.length - NAMES_MAX;
+  return `${names.slice(0, NAMES_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
+}
