@@ -3,11 +3,8 @@
 // when they are needed most. A node that does not respond in time is left out.
 
 import type { Clock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
-import { NO_ID } from '../../kernel/ids.ts';
-import type { MemberAddress } from '../../kernel/membership.ts';
-import type { EventsRequest, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import type { PeerQuestion, PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
+import type { EventsRequest } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
+import type { PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import {
   type ClusterEvent,
@@ -16,7 +13,7 @@ import {
   type EventQuery,
   selectEvents,
 } from '../prophet/events/event-log.ts';
-import type { Transport } from '../transport/transport.ts';
+import { collect, type FanOutOptions, REPORT_TIMEOUT_MS } from './fan-out.ts';
 import type { CallContext, ClusterStats, EventsView, NodeStats } from './services.ts';
 
 /** This node's share of the reports. */
@@ -40,21 +37,12 @@ export function localReports(node: {
   };
 }
 
-export interface ClusterReportsOptions {
+export interface ClusterReportsOptions extends FanOutOptions {
   readonly clock: Clock;
-  readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
-  readonly nodeName: string;
   readonly reports: LocalReports;
 }
 
-interface Collected<Report> {
-  readonly reports: readonly Report[];
-  readonly unreachable: readonly string[];
-}
-
-/** Short, because the console polls these reports and a hanging node must not freeze it. */
-const CALL_TIMEOUT_MS = 750;
 /** The last time that a Date can hold. One later event would fail every response that has it. */
 const WALL_MS_MAX = 8.64e15;
 
@@ -68,11 +56,13 @@ export class ClusterReports {
   }
 
   async events(query: EventQuery, { deadline }: CallContext): Promise<EventsView> {
+    const { clock, addressBook } = this.#options;
     const { limit, after } = query;
     const value = { limit, afterTerm: after.term, afterSequence: after.sequence };
-    const { reports, unreachable } = await this.#collect(this.#options.addressBook.members, {
+    const { reports, unreachable } = await collect(this.#options, {
+      nodes: addressBook.members,
       request: { case: 'events', value },
-      deadline,
+      deadline: Math.min(deadline, clock.now() + REPORT_TIMEOUT_MS),
       read: (response) => (response.case === 'events' ? response.value.events : undefined),
     });
     const received = reports.flat().filter(({ wallMs }) => wallMs <= WALL_MS_MAX);
@@ -88,11 +78,11 @@ export class ClusterReports {
   }
 
   async #collectStats(): Promise<ClusterStats> {
-    const { addressBook, reports: local } = this.#options;
-    const nodes = [...addressBook.members, ...addressBook.stores];
-    const { reports, unreachable } = await this.#collect(nodes, {
+    const { clock, addressBook, reports: local } = this.#options;
+    const { reports, unreachable } = await collect(this.#options, {
+      nodes: [...addressBook.members, ...addressBook.stores],
       request: { case: 'stats', value: {} },
-      deadline: Number.POSITIVE_INFINITY,
+      deadline: clock.now() + REPORT_TIMEOUT_MS,
       read: (response, { name }): NodeStats | undefined => {
         // Another node may have taken over the address, and must not be counted twice.
         if (response.case !== 'stats' || response.value.name !== name) return undefined;
@@ -103,40 +93,6 @@ export class ClusterReports {
     const byName = [local.stats(), ...reports].sort((a, b) => (a.name < b.name ? -1 : 1));
     return { nodes: byName, unreachable };
   }
-
-  /** Calls each of the other nodes once, in parallel. */
-  async #collect<Report>(
-    nodes: readonly MemberAddress[],
-    call: {
-      readonly request: PeerQuestion;
-      readonly deadline: number;
-      readonly read: (
-        response: PeerResponse['response'],
-        node: MemberAddress,
-      ) => Report | undefined;
-    },
-  ): Promise<Collected<Report>> {
-    const { clock, transport, nodeName } = this.#options;
-    const others = new Map(nodes.map((node) => [node.name, node]));
-    others.delete(nodeName);
-    const deadline = Math.min(call.deadline, clock.now() + CALL_TIMEOUT_MS);
-    const reports: Report[] = [];
-    const unreachable: string[] = [];
-    const ask = async (node: MemberAddress): Promise<void> => {
-      const report = await transport
-        .call(node.address, { request: call.request }, { toStoreId: NO_ID, deadline })
-        .then(({ response }) => call.read(response, node), ignoreCallFailure);
-      if (report === undefined) unreachable.push(node.name);
-      else reports.push(report);
-    };
-    await Promise.all([...others.values()].map(ask));
-    return { reports, unreachable: unreachable.sort() };
-  }
-}
-
-function ignoreCallFailure(error: unknown): undefined {
-  if (error instanceof MatrixError) return undefined;
-  throw error;
 }
 
 export function handleEventsCall(
