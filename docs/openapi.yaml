@@ -35,6 +35,8 @@ servers:
 tags:
   - name: keys
   - name: cluster
+  - name: auth
+    description: Roles, users and API tokens. They can be managed while the nodes run without --auth.
   - name: health
   - name: console
   - name: ancestor
@@ -571,6 +573,241 @@ paths:
                         writes: { $ref: '#/components/schemas/RequestTotals' }
                   unreachable: { $ref: '#/components/schemas/Unreachable' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/auth/status:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [auth]
+      operationId: authStatus
+      summary: Which nodes check credentials
+      description: |
+        The node asks every other node directly, so the request works without a Prophet leader.
+      responses:
+        '200':
+          description: The status of each node that responded.
+          content:
+            application/json:
+              schema: { $ref: '#/components/schemas/AuthStatus' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/roles:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [auth]
+      operationId: listRoles
+      summary: Lists the roles and their permissions
+      responses:
+        '200':
+          description: The roles, sorted by name.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [roles]
+                unevaluatedProperties: false
+                properties:
+                  roles: { type: array, items: { $ref: '#/components/schemas/Role' } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/roles/{name}:
+    parameters:
+      - $ref: '#/components/parameters/policyName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    delete:
+      tags: [auth]
+      operationId: deleteRole
+      summary: Deletes a role and revokes it from its users
+      description: |
+        Responds with 404 if the role does not exist.
+      responses:
+        '200': { $ref: '#/components/responses/PolicyChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/roles/{name}/grant:
+    parameters:
+      - $ref: '#/components/parameters/policyName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [auth]
+      operationId: grantPermissions
+      summary: Grants permissions to a role
+      description: |
+        Creates the role if it does not exist. The request is idempotent.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/Permissions' }
+      responses:
+        '200': { $ref: '#/components/responses/PolicyChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/roles/{name}/revoke:
+    parameters:
+      - $ref: '#/components/parameters/policyName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [auth]
+      operationId: revokePermissions
+      summary: Revokes permissions from a role
+      description: |
+        Each permission must match a granted one exactly. Otherwise the response is 404, and nothing is revoked.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/Permissions' }
+      responses:
+        '200': { $ref: '#/components/responses/PolicyChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/users:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [auth]
+      operationId: listUsers
+      summary: Lists the users and their roles
+      responses:
+        '200':
+          description: The users, sorted by name.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [users]
+                unevaluatedProperties: false
+                properties:
+                  users: { type: array, items: { $ref: '#/components/schemas/User' } }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/users/{name}:
+    parameters:
+      - $ref: '#/components/parameters/policyName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    delete:
+      tags: [auth]
+      operationId: deleteUser
+      summary: Deletes a user and its tokens
+      description: |
+        Responds with 404 if the user does not exist.
+      responses:
+        '200': { $ref: '#/components/responses/PolicyChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/users/{name}/grant:
+    parameters:
+      - $ref: '#/components/parameters/policyName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [auth]
+      operationId: grantRoles
+      summary: Grants roles to a user
+      description: |
+        Creates the user if it does not exist, even with an empty list. Responds with 404 if a role does not exist.
+        The request is idempotent. A Kubernetes service account is the user `system:serviceaccount:NAMESPACE:NAME`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/RoleNames' }
+      responses:
+        '200': { $ref: '#/components/responses/PolicyChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/users/{name}/revoke:
+    parameters:
+      - $ref: '#/components/parameters/policyName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [auth]
+      operationId: revokeRoles
+      summary: Revokes roles from a user
+      description: |
+        If the user lacks one of the roles, the response is 404, and nothing is revoked.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: '#/components/schemas/RoleNames' }
+      responses:
+        '200': { $ref: '#/components/responses/PolicyChange' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/tokens:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [auth]
+      operationId: listTokens
+      summary: Lists the API tokens, without their secrets
+      description: |
+        An expired token is removed by the first change a week after its expiry, or earlier if the policy is full.
+      parameters:
+        - name: user
+          in: query
+          description: Lists only the tokens of this user. Responds with 404 if the user does not exist.
+          schema: { $ref: '#/components/schemas/PolicyName' }
+      responses:
+        '200':
+          description: The tokens, oldest first.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [tokens]
+                unevaluatedProperties: false
+                properties:
+                  tokens: { type: array, items: { $ref: '#/components/schemas/Token' } }
+        default: { $ref: '#/components/responses/Error' }
+    post:
+      tags: [auth]
+      operationId: createToken
+      summary: Creates an API token
+      description: |
+        Every request creates a new token. Responds with 404 if the user does not exist.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [user]
+              unevaluatedProperties: false
+              properties:
+                user: { $ref: '#/components/schemas/PolicyName' }
+                description: { type: string, maxLength: 256, default: '' }
+                ttlSeconds: { type: integer, minimum: 1, maximum: 315360000, default: 7776000 }
+      responses:
+        '201':
+          description: The token. The cluster keeps only a hash of the secret, and cannot show it again.
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PolicyRevision'
+                required: [token, id, expiresAt]
+                unevaluatedProperties: false
+                properties:
+                  token: { type: string, pattern: '^mkv_' }
+                  id: { $ref: '#/components/schemas/TokenId' }
+                  expiresAt: { type: string, description: An RFC 3339 time. }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/tokens/{id}:
+    parameters:
+      - { name: id, in: path, required: true, schema: { $ref: '#/components/schemas/TokenId' } }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    delete:
+      tags: [auth]
+      operationId: deleteToken
+      summary: Revokes an API token
+      description: |
+        Responds with 404 if the token does not exist.
+      responses:
+        '200': { $ref: '#/components/responses/PolicyChange' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/health:
     get:
       tags: [health]
@@ -827,6 +1064,11 @@ components:
       in: path
       required: true
       schema: { $ref: '#/components/schemas/Id' }
+    policyName:
+      name: name
+      in: path
+      required: true
+      schema: { $ref: '#/components/schemas/PolicyName' }
     memberName:
       name: name
       in: path
@@ -905,6 +1147,15 @@ components:
               action: { type: string, enum: [add, remove, replace] }
               name: { $ref: '#/components/schemas/NodeName' }
               address: { type: string, description: The normalized address of an added member. }
+    PolicyChange:
+      description: |
+        The change is committed, and every node except the pending ones uses it. A change is rejected with 412 before
+        cluster version 3, and if it would exceed a limit: 256 permissions per role, 64 roles per user, 4 MiB in total.
+      content:
+        application/json:
+          schema:
+            $ref: '#/components/schemas/PolicyRevision'
+            unevaluatedProperties: false
     ConsoleRedirect:
       description: A redirect to the web console.
       content:
@@ -1029,6 +1280,97 @@ components:
     NodeName:
       type: string
       pattern: '^[A-Za-z0-9]([A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$'
+    PolicyName:
+      type: string
+      maxLength: 340
+      pattern: '^[A-Za-z0-9][A-Za-z0-9_.:@-]*$'
+    PolicyRevision:
+      type: object
+      required: [revision, pendingNodes]
+      properties:
+        revision: { type: integer, description: A revision of the policy that includes the change. }
+        pendingNodes:
+          type: array
+          items: { type: string }
+          description: |
+            The nodes that are unreachable, or that run with --auth and have not confirmed the revision. They use the
+            previous policy until they reach Prophet, for at most --auth-max-age.
+    Permission:
+      oneOf:
+        - type: object
+          required: [type, prefix]
+          unevaluatedProperties: false
+          properties:
+            type: { enum: [read, write] }
+            prefix: { type: string, description: At most 4096 bytes. An empty prefix covers all keys. }
+            encoding: { enum: [text, base64], default: text }
+        - type: object
+          required: [type]
+          unevaluatedProperties: false
+          properties:
+            type: { enum: [monitor, admin] }
+    Permissions:
+      type: object
+      required: [permissions]
+      unevaluatedProperties: false
+      properties:
+        permissions: { type: array, maxItems: 256, items: { $ref: '#/components/schemas/Permission' } }
+    RoleNames:
+      type: object
+      required: [roles]
+      unevaluatedProperties: false
+      properties:
+        roles: { type: array, maxItems: 64, items: { $ref: '#/components/schemas/PolicyName' } }
+    Role:
+      type: object
+      required: [name, permissions]
+      unevaluatedProperties: false
+      properties:
+        name: { $ref: '#/components/schemas/PolicyName' }
+        permissions: { type: array, items: { $ref: '#/components/schemas/Permission' } }
+    User:
+      type: object
+      required: [name, roles]
+      unevaluatedProperties: false
+      properties:
+        name: { $ref: '#/components/schemas/PolicyName' }
+        roles: { type: array, items: { $ref: '#/components/schemas/PolicyName' } }
+    TokenId:
+      type: string
+      pattern: '^[0-9a-f]{16}$'
+    Token:
+      type: object
+      required: [id, user, description, createdAt, expiresAt]
+      unevaluatedProperties: false
+      properties:
+        id: { $ref: '#/components/schemas/TokenId' }
+        user: { $ref: '#/components/schemas/PolicyName' }
+        description: { type: string }
+        createdAt: { type: string, description: An RFC 3339 time. }
+        expiresAt: { type: string, description: An RFC 3339 time. }
+    AuthStatus:
+      type: object
+      required: [nodes, unreachable]
+      unevaluatedProperties: false
+      properties:
+        revision: { type: integer, description: Prophet's revision of the policy. Absent if no leader responded. }
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [name, authEnabled, tlsMode, isUnprotected]
+            unevaluatedProperties: false
+            properties:
+              name: { type: string }
+              authEnabled: { type: boolean }
+              tlsMode:
+                enum: ['off', prefer, require, unknown]
+                description: A release without authentication does not report its mode.
+              isUnprotected:
+                type: boolean
+                description: A port listens beyond loopback with neither --auth nor --unprotected.
+              revision: { type: integer, description: The revision that the node uses. Absent if it has no policy. }
+        unreachable: { type: array, items: { type: string } }
     Draining:
       type: object
       required: [storeId, draining]

@@ -9,6 +9,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'node/storage': ['kernel', 'collections'],
   'node/shard': ['kernel', 'collections', 'node/raft', 'node/storage'],
   'node/prophet': [
+    'auth',
     'kernel',
     'collections',
     'node/shard/model/state-machine.ts',
@@ -31,6 +32,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   telemetry: ['kernel'],
   'node/transport': ['kernel', 'collections', 'retry', 'wire', 'node/raft', 'node/shard'],
   'node/cluster': [
+    'auth',
     'kernel',
     'retry',
     'wire',
@@ -70,7 +72,16 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/cluster',
     'node/identity/member-history.ts',
   ],
+  'node/auth': [
+    'kernel',
+    'auth',
+    'wire',
+    'node/prophet/protocol.ts',
+    'node/cluster',
+    'node/routing',
+  ],
   'node/peers': [
+    'node/auth',
     'kernel',
     'wire',
     'node/shard',
@@ -109,6 +120,8 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   node: [
     'kernel',
+    'auth',
+    'node/auth',
     'telemetry',
     'tls',
     'wire',

@@ -7,8 +7,11 @@ export const FIRST_CLUSTER_VERSION = 1;
 /** Prophet's membership can change at run time. */
 export const MEMBERSHIP_VERSION = 2;
 
+/** Prophet stores the access policy. */
+export const AUTH_VERSION = 3;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 2;
+export const SUPPORTED_CLUSTER_VERSION = 3;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

@@ -3,6 +3,7 @@
 // client or a shard id, because their cardinality is unbounded.
 
 import type { MetricTable } from '../telemetry/metric-table.ts';
+import { POLICY_METRICS } from './metrics/policy.ts';
 import { PROCESS_METRICS } from './metrics/process.ts';
 import { PROPHET_METRICS } from './metrics/prophet.ts';
 import { RAFT_METRICS } from './metrics/raft.ts';
@@ -19,6 +20,7 @@ export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Storage: STORAGE_METRICS,
   Prophet: PROPHET_METRICS,
   TLS: TLS_METRICS,
+  'Access policy': POLICY_METRICS,
   Node: PROCESS_METRICS,
 };
 

@@ -2,6 +2,7 @@
 // simulated ones for the simulator. The constructor of `Node` lists the components in dependency
 // order.
 
+import type { PolicyService } from '../auth/policy-service.ts';
 import { type Clock, sleep } from '../kernel/clock.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
 import { DEFAULT_DISK_THRESHOLDS, type DiskLevel, type DiskSpace } from '../kernel/disk-level.ts';
@@ -10,6 +11,9 @@ import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../kernel/ids.ts';
 import type { ClusterFacts } from '../kernel/membership.ts';
 import type { Observer } from '../kernel/observer.ts';
 import { fork, type Random } from '../kernel/random.ts';
+import { AuthReports } from './auth/auth-reports.ts';
+import { PolicyAdmin } from './auth/policy-admin.ts';
+import { PolicyCache } from './auth/policy-cache.ts';
 import { AddressBook } from './cluster/address-book.ts';
 import { AddressRefresh } from './cluster/address-refresh.ts';
 import type { ProphetService } from './cluster/prophet-calls.ts';
@@ -95,6 +99,9 @@ export class Node {
   /** The services for clients and administrators. Every node provides them. */
   readonly kv: KvService & PlaceService;
   readonly admin: AdminService;
+  readonly policyAdmin: PolicyService;
+  /** This node's copy of the access policy. Undefined without `--auth`. */
+  readonly policyCache: PolicyCache | undefined;
   /** The memory budget for requests and responses, shared by all protocols. */
   readonly admission: Admission;
   /** Counts the requests of clients, over all protocols. */
@@ -114,6 +121,7 @@ export class Node {
   readonly #hashes: ConsistencyChecker;
   readonly #health: NodeHealth;
   readonly #reports: LocalReports;
+  readonly #authReports: AuthReports;
   #isLeaving = false;
   #isStopped = false;
 
@@ -152,6 +160,12 @@ export class Node {
     });
     this.#client = prophet;
     this.#link = this.#buildLink(prophet);
+
+    // The access policy. Token secrets need real randomness.
+    const forPolicy = { ...ports, addressBook, prophet, nodeName: config.name };
+    this.policyCache = config.auth && new PolicyCache({ ...forPolicy, ...config.auth });
+    this.#authReports = this.#buildAuthReports();
+    this.policyAdmin = new PolicyAdmin({ ...forPolicy, reports: this.#authReports });
 
     // Client and admin requests, which are served locally or forwarded.
     const localStore = (): LocalStore | undefined => this.#localStore();
@@ -219,7 +233,12 @@ export class Node {
 
   #beginStore(): void {
     if (this.#config.roles.isData) this.#join().catch((error: unknown) => this.#storeEnded(error));
-    else this.#addresses.start();
+    else this.#serveWithoutStore();
+  }
+
+  #serveWithoutStore(): void {
+    this.#addresses.start();
+    this.policyCache?.start();
   }
 
   /**
@@ -243,6 +262,7 @@ export class Node {
     this.#stale.close();
     this.#hashes.close();
     this.#addresses.close();
+    this.policyCache?.close();
     this.#introductions.close();
     this.#identity.close();
     this.#prophet?.service.stop();
@@ -275,6 +295,8 @@ export class Node {
     this.#link.start(this.#store);
     this.#stale.start();
     this.#hashes.start();
+    // Not before the registration, because a policy change waits only for registered stores.
+    this.policyCache?.start();
     this.#health.registered();
   }
 
@@ -348,7 +370,7 @@ export class Node {
     this.#link.close();
     this.#stale.close();
     this.#hashes.close();
-    this.#addresses.start();
+    this.#serveWithoutStore();
     this.#health.removed();
   }
 
@@ -451,6 +473,12 @@ export class Node {
     });
   }
 
+  #buildAuthReports(): AuthReports {
+    const { name: nodeName, tlsMode = 'off', isUnprotected = false } = this.#config;
+    const cache = this.policyCache;
+    return new AuthReports({ ...this.#ports, nodeName, tlsMode, isUnprotected, cache });
+  }
+
   #buildHealth(): NodeHealth {
     return new NodeHealth({
       roles: this.#config.roles,
@@ -468,6 +496,7 @@ export class Node {
       addressBook: this.#addressBook,
       hashes: this.#store.hashes,
       reports: this.#reports,
+      authReports: this.#authReports,
       onFatal: (error) => this.#fatal(error),
     });
     const clients = this.#clientOptions();

@@ -102,6 +102,7 @@ export async function runNode(
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
     ...{ kv, admin, admission, requests, clock, observer, limits },
+    policyAdmin: node.policyAdmin,
     metricsText: () => metricsOf(observed, { node, tls }),
     detect: tls?.detectOnClientPort,
     openConnections,
@@ -182,5 +183,6 @@ async function metricsOf(
   tls?.publishGauges();
   observed.observer.metrics.gauge('matrixkv_node_ready', Number(admin.health().isReady));
   admission.publishGauges();
+  node.policyCache?.publishGauges();
   return { contentType: observed.metricsContentType, body: await observed.metricsText() };
 }

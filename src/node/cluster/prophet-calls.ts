@@ -7,6 +7,7 @@ import type { PeerRequest, PeerResponse } from '../../wire/gen/matrixkv/v1/peer_
 import type { PeerQuestion, PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import { checkedId } from '../../wire/protobuf/shard-codec.ts';
 import type * as protocol from '../prophet/protocol.ts';
+import * as policyCodec from './policy-codec.ts';
 import * as codec from './prophet-codec.ts';
 
 interface Calls {
@@ -20,6 +21,9 @@ interface Calls {
   drain: Call<protocol.DrainRequest, protocol.Empty>;
   probeMember: Call<protocol.ProbeMemberRequest, protocol.ProbeMemberResponse>;
   changeMember: Call<protocol.ChangeMemberRequest, protocol.Empty>;
+  readPolicy: Call<protocol.ReadPolicyRequest, protocol.ReadPolicyResponse>;
+  preparePolicyChange: Call<protocol.Empty, protocol.PreparePolicyChangeResponse>;
+  changePolicy: Call<protocol.ChangePolicyRequest, protocol.ChangePolicyResponse>;
 }
 
 interface Call<Request, Response> {
@@ -94,6 +98,17 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
   drain: SAME,
   probeMember: { ...SAME, fromRequest: codec.fromMemberProbe },
   changeMember: { ...SAME, fromRequest: codec.fromMemberChange },
+  readPolicy: {
+    ...SAME,
+    toResponse: policyCodec.toPolicyResponse,
+    fromResponse: policyCodec.fromPolicyResponse,
+  },
+  preparePolicyChange: SAME,
+  changePolicy: {
+    ...SAME,
+    toRequest: policyCodec.toChangeRequest,
+    fromRequest: policyCodec.fromChangeRequest,
+  },
 };
 
 /** One request, independent of the member that it is sent to. */

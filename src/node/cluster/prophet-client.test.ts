@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Scheduler } from '../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../test/sim/world/simulated-clock.ts';
+import { SAMPLE_POLICY } from '../../auth/testing/sample-policy.ts';
 import { EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { SeededRandom } from '../../kernel/random.ts';
@@ -178,6 +179,18 @@ class Member implements ProphetService {
 
   changeMember(request: protocol.ChangeMemberRequest): Promise<protocol.Empty> {
     return this.#answer(request, {});
+  }
+
+  readPolicy(request: protocol.ReadPolicyRequest): Promise<protocol.ReadPolicyResponse> {
+    return this.#answer(request, { revision: SAMPLE_POLICY.revision, policy: SAMPLE_POLICY });
+  }
+
+  preparePolicyChange(): Promise<protocol.PreparePolicyChangeResponse> {
+    return this.#answer('preparePolicyChange', { revision: 4, wallMs: 1000 });
+  }
+
+  changePolicy(request: protocol.ChangePolicyRequest): Promise<protocol.ChangePolicyResponse> {
+    return this.#answer(request, { revision: 5, nodes: [] });
   }
 
   #answer<Answer>(request: unknown, answer: Answer): Promise<Answer> {

@@ -84,6 +84,9 @@ class TestLink {
       drain: NOT_ASKED,
       probeMember: NOT_ASKED,
       changeMember: NOT_ASKED,
+      readPolicy: NOT_ASKED,
+      preparePolicyChange: NOT_ASKED,
+      changePolicy: NOT_ASKED,
     };
   }
 

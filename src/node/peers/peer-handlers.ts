@@ -23,6 +23,7 @@ import {
 } from '../../wire/protobuf/kv-codec.ts';
 import type { PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import { KEY_BYTES_CEILING, toShard } from '../../wire/protobuf/shard-codec.ts';
+import type { AuthReports } from '../auth/auth-reports.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import { handleProphetCall, type ProphetService } from '../cluster/prophet-calls.ts';
 import { handleReplicaHash } from '../maintenance/hash-calls.ts';
@@ -45,6 +46,8 @@ export interface PeerHandlersOptions {
   readonly hashes?: ReplicaHashes;
   /** Absent in tests that need neither events nor request statistics. */
   readonly reports?: LocalReports;
+  /** Absent in tests that need no access policy. */
+  readonly authReports?: AuthReports;
   /** Called when an invariant is violated. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -83,6 +86,10 @@ async function dispatch(
       return handleEventsCall(request.value, options.reports);
     case 'stats':
       return handleStatsCall(options.reports);
+    case 'authStatus': {
+      const query = { minRevision: request.value.minRevision, deadline: call.deadline };
+      return { case: 'authStatus', value: (await options.authReports?.local(query)) ?? {} };
+    }
     case undefined:
       throw new MatrixError('UNSUPPORTED', 'This node does not support the requested RPC');
     default:

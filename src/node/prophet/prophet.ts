@@ -20,6 +20,7 @@ import { resetGauges } from './gauges.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { Leadership } from './leadership.ts';
 import type { LocalMember, MemberGroup } from './members/local-member.ts';
+import { PolicyCalls } from './policy-calls.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
@@ -52,6 +53,7 @@ export class Prophet {
   readonly eventLog: EventLog;
   readonly #options: ProphetOptions;
   readonly #housekeeping: Housekeeping;
+  readonly #policy: PolicyCalls;
   /** The volatile state of the term in which this member leads, or last led. */
   #leadership: Leadership | undefined;
   #timer: Timer | undefined;
@@ -71,6 +73,8 @@ export class Prophet {
       recovery,
       propose,
     });
+    const leadUpToDate = (deadline: number): Promise<Leadership> => this.#leadUpToDate(deadline);
+    this.#policy = new PolicyCalls({ ...options, leadUpToDate, propose });
   }
 
   start(): void {
@@ -309,6 +313,27 @@ export class Prophet {
     const { members } = await this.#leadUpToDate(deadline);
     await members.change(request, deadline);
     return {};
+  }
+
+  readPolicy(
+    request: protocol.ReadPolicyRequest,
+    deadline: number,
+  ): Promise<protocol.ReadPolicyResponse> {
+    return this.#policy.read(request, deadline);
+  }
+
+  preparePolicyChange(
+    _: protocol.Empty,
+    deadline: number,
+  ): Promise<protocol.PreparePolicyChangeResponse> {
+    return this.#policy.prepare(deadline);
+  }
+
+  changePolicy(
+    request: protocol.ChangePolicyRequest,
+    deadline: number,
+  ): Promise<protocol.ChangePolicyResponse> {
+    return this.#policy.change(request, deadline);
   }
 
   async #propose(command: Command, deadline: number): Promise<number> {

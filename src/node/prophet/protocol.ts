@@ -2,9 +2,11 @@
 // with numbers already validated during decoding. This module does not depend on protobuf:
 // `cluster/prophet-codec.ts` converts the messages.
 
+import type { Policy } from '../../auth/policy.ts';
+import type { PolicyChange } from '../../auth/policy-service.ts';
 import type { DiskLevel } from '../../kernel/disk-level.ts';
 import type { ReplicaId, ShardId, StoreId, Term } from '../../kernel/ids.ts';
-import type { Membership } from '../../kernel/membership.ts';
+import type { MemberAddress, Membership } from '../../kernel/membership.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** An empty request or response. */
@@ -297,4 +299,42 @@ export interface ProbeMemberResponse {
    * lost its votes (ADR 0008).
    */
   readonly hasTakenPart: boolean;
+}
+
+export interface ReadPolicyRequest {
+  readonly minRevision: number;
+}
+
+export interface ReadPolicyResponse {
+  readonly revision: number;
+  /** Undefined if the revision is below `minRevision`. */
+  readonly policy: Policy | undefined;
+}
+
+export interface PreparePolicyChangeResponse {
+  readonly revision: number;
+  /** The leader's time, in milliseconds since 1970. */
+  readonly wallMs: number;
+}
+
+export const CHANGE_ID_BYTES = 16;
+
+export interface ChangePolicyRequest {
+  /** Random, and the same in every retry. */
+  readonly changeId: Uint8Array;
+  /** The change takes effect only if the policy still has this revision. */
+  readonly baseRevision: number;
+  /** Determines which tokens have expired. */
+  readonly wallMs: number;
+  readonly change: PolicyChange;
+}
+
+/** In place of a revision: another change came first, so this request can never take effect. */
+export const CONFLICT = 0;
+
+export interface ChangePolicyResponse {
+  /** A revision that includes the change, or CONFLICT. */
+  readonly revision: number;
+  /** Prophet's members and all stores, as of the commit or later. */
+  readonly nodes: readonly MemberAddress[];
 }

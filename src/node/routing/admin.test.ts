@@ -41,6 +41,9 @@ class TestAdmin {
       allocateIds: notAsked,
       probeMember: notAsked,
       changeMember: notAsked,
+      readPolicy: notAsked,
+      preparePolicyChange: notAsked,
+      changePolicy: notAsked,
       routes: (request) => this.cluster.routes(request),
       stores: async () => ({
         stores: [

@@ -109,6 +109,21 @@ const BATCH = { method: 'POST', path: '/v1/batch' };
 const DRAIN = '/v1/stores/{id}/drain';
 const LEADER = '/v1/shards/{id}/leader';
 const MEMBERS = '/v1/prophet/members';
+const ROLE = '/v1/auth/roles/{name}';
+const USER = '/v1/auth/users/{name}';
+const TOKENS = '/v1/auth/tokens';
+const PERMISSIONS = '{"permissions":[{"type":"read","prefix":"a"},{"type":"admin"}]}';
+
+/** A request about the role or user `a`. */
+function aboutA(method: string, path: string, body?: string): Call {
+  return {
+    method,
+    path,
+    url: path.replace('{name}', 'a'),
+    init: { body: body ?? null },
+    status: 200,
+  };
+}
 
 const CALLS: readonly Call[] = [
   { ...PUT, init: { body: 'one' }, status: 201 },
@@ -166,6 +181,18 @@ const CALLS: readonly Call[] = [
   { method: 'POST', path: MEMBERS, status: 400 },
   { method: 'DELETE', path: `${MEMBERS}/{name}`, url: `${MEMBERS}/a?id=3`, status: 202 },
   { method: 'POST', path: `${MEMBERS}/{name}/replace`, url: `${MEMBERS}/a/replace`, status: 202 },
+  aboutA('POST', `${ROLE}/grant`, PERMISSIONS),
+  aboutA('POST', `${USER}/grant`, '{"roles":["a"]}'),
+  { method: 'POST', path: TOKENS, init: { body: '{"user":"a"}' }, status: 201 },
+  { method: 'GET', path: '/v1/auth/status', status: 200 },
+  { method: 'GET', path: '/v1/auth/roles', status: 200 },
+  { method: 'GET', path: '/v1/auth/users', status: 200 },
+  { method: 'GET', path: TOKENS, status: 200 },
+  { method: 'DELETE', path: `${TOKENS}/{id}`, url: `${TOKENS}/${'0'.repeat(16)}`, status: 404 },
+  aboutA('POST', `${ROLE}/revoke`, PERMISSIONS),
+  aboutA('POST', `${USER}/revoke`, '{"roles":["a"]}'),
+  aboutA('DELETE', ROLE),
+  aboutA('DELETE', USER),
   { method: 'GET', path: '/v1/health', status: 200 },
   { method: 'GET', path: '/livez', status: 200 },
   { method: 'GET', path: '/readyz', url: '/readyz?verbose', status: 200 },

@@ -2,10 +2,13 @@
 // corruption, but not from a peer that sends a snapshot. Mutated records therefore get a valid
 // checksum, as they would from that peer.
 
+import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
+import { must } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { type ClusterFacts, NO_FACTS } from '../../../src/kernel/membership.ts';
 import { decodeIdent, encodeIdent } from '../../../src/node/identity/ident.ts';
 import { decodeMemberDisk, encodeMemberDisk } from '../../../src/node/identity/member-disks.ts';
+import * as policy from '../../../src/node/prophet/state/policy-records.ts';
 import * as prophet from '../../../src/node/prophet/state/records.ts';
 import { decodeValue, encodeValue } from '../../../src/node/shard/kv/record.ts';
 import { SessionTable } from '../../../src/node/shard/kv/sessions.ts';
@@ -196,6 +199,10 @@ export const DISK_RECORDS: readonly Target[] = [
     decode: prophet.decodeMembership,
     encode: prophet.encodeMembership,
   }),
+  policyRecord('policy-revision', policy.REVISION_RECORD, [{ revision: 2, changeIds: [NONCE] }]),
+  policyRecord('policy-role', policy.ROLE_RECORD, SAMPLE_POLICY.roles),
+  policyRecord('policy-user', policy.USER_RECORD, SAMPLE_POLICY.users),
+  policyRecord('policy-token', policy.TOKEN_RECORD, SAMPLE_POLICY.tokens),
   sealed('member-disk', {
     key: memberDisk,
     samples: [encodeMemberDisk(memberDisk, { clusterId: 'c', nonce: NONCE, incarnation: 3 })],
@@ -204,6 +211,19 @@ export const DISK_RECORDS: readonly Target[] = [
   }),
   ...KEYS(),
 ];
+
+function policyRecord<Item>(
+  name: string,
+  codec: policy.RecordCodec<Item>,
+  items: readonly Item[],
+): Target {
+  const item = must(items.at(-1), 'There is a sample');
+  return sealed(name, {
+    key: codec.key(item),
+    samples: [codec.encode(item)],
+    decode: codec.decode,
+  });
+}
 
 function identity(name: string, facts: ClusterFacts): Target {
   const store = { storeId: 1, incarnation: 2, earlier: [1] };

@@ -25,7 +25,7 @@ import { decodeResult, encodeResult } from '../../../src/node/shard/kv/results.t
 import type { StateMachine } from '../../../src/node/shard/model/state-machine.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
-import { EPOCH, MapBatch, META, STORE } from './sample-values.ts';
+import { EPOCH, MapBatch, META, POLICY_CHANGES, STORE } from './sample-values.ts';
 
 const session = { clientId: new Uint8Array(16).fill(1), sequence: 7, acknowledgedBelow: 5 };
 const header = { generation: EPOCH.generation, session };
@@ -85,6 +85,7 @@ const PROPHET: readonly ProphetCommand[] = [
     storesLeft: [{ id: 1, name: 'node0', nonce: new Uint8Array(16).fill(4) }],
     prophetMembers: [{ name: 'node0', nonce: new Uint8Array(16).fill(4) }],
   },
+  ...POLICY_CHANGES.map((request) => ({ type: 'change-policy', ...request }) as const),
 ];
 
 export const LOG_ENTRIES: readonly Target[] = [

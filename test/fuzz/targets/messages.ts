@@ -2,16 +2,20 @@
 // messages with hostile values in some fields. Each message is decoded, re-encoded and decoded
 // again.
 
+import { SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
+import * as policy from '../../../src/node/cluster/policy-codec.ts';
 import * as prophet from '../../../src/node/cluster/prophet-codec.ts';
 import { fromWireEnvelope, toWireEnvelope } from '../../../src/node/transport/envelope-codec.ts';
 import { HeartbeatColumns, readHeartbeats } from '../../../src/node/transport/heartbeat-columns.ts';
 import { OperateRequest } from '../../../src/wire/gen/matrixkv/v1/operations_pb.ts';
 import {
   ChangeMemberRequest,
+  ChangePolicyRequest,
   Membership,
   type PeerRequest,
   type PeerResponse,
+  ReadPolicyResponse,
   type ShardRequest,
   type ShardRequestInit,
   type ShardResponse,
@@ -37,7 +41,7 @@ import { bytesDecoder, refusesWith } from '../decoder.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';
 import type { Target } from '../target.ts';
-import { MEMBERSHIP, META } from './sample-values.ts';
+import { MEMBERSHIP, META, POLICY_CHANGES } from './sample-values.ts';
 
 const isInvalid = refusesWith('INVALID_ARGUMENT');
 const SENDER = 1;
@@ -98,6 +102,18 @@ export const MESSAGES: readonly Target[] = [
       ChangeMemberRequest.encode({ action: 'replace', name: 'node1', replicaId: 2 }),
     ],
     again: prophet.fromMemberChange,
+  }),
+  messages('policy', ReadPolicyResponse, {
+    samples: [
+      ReadPolicyResponse.encode(policy.toPolicyResponse({ revision: 9, policy: SAMPLE_POLICY })),
+    ],
+    again: (response) => policy.toPolicyResponse(policy.fromPolicyResponse(response)),
+  }),
+  messages('policy-change', ChangePolicyRequest, {
+    samples: POLICY_CHANGES.map((request) =>
+      ChangePolicyRequest.encode(policy.toChangeRequest(request)),
+    ),
+    again: (request) => policy.toChangeRequest(policy.fromChangeRequest(request)),
   }),
   bytesDecoder('operations', {
     samples: [

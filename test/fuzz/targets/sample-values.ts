@@ -1,8 +1,9 @@
 // Values that several samples share.
 
+import { SAMPLE_CHANGES } from '../../../src/auth/testing/sample-policy.ts';
 import { toMapKey, utf8 } from '../../../src/kernel/bytes.ts';
 import type { Membership } from '../../../src/kernel/membership.ts';
-import type { StoreDescriptor } from '../../../src/node/prophet/protocol.ts';
+import type { ChangePolicyRequest, StoreDescriptor } from '../../../src/node/prophet/protocol.ts';
 import type { ShardMeta } from '../../../src/node/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../../src/node/shard/model/state-machine.ts';
 
@@ -18,6 +19,10 @@ export const META: ShardMeta = {
     { replicaId: 9, storeId: 2, role: 'learner' },
   ],
 };
+
+export const POLICY_CHANGES: readonly ChangePolicyRequest[] = SAMPLE_CHANGES.map((change, at) => {
+  return { change, changeId: new Uint8Array(16).fill(at), baseRevision: at, wallMs: 1000 };
+});
 
 export const STORE: StoreDescriptor = {
   id: 0,

@@ -16,6 +16,7 @@ import {
 import { parseConfig } from '../../../src/node/config/config.ts';
 import { parseBatch } from '../../../src/node/server/routes/batch-routes.ts';
 import { parseJsonObject, stringField } from '../../../src/node/server/routes/json-body.ts';
+import * as policyJson from '../../../src/node/server/routes/policy-json.ts';
 import {
   isNotModified,
   readMismatch,
@@ -149,6 +150,27 @@ export const TEXTS: readonly Target[] = [
     samples: ['{"key":"k1","value":"v\\u00e9"}', '{"key":"\\ud83d\\ude00"}'],
     decode: (text) => stringField(parseJsonObject(Buffer.from(text, 'utf8')), 'key'),
     encode: (key) => JSON.stringify({ key }),
+    isRejection: isInvalid,
+  }),
+  textDecoder('permissions-body', {
+    samples: [
+      '{"permissions":[{"type":"read","prefix":"shop/"},{"type":"monitor"}]}',
+      '{"permissions":[{"type":"write","prefix":"/wA=","encoding":"base64"}]}',
+    ],
+    decode: (text) => policyJson.parsePermissions(Buffer.from(text, 'utf8')),
+    encode: (list) => JSON.stringify({ permissions: list.map(policyJson.permissionToJson) }),
+    isRejection: isInvalid,
+  }),
+  textDecoder('roles-body', {
+    samples: ['{"roles":["shop","ops"]}'],
+    decode: (text) => policyJson.parseRoles(Buffer.from(text, 'utf8')),
+    encode: (roles) => JSON.stringify({ roles }),
+    isRejection: isInvalid,
+  }),
+  textDecoder('token-body', {
+    samples: ['{"user":"app","description":"CI","ttlSeconds":3600}'],
+    decode: (text) => policyJson.parseTokenRequest(Buffer.from(text, 'utf8')),
+    encode: ({ ttlMs, ...fields }) => JSON.stringify({ ...fields, ttlSeconds: ttlMs / 1000 }),
     isRejection: isInvalid,
   }),
   textDecoder('batch-body', {

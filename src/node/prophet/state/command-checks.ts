@@ -1,6 +1,7 @@
 // Validates Prophet's commands. The checks run during apply and are pure, so every replica gets the
 // same result from the same state.
 
+import type { Policy } from '../../../auth/policy.ts';
 import { compareBytes, equalBytes, isEmptyRange } from '../../../kernel/bytes.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../kernel/ids.ts';
@@ -18,6 +19,7 @@ export interface ProphetState extends ClusterFacts {
   readonly shards: ReadonlyMap<ShardId, ShardMeta>;
   /** The Prophet members that have taken part, by name, with the nonces of their disks. */
   readonly members: ReadonlyMap<string, Uint8Array>;
+  readonly policy: Policy;
 }
 
 export interface Rejection {

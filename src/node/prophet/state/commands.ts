@@ -9,7 +9,8 @@ import type { StoreId } from '../../../kernel/ids.ts';
 import type { Membership } from '../../../kernel/membership.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../shard/model/shard-meta-codec.ts';
-import type { RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';
+import type { ChangePolicyRequest, RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';
+import { readChangeRequest, writeChangeRequest } from './policy-records.ts';
 import type { StoreLifecycle } from './records.ts';
 import {
   copyOf,
@@ -37,10 +38,12 @@ export type Command =
   | ({ readonly type: 'recover' } & RecoveryDecision)
   // These commands require cluster version 2.
   | { readonly type: 'raise-version'; readonly version: number }
-  | { readonly type: 'put-membership'; readonly membership: Membership };
+  | { readonly type: 'put-membership'; readonly membership: Membership }
+  // This command requires cluster version 3.
+  | ({ readonly type: 'change-policy' } & ChangePolicyRequest);
 
 /**
- * Depending on the command, `value` is a store id, the first id, a count, or a boolean as 0 or 1.
+ * Depending on the command, `value` is an id, a count, a revision, or a boolean as 0 or 1.
  */
 export type CommandResult =
   | { readonly type: 'done'; readonly value: number }
@@ -59,6 +62,7 @@ const TAGS: Readonly<Record<Command['type'], number>> = {
   recover: 8,
   'raise-version': 9,
   'put-membership': 10,
+  'change-policy': 11,
 };
 
 export function encodeCommand(command: Command): Uint8Array {
@@ -93,6 +97,8 @@ export function encodeCommand(command: Command): Uint8Array {
       return writer.u32(command.version).finish();
     case 'put-membership':
       return writeMembership(writer, command.membership).finish();
+    case 'change-policy':
+      return writeChangeRequest(writer, command).finish();
     default:
       return unreachable(command);
   }
@@ -137,6 +143,8 @@ function readBody(reader: ByteReader): Command {
       return { type: 'raise-version', version: reader.u32() };
     case TAGS['put-membership']:
       return { type: 'put-membership', membership: readMembership(reader) };
+    case TAGS['change-policy']:
+      return { type: 'change-policy', ...readChangeRequest(reader) };
     default:
       throw new DecodeError(`Unknown command ${tag}`);
   }

@@ -1,5 +1,6 @@
-// Prophet's replicated state machine: the stores, the shards and the allocated ids. Rapidly
-// changing data (heartbeats, sizes, operators) is not replicated, and a new leader rebuilds it.
+// Prophet's replicated state machine: the stores, the shards, the allocated ids and the access
+// policy. Rapidly changing data (heartbeats, sizes, operators) is not replicated, and a new leader
+// rebuilds it.
 //
 // Invariants: every record in memory equals the record on disk; `nextId` never decreases and
 // exceeds every known id; a shard's epoch never decreases; a removed store stays removed.
@@ -30,6 +31,7 @@ import {
 import type { Command, CommandResult } from './commands.ts';
 import { decodeCommand, encodeResult } from './commands.ts';
 import { initialShards } from './initial-shards.ts';
+import { isPolicyKey, PolicyState } from './policy-state.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 import * as records from './records.ts';
 
@@ -51,6 +53,7 @@ export class ProphetMachine implements StateMachine {
   readonly #members = new Map<string, Uint8Array>();
   #clusterVersion = FIRST_CLUSTER_VERSION;
   #membership: Membership | undefined;
+  readonly #policy = new PolicyState();
 
   /** A read-only view of the state. The maps are live, so copy them to keep a snapshot. */
   get state(): ProphetState {
@@ -61,6 +64,7 @@ export class ProphetMachine implements StateMachine {
       members: this.#members,
       clusterVersion: this.#clusterVersion,
       membership: this.#membership,
+      policy: this.#policy.policy,
     };
   }
 
@@ -87,7 +91,8 @@ export class ProphetMachine implements StateMachine {
     this.#members.clear();
     this.#clusterVersion = FIRST_CLUSTER_VERSION;
     this.#membership = undefined;
-    for (const { key, value } of entries) this.#loadRecord(key, value);
+    for (const { key, value } of entries) if (!isPolicyKey(key)) this.#loadRecord(key, value);
+    this.#policy.load(entries);
   }
 
   #loadRecord(key: Uint8Array, value: Uint8Array): void {
@@ -146,6 +151,8 @@ export class ProphetMachine implements StateMachine {
         return this.#raiseVersion(command.version, batch);
       case 'put-membership':
         return this.#putMembership(command.membership, batch);
+      case 'change-policy':
+        return this.#policy.apply(command, batch);
       default:
         return unreachable(command);
     }

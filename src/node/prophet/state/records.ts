@@ -44,6 +44,8 @@ export const RECORD_KINDS = {
   ...{ cluster: 1, store: 2, shard: 3, member: 4 },
   // These records require cluster version 2.
   ...{ version: 5, membership: 6 },
+  // These require cluster version 3, and are defined in policy-records.ts.
+  ...{ policyRevision: 7, role: 8, user: 9, token: 10 },
 } as const;
 
 export const PROPHET_RANGE: KeyRange = {
@@ -65,7 +67,11 @@ export function shardKey(id: number): Uint8Array {
 }
 
 export function memberKey(name: string): Uint8Array {
-  return concatBytes(Uint8Array.of(PREFIX, RECORD_KINDS.member), utf8(name));
+  return namedKey(RECORD_KINDS.member, name);
+}
+
+export function namedKey(kind: number, name: string): Uint8Array {
+  return concatBytes(Uint8Array.of(PREFIX, kind), utf8(name));
 }
 
 export function encodeCluster(record: ClusterRecord): Uint8Array {
@@ -201,11 +207,11 @@ export function copyOf(bytes: Uint8Array): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
-function withChecksum(key: Uint8Array, writer: ByteWriter): Uint8Array {
+export function withChecksum(key: Uint8Array, writer: ByteWriter): Uint8Array {
   return checksummedRecord(RECORD_VERSION, key, writer.finish());
 }
 
-function open<Value>(
+export function open<Value>(
   key: Uint8Array,
   bytes: Uint8Array,
   decode: (reader: ByteReader) => Value,

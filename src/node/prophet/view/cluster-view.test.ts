@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { EMPTY_POLICY } from '../../../auth/policy.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { ShardReport } from '../protocol.ts';
@@ -38,6 +39,7 @@ function settingOf(...ids: readonly number[]) {
     members: new Map(),
     clusterVersion: 1,
     membership: undefined,
+    policy: EMPTY_POLICY,
   };
   const heartbeats = new Heartbeats({ startedAt: 0, shards, config: CONFIG });
   return { shards, heartbeats, view: new ClusterView({ state }, heartbeats) };

@@ -7,6 +7,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
+import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
 import { startHttpServer } from './http-server.ts';
 
@@ -298,6 +299,7 @@ test('an occupied port is one clear sentence', async () => {
     port: server.port,
     kv,
     admin,
+    policyAdmin: new MemoryPolicy(),
     clock: new SystemClock(),
     observer: NOOP_OBSERVER,
     limits: DEFAULT_SERVER_LIMITS,

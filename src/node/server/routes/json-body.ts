@@ -34,6 +34,15 @@ export function objectsField(object: JsonObject, name: string): readonly JsonObj
   });
 }
 
+export function stringsField(object: JsonObject, name: string): readonly string[] {
+  const value = fieldOf(object, name);
+  if (!Array.isArray(value)) throw invalid(`Field "${name}" is not a list`);
+  return value.map((item: unknown, at) => {
+    if (typeof item === 'string') return item;
+    throw invalid(`Item ${at + 1} of "${name}" is not a string`);
+  });
+}
+
 /**
  * Requires a string that can be encoded as UTF-8. JSON also allows lone surrogates such as
  * "\ud800".

@@ -23,7 +23,7 @@ test('a key is never decoded, and matches only after the literal prefix', () => 
 });
 
 test('a malformed path is rejected', () => {
-  for (const url of ['/%zz', '/%ff', '/livez%', `/v1/stores/${'7'.repeat(101)}/safety`]) {
+  for (const url of ['/%zz', '/%ff', '/livez%', `/v1/stores/${'7'.repeat(513)}/safety`]) {
     assert.throws(() => matcher.find('GET', url), { code: 'INVALID_ARGUMENT' }, url);
   }
 });

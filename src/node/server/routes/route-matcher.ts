@@ -12,8 +12,8 @@ export interface RouteMatch {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Longer than any id or node name. */
-const PARAM_LENGTH_MAX = 100;
+/** Longer than any id or name. */
+const PARAM_LENGTH_MAX = 512;
 
 export class RouteMatcher {
   readonly #routes: readonly Route[];

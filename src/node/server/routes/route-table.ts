@@ -1,6 +1,7 @@
 // The route table: all routes of the HTTP API in one list.
 
 import { readFile } from 'node:fs/promises';
+import type { PolicyService } from '../../../auth/policy-service.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { AdminService, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -14,6 +15,7 @@ import { healthRoutes } from './health-routes.ts';
 import { kvRoutes } from './kv-routes.ts';
 import { memberRoutes } from './member-routes.ts';
 import type { GivenNames } from './origin-check.ts';
+import { policyRoutes } from './policy-routes.ts';
 import type { Route, RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
@@ -23,6 +25,7 @@ const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
 export interface RouteOptions extends GivenNames {
   readonly kv: KvService;
   readonly admin: AdminService;
+  readonly policyAdmin: PolicyService;
   readonly limits: ServerLimits;
   readonly metricsText: () => Promise<MetricsText>;
   /** The built web console. Defaults to `dist/console`. */
@@ -39,6 +42,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),
+    ...policyRoutes(options.policyAdmin),
     ...healthRoutes(options),
     ...consoleRoutes(options.consoleDirectory),
   ];

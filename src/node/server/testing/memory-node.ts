@@ -17,6 +17,7 @@ import { addKvService } from '../grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
+import { MemoryPolicy } from './memory-policy.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
 
 export interface MemoryNode {
@@ -36,6 +37,7 @@ export interface MemoryNodeOptions {
   readonly httpClock?: Clock;
   readonly limits?: Partial<ServerLimits>;
   readonly admin?: MemoryAdmin;
+  readonly policy?: MemoryPolicy;
   /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
   readonly tls?: PeerSecurity & { readonly detectOnClientPort: ProtocolDetector };
@@ -84,6 +86,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   });
   const http = await startHttpServer({
     ...{ ...services, host: '127.0.0.1', port: 0, clock: changes.httpClock ?? clock },
+    policyAdmin: changes.policy ?? new MemoryPolicy(),
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),

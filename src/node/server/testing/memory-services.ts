@@ -50,6 +50,7 @@ import { startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import type { Route } from '../routes/route.ts';
 import { allRoutes } from '../routes/route-table.ts';
+import { MemoryPolicy } from './memory-policy.ts';
 
 interface Stored {
   readonly key: Uint8Array;
@@ -406,6 +407,7 @@ export async function startTestServer(
     port: 0,
     kv,
     admin,
+    policyAdmin: new MemoryPolicy(clock),
     clock,
     observer: NOOP_OBSERVER,
     limits: DEFAULT_SERVER_LIMITS,
@@ -422,6 +424,7 @@ export function routesOfServer(): readonly Route[] {
   return allRoutes({
     kv: new MemoryKv(new SystemClock()),
     admin: new MemoryAdmin(),
+    policyAdmin: new MemoryPolicy(),
     limits: DEFAULT_SERVER_LIMITS,
     metricsText: async () => ({ contentType: 'text/plain', body: '' }),
   });

@@ -129,6 +129,10 @@ export interface PeerRequest {
     | { case: 'changeMember'; value: ChangeMemberRequest }
     | { case: 'events'; value: EventsRequest }
     | { case: 'stats'; value: StatsRequest }
+    | { case: 'readPolicy'; value: ReadPolicyRequest }
+    | { case: 'preparePolicyChange'; value: PreparePolicyChangeRequest }
+    | { case: 'changePolicy'; value: ChangePolicyRequest }
+    | { case: 'authStatus'; value: AuthStatusRequest }
     | { case: undefined; value?: undefined };
 }
 
@@ -150,6 +154,10 @@ export interface PeerRequestInit {
     | { readonly case: 'changeMember'; readonly value: ChangeMemberRequestInit }
     | { readonly case: 'events'; readonly value: EventsRequestInit }
     | { readonly case: 'stats'; readonly value: StatsRequestInit }
+    | { readonly case: 'readPolicy'; readonly value: ReadPolicyRequestInit }
+    | { readonly case: 'preparePolicyChange'; readonly value: PreparePolicyChangeRequestInit }
+    | { readonly case: 'changePolicy'; readonly value: ChangePolicyRequestInit }
+    | { readonly case: 'authStatus'; readonly value: AuthStatusRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -208,6 +216,18 @@ export function writePeerRequest(writer: MessageWriter, message: PeerRequestInit
       break;
     case 'stats':
       writer.message(17, message.request.value, writeStatsRequest);
+      break;
+    case 'readPolicy':
+      writer.message(18, message.request.value, writeReadPolicyRequest);
+      break;
+    case 'preparePolicyChange':
+      writer.message(19, message.request.value, writePreparePolicyChangeRequest);
+      break;
+    case 'changePolicy':
+      writer.message(20, message.request.value, writeChangePolicyRequest);
+      break;
+    case 'authStatus':
+      writer.message(21, message.request.value, writeAuthStatusRequest);
       break;
   }
 }
@@ -379,6 +399,46 @@ export function readPeerRequest(
           ),
         };
         break;
+      case 18:
+        message.request = {
+          case: 'readPolicy',
+          value: readReadPolicyRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'readPolicy' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 19:
+        message.request = {
+          case: 'preparePolicyChange',
+          value: readPreparePolicyChangeRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'preparePolicyChange' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 20:
+        message.request = {
+          case: 'changePolicy',
+          value: readChangePolicyRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'changePolicy' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 21:
+        message.request = {
+          case: 'authStatus',
+          value: readAuthStatusRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'authStatus' ? message.request.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -405,6 +465,10 @@ export interface PeerResponse {
     | { case: 'error'; value: Error }
     | { case: 'events'; value: EventsResponse }
     | { case: 'stats'; value: StatsResponse }
+    | { case: 'readPolicy'; value: ReadPolicyResponse }
+    | { case: 'preparePolicyChange'; value: PreparePolicyChangeResponse }
+    | { case: 'changePolicy'; value: ChangePolicyResponse }
+    | { case: 'authStatus'; value: AuthStatusResponse }
     | { case: undefined; value?: undefined };
 }
 
@@ -427,6 +491,10 @@ export interface PeerResponseInit {
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: 'events'; readonly value: EventsResponseInit }
     | { readonly case: 'stats'; readonly value: StatsResponseInit }
+    | { readonly case: 'readPolicy'; readonly value: ReadPolicyResponseInit }
+    | { readonly case: 'preparePolicyChange'; readonly value: PreparePolicyChangeResponseInit }
+    | { readonly case: 'changePolicy'; readonly value: ChangePolicyResponseInit }
+    | { readonly case: 'authStatus'; readonly value: AuthStatusResponseInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -488,6 +556,18 @@ export function writePeerResponse(writer: MessageWriter, message: PeerResponseIn
       break;
     case 'stats':
       writer.message(17, message.response.value, writeStatsResponse);
+      break;
+    case 'readPolicy':
+      writer.message(18, message.response.value, writeReadPolicyResponse);
+      break;
+    case 'preparePolicyChange':
+      writer.message(19, message.response.value, writePreparePolicyChangeResponse);
+      break;
+    case 'changePolicy':
+      writer.message(20, message.response.value, writeChangePolicyResponse);
+      break;
+    case 'authStatus':
+      writer.message(21, message.response.value, writeAuthStatusResponse);
       break;
   }
 }
@@ -666,6 +746,46 @@ export function readPeerResponse(
             reader,
             reader.end(),
             message.response.case === 'stats' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 18:
+        message.response = {
+          case: 'readPolicy',
+          value: readReadPolicyResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'readPolicy' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 19:
+        message.response = {
+          case: 'preparePolicyChange',
+          value: readPreparePolicyChangeResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'preparePolicyChange' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 20:
+        message.response = {
+          case: 'changePolicy',
+          value: readChangePolicyResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'changePolicy' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 21:
+        message.response = {
+          case: 'authStatus',
+          value: readAuthStatusResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'authStatus' ? message.response.value : undefined,
           ),
         };
         break;
@@ -3749,8 +3869,766 @@ export function readStatsResponse(
   return message;
 }
 
+export interface Permission {
+  /** One of read, write, monitor, admin. */ type: string;
+  /** For read and write. */
+  prefix: Uint8Array;
+}
+
+export interface PermissionInit {
+  readonly type?: string | undefined;
+  readonly prefix?: Uint8Array | undefined;
+}
+
+export const Permission: MessageCodec<PermissionInit, Permission> = messageCodec(
+  'matrixkv.v1.Permission',
+  { write: writePermission, read: readPermission },
+);
+
+export function writePermission(writer: MessageWriter, message: PermissionInit): void {
+  writer.bytes(2, message.prefix);
+  writer.string(1, message.type);
+}
+
+export function readPermission(
+  reader: MessageReader,
+  end: number,
+  message: Permission = { type: '', prefix: EMPTY },
+): Permission {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.type = reader.string();
+        break;
+      case 2:
+        message.prefix = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface Role {
+  name: string;
+  permissions: Permission[];
+}
+
+export interface RoleInit {
+  readonly name?: string | undefined;
+  readonly permissions?: readonly PermissionInit[] | undefined;
+}
+
+export const Role: MessageCodec<RoleInit, Role> = messageCodec('matrixkv.v1.Role', {
+  write: writeRole,
+  read: readRole,
+});
+
+export function writeRole(writer: MessageWriter, message: RoleInit): void {
+  writer.messages(2, message.permissions, writePermission);
+  writer.string(1, message.name);
+}
+
+export function readRole(
+  reader: MessageReader,
+  end: number,
+  message: Role = { name: '', permissions: [] },
+): Role {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.permissions.push(readPermission(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The name of a role or user, or the id of a token. */
+export interface PolicyName {
+  name: string;
+}
+
+export interface PolicyNameInit {
+  readonly name?: string | undefined;
+}
+
+export const PolicyName: MessageCodec<PolicyNameInit, PolicyName> = messageCodec(
+  'matrixkv.v1.PolicyName',
+  { write: writePolicyName, read: readPolicyName },
+);
+
+export function writePolicyName(writer: MessageWriter, message: PolicyNameInit): void {
+  writer.string(1, message.name);
+}
+
+export function readPolicyName(
+  reader: MessageReader,
+  end: number,
+  message: PolicyName = { name: '' },
+): PolicyName {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface User {
+  name: string;
+  roles: PolicyName[];
+}
+
+export interface UserInit {
+  readonly name?: string | undefined;
+  readonly roles?: readonly PolicyNameInit[] | undefined;
+}
+
+export const User: MessageCodec<UserInit, User> = messageCodec('matrixkv.v1.User', {
+  write: writeUser,
+  read: readUser,
+});
+
+export function writeUser(writer: MessageWriter, message: UserInit): void {
+  writer.messages(2, message.roles, writePolicyName);
+  writer.string(1, message.name);
+}
+
+export function readUser(
+  reader: MessageReader,
+  end: number,
+  message: User = { name: '', roles: [] },
+): User {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.roles.push(readPolicyName(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface TokenRecord {
+  /** The SHA-256 of the secret, in hex. */ hash: string;
+  user: string;
+  description: string;
+  /** Milliseconds since 1970. */
+  createdAt: number;
+  expiresAt: number;
+}
+
+export interface TokenRecordInit {
+  readonly hash?: string | undefined;
+  readonly user?: string | undefined;
+  readonly description?: string | undefined;
+  readonly createdAt?: number | undefined;
+  readonly expiresAt?: number | undefined;
+}
+
+export const TokenRecord: MessageCodec<TokenRecordInit, TokenRecord> = messageCodec(
+  'matrixkv.v1.TokenRecord',
+  { write: writeTokenRecord, read: readTokenRecord },
+);
+
+export function writeTokenRecord(writer: MessageWriter, message: TokenRecordInit): void {
+  writer.uint64(5, message.expiresAt);
+  writer.uint64(4, message.createdAt);
+  writer.string(3, message.description);
+  writer.string(2, message.user);
+  writer.string(1, message.hash);
+}
+
+export function readTokenRecord(
+  reader: MessageReader,
+  end: number,
+  message: TokenRecord = { hash: '', user: '', description: '', createdAt: 0, expiresAt: 0 },
+): TokenRecord {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.hash = reader.string();
+        break;
+      case 2:
+        message.user = reader.string();
+        break;
+      case 3:
+        message.description = reader.string();
+        break;
+      case 4:
+        message.createdAt = reader.uint64();
+        break;
+      case 5:
+        message.expiresAt = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AccessPolicy {
+  roles: Role[];
+  users: User[];
+  tokens: TokenRecord[];
+}
+
+export interface AccessPolicyInit {
+  readonly roles?: readonly RoleInit[] | undefined;
+  readonly users?: readonly UserInit[] | undefined;
+  readonly tokens?: readonly TokenRecordInit[] | undefined;
+}
+
+export const AccessPolicy: MessageCodec<AccessPolicyInit, AccessPolicy> = messageCodec(
+  'matrixkv.v1.AccessPolicy',
+  { write: writeAccessPolicy, read: readAccessPolicy },
+);
+
+export function writeAccessPolicy(writer: MessageWriter, message: AccessPolicyInit): void {
+  writer.messages(3, message.tokens, writeTokenRecord);
+  writer.messages(2, message.users, writeUser);
+  writer.messages(1, message.roles, writeRole);
+}
+
+export function readAccessPolicy(
+  reader: MessageReader,
+  end: number,
+  message: AccessPolicy = { roles: [], users: [], tokens: [] },
+): AccessPolicy {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.roles.push(readRole(reader, reader.end()));
+        break;
+      case 2:
+        message.users.push(readUser(reader, reader.end()));
+        break;
+      case 3:
+        message.tokens.push(readTokenRecord(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** A linearizable read of the access policy. */
+export interface ReadPolicyRequest {
+  minRevision: number;
+}
+
+export interface ReadPolicyRequestInit {
+  readonly minRevision?: number | undefined;
+}
+
+export const ReadPolicyRequest: MessageCodec<ReadPolicyRequestInit, ReadPolicyRequest> =
+  messageCodec('matrixkv.v1.ReadPolicyRequest', {
+    write: writeReadPolicyRequest,
+    read: readReadPolicyRequest,
+  });
+
+export function writeReadPolicyRequest(
+  writer: MessageWriter,
+  message: ReadPolicyRequestInit,
+): void {
+  writer.uint64(1, message.minRevision);
+}
+
+export function readReadPolicyRequest(
+  reader: MessageReader,
+  end: number,
+  message: ReadPolicyRequest = { minRevision: 0 },
+): ReadPolicyRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.minRevision = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ReadPolicyResponse {
+  revision: number;
+  /** Absent if the revision is below `min_revision`. */
+  policy: AccessPolicy | undefined;
+}
+
+export interface ReadPolicyResponseInit {
+  readonly revision?: number | undefined;
+  readonly policy?: AccessPolicyInit | undefined;
+}
+
+export const ReadPolicyResponse: MessageCodec<ReadPolicyResponseInit, ReadPolicyResponse> =
+  messageCodec('matrixkv.v1.ReadPolicyResponse', {
+    write: writeReadPolicyResponse,
+    read: readReadPolicyResponse,
+  });
+
+export function writeReadPolicyResponse(
+  writer: MessageWriter,
+  message: ReadPolicyResponseInit,
+): void {
+  writer.message(2, message.policy, writeAccessPolicy);
+  writer.uint64(1, message.revision);
+}
+
+export function readReadPolicyResponse(
+  reader: MessageReader,
+  end: number,
+  message: ReadPolicyResponse = { revision: 0, policy: undefined },
+): ReadPolicyResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.revision = reader.uint64();
+        break;
+      case 2:
+        message.policy = readAccessPolicy(reader, reader.end(), message.policy);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Reads the base revision for a change. Fails unless the cluster version is at least 3. */
+export interface PreparePolicyChangeRequest {}
+
+export interface PreparePolicyChangeRequestInit {}
+
+export const PreparePolicyChangeRequest: MessageCodec<
+  PreparePolicyChangeRequestInit,
+  PreparePolicyChangeRequest
+> = messageCodec('matrixkv.v1.PreparePolicyChangeRequest', {
+  write: writePreparePolicyChangeRequest,
+  read: readPreparePolicyChangeRequest,
+});
+
+export function writePreparePolicyChangeRequest(): void {}
+
+export function readPreparePolicyChangeRequest(
+  reader: MessageReader,
+  end: number,
+  message: PreparePolicyChangeRequest = {},
+): PreparePolicyChangeRequest {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface PreparePolicyChangeResponse {
+  revision: number;
+  /** The leader's time, in milliseconds since 1970. */
+  wallMs: number;
+}
+
+export interface PreparePolicyChangeResponseInit {
+  readonly revision?: number | undefined;
+  readonly wallMs?: number | undefined;
+}
+
+export const PreparePolicyChangeResponse: MessageCodec<
+  PreparePolicyChangeResponseInit,
+  PreparePolicyChangeResponse
+> = messageCodec('matrixkv.v1.PreparePolicyChangeResponse', {
+  write: writePreparePolicyChangeResponse,
+  read: readPreparePolicyChangeResponse,
+});
+
+export function writePreparePolicyChangeResponse(
+  writer: MessageWriter,
+  message: PreparePolicyChangeResponseInit,
+): void {
+  writer.uint64(2, message.wallMs);
+  writer.uint64(1, message.revision);
+}
+
+export function readPreparePolicyChangeResponse(
+  reader: MessageReader,
+  end: number,
+  message: PreparePolicyChangeResponse = { revision: 0, wallMs: 0 },
+): PreparePolicyChangeResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.revision = reader.uint64();
+        break;
+      case 2:
+        message.wallMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Takes effect only if the policy still has the base revision. Idempotent. */
+export interface ChangePolicyRequest {
+  /** 16 random bytes, the same in every retry. */ changeId: Uint8Array;
+  baseRevision: number;
+  /** Determines which tokens have expired. Milliseconds since 1970. */
+  wallMs: number;
+  change:
+    | { case: 'grantPermissions'; value: Role }
+    | { case: 'revokePermissions'; value: Role }
+    | { case: 'deleteRole'; value: PolicyName }
+    | { case: 'grantRoles'; value: User }
+    | { case: 'revokeRoles'; value: User }
+    | { case: 'deleteUser'; value: PolicyName }
+    | { case: 'createToken'; value: TokenRecord }
+    | { case: 'deleteToken'; value: PolicyName }
+    | { case: undefined; value?: undefined };
+}
+
+export interface ChangePolicyRequestInit {
+  readonly changeId?: Uint8Array | undefined;
+  readonly baseRevision?: number | undefined;
+  readonly wallMs?: number | undefined;
+  readonly change?:
+    | { readonly case: 'grantPermissions'; readonly value: RoleInit }
+    | { readonly case: 'revokePermissions'; readonly value: RoleInit }
+    | { readonly case: 'deleteRole'; readonly value: PolicyNameInit }
+    | { readonly case: 'grantRoles'; readonly value: UserInit }
+    | { readonly case: 'revokeRoles'; readonly value: UserInit }
+    | { readonly case: 'deleteUser'; readonly value: PolicyNameInit }
+    | { readonly case: 'createToken'; readonly value: TokenRecordInit }
+    | { readonly case: 'deleteToken'; readonly value: PolicyNameInit }
+    | { readonly case: undefined; readonly value?: undefined }
+    | undefined;
+}
+
+export const ChangePolicyRequest: MessageCodec<ChangePolicyRequestInit, ChangePolicyRequest> =
+  messageCodec('matrixkv.v1.ChangePolicyRequest', {
+    write: writeChangePolicyRequest,
+    read: readChangePolicyRequest,
+  });
+
+export function writeChangePolicyRequest(
+  writer: MessageWriter,
+  message: ChangePolicyRequestInit,
+): void {
+  switch (message.change?.case) {
+    case 'grantPermissions':
+      writer.message(4, message.change.value, writeRole);
+      break;
+    case 'revokePermissions':
+      writer.message(5, message.change.value, writeRole);
+      break;
+    case 'deleteRole':
+      writer.message(6, message.change.value, writePolicyName);
+      break;
+    case 'grantRoles':
+      writer.message(7, message.change.value, writeUser);
+      break;
+    case 'revokeRoles':
+      writer.message(8, message.change.value, writeUser);
+      break;
+    case 'deleteUser':
+      writer.message(9, message.change.value, writePolicyName);
+      break;
+    case 'createToken':
+      writer.message(10, message.change.value, writeTokenRecord);
+      break;
+    case 'deleteToken':
+      writer.message(11, message.change.value, writePolicyName);
+      break;
+  }
+  writer.uint64(3, message.wallMs);
+  writer.uint64(2, message.baseRevision);
+  writer.bytes(1, message.changeId);
+}
+
+export function readChangePolicyRequest(
+  reader: MessageReader,
+  end: number,
+  message: ChangePolicyRequest = {
+    changeId: EMPTY,
+    baseRevision: 0,
+    wallMs: 0,
+    change: { case: undefined },
+  },
+): ChangePolicyRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.changeId = reader.bytes();
+        break;
+      case 2:
+        message.baseRevision = reader.uint64();
+        break;
+      case 3:
+        message.wallMs = reader.uint64();
+        break;
+      case 4:
+        message.change = {
+          case: 'grantPermissions',
+          value: readRole(
+            reader,
+            reader.end(),
+            message.change.case === 'grantPermissions' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 5:
+        message.change = {
+          case: 'revokePermissions',
+          value: readRole(
+            reader,
+            reader.end(),
+            message.change.case === 'revokePermissions' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 6:
+        message.change = {
+          case: 'deleteRole',
+          value: readPolicyName(
+            reader,
+            reader.end(),
+            message.change.case === 'deleteRole' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 7:
+        message.change = {
+          case: 'grantRoles',
+          value: readUser(
+            reader,
+            reader.end(),
+            message.change.case === 'grantRoles' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 8:
+        message.change = {
+          case: 'revokeRoles',
+          value: readUser(
+            reader,
+            reader.end(),
+            message.change.case === 'revokeRoles' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 9:
+        message.change = {
+          case: 'deleteUser',
+          value: readPolicyName(
+            reader,
+            reader.end(),
+            message.change.case === 'deleteUser' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 10:
+        message.change = {
+          case: 'createToken',
+          value: readTokenRecord(
+            reader,
+            reader.end(),
+            message.change.case === 'createToken' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 11:
+        message.change = {
+          case: 'deleteToken',
+          value: readPolicyName(
+            reader,
+            reader.end(),
+            message.change.case === 'deleteToken' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface ChangePolicyResponse {
+  /** A revision that includes the change, or 0 if another change came first. */ revision: number;
+  /** Prophet's members and all stores, as of the commit or later. */
+  nodes: MemberAddress[];
+}
+
+export interface ChangePolicyResponseInit {
+  readonly revision?: number | undefined;
+  readonly nodes?: readonly MemberAddressInit[] | undefined;
+}
+
+export const ChangePolicyResponse: MessageCodec<ChangePolicyResponseInit, ChangePolicyResponse> =
+  messageCodec('matrixkv.v1.ChangePolicyResponse', {
+    write: writeChangePolicyResponse,
+    read: readChangePolicyResponse,
+  });
+
+export function writeChangePolicyResponse(
+  writer: MessageWriter,
+  message: ChangePolicyResponseInit,
+): void {
+  writer.messages(2, message.nodes, writeMemberAddress);
+  writer.uint64(1, message.revision);
+}
+
+export function readChangePolicyResponse(
+  reader: MessageReader,
+  end: number,
+  message: ChangePolicyResponse = { revision: 0, nodes: [] },
+): ChangePolicyResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.revision = reader.uint64();
+        break;
+      case 2:
+        message.nodes.push(readMemberAddress(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Asks a node whether it checks credentials. */
+export interface AuthStatusRequest {
+  /** A node that does tries to load this revision of the policy before it responds. */
+  minRevision: number;
+}
+
+export interface AuthStatusRequestInit {
+  readonly minRevision?: number | undefined;
+}
+
+export const AuthStatusRequest: MessageCodec<AuthStatusRequestInit, AuthStatusRequest> =
+  messageCodec('matrixkv.v1.AuthStatusRequest', {
+    write: writeAuthStatusRequest,
+    read: readAuthStatusRequest,
+  });
+
+export function writeAuthStatusRequest(
+  writer: MessageWriter,
+  message: AuthStatusRequestInit,
+): void {
+  writer.uint64(1, message.minRevision);
+}
+
+export function readAuthStatusRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthStatusRequest = { minRevision: 0 },
+): AuthStatusRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.minRevision = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthStatusResponse {
+  name: string;
+  authEnabled: boolean;
+  /** One of off, prefer, require. */
+  tlsMode: string;
+  isUnprotected: boolean;
+  /** The revision of the node's copy of the policy. Absent if it has none. */
+  revision: number | undefined;
+}
+
+export interface AuthStatusResponseInit {
+  readonly name?: string | undefined;
+  readonly authEnabled?: boolean | undefined;
+  readonly tlsMode?: string | undefined;
+  readonly isUnprotected?: boolean | undefined;
+  readonly revision?: number | undefined;
+}
+
+export const AuthStatusResponse: MessageCodec<AuthStatusResponseInit, AuthStatusResponse> =
+  messageCodec('matrixkv.v1.AuthStatusResponse', {
+    write: writeAuthStatusResponse,
+    read: readAuthStatusResponse,
+  });
+
+export function writeAuthStatusResponse(
+  writer: MessageWriter,
+  message: AuthStatusResponseInit,
+): void {
+  if (message.revision !== undefined) writer.presentUint64(5, message.revision);
+  writer.bool(4, message.isUnprotected);
+  writer.string(3, message.tlsMode);
+  writer.bool(2, message.authEnabled);
+  writer.string(1, message.name);
+}
+
+export function readAuthStatusResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthStatusResponse = {
+    name: '',
+    authEnabled: false,
+    tlsMode: '',
+    isUnprotected: false,
+    revision: undefined,
+  },
+): AuthStatusResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.authEnabled = reader.bool();
+        break;
+      case 3:
+        message.tlsMode = reader.string();
+        break;
+      case 4:
+        message.isUnprotected = reader.bool();
+        break;
+      case 5:
+        message.revision = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export const PEER_PROTO: ProtoFile = {
   descriptor:
-    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIpAICgtQZWVyUmVxdWVzdBIxCgVzaGFyZBgBIAEoCzIZLm1hdHJpeGt2LnYxLlNoYXJkUmVxdWVzdEgAUgVzaGFyZBJKCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIhLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXF1ZXN0SABSDXJlZ2lzdGVyU3RvcmUSTQoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiIubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXF1ZXN0SABSDnN0b3JlSGVhcnRiZWF0EkQKDGFsbG9jYXRlX2lkcxgEIAEoCzIfLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVxdWVzdEgAUgthbGxvY2F0ZUlkcxI0CgZyb3V0ZXMYBSABKAsyGi5tYXRyaXhrdi52MS5Sb3V0ZXNSZXF1ZXN0SABSBnJvdXRlcxI0CgZzdG9yZXMYBiABKAsyGi5tYXRyaXhrdi52MS5TdG9yZXNSZXF1ZXN0SABSBnN0b3JlcxI3CgdjbHVzdGVyGAcgASgLMhsubWF0cml4a3YudjEuQ2x1c3RlclJlcXVlc3RIAFIHY2x1c3RlchIxCgVkcmFpbhgIIAEoCzIZLm1hdHJpeGt2LnYxLkRyYWluUmVxdWVzdEgAUgVkcmFpbhJECgxwcm9iZV9tZW1iZXIYCSABKAsyHy5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlcXVlc3RIAFILcHJvYmVNZW1iZXISTQoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiIubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SABSDnRyYW5zZmVyTGVhZGVyEkcKDXByb2JlX3JlcGxpY2EYCyABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXF1ZXN0SABSDHByb2JlUmVwbGljYRJECgxyZXBsaWNhX2hhc2gYDCABKAsyHy5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlcXVlc3RIAFILcmVwbGljYUhhc2gSNAoGc2FmZXR5GA0gASgLMhoubWF0cml4a3YudjEuU2FmZXR5UmVxdWVzdEgAUgZzYWZldHkSRwoNY2hhbmdlX21lbWJlchgOIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlcXVlc3RIAFIMY2hhbmdlTWVtYmVyEjQKBmV2ZW50cxgQIAEoCzIaLm1hdHJpeGt2LnYxLkV2ZW50c1JlcXVlc3RIAFIGZXZlbnRzEjEKBXN0YXRzGBEgASgLMhkubWF0cml4a3YudjEuU3RhdHNSZXF1ZXN0SABSBXN0YXRzQgkKB3JlcXVlc3QizggKDFBlZXJSZXNwb25zZRIyCgVzaGFyZBgBIAEoCzIaLm1hdHJpeGt2LnYxLlNoYXJkUmVzcG9uc2VIAFIFc2hhcmQSSwoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIi5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVzcG9uc2VIAFINcmVnaXN0ZXJTdG9yZRJOCg9zdG9yZV9oZWFydGJlYXQYAyABKAsyIy5tYXRyaXhrdi52MS5TdG9yZUhlYXJ0YmVhdFJlc3BvbnNlSABSDnN0b3JlSGVhcnRiZWF0EkUKDGFsbG9jYXRlX2lkcxgEIAEoCzIgLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVzcG9uc2VIAFILYWxsb2NhdGVJZHMSNQoGcm91dGVzGAUgASgLMhsubWF0cml4a3YudjEuUm91dGVzUmVzcG9uc2VIAFIGcm91dGVzEjUKBnN0b3JlcxgGIAEoCzIbLm1hdHJpeGt2LnYxLlN0b3Jlc1Jlc3BvbnNlSABSBnN0b3JlcxI4CgdjbHVzdGVyGAcgASgLMhwubWF0cml4a3YudjEuQ2x1c3RlclJlc3BvbnNlSABSB2NsdXN0ZXISMgoFZHJhaW4YCCABKAsyGi5tYXRyaXhrdi52MS5EcmFpblJlc3BvbnNlSABSBWRyYWluEkUKDHByb2JlX21lbWJlchgJIAEoCzIgLm1hdHJpeGt2LnYxLlByb2JlTWVtYmVyUmVzcG9uc2VIAFILcHJvYmVNZW1iZXISTgoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiMubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXNwb25zZUgAUg50cmFuc2ZlckxlYWRlchJICg1wcm9iZV9yZXBsaWNhGAsgASgLMiEubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVzcG9uc2VIAFIMcHJvYmVSZXBsaWNhEkUKDHJlcGxpY2FfaGFzaBgMIAEoCzIgLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2VIAFILcmVwbGljYUhhc2gSNQoGc2FmZXR5GA0gASgLMhsubWF0cml4a3YudjEuU2FmZXR5UmVzcG9uc2VIAFIGc2FmZXR5EkgKDWNoYW5nZV9tZW1iZXIYDiABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXNwb25zZUgAUgxjaGFuZ2VNZW1iZXISKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvchI1CgZldmVudHMYECABKAsyGy5tYXRyaXhrdi52MS5FdmVudHNSZXNwb25zZUgAUgZldmVudHMSMgoFc3RhdHMYESABKAsyGi5tYXRyaXhrdi52MS5TdGF0c1Jlc3BvbnNlSABSBXN0YXRzQgoKCHJlc3BvbnNlIt8DCgxTaGFyZFJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoKZ2VuZXJhdGlvbhgCIAEoBFIKZ2VuZXJhdGlvbhIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgIIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgJIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBIxCgVzcGxpdBgKIAEoCzIZLm1hdHJpeGt2LnYxLlNwbGl0UmVxdWVzdEgAUgVzcGxpdBIuCgdzZXNzaW9uGAcgASgLMhQubWF0cml4a3YudjEuU2Vzc2lvblIHc2Vzc2lvbkILCglvcGVyYXRpb24i+QIKDVNoYXJkUmVzcG9uc2USLAoDZ2V0GAEgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgCIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYAyABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgEIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAUgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgGIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSMgoFc3BsaXQYByABKAsyGi5tYXRyaXhrdi52MS5TcGxpdFJlc3BvbnNlSABSBXNwbGl0QggKBnJlc3VsdCIgCgxTcGxpdFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkiTgoNU3BsaXRSZXNwb25zZRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIiCg1sZWZ0X3NoYXJkX2lkGAIgASgEUgtsZWZ0U2hhcmRJZCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmci3gEKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMiSgoORGFtYWdlZFJlcGxpY2ESGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkIuAEChVTdG9yZUhlYXJ0YmVhdFJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIlCg5jYXBhY2l0eV9ieXRlcxgEIAEoBFINY2FwYWNpdHlCeXRlcxIdCgpmcmVlX2J5dGVzGAUgASgEUglmcmVlQnl0ZXMSHQoKc2l6ZV9ieXRlcxgGIAEoBFIJc2l6ZUJ5dGVzEhYKBnNoYXJkcxgHIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYCCABKA1SB2xlYWRlcnMSKwoRc25hcHNob3RzX3NlbmRpbmcYCSABKA1SEHNuYXBzaG90c1NlbmRpbmcSLwoTc25hcHNob3RzX3JlY2VpdmluZxgKIAEoDVISc25hcHNob3RzUmVjZWl2aW5nEjIKB3JlcG9ydHMYCyADKAsyGC5tYXRyaXhrdi52MS5TaGFyZFJlcG9ydFIHcmVwb3J0cxIfCgtpc19jb21wbGV0ZRgMIAEoCFIKaXNDb21wbGV0ZRI1CgpkaXNrX2xldmVsGA0gASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSRgoQZGFtYWdlZF9yZXBsaWNhcxgOIAMoCzIbLm1hdHJpeGt2LnYxLkRhbWFnZWRSZXBsaWNhUg9kYW1hZ2VkUmVwbGljYXMSKwoRc3VwcG9ydGVkX3ZlcnNpb24YDyABKA1SEHN1cHBvcnRlZFZlcnNpb24iRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAixQIKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zIioKEkFsbG9jYXRlSWRzUmVxdWVzdBIUCgVjb3VudBgBIAEoDVIFY291bnQiKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0IqEBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzQgkKB19sZWFkZXIiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJCCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkigwEKDE1lbWJlckhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEwoFaXNfdXAYAiABKAhSBGlzVXASIAoMaXNfY2F1Z2h0X3VwGAMgASgIUgppc0NhdWdodFVwEh0KCmlzX2xlYXJuZXIYBCABKAhSCWlzTGVhcm5lciKKAQoGTWVtYmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSFAoFbm9uY2UYBCABKAxSBW5vbmNlEh0KCmlzX2xlYXZpbmcYBSABKAhSCWlzTGVhdmluZyKPAQoKTWVtYmVyc2hpcBIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SLQoHbWVtYmVycxgCIAMoCzITLm1hdHJpeGt2LnYxLk1lbWJlclIHbWVtYmVycxI2Cghmb3VuZGVycxgDIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSCGZvdW5kZXJzIj0KDU1lbWJlckFkZHJlc3MSEgoEbmFtZRgBIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAIgASgJUgdhZGRyZXNzIpcBChNDaGFuZ2VNZW1iZXJSZXF1ZXN0EhYKBmFjdGlvbhgBIAEoCVIGYWN0aW9uEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIdCgpyZXBsaWNhX2lkGAQgASgEUglyZXBsaWNhSWQSGwoJaXNfZm9yY2VkGAUgASgIUghpc0ZvcmNlZCIWChRDaGFuZ2VNZW1iZXJSZXNwb25zZSKJBgoPQ2x1c3RlclJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBIiCgxib290c3RyYXBwZWQYAiABKAhSDGJvb3RzdHJhcHBlZBIhCgxtYXhfcmVwbGljYXMYAyABKA1SC21heFJlcGxpY2FzEjkKGXByb3BoZXRfbGVhZGVyX3JlcGxpY2FfaWQYBCABKARSFnByb3BoZXRMZWFkZXJSZXBsaWNhSWQSIQoMcHJvcGhldF90ZXJtGAUgASgEUgtwcm9waGV0VGVybRIWCgZzdG9yZXMYBiABKA1SBnN0b3JlcxIbCglzdG9yZXNfdXAYByABKA1SCHN0b3Jlc1VwEhYKBnNoYXJkcxgIIAEoDVIGc2hhcmRzEjYKF3NoYXJkc191bmRlcl9yZXBsaWNhdGVkGAkgASgNUhVzaGFyZHNVbmRlclJlcGxpY2F0ZWQSMgoVc2hhcmRzX3dpdGhvdXRfbGVhZGVyGAogASgNUhNzaGFyZHNXaXRob3V0TGVhZGVyEkUKEGRhbWFnZWRfcmVwbGljYXMYCyADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhRGFtYWdlUg9kYW1hZ2VkUmVwbGljYXMSOwoadW5kZXJfcmVwbGljYXRlZF9zaGFyZF9pZHMYDCADKARSF3VuZGVyUmVwbGljYXRlZFNoYXJkSWRzEkIKD3Byb3BoZXRfbWVtYmVycxgNIAMoCzIZLm1hdHJpeGt2LnYxLk1lbWJlckhlYWx0aFIOcHJvcGhldE1lbWJlcnMSPAoKbWVtYmVyc2hpcBgOIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARInCg9jbHVzdGVyX3ZlcnNpb24YDyABKA1SDmNsdXN0ZXJWZXJzaW9uEjsKGmNsdXN0ZXJfdmVyc2lvbl9ibG9ja2VkX2J5GBAgASgJUhdjbHVzdGVyVmVyc2lvbkJsb2NrZWRCeUINCgtfbWVtYmVyc2hpcCIqCg1TYWZldHlSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkIhwKBlJlbWFyaxISCgR0ZXh0GAEgASgJUgR0ZXh0IrIBCg5TYWZldHlSZXNwb25zZRIfCgtjYW5fcmVzdGFydBgBIAEoCFIKY2FuUmVzdGFydBIdCgpjYW5fZm9yZ2V0GAIgASgIUgljYW5Gb3JnZXQSLwoIYmxvY2tlcnMYAyADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCGJsb2NrZXJzEi8KCHdhcm5pbmdzGAQgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncyJBCgxEcmFpblJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSFgoGY2FuY2VsGAIgASgIUgZjYW5jZWwiDwoNRHJhaW5SZXNwb25zZSJdChJQcm9iZU1lbWJlclJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRIUCgVub25jZRgCIAEoDFIFbm9uY2USHQoKcmVwbGljYV9pZBgDIAEoBFIJcmVwbGljYUlkIjsKE1Byb2JlTWVtYmVyUmVzcG9uc2USJAoOaGFzX3Rha2VuX3BhcnQYASABKAhSDGhhc1Rha2VuUGFydCJSChVUcmFuc2ZlckxlYWRlclJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoLdG9fc3RvcmVfaWQYAiABKARSCXRvU3RvcmVJZCIYChZUcmFuc2ZlckxlYWRlclJlc3BvbnNlIugBChNQcm9iZVJlcGxpY2FSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIfCgttZW1iZXJfbmFtZRgDIAEoCVIKbWVtYmVyTmFtZRIhCgxtZW1iZXJfbm9uY2UYBCABKAxSC21lbWJlck5vbmNlEiAKC2luY2FybmF0aW9uGAUgASgEUgtpbmNhcm5hdGlvbhIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgGIAMoBFITZWFybGllckluY2FybmF0aW9ucyKSAgoUUHJvYmVSZXBsaWNhUmVzcG9uc2USLQoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZEgAUgVzaGFyZIgBARIfCgtoYXNfaGlzdG9yeRgCIAEoCFIKaGFzSGlzdG9yeRIkCg5oYXNfb3RoZXJfZGlzaxgDIAEoCFIMaGFzT3RoZXJEaXNrEiQKDmlzX2xlZnRfYmVoaW5kGAQgASgIUgxpc0xlZnRCZWhpbmQSKwoRc3VwcG9ydGVkX3ZlcnNpb24YBSABKA1SEHN1cHBvcnRlZFZlcnNpb24SJwoPY2x1c3Rlcl92ZXJzaW9uGAYgASgNUg5jbHVzdGVyVmVyc2lvbkIICgZfc2hhcmQiZAoSUmVwbGljYUhhc2hSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIUCgVpbmRleBgDIAEoBFIFaW5kZXgivQEKE1JlcGxpY2FIYXNoUmVzcG9uc2USPAoFc3RhdGUYASABKA4yJi5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlLlN0YXRlUgVzdGF0ZRISCgRoYXNoGAIgASgMUgRoYXNoIlQKBVN0YXRlEhUKEVNUQVRFX1VOU1BFQ0lGSUVEEAASEQoNU1RBVEVfVU5LTk9XThABEhEKDVNUQVRFX1BFTkRJTkcQAhIOCgpTVEFURV9ET05FEAMiawoNRXZlbnRzUmVxdWVzdBIUCgVsaW1pdBgBIAEoDVIFbGltaXQSHQoKYWZ0ZXJfdGVybRgCIAEoBFIJYWZ0ZXJUZXJtEiUKDmFmdGVyX3NlcXVlbmNlGAMgASgEUg1hZnRlclNlcXVlbmNlIvIBCgxDbHVzdGVyRXZlbnQSEgoEdGVybRgBIAEoBFIEdGVybRIaCghzZXF1ZW5jZRgCIAEoBFIIc2VxdWVuY2USFwoHd2FsbF9tcxgDIAEoBFIGd2FsbE1zEhIKBHR5cGUYBCABKAlSBHR5cGUSHQoKaXNfd2FybmluZxgFIAEoCFIJaXNXYXJuaW5nEhgKB21lc3NhZ2UYBiABKAlSB21lc3NhZ2USFgoGcmVhc29uGAcgASgJUgZyZWFzb24SGQoIc2hhcmRfaWQYCCABKARSB3NoYXJkSWQSGQoIc3RvcmVfaWQYCSABKARSB3N0b3JlSWQiQwoORXZlbnRzUmVzcG9uc2USMQoGZXZlbnRzGAEgAygLMhkubWF0cml4a3YudjEuQ2x1c3RlckV2ZW50UgZldmVudHMiDgoMU3RhdHNSZXF1ZXN0Il0KDVJlcXVlc3RUb3RhbHMSGgoIcmVxdWVzdHMYASABKARSCHJlcXVlc3RzEhYKBmVycm9ycxgCIAEoBFIGZXJyb3JzEhgKB2xhdGVuY3kYAyADKARSB2xhdGVuY3kipgEKDVN0YXRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIbCgl1cHRpbWVfbXMYAiABKARSCHVwdGltZU1zEjAKBXJlYWRzGAMgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IFcmVhZHMSMgoGd3JpdGVzGAQgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IGd3JpdGVzKoQBCglEaXNrTGV2ZWwSGgoWRElTS19MRVZFTF9VTlNQRUNJRklFRBAAEhQKEERJU0tfTEVWRUxfUk9PTVkQARIWChJESVNLX0xFVkVMX0NST1dERUQQAhITCg9ESVNLX0xFVkVMX0ZVTEwQAxIYChRESVNLX0xFVkVMX0VYSEFVU1RFRBAEYgZwcm90bzM=',
+    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIr4KCgtQZWVyUmVxdWVzdBIxCgVzaGFyZBgBIAEoCzIZLm1hdHJpeGt2LnYxLlNoYXJkUmVxdWVzdEgAUgVzaGFyZBJKCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIhLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXF1ZXN0SABSDXJlZ2lzdGVyU3RvcmUSTQoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiIubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXF1ZXN0SABSDnN0b3JlSGVhcnRiZWF0EkQKDGFsbG9jYXRlX2lkcxgEIAEoCzIfLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVxdWVzdEgAUgthbGxvY2F0ZUlkcxI0CgZyb3V0ZXMYBSABKAsyGi5tYXRyaXhrdi52MS5Sb3V0ZXNSZXF1ZXN0SABSBnJvdXRlcxI0CgZzdG9yZXMYBiABKAsyGi5tYXRyaXhrdi52MS5TdG9yZXNSZXF1ZXN0SABSBnN0b3JlcxI3CgdjbHVzdGVyGAcgASgLMhsubWF0cml4a3YudjEuQ2x1c3RlclJlcXVlc3RIAFIHY2x1c3RlchIxCgVkcmFpbhgIIAEoCzIZLm1hdHJpeGt2LnYxLkRyYWluUmVxdWVzdEgAUgVkcmFpbhJECgxwcm9iZV9tZW1iZXIYCSABKAsyHy5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlcXVlc3RIAFILcHJvYmVNZW1iZXISTQoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiIubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXF1ZXN0SABSDnRyYW5zZmVyTGVhZGVyEkcKDXByb2JlX3JlcGxpY2EYCyABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXF1ZXN0SABSDHByb2JlUmVwbGljYRJECgxyZXBsaWNhX2hhc2gYDCABKAsyHy5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlcXVlc3RIAFILcmVwbGljYUhhc2gSNAoGc2FmZXR5GA0gASgLMhoubWF0cml4a3YudjEuU2FmZXR5UmVxdWVzdEgAUgZzYWZldHkSRwoNY2hhbmdlX21lbWJlchgOIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlcXVlc3RIAFIMY2hhbmdlTWVtYmVyEjQKBmV2ZW50cxgQIAEoCzIaLm1hdHJpeGt2LnYxLkV2ZW50c1JlcXVlc3RIAFIGZXZlbnRzEjEKBXN0YXRzGBEgASgLMhkubWF0cml4a3YudjEuU3RhdHNSZXF1ZXN0SABSBXN0YXRzEkEKC3JlYWRfcG9saWN5GBIgASgLMh4ubWF0cml4a3YudjEuUmVhZFBvbGljeVJlcXVlc3RIAFIKcmVhZFBvbGljeRJdChVwcmVwYXJlX3BvbGljeV9jaGFuZ2UYEyABKAsyJy5tYXRyaXhrdi52MS5QcmVwYXJlUG9saWN5Q2hhbmdlUmVxdWVzdEgAUhNwcmVwYXJlUG9saWN5Q2hhbmdlEkcKDWNoYW5nZV9wb2xpY3kYFCABKAsyIC5tYXRyaXhrdi52MS5DaGFuZ2VQb2xpY3lSZXF1ZXN0SABSDGNoYW5nZVBvbGljeRJBCgthdXRoX3N0YXR1cxgVIAEoCzIeLm1hdHJpeGt2LnYxLkF1dGhTdGF0dXNSZXF1ZXN0SABSCmF1dGhTdGF0dXNCCQoHcmVxdWVzdCKACwoMUGVlclJlc3BvbnNlEjIKBXNoYXJkGAEgASgLMhoubWF0cml4a3YudjEuU2hhcmRSZXNwb25zZUgAUgVzaGFyZBJLCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIiLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXNwb25zZUgAUg1yZWdpc3RlclN0b3JlEk4KD3N0b3JlX2hlYXJ0YmVhdBgDIAEoCzIjLm1hdHJpeGt2LnYxLlN0b3JlSGVhcnRiZWF0UmVzcG9uc2VIAFIOc3RvcmVIZWFydGJlYXQSRQoMYWxsb2NhdGVfaWRzGAQgASgLMiAubWF0cml4a3YudjEuQWxsb2NhdGVJZHNSZXNwb25zZUgAUgthbGxvY2F0ZUlkcxI1CgZyb3V0ZXMYBSABKAsyGy5tYXRyaXhrdi52MS5Sb3V0ZXNSZXNwb25zZUgAUgZyb3V0ZXMSNQoGc3RvcmVzGAYgASgLMhsubWF0cml4a3YudjEuU3RvcmVzUmVzcG9uc2VIAFIGc3RvcmVzEjgKB2NsdXN0ZXIYByABKAsyHC5tYXRyaXhrdi52MS5DbHVzdGVyUmVzcG9uc2VIAFIHY2x1c3RlchIyCgVkcmFpbhgIIAEoCzIaLm1hdHJpeGt2LnYxLkRyYWluUmVzcG9uc2VIAFIFZHJhaW4SRQoMcHJvYmVfbWVtYmVyGAkgASgLMiAubWF0cml4a3YudjEuUHJvYmVNZW1iZXJSZXNwb25zZUgAUgtwcm9iZU1lbWJlchJOCg90cmFuc2Zlcl9sZWFkZXIYCiABKAsyIy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlclJlc3BvbnNlSABSDnRyYW5zZmVyTGVhZGVyEkgKDXByb2JlX3JlcGxpY2EYCyABKAsyIS5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXNwb25zZUgAUgxwcm9iZVJlcGxpY2ESRQoMcmVwbGljYV9oYXNoGAwgASgLMiAubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXNwb25zZUgAUgtyZXBsaWNhSGFzaBI1CgZzYWZldHkYDSABKAsyGy5tYXRyaXhrdi52MS5TYWZldHlSZXNwb25zZUgAUgZzYWZldHkSSAoNY2hhbmdlX21lbWJlchgOIAEoCzIhLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlc3BvbnNlSABSDGNoYW5nZU1lbWJlchIqCgVlcnJvchgPIAEoCzISLm1hdHJpeGt2LnYxLkVycm9ySABSBWVycm9yEjUKBmV2ZW50cxgQIAEoCzIbLm1hdHJpeGt2LnYxLkV2ZW50c1Jlc3BvbnNlSABSBmV2ZW50cxIyCgVzdGF0cxgRIAEoCzIaLm1hdHJpeGt2LnYxLlN0YXRzUmVzcG9uc2VIAFIFc3RhdHMSQgoLcmVhZF9wb2xpY3kYEiABKAsyHy5tYXRyaXhrdi52MS5SZWFkUG9saWN5UmVzcG9uc2VIAFIKcmVhZFBvbGljeRJeChVwcmVwYXJlX3BvbGljeV9jaGFuZ2UYEyABKAsyKC5tYXRyaXhrdi52MS5QcmVwYXJlUG9saWN5Q2hhbmdlUmVzcG9uc2VIAFITcHJlcGFyZVBvbGljeUNoYW5nZRJICg1jaGFuZ2VfcG9saWN5GBQgASgLMiEubWF0cml4a3YudjEuQ2hhbmdlUG9saWN5UmVzcG9uc2VIAFIMY2hhbmdlUG9saWN5EkIKC2F1dGhfc3RhdHVzGBUgASgLMh8ubWF0cml4a3YudjEuQXV0aFN0YXR1c1Jlc3BvbnNlSABSCmF1dGhTdGF0dXNCCgoIcmVzcG9uc2Ui3wMKDFNoYXJkUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgpnZW5lcmF0aW9uGAIgASgEUgpnZW5lcmF0aW9uEisKA2dldBgDIAEoCzIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3RIAFIDZ2V0EisKA3B1dBgEIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgFIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlEi4KBHNjYW4YBiABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRzY2FuEjEKBWJhdGNoGAggASgLMhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0SABSBWJhdGNoEjEKBWNvdW50GAkgASgLMhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0SABSBWNvdW50EjEKBXNwbGl0GAogASgLMhkubWF0cml4a3YudjEuU3BsaXRSZXF1ZXN0SABSBXNwbGl0Ei4KB3Nlc3Npb24YByABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uQgsKCW9wZXJhdGlvbiL5AgoNU2hhcmRSZXNwb25zZRIsCgNnZXQYASABKAsyGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZUgAUgNnZXQSLAoDcHV0GAIgASgLMhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2VIAFIDcHV0EjUKBmRlbGV0ZRgDIAEoCzIbLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlSABSBmRlbGV0ZRIvCgRzY2FuGAQgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSBHNjYW4SMgoFYmF0Y2gYBSABKAsyGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlSABSBWJhdGNoEjIKBWNvdW50GAYgASgLMhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZUgAUgVjb3VudBIyCgVzcGxpdBgHIAEoCzIaLm1hdHJpeGt2LnYxLlNwbGl0UmVzcG9uc2VIAFIFc3BsaXRCCAoGcmVzdWx0IiAKDFNwbGl0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSJOCg1TcGxpdFJlc3BvbnNlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEiIKDWxlZnRfc2hhcmRfaWQYAiABKARSC2xlZnRTaGFyZElkIrUCCg9TdG9yZURlc2NyaXB0b3ISDgoCaWQYASABKARSAmlkEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIhCgxodHRwX2FkZHJlc3MYBCABKAlSC2h0dHBBZGRyZXNzEhgKB3ZlcnNpb24YBSABKAlSB3ZlcnNpb24SQAoGbGFiZWxzGAYgAygLMigubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yLkxhYmVsc0VudHJ5UgZsYWJlbHMSKgoRaXNfcHJvcGhldF9tZW1iZXIYByABKAhSD2lzUHJvcGhldE1lbWJlcho5CgtMYWJlbHNFbnRyeRIQCgNrZXkYASABKAlSA2tleRIUCgV2YWx1ZRgCIAEoCVIFdmFsdWU6AjgBIrUBChRSZWdpc3RlclN0b3JlUmVxdWVzdBIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgEIAMoBFITZWFybGllckluY2FybmF0aW9ucyJtChVSZWdpc3RlclN0b3JlUmVzcG9uc2USGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSOQoOaW5pdGlhbF9zaGFyZHMYAiADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcyJwCg1SZXBsaWNhSGVhbHRoEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBIhCgxkb3duX3NlY29uZHMYAiABKA1SC2Rvd25TZWNvbmRzEh0KCmlzX3BlbmRpbmcYAyABKAhSCWlzUGVuZGluZyLeAQoLU2hhcmRSZXBvcnQSKAoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIFc2hhcmQSEgoEdGVybRgCIAEoBFIEdGVybRIqChFsZWFkZXJfcmVwbGljYV9pZBgDIAEoBFIPbGVhZGVyUmVwbGljYUlkEjIKBmhlYWx0aBgEIAMoCzIaLm1hdHJpeGt2LnYxLlJlcGxpY2FIZWFsdGhSBmhlYWx0aBIdCgpzaXplX2J5dGVzGAUgASgEUglzaXplQnl0ZXMSEgoEa2V5cxgGIAEoBFIEa2V5cyJKCg5EYW1hZ2VkUmVwbGljYRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQi4AQKFVN0b3JlSGVhcnRiZWF0UmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBIgCgtpbmNhcm5hdGlvbhgCIAEoBFILaW5jYXJuYXRpb24SFAoFbm9uY2UYAyABKAxSBW5vbmNlEiUKDmNhcGFjaXR5X2J5dGVzGAQgASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYBSABKARSCWZyZWVCeXRlcxIdCgpzaXplX2J5dGVzGAYgASgEUglzaXplQnl0ZXMSFgoGc2hhcmRzGAcgASgNUgZzaGFyZHMSGAoHbGVhZGVycxgIIAEoDVIHbGVhZGVycxIrChFzbmFwc2hvdHNfc2VuZGluZxgJIAEoDVIQc25hcHNob3RzU2VuZGluZxIvChNzbmFwc2hvdHNfcmVjZWl2aW5nGAogASgNUhJzbmFwc2hvdHNSZWNlaXZpbmcSMgoHcmVwb3J0cxgLIAMoCzIYLm1hdHJpeGt2LnYxLlNoYXJkUmVwb3J0UgdyZXBvcnRzEh8KC2lzX2NvbXBsZXRlGAwgASgIUgppc0NvbXBsZXRlEjUKCmRpc2tfbGV2ZWwYDSABKA4yFi5tYXRyaXhrdi52MS5EaXNrTGV2ZWxSCWRpc2tMZXZlbBJGChBkYW1hZ2VkX3JlcGxpY2FzGA4gAygLMhsubWF0cml4a3YudjEuRGFtYWdlZFJlcGxpY2FSD2RhbWFnZWRSZXBsaWNhcxIrChFzdXBwb3J0ZWRfdmVyc2lvbhgPIAEoDVIQc3VwcG9ydGVkVmVyc2lvbiJGCgpBZGRMZWFybmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgCIAEoBFIHc3RvcmVJZCIoCgdQcm9tb3RlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCInCgZSZW1vdmUSHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkIi8KDlRyYW5zZmVyTGVhZGVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIbCgVTcGxpdBISCgRrZXlzGAEgAygMUgRrZXlzIukCCglTaGFyZFN0ZXASGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSKAoFZXBvY2gYAiABKAsyEi5tYXRyaXhrdi52MS5FcG9jaFIFZXBvY2gSOgoLYWRkX2xlYXJuZXIYAyABKAsyFy5tYXRyaXhrdi52MS5BZGRMZWFybmVySABSCmFkZExlYXJuZXISMAoHcHJvbW90ZRgEIAEoCzIULm1hdHJpeGt2LnYxLlByb21vdGVIAFIHcHJvbW90ZRItCgZyZW1vdmUYBSABKAsyEy5tYXRyaXhrdi52MS5SZW1vdmVIAFIGcmVtb3ZlEkYKD3RyYW5zZmVyX2xlYWRlchgGIAEoCzIbLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVySABSDnRyYW5zZmVyTGVhZGVyEioKBXNwbGl0GAcgASgLMhIubWF0cml4a3YudjEuU3BsaXRIAFIFc3BsaXRCBgoEc3RlcCLFAgoWU3RvcmVIZWFydGJlYXRSZXNwb25zZRIhCgxwcm9waGV0X3Rlcm0YASABKARSC3Byb3BoZXRUZXJtEiwKBXN0ZXBzGAIgAygLMhYubWF0cml4a3YudjEuU2hhcmRTdGVwUgVzdGVwcxI5Cg5pbml0aWFsX3NoYXJkcxgDIAMoCzISLm1hdHJpeGt2LnYxLlNoYXJkUg1pbml0aWFsU2hhcmRzEjQKBnN0b3JlcxgEIAMoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIGc3RvcmVzEiQKDmZ1bGxfc3RvcmVfaWRzGAUgAygEUgxmdWxsU3RvcmVJZHMSHwoLaXNfZHJhaW5pbmcYBiABKAhSCmlzRHJhaW5pbmcSIgoMaW5jYXJuYXRpb25zGAcgAygEUgxpbmNhcm5hdGlvbnMiKgoSQWxsb2NhdGVJZHNSZXF1ZXN0EhQKBWNvdW50GAEgASgNUgVjb3VudCIrChNBbGxvY2F0ZUlkc1Jlc3BvbnNlEhQKBWZpcnN0GAEgASgEUgVmaXJzdCJNCg1Sb3V0ZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQioQEKBVJvdXRlEigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEjAKBmxlYWRlchgCIAEoCzITLm1hdHJpeGt2LnYxLkxlYWRlckgAUgZsZWFkZXKIAQESHQoKc2l6ZV9ieXRlcxgDIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBCABKARSBGtleXNCCQoHX2xlYWRlciI8Cg5Sb3V0ZXNSZXNwb25zZRIqCgZyb3V0ZXMYASADKAsyEi5tYXRyaXhrdi52MS5Sb3V0ZVIGcm91dGVzIg8KDVN0b3Jlc1JlcXVlc3QivQMKC1N0b3JlU3RhdHVzEjIKBXN0b3JlGAEgASgLMhwubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yUgVzdG9yZRIUCgVzdGF0ZRgCIAEoCVIFc3RhdGUSFgoGc2hhcmRzGAMgASgNUgZzaGFyZHMSGAoHbGVhZGVycxgEIAEoDVIHbGVhZGVycxIdCgpzaXplX2J5dGVzGAUgASgEUglzaXplQnl0ZXMSKgoRbGFzdF9oZWFydGJlYXRfbXMYBiABKARSD2xhc3RIZWFydGJlYXRNcxIdCgpibG9ja2VkX2J5GAcgASgJUglibG9ja2VkQnkSJQoOY2FwYWNpdHlfYnl0ZXMYCCABKARSDWNhcGFjaXR5Qnl0ZXMSHQoKZnJlZV9ieXRlcxgJIAEoBFIJZnJlZUJ5dGVzEjUKCmRpc2tfbGV2ZWwYCiABKA4yFi5tYXRyaXhrdi52MS5EaXNrTGV2ZWxSCWRpc2tMZXZlbBIpChBkYW1hZ2VkX3JlcGxpY2FzGAsgASgNUg9kYW1hZ2VkUmVwbGljYXMSIAoLaW5jYXJuYXRpb24YDCABKARSC2luY2FybmF0aW9uIkIKDlN0b3Jlc1Jlc3BvbnNlEjAKBnN0b3JlcxgBIAMoCzIYLm1hdHJpeGt2LnYxLlN0b3JlU3RhdHVzUgZzdG9yZXMiEAoOQ2x1c3RlclJlcXVlc3QigwEKDVJlcGxpY2FEYW1hZ2USGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEhkKCHN0b3JlX2lkGAMgASgEUgdzdG9yZUlkEh0KCmJsb2NrZWRfYnkYBCABKAlSCWJsb2NrZWRCeSKDAQoMTWVtYmVySGVhbHRoEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBITCgVpc191cBgCIAEoCFIEaXNVcBIgCgxpc19jYXVnaHRfdXAYAyABKAhSCmlzQ2F1Z2h0VXASHQoKaXNfbGVhcm5lchgEIAEoCFIJaXNMZWFybmVyIooBCgZNZW1iZXISHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIUCgVub25jZRgEIAEoDFIFbm9uY2USHQoKaXNfbGVhdmluZxgFIAEoCFIJaXNMZWF2aW5nIo8BCgpNZW1iZXJzaGlwEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhItCgdtZW1iZXJzGAIgAygLMhMubWF0cml4a3YudjEuTWVtYmVyUgdtZW1iZXJzEjYKCGZvdW5kZXJzGAMgAygLMhoubWF0cml4a3YudjEuTWVtYmVyQWRkcmVzc1IIZm91bmRlcnMiPQoNTWVtYmVyQWRkcmVzcxISCgRuYW1lGAEgASgJUgRuYW1lEhgKB2FkZHJlc3MYAiABKAlSB2FkZHJlc3MilwEKE0NoYW5nZU1lbWJlclJlcXVlc3QSFgoGYWN0aW9uGAEgASgJUgZhY3Rpb24SEgoEbmFtZRgCIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzEh0KCnJlcGxpY2FfaWQYBCABKARSCXJlcGxpY2FJZBIbCglpc19mb3JjZWQYBSABKAhSCGlzRm9yY2VkIhYKFENoYW5nZU1lbWJlclJlc3BvbnNlIokGCg9DbHVzdGVyUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEiIKDGJvb3RzdHJhcHBlZBgCIAEoCFIMYm9vdHN0cmFwcGVkEiEKDG1heF9yZXBsaWNhcxgDIAEoDVILbWF4UmVwbGljYXMSOQoZcHJvcGhldF9sZWFkZXJfcmVwbGljYV9pZBgEIAEoBFIWcHJvcGhldExlYWRlclJlcGxpY2FJZBIhCgxwcm9waGV0X3Rlcm0YBSABKARSC3Byb3BoZXRUZXJtEhYKBnN0b3JlcxgGIAEoDVIGc3RvcmVzEhsKCXN0b3Jlc191cBgHIAEoDVIIc3RvcmVzVXASFgoGc2hhcmRzGAggASgNUgZzaGFyZHMSNgoXc2hhcmRzX3VuZGVyX3JlcGxpY2F0ZWQYCSABKA1SFXNoYXJkc1VuZGVyUmVwbGljYXRlZBIyChVzaGFyZHNfd2l0aG91dF9sZWFkZXIYCiABKA1SE3NoYXJkc1dpdGhvdXRMZWFkZXISRQoQZGFtYWdlZF9yZXBsaWNhcxgLIAMoCzIaLm1hdHJpeGt2LnYxLlJlcGxpY2FEYW1hZ2VSD2RhbWFnZWRSZXBsaWNhcxI7Chp1bmRlcl9yZXBsaWNhdGVkX3NoYXJkX2lkcxgMIAMoBFIXdW5kZXJSZXBsaWNhdGVkU2hhcmRJZHMSQgoPcHJvcGhldF9tZW1iZXJzGA0gAygLMhkubWF0cml4a3YudjEuTWVtYmVySGVhbHRoUg5wcm9waGV0TWVtYmVycxI8CgptZW1iZXJzaGlwGA4gASgLMhcubWF0cml4a3YudjEuTWVtYmVyc2hpcEgAUgptZW1iZXJzaGlwiAEBEicKD2NsdXN0ZXJfdmVyc2lvbhgPIAEoDVIOY2x1c3RlclZlcnNpb24SOwoaY2x1c3Rlcl92ZXJzaW9uX2Jsb2NrZWRfYnkYECABKAlSF2NsdXN0ZXJWZXJzaW9uQmxvY2tlZEJ5Qg0KC19tZW1iZXJzaGlwIioKDVNhZmV0eVJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQiHAoGUmVtYXJrEhIKBHRleHQYASABKAlSBHRleHQisgEKDlNhZmV0eVJlc3BvbnNlEh8KC2Nhbl9yZXN0YXJ0GAEgASgIUgpjYW5SZXN0YXJ0Eh0KCmNhbl9mb3JnZXQYAiABKAhSCWNhbkZvcmdldBIvCghibG9ja2VycxgDIAMoCzITLm1hdHJpeGt2LnYxLlJlbWFya1IIYmxvY2tlcnMSLwoId2FybmluZ3MYBCADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCHdhcm5pbmdzIkEKDERyYWluUmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBIWCgZjYW5jZWwYAiABKAhSBmNhbmNlbCIPCg1EcmFpblJlc3BvbnNlIl0KElByb2JlTWVtYmVyUmVxdWVzdBISCgRuYW1lGAEgASgJUgRuYW1lEhQKBW5vbmNlGAIgASgMUgVub25jZRIdCgpyZXBsaWNhX2lkGAMgASgEUglyZXBsaWNhSWQiOwoTUHJvYmVNZW1iZXJSZXNwb25zZRIkCg5oYXNfdGFrZW5fcGFydBgBIAEoCFIMaGFzVGFrZW5QYXJ0IlIKFVRyYW5zZmVyTGVhZGVyUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgt0b19zdG9yZV9pZBgCIAEoBFIJdG9TdG9yZUlkIhgKFlRyYW5zZmVyTGVhZGVyUmVzcG9uc2Ui6AEKE1Byb2JlUmVwbGljYVJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEh8KC21lbWJlcl9uYW1lGAMgASgJUgptZW1iZXJOYW1lEiEKDG1lbWJlcl9ub25jZRgEIAEoDFILbWVtYmVyTm9uY2USIAoLaW5jYXJuYXRpb24YBSABKARSC2luY2FybmF0aW9uEjEKFGVhcmxpZXJfaW5jYXJuYXRpb25zGAYgAygEUhNlYXJsaWVySW5jYXJuYXRpb25zIpICChRQcm9iZVJlcGxpY2FSZXNwb25zZRItCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkSABSBXNoYXJkiAEBEh8KC2hhc19oaXN0b3J5GAIgASgIUgpoYXNIaXN0b3J5EiQKDmhhc19vdGhlcl9kaXNrGAMgASgIUgxoYXNPdGhlckRpc2sSJAoOaXNfbGVmdF9iZWhpbmQYBCABKAhSDGlzTGVmdEJlaGluZBIrChFzdXBwb3J0ZWRfdmVyc2lvbhgFIAEoDVIQc3VwcG9ydGVkVmVyc2lvbhInCg9jbHVzdGVyX3ZlcnNpb24YBiABKA1SDmNsdXN0ZXJWZXJzaW9uQggKBl9zaGFyZCJkChJSZXBsaWNhSGFzaFJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEhQKBWluZGV4GAMgASgEUgVpbmRleCK9AQoTUmVwbGljYUhhc2hSZXNwb25zZRI8CgVzdGF0ZRgBIAEoDjImLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2UuU3RhdGVSBXN0YXRlEhIKBGhhc2gYAiABKAxSBGhhc2giVAoFU3RhdGUSFQoRU1RBVEVfVU5TUEVDSUZJRUQQABIRCg1TVEFURV9VTktOT1dOEAESEQoNU1RBVEVfUEVORElORxACEg4KClNUQVRFX0RPTkUQAyJrCg1FdmVudHNSZXF1ZXN0EhQKBWxpbWl0GAEgASgNUgVsaW1pdBIdCgphZnRlcl90ZXJtGAIgASgEUglhZnRlclRlcm0SJQoOYWZ0ZXJfc2VxdWVuY2UYAyABKARSDWFmdGVyU2VxdWVuY2Ui8gEKDENsdXN0ZXJFdmVudBISCgR0ZXJtGAEgASgEUgR0ZXJtEhoKCHNlcXVlbmNlGAIgASgEUghzZXF1ZW5jZRIXCgd3YWxsX21zGAMgASgEUgZ3YWxsTXMSEgoEdHlwZRgEIAEoCVIEdHlwZRIdCgppc193YXJuaW5nGAUgASgIUglpc1dhcm5pbmcSGAoHbWVzc2FnZRgGIAEoCVIHbWVzc2FnZRIWCgZyZWFzb24YByABKAlSBnJlYXNvbhIZCghzaGFyZF9pZBgIIAEoBFIHc2hhcmRJZBIZCghzdG9yZV9pZBgJIAEoBFIHc3RvcmVJZCJDCg5FdmVudHNSZXNwb25zZRIxCgZldmVudHMYASADKAsyGS5tYXRyaXhrdi52MS5DbHVzdGVyRXZlbnRSBmV2ZW50cyIOCgxTdGF0c1JlcXVlc3QiXQoNUmVxdWVzdFRvdGFscxIaCghyZXF1ZXN0cxgBIAEoBFIIcmVxdWVzdHMSFgoGZXJyb3JzGAIgASgEUgZlcnJvcnMSGAoHbGF0ZW5jeRgDIAMoBFIHbGF0ZW5jeSKmAQoNU3RhdHNSZXNwb25zZRISCgRuYW1lGAEgASgJUgRuYW1lEhsKCXVwdGltZV9tcxgCIAEoBFIIdXB0aW1lTXMSMAoFcmVhZHMYAyABKAsyGi5tYXRyaXhrdi52MS5SZXF1ZXN0VG90YWxzUgVyZWFkcxIyCgZ3cml0ZXMYBCABKAsyGi5tYXRyaXhrdi52MS5SZXF1ZXN0VG90YWxzUgZ3cml0ZXMiOAoKUGVybWlzc2lvbhISCgR0eXBlGAEgASgJUgR0eXBlEhYKBnByZWZpeBgCIAEoDFIGcHJlZml4IlUKBFJvbGUSEgoEbmFtZRgBIAEoCVIEbmFtZRI5CgtwZXJtaXNzaW9ucxgCIAMoCzIXLm1hdHJpeGt2LnYxLlBlcm1pc3Npb25SC3Blcm1pc3Npb25zIiAKClBvbGljeU5hbWUSEgoEbmFtZRgBIAEoCVIEbmFtZSJJCgRVc2VyEhIKBG5hbWUYASABKAlSBG5hbWUSLQoFcm9sZXMYAiADKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lUgVyb2xlcyKVAQoLVG9rZW5SZWNvcmQSEgoEaGFzaBgBIAEoCVIEaGFzaBISCgR1c2VyGAIgASgJUgR1c2VyEiAKC2Rlc2NyaXB0aW9uGAMgASgJUgtkZXNjcmlwdGlvbhIdCgpjcmVhdGVkX2F0GAQgASgEUgljcmVhdGVkQXQSHQoKZXhwaXJlc19hdBgFIAEoBFIJZXhwaXJlc0F0IpIBCgxBY2Nlc3NQb2xpY3kSJwoFcm9sZXMYASADKAsyES5tYXRyaXhrdi52MS5Sb2xlUgVyb2xlcxInCgV1c2VycxgCIAMoCzIRLm1hdHJpeGt2LnYxLlVzZXJSBXVzZXJzEjAKBnRva2VucxgDIAMoCzIYLm1hdHJpeGt2LnYxLlRva2VuUmVjb3JkUgZ0b2tlbnMiNgoRUmVhZFBvbGljeVJlcXVlc3QSIQoMbWluX3JldmlzaW9uGAEgASgEUgttaW5SZXZpc2lvbiJzChJSZWFkUG9saWN5UmVzcG9uc2USGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEjYKBnBvbGljeRgCIAEoCzIZLm1hdHJpeGt2LnYxLkFjY2Vzc1BvbGljeUgAUgZwb2xpY3mIAQFCCQoHX3BvbGljeSIcChpQcmVwYXJlUG9saWN5Q2hhbmdlUmVxdWVzdCJSChtQcmVwYXJlUG9saWN5Q2hhbmdlUmVzcG9uc2USGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEhcKB3dhbGxfbXMYAiABKARSBndhbGxNcyLjBAoTQ2hhbmdlUG9saWN5UmVxdWVzdBIbCgljaGFuZ2VfaWQYASABKAxSCGNoYW5nZUlkEiMKDWJhc2VfcmV2aXNpb24YAiABKARSDGJhc2VSZXZpc2lvbhIXCgd3YWxsX21zGAMgASgEUgZ3YWxsTXMSQAoRZ3JhbnRfcGVybWlzc2lvbnMYBCABKAsyES5tYXRyaXhrdi52MS5Sb2xlSABSEGdyYW50UGVybWlzc2lvbnMSQgoScmV2b2tlX3Blcm1pc3Npb25zGAUgASgLMhEubWF0cml4a3YudjEuUm9sZUgAUhFyZXZva2VQZXJtaXNzaW9ucxI6CgtkZWxldGVfcm9sZRgGIAEoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVIAFIKZGVsZXRlUm9sZRI0CgtncmFudF9yb2xlcxgHIAEoCzIRLm1hdHJpeGt2LnYxLlVzZXJIAFIKZ3JhbnRSb2xlcxI2CgxyZXZva2Vfcm9sZXMYCCABKAsyES5tYXRyaXhrdi52MS5Vc2VySABSC3Jldm9rZVJvbGVzEjoKC2RlbGV0ZV91c2VyGAkgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgpkZWxldGVVc2VyEj0KDGNyZWF0ZV90b2tlbhgKIAEoCzIYLm1hdHJpeGt2LnYxLlRva2VuUmVjb3JkSABSC2NyZWF0ZVRva2VuEjwKDGRlbGV0ZV90b2tlbhgLIAEoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVIAFILZGVsZXRlVG9rZW5CCAoGY2hhbmdlImQKFENoYW5nZVBvbGljeVJlc3BvbnNlEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhIwCgVub2RlcxgCIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSBW5vZGVzIjYKEUF1dGhTdGF0dXNSZXF1ZXN0EiEKDG1pbl9yZXZpc2lvbhgBIAEoBFILbWluUmV2aXNpb24iuwEKEkF1dGhTdGF0dXNSZXNwb25zZRISCgRuYW1lGAEgASgJUgRuYW1lEiEKDGF1dGhfZW5hYmxlZBgCIAEoCFILYXV0aEVuYWJsZWQSGQoIdGxzX21vZGUYAyABKAlSB3Rsc01vZGUSJQoOaXNfdW5wcm90ZWN0ZWQYBCABKAhSDWlzVW5wcm90ZWN0ZWQSHwoIcmV2aXNpb24YBSABKARIAFIIcmV2aXNpb26IAQFCCwoJX3JldmlzaW9uKoQBCglEaXNrTGV2ZWwSGgoWRElTS19MRVZFTF9VTlNQRUNJRklFRBAAEhQKEERJU0tfTEVWRUxfUk9PTVkQARIWChJESVNLX0xFVkVMX0NST1dERUQQAhITCg9ESVNLX0xFVkVMX0ZVTEwQAxIYChRESVNLX0xFVkVMX0VYSEFVU1RFRBAEYgZwcm90bzM=',
   imports: [KV_PROTO, SHARD_PROTO],
 };

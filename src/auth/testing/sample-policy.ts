@@ -1,0 +1,47 @@
+// Sample values for tests of the policy's storage and encodings.
+
+import { EMPTY_POLICY, type Permission, type Policy, type TokenRecord } from '../policy.ts';
+import { applyChange } from '../policy-change.ts';
+import type { PolicyChange } from '../policy-service.ts';
+import { hashToken } from '../token-secret.ts';
+
+export const DAY_MS = 24 * 3_600_000;
+
+export function onPrefix(type: 'read' | 'write', prefix: string): Permission {
+  return { type, prefix: new TextEncoder().encode(prefix) };
+}
+
+/** A token of the user `app`, valid from 1970 until 2079. */
+export function sampleToken(secret: string, changes: Partial<TokenRecord> = {}): TokenRecord {
+  const times = { createdAt: 0, expiresAt: 40_000 * DAY_MS };
+  return { hash: hashToken(secret), user: 'app', description: 'Grüße', ...times, ...changes };
+}
+
+const BINARY: Permission = { type: 'write', prefix: Uint8Array.of(0xff, 0) };
+
+/** Every type of change, in an order in which each one succeeds. */
+export const SAMPLE_CHANGES: readonly PolicyChange[] = [
+  {
+    type: 'grant-permissions',
+    role: { name: 'shop', permissions: [onPrefix('read', ''), BINARY, { type: 'admin' }] },
+  },
+  { type: 'grant-permissions', role: { name: 'ops', permissions: [{ type: 'monitor' }] } },
+  { type: 'grant-permissions', role: { name: 'Old', permissions: [] } },
+  { type: 'grant-roles', user: { name: 'app', roles: ['shop', 'ops', 'Old'] } },
+  { type: 'grant-roles', user: { name: 'system:serviceaccount:a:b', roles: ['ops'] } },
+  { type: 'grant-roles', user: { name: 'bob', roles: [] } },
+  { type: 'create-token', token: sampleToken('one') },
+  { type: 'create-token', token: sampleToken('two') },
+  { type: 'create-token', token: sampleToken('three') },
+  { type: 'create-token', token: sampleToken('four', { user: 'bob' }) },
+  { type: 'revoke-permissions', role: { name: 'shop', permissions: [{ type: 'admin' }] } },
+  { type: 'revoke-roles', user: { name: 'app', roles: ['ops'] } },
+  { type: 'delete-token', id: hashToken('two').slice(0, 16) },
+  { type: 'delete-user', name: 'bob' },
+  { type: 'delete-role', name: 'Old' },
+];
+
+export const SAMPLE_POLICY: Policy = SAMPLE_CHANGES.reduce(
+  (policy, change) => applyChange(policy, { change, wallMs: 0 }),
+  EMPTY_POLICY,
+);

@@ -1,0 +1,184 @@
+// The stored form of the access policy: one record per role, user and token, and one for the
+// revision. The command that changes the policy uses the same encodings.
+
+import type { Permission, Role, TokenRecord, User } from '../../../auth/policy.ts';
+import type { PolicyChange } from '../../../auth/policy-service.ts';
+import { unreachable } from '../../../kernel/assert.ts';
+import { type ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import type { ChangePolicyRequest } from '../protocol.ts';
+import { copyOf, namedKey, open, RECORD_KINDS, readList, withChecksum } from './records.ts';
+
+export interface RevisionRecord {
+  readonly revision: number;
+  /** The ids of the changes that made the latest revisions, newest first. */
+  readonly changeIds: readonly Uint8Array[];
+}
+
+/** How one kind of record is stored. */
+export interface RecordCodec<Item> {
+  key(item: Item): Uint8Array;
+  encode(item: Item): Uint8Array;
+  /** Throws CorruptRecordError. */
+  decode(key: Uint8Array, bytes: Uint8Array): Item;
+}
+
+export const REVISION_RECORD: RecordCodec<RevisionRecord> = recordCodec({
+  key: () => namedKey(RECORD_KINDS.policyRevision, ''),
+  write: writeRevision,
+  read: readRevision,
+});
+
+export const ROLE_RECORD: RecordCodec<Role> = recordCodec({
+  key: ({ name }) => namedKey(RECORD_KINDS.role, name),
+  write: writeRole,
+  read: readRole,
+});
+
+export const USER_RECORD: RecordCodec<User> = recordCodec({
+  key: ({ name }) => namedKey(RECORD_KINDS.user, name),
+  write: writeUser,
+  read: readUser,
+});
+
+export const TOKEN_RECORD: RecordCodec<TokenRecord> = recordCodec({
+  key: ({ hash }) => namedKey(RECORD_KINDS.token, hash),
+  write: writeToken,
+  read: readToken,
+});
+
+// The position in these lists is stored, so new entries go at the end.
+const PERMISSION_TYPES: readonly Permission['type'][] = ['read', 'write', 'monitor', 'admin'];
+const CHANGE_TYPES: readonly PolicyChange['type'][] = [
+  'grant-permissions',
+  'revoke-permissions',
+  'delete-role',
+  'grant-roles',
+  'revoke-roles',
+  'delete-user',
+  'create-token',
+  'delete-token',
+];
+
+export function writeChangeRequest(writer: ByteWriter, request: ChangePolicyRequest): ByteWriter {
+  const { changeId, baseRevision, wallMs, change } = request;
+  writer.bytes(changeId).u64(baseRevision).u64(wallMs).u8(CHANGE_TYPES.indexOf(change.type));
+  switch (change.type) {
+    case 'grant-permissions':
+    case 'revoke-permissions':
+      return writeRole(writer, change.role);
+    case 'grant-roles':
+    case 'revoke-roles':
+      return writeUser(writer, change.user);
+    case 'delete-role':
+    case 'delete-user':
+      return writer.text(change.name);
+    case 'create-token':
+      return writeToken(writer, change.token);
+    case 'delete-token':
+      return writer.text(change.id);
+    default:
+      return unreachable(change);
+  }
+}
+
+export function readChangeRequest(reader: ByteReader): ChangePolicyRequest {
+  return {
+    changeId: copyOf(reader.bytes()),
+    baseRevision: reader.u64(),
+    wallMs: reader.u64(),
+    change: readChange(reader),
+  };
+}
+
+function readChange(reader: ByteReader): PolicyChange {
+  const type = readType(reader, CHANGE_TYPES);
+  switch (type) {
+    case 'grant-permissions':
+    case 'revoke-permissions':
+      return { type, role: readRole(reader) };
+    case 'grant-roles':
+    case 'revoke-roles':
+      return { type, user: readUser(reader) };
+    case 'delete-role':
+    case 'delete-user':
+      return { type, name: reader.text() };
+    case 'create-token':
+      return { type, token: readToken(reader) };
+    case 'delete-token':
+      return { type, id: reader.text() };
+    default:
+      return unreachable(type);
+  }
+}
+
+function recordCodec<Item>(form: {
+  readonly key: (item: Item) => Uint8Array;
+  readonly write: (writer: ByteWriter, item: Item) => ByteWriter;
+  readonly read: (reader: ByteReader) => Item;
+}): RecordCodec<Item> {
+  return {
+    key: form.key,
+    encode: (item) => withChecksum(form.key(item), form.write(new ByteWriter(), item)),
+    decode: (key, bytes) => open(key, bytes, form.read),
+  };
+}
+
+function writeRevision(writer: ByteWriter, { revision, changeIds }: RevisionRecord): ByteWriter {
+  writer.u64(revision).u32(changeIds.length);
+  for (const id of changeIds) writer.bytes(id);
+  return writer;
+}
+
+function readRevision(reader: ByteReader): RevisionRecord {
+  return { revision: reader.u64(), changeIds: readList(reader, (item) => copyOf(item.bytes())) };
+}
+
+function writeRole(writer: ByteWriter, { name, permissions }: Role): ByteWriter {
+  writer.text(name).u32(permissions.length);
+  for (const permission of permissions) {
+    writer.u8(PERMISSION_TYPES.indexOf(permission.type));
+    if ('prefix' in permission) writer.bytes(permission.prefix);
+  }
+  return writer;
+}
+
+function readRole(reader: ByteReader): Role {
+  return { name: reader.text(), permissions: readList(reader, readPermission) };
+}
+
+function readPermission(reader: ByteReader): Permission {
+  const type = readType(reader, PERMISSION_TYPES);
+  return type === 'read' || type === 'write' ? { type, prefix: copyOf(reader.bytes()) } : { type };
+}
+
+function writeUser(writer: ByteWriter, { name, roles }: User): ByteWriter {
+  writer.text(name).u32(roles.length);
+  for (const role of roles) writer.text(role);
+  return writer;
+}
+
+function readUser(reader: ByteReader): User {
+  return { name: reader.text(), roles: readList(reader, (item) => item.text()) };
+}
+
+function writeToken(writer: ByteWriter, token: TokenRecord): ByteWriter {
+  writer.text(token.hash).text(token.user).text(token.description);
+  return writer.u64(token.createdAt).u64(token.expiresAt);
+}
+
+function readToken(reader: ByteReader): TokenRecord {
+  return {
+    hash: reader.text(),
+    user: reader.text(),
+    description: reader.text(),
+    createdAt: reader.u64(),
+    expiresAt: reader.u64(),
+  };
+}
+
+function readType<Type>(reader: ByteReader, types: readonly Type[]): Type {
+  const code = reader.u8();
+  const type = types[code];
+  if (type === undefined) throw new DecodeError(`Type ${code} is none of ${types.join(', ')}`);
+  return type;
+}

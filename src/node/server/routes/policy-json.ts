@@ -1,0 +1,79 @@
+// The JSON form of permissions and tokens, and the request bodies that change the policy.
+
+import { type Permission, type TokenRecord, tokenId } from '../../../auth/policy.ts';
+import type { TokenRequest } from '../../../auth/policy-service.ts';
+import { formatTime } from '../../../kernel/clock.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { JsonObject } from '../../../kernel/json-reader.ts';
+import { bytesFromJson, bytesToJson } from './byte-text.ts';
+import {
+  allowFields,
+  idField,
+  objectsField,
+  parseJsonObject,
+  stringField,
+  stringsField,
+} from './json-body.ts';
+
+const DAY_SECONDS = 24 * 3600;
+const TTL_SECONDS_DEFAULT = 90 * DAY_SECONDS;
+const TTL_DAYS_MAX = 3650;
+
+export function permissionToJson(permission: Permission): JsonObject {
+  const { type } = permission;
+  return 'prefix' in permission
+    ? { type, ...bytesToJson({ prefix: permission.prefix }) }
+    : { type };
+}
+
+export function tokenToJson(token: TokenRecord): JsonObject {
+  const { user, description, createdAt, expiresAt } = token;
+  const times = { createdAt: formatTime(createdAt), expiresAt: formatTime(expiresAt) };
+  return { id: tokenId(token), user, description, ...times };
+}
+
+export function parsePermissions(body: Uint8Array): readonly Permission[] {
+  const object = parseJsonObject(body);
+  allowFields(object, ['permissions']);
+  return objectsField(object, 'permissions').map(readPermission);
+}
+
+export function parseRoles(body: Uint8Array): readonly string[] {
+  const object = parseJsonObject(body);
+  allowFields(object, ['roles']);
+  return stringsField(object, 'roles');
+}
+
+export function parseTokenRequest(body: Uint8Array): TokenRequest {
+  const object = parseJsonObject(body);
+  allowFields(object, ['user', 'description', 'ttlSeconds']);
+  const has = (name: string): boolean => Object.hasOwn(object, name);
+  const ttlSeconds = has('ttlSeconds') ? idField(object, 'ttlSeconds') : TTL_SECONDS_DEFAULT;
+  if (ttlSeconds > TTL_DAYS_MAX * DAY_SECONDS) {
+    throw invalid(`Field "ttlSeconds" is ${ttlSeconds}, which exceeds ${TTL_DAYS_MAX} days`);
+  }
+  return {
+    user: stringField(object, 'user'),
+    description: has('description') ? stringField(object, 'description') : '',
+    ttlMs: ttlSeconds * 1000,
+  };
+}
+
+/** The prefix is required, so that a forgotten field does not grant all keys. */
+function readPermission(object: JsonObject): Permission {
+  const type = stringField(object, 'type');
+  if (type === 'read' || type === 'write') {
+    allowFields(object, ['type', 'prefix', 'encoding']);
+    return { type, ...bytesFromJson(object, ['prefix']) };
+  }
+  if (type !== 'monitor' && type !== 'admin') {
+    const given = JSON.stringify(type.slice(0, 64));
+    throw invalid(`Field "type" is ${given}, expected read, write, monitor or admin`);
+  }
+  allowFields(object, ['type']);
+  return { type };
+}
+
+function invalid(text: string): MatrixError {
+  return new MatrixError('INVALID_ARGUMENT', text);
+}

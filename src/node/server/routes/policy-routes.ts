@@ -1,0 +1,194 @@
+// Requests that list and change roles, users and API tokens. They also work without `--auth`, so
+// that an administrator can prepare the policy before the nodes enforce it.
+
+import { tokenId } from '../../../auth/policy.ts';
+import { requireUser } from '../../../auth/policy-change.ts';
+import { checkChange, checkName } from '../../../auth/policy-limits.ts';
+import type { PolicyChange, PolicyService } from '../../../auth/policy-service.ts';
+import { formatTime } from '../../../kernel/clock.ts';
+import type { JsonObject } from '../../../kernel/json-reader.ts';
+import {
+  parsePermissions,
+  parseRoles,
+  parseTokenRequest,
+  permissionToJson,
+  tokenToJson,
+} from './policy-json.ts';
+import { jsonResponse, type Route, type RouteRequest, type RouteResponse } from './route.ts';
+
+/** Fits the longest prefix with every byte escaped, and the most roles with the longest names. */
+const BODY_BYTES_MAX = 64 * 1024;
+
+const ADMIN = { permission: 'admin', bodyBytesMax: 0, query: [] } as const;
+const GET = { ...ADMIN, method: 'GET', kind: 'read' } as const;
+const POST = { ...ADMIN, method: 'POST', kind: 'write', bodyBytesMax: BODY_BYTES_MAX } as const;
+const DELETE = { ...ADMIN, method: 'DELETE', kind: 'write' } as const;
+
+export function policyRoutes(service: PolicyService): Route[] {
+  const status: Route = {
+    ...GET,
+    path: '/v1/auth/status',
+    permission: 'monitor',
+    summary: 'Which nodes check credentials, and the revision of the policy that each one uses',
+    handle: async ({ context }) => jsonResponse(await service.status(context)),
+  };
+  return [status, ...roleRoutes(service), ...userRoutes(service), ...tokenRoutes(service)];
+}
+
+function roleRoutes(service: PolicyService): Route[] {
+  const changing = (type: 'grant-permissions' | 'revoke-permissions'): Route['handle'] =>
+    changeHandler(service, (request) => {
+      const role = { name: nameOf(request), permissions: parsePermissions(request.body) };
+      return { type, role };
+    });
+  return [
+    {
+      ...GET,
+      path: '/v1/auth/roles',
+      summary: 'Lists the roles and their permissions',
+      handle: async ({ context }) => {
+        const roles = (await service.read(context)).roles.map(({ name, permissions }) => {
+          return { name, permissions: permissions.map(permissionToJson) };
+        });
+        return jsonResponse({ roles });
+      },
+    },
+    {
+      ...POST,
+      path: '/v1/auth/roles/{name}/grant',
+      summary: 'Creates or extends a role: {"permissions":[{"type":"read","prefix":"shop/"}]}',
+      handle: changing('grant-permissions'),
+    },
+    {
+      ...POST,
+      path: '/v1/auth/roles/{name}/revoke',
+      summary: 'Revokes permissions from a role',
+      handle: changing('revoke-permissions'),
+    },
+    {
+      ...DELETE,
+      path: '/v1/auth/roles/{name}',
+      summary: 'Deletes a role and revokes it from its users',
+      handle: changeHandler(service, (request) => ({ type: 'delete-role', name: nameOf(request) })),
+    },
+  ];
+}
+
+function userRoutes(service: PolicyService): Route[] {
+  const changing = (type: 'grant-roles' | 'revoke-roles'): Route['handle'] =>
+    changeHandler(service, (request) => {
+      return { type, user: { name: nameOf(request), roles: parseRoles(request.body) } };
+    });
+  return [
+    {
+      ...GET,
+      path: '/v1/auth/users',
+      summary: 'Lists the users and their roles',
+      handle: async ({ context }) => jsonResponse({ users: (await service.read(context)).users }),
+    },
+    {
+      ...POST,
+      path: '/v1/auth/users/{name}/grant',
+      summary: 'Creates a user or grants it roles: {"roles":["shop"]}',
+      handle: changing('grant-roles'),
+    },
+    {
+      ...POST,
+      path: '/v1/auth/users/{name}/revoke',
+      summary: 'Revokes roles from a user',
+      handle: changing('revoke-roles'),
+    },
+    {
+      ...DELETE,
+      path: '/v1/auth/users/{name}',
+      summary: 'Deletes a user and its tokens',
+      handle: changeHandler(service, (request) => ({ type: 'delete-user', name: nameOf(request) })),
+    },
+  ];
+}
+
+function tokenRoutes(service: PolicyService): Route[] {
+  return [
+    {
+      ...GET,
+      path: '/v1/auth/tokens',
+      summary: 'Lists the API tokens, without their secrets',
+      query: ['user'],
+      handle: (request) => listTokens(service, request),
+    },
+    {
+      ...POST,
+      path: '/v1/auth/tokens',
+      summary: 'Creates an API token and returns its secret once: {"user":"app"}',
+      handle: (request) => createToken(service, request),
+    },
+    {
+      ...DELETE,
+      path: '/v1/auth/tokens/{id}',
+      summary: 'Revokes an API token',
+      handle: changeHandler(service, ({ params }) => {
+        return { type: 'delete-token', id: params['id'] ?? '' };
+      }),
+    },
+  ];
+}
+
+function changeHandler(
+  service: PolicyService,
+  read: (request: RouteRequest) => PolicyChange,
+): Route['handle'] {
+  return async (request) => {
+    const change = read(request);
+    // Only valid values reach the audit log. An invalid token id may be a secret.
+    checkChange(change);
+    request.audit(auditDetails(change));
+    const result = await service.change(change, request.context);
+    request.audit({ ...result });
+    return jsonResponse(result);
+  };
+}
+
+async function listTokens(service: PolicyService, request: RouteRequest): Promise<RouteResponse> {
+  const user = request.query.text('user');
+  if (user !== undefined) checkName('User', user);
+  const policy = await service.read(request.context);
+  if (user !== undefined) requireUser(policy, user);
+  const tokens = policy.tokens.filter((token) => user === undefined || token.user === user);
+  tokens.sort((a, b) => a.createdAt - b.createdAt);
+  return jsonResponse({ tokens: tokens.map(tokenToJson) });
+}
+
+async function createToken(service: PolicyService, request: RouteRequest): Promise<RouteResponse> {
+  const wanted = parseTokenRequest(request.body);
+  checkName('User', wanted.user);
+  request.audit({ targetUser: wanted.user });
+  const { secret, record, ...result } = await service.createToken(wanted, request.context);
+  const id = tokenId(record);
+  const expiresAt = formatTime(record.expiresAt);
+  request.audit({ targetToken: id, expiresAt, ...result });
+  return jsonResponse({ token: secret, id, expiresAt, ...result }, 201);
+}
+
+/** The names differ from `user` and `token`, which identify the caller in an audit record. */
+function auditDetails(change: PolicyChange): JsonObject {
+  switch (change.type) {
+    case 'grant-permissions':
+    case 'revoke-permissions':
+      return { role: change.role.name, permissions: change.role.permissions.map(permissionToJson) };
+    case 'grant-roles':
+    case 'revoke-roles':
+      return { targetUser: change.user.name, roles: change.user.roles };
+    case 'delete-role':
+      return { role: change.name };
+    case 'delete-user':
+      return { targetUser: change.name };
+    case 'create-token':
+      return { targetToken: tokenId(change.token) };
+    case 'delete-token':
+      return { targetToken: change.id };
+  }
+}
+
+function nameOf({ params }: RouteRequest): string {
+  return params['name'] ?? '';
+}
