@@ -23,6 +23,10 @@ info:
     **TLS**: a node with `--tls require` serves only HTTPS. It responds to plain HTTP with 400 and the code
     `UNSUPPORTED`.
 
+    **Authentication**: a node with `--auth` requires a bearer token or a client certificate. `x-permission`
+    names what an operation needs: `read` or `write` on its keys, `monitor`, `admin`, or only valid credentials
+    (`authenticated`).
+
     **Browsers**: cross-site requests are rejected with 403. To prevent DNS rebinding, a node that listens on
     a loopback address also rejects unknown public names in `Host`. If a proxy forwards its own host name,
     add that name to the node's `--http-names`.
@@ -32,6 +36,10 @@ info:
     without a byte-order mark, or UTF-16 with one.
 servers:
   - url: http://127.0.0.1:8080
+security:
+  - bearerToken: []
+  - clientCertificate: []
+  - {} # Without --auth.
 tags:
   - name: keys
   - name: cluster
@@ -57,6 +65,7 @@ paths:
     get:
       tags: [keys]
       operationId: getKey
+      x-permission: read
       summary: Reads a key
       parameters:
         - name: If-Match
@@ -80,10 +89,13 @@ paths:
             ETag: { $ref: '#/components/headers/ETag' }
         '404': { $ref: '#/components/responses/Error' }
         '412': { $ref: '#/components/responses/PreconditionFailed' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
     put:
       tags: [keys]
       operationId: putKey
+      x-permission: write
       summary: Writes a key
       description: |
         The body is stored unchanged as the complete value. Any content type and content encoding is accepted,
@@ -120,10 +132,13 @@ paths:
               schema:
                 $ref: '#/components/schemas/Error'
                 unevaluatedProperties: false
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
     delete:
       tags: [keys]
       operationId: deleteKey
+      x-permission: write
       summary: Deletes a key
       parameters:
         - $ref: '#/components/parameters/ifMatch'
@@ -138,11 +153,14 @@ paths:
               description: The version of the deletion.
               schema: { type: string }
         '412': { $ref: '#/components/responses/PreconditionFailed' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/kv:
     get:
       tags: [keys]
       operationId: scanKeys
+      x-permission: read
       summary: Scans keys in order, page by page
       description: |
         The range is the intersection of `prefix`, `start` and `end`. Each page is linearizable, but several
@@ -176,11 +194,14 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Page' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/batch:
     post:
       tags: [keys]
       operationId: writeBatch
+      x-permission: write
       summary: Applies several writes atomically
       description: |
         All preconditions are evaluated against the state before the batch, and all writes get the same version.
@@ -224,11 +245,14 @@ paths:
                   - $ref: '#/components/schemas/Error'
                   - $ref: '#/components/schemas/BatchResult'
                 unevaluatedProperties: false
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/count:
     get:
       tags: [keys]
       operationId: countKeys
+      x-permission: read
       summary: Counts keys
       description: |
         The range is the intersection of `prefix`, `start` and `end`. One request counts about 100,000 keys, or for
@@ -252,11 +276,14 @@ paths:
                 properties:
                   count: { $ref: '#/components/schemas/Count' }
                   next: { type: string, description: An opaque continuation token. Present if more keys may follow. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/cluster:
     get:
       tags: [cluster]
       operationId: getCluster
+      x-permission: monitor
       summary: Returns the cluster status
       parameters:
         - $ref: '#/components/parameters/timeout'
@@ -267,11 +294,14 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Cluster' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/stores:
     get:
       tags: [cluster]
       operationId: listStores
+      x-permission: monitor
       summary: Lists all stores
       parameters:
         - $ref: '#/components/parameters/timeout'
@@ -287,6 +317,8 @@ paths:
                 unevaluatedProperties: false
                 properties:
                   stores: { type: array, items: { $ref: '#/components/schemas/Store' } }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/stores/{id}/safety:
     parameters:
@@ -296,6 +328,7 @@ paths:
     get:
       tags: [cluster]
       operationId: getStoreSafety
+      x-permission: monitor
       summary: Checks whether it is safe to restart a store or destroy its disk
       description: |
         The result is valid only for the moment of the request. Take down one store at a time, and check the next
@@ -306,6 +339,8 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Safety' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/stores/{id}/drain:
     parameters:
@@ -315,6 +350,7 @@ paths:
     post:
       tags: [cluster]
       operationId: drainStore
+      x-permission: admin
       summary: Drains a store by moving all its replicas to other stores
       description: |
         Rejected if the drain could never finish, for example if fewer stores than replicas would remain.
@@ -325,10 +361,13 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Draining' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
     delete:
       tags: [cluster]
       operationId: cancelDrain
+      x-permission: admin
       summary: Cancels the drain of a store
       responses:
         '200':
@@ -336,11 +375,14 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Draining' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/shards:
     get:
       tags: [cluster]
       operationId: listShards
+      x-permission: monitor
       summary: Lists all shards, or those with a replica on this node, in key order
       parameters:
         - name: local
@@ -368,11 +410,14 @@ paths:
                 properties:
                   shards: { type: array, items: { $ref: '#/components/schemas/Shard' } }
                   next: { type: string, description: Present if more shards may follow. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/shards/split:
     post:
       tags: [cluster]
       operationId: splitShard
+      x-permission: admin
       summary: Splits a shard so that a shard starts at the key
       description: The key need not exist. The request is idempotent, and a split cannot be undone.
       parameters:
@@ -405,6 +450,8 @@ paths:
                   leftShardId:
                     $ref: '#/components/schemas/Id'
                     description: The new shard that ends at the key. Absent if no split was needed.
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/shards/{id}/leader:
     parameters:
@@ -414,6 +461,7 @@ paths:
     post:
       tags: [cluster]
       operationId: transferLeader
+      x-permission: admin
       summary: Transfers the leadership of a shard
       requestBody:
         required: true
@@ -436,6 +484,8 @@ paths:
                 properties:
                   shardId: { $ref: '#/components/schemas/Id' }
                   storeId: { $ref: '#/components/schemas/Id' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/prophet/members:
     parameters:
@@ -444,6 +494,7 @@ paths:
     post:
       tags: [cluster]
       operationId: addMember
+      x-permission: admin
       summary: Adds a member to Prophet
       description: |
         The member is `pending` until a node of that name starts with the role prophet and `--join`. It then
@@ -465,6 +516,8 @@ paths:
                   description: Confirms that all founding members now have `--join` in their configuration.
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/prophet/members/{name}:
     parameters:
@@ -475,6 +528,7 @@ paths:
     delete:
       tags: [cluster]
       operationId: removeMember
+      x-permission: admin
       summary: Removes a member from Prophet
       description: |
         Rejected for the last voter, or if the other voters that are up do not form a quorum. The removal is
@@ -486,6 +540,8 @@ paths:
           schema: { type: boolean, default: false }
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/prophet/members/{name}/replace:
     parameters:
@@ -496,17 +552,21 @@ paths:
     post:
       tags: [cluster]
       operationId: replaceMember
+      x-permission: admin
       summary: Replaces a Prophet member that lost its disk
       description: |
         Removes the member, and adds its name and address again under a new id. Rejected while the
         member is up.
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/events:
     get:
       tags: [cluster]
       operationId: listEvents
+      x-permission: monitor
       summary: Lists what Prophet did recently, and why
       description: |
         Each Prophet member keeps the last 1,000 events of its time as leader in memory, and loses them when it
@@ -534,11 +594,14 @@ paths:
                 properties:
                   events: { type: array, items: { $ref: '#/components/schemas/Event' } }
                   unreachable: { $ref: '#/components/schemas/Unreachable' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/stats:
     get:
       tags: [cluster]
       operationId: getStats
+      x-permission: monitor
       summary: Returns the request counts and latency histograms of every node
       description: |
         The counts cover the key-value requests that clients have sent to each node since it started. Subtract two
@@ -572,6 +635,37 @@ paths:
                         reads: { $ref: '#/components/schemas/RequestTotals' }
                         writes: { $ref: '#/components/schemas/RequestTotals' }
                   unreachable: { $ref: '#/components/schemas/Unreachable' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/auth/whoami:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [auth]
+      operationId: whoami
+      x-permission: authenticated
+      summary: The user, roles and permissions of the credentials in this request
+      responses:
+        '200':
+          description: Without `--auth`, the only field is `authEnabled`.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [authEnabled]
+                unevaluatedProperties: false
+                properties:
+                  authEnabled: { type: boolean }
+                  user:
+                    type: string
+                    description: The user name, or the URI of an admin, monitor or node certificate.
+                  method: { type: string, enum: [token, service-account, certificate] }
+                  roles: { type: array, items: { type: string } }
+                  permissions: { type: array, items: { $ref: '#/components/schemas/Permission' } }
+                  expiresAt: { type: string, description: 'When the credentials expire, in ISO 8601.' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/status:
     parameters:
@@ -580,6 +674,7 @@ paths:
     get:
       tags: [auth]
       operationId: authStatus
+      x-permission: monitor
       summary: Which nodes check credentials
       description: |
         The node asks every other node directly, so the request works without a Prophet leader.
@@ -589,6 +684,8 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/AuthStatus' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/roles:
     parameters:
@@ -597,6 +694,7 @@ paths:
     get:
       tags: [auth]
       operationId: listRoles
+      x-permission: admin
       summary: Lists the roles and their permissions
       responses:
         '200':
@@ -609,6 +707,8 @@ paths:
                 unevaluatedProperties: false
                 properties:
                   roles: { type: array, items: { $ref: '#/components/schemas/Role' } }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/roles/{name}:
     parameters:
@@ -618,11 +718,14 @@ paths:
     delete:
       tags: [auth]
       operationId: deleteRole
+      x-permission: admin
       summary: Deletes a role and revokes it from its users
       description: |
         Responds with 404 if the role does not exist.
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/roles/{name}/grant:
     parameters:
@@ -632,6 +735,7 @@ paths:
     post:
       tags: [auth]
       operationId: grantPermissions
+      x-permission: admin
       summary: Grants permissions to a role
       description: |
         Creates the role if it does not exist. The request is idempotent.
@@ -642,6 +746,8 @@ paths:
             schema: { $ref: '#/components/schemas/Permissions' }
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/roles/{name}/revoke:
     parameters:
@@ -651,6 +757,7 @@ paths:
     post:
       tags: [auth]
       operationId: revokePermissions
+      x-permission: admin
       summary: Revokes permissions from a role
       description: |
         Each permission must match a granted one exactly. Otherwise the response is 404, and nothing is revoked.
@@ -661,6 +768,8 @@ paths:
             schema: { $ref: '#/components/schemas/Permissions' }
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/users:
     parameters:
@@ -669,6 +778,7 @@ paths:
     get:
       tags: [auth]
       operationId: listUsers
+      x-permission: admin
       summary: Lists the users and their roles
       responses:
         '200':
@@ -681,6 +791,8 @@ paths:
                 unevaluatedProperties: false
                 properties:
                   users: { type: array, items: { $ref: '#/components/schemas/User' } }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/users/{name}:
     parameters:
@@ -690,11 +802,14 @@ paths:
     delete:
       tags: [auth]
       operationId: deleteUser
+      x-permission: admin
       summary: Deletes a user and its tokens
       description: |
         Responds with 404 if the user does not exist.
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/users/{name}/grant:
     parameters:
@@ -704,6 +819,7 @@ paths:
     post:
       tags: [auth]
       operationId: grantRoles
+      x-permission: admin
       summary: Grants roles to a user
       description: |
         Creates the user if it does not exist, even with an empty list. Responds with 404 if a role does not exist.
@@ -715,6 +831,8 @@ paths:
             schema: { $ref: '#/components/schemas/RoleNames' }
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/users/{name}/revoke:
     parameters:
@@ -724,6 +842,7 @@ paths:
     post:
       tags: [auth]
       operationId: revokeRoles
+      x-permission: admin
       summary: Revokes roles from a user
       description: |
         If the user lacks one of the roles, the response is 404, and nothing is revoked.
@@ -734,6 +853,8 @@ paths:
             schema: { $ref: '#/components/schemas/RoleNames' }
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/tokens:
     parameters:
@@ -742,6 +863,7 @@ paths:
     get:
       tags: [auth]
       operationId: listTokens
+      x-permission: admin
       summary: Lists the API tokens, without their secrets
       description: |
         An expired token is removed by the first change a week after its expiry, or earlier if the policy is full.
@@ -761,10 +883,13 @@ paths:
                 unevaluatedProperties: false
                 properties:
                   tokens: { type: array, items: { $ref: '#/components/schemas/Token' } }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
     post:
       tags: [auth]
       operationId: createToken
+      x-permission: admin
       summary: Creates an API token
       description: |
         Every request creates a new token. Responds with 404 if the user does not exist.
@@ -793,6 +918,8 @@ paths:
                   token: { type: string, pattern: '^mkv_' }
                   id: { $ref: '#/components/schemas/TokenId' }
                   expiresAt: { type: string, description: An RFC 3339 time. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/auth/tokens/{id}:
     parameters:
@@ -802,16 +929,20 @@ paths:
     delete:
       tags: [auth]
       operationId: deleteToken
+      x-permission: admin
       summary: Revokes an API token
       description: |
         Responds with 404 if the token does not exist.
       responses:
         '200': { $ref: '#/components/responses/PolicyChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/health:
     get:
       tags: [health]
       operationId: getHealth
+      x-permission: monitor
       summary: Returns the health checks of this node
       description: Returns 200 even if the node is unhealthy. Use /livez and /readyz for probes.
       responses:
@@ -820,13 +951,18 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/Health' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /livez:
     get:
       tags: [health]
       operationId: livez
+      security: []
       summary: Liveness probe
-      description: Depends only on this node, not on a quorum or on Prophet.
+      description: >-
+        Depends only on this node, not on a quorum or on Prophet. With `--auth`, both probes list their checks only for
+        a caller with the permission `monitor`.
       parameters:
         - $ref: '#/components/parameters/verbose'
       responses:
@@ -837,6 +973,7 @@ paths:
     get:
       tags: [health]
       operationId: readyz
+      security: []
       summary: Readiness probe
       description: >-
         The node is ready if its replicas are open, its store has joined the cluster and is not draining, its disk has
@@ -852,6 +989,7 @@ paths:
     get:
       tags: [health]
       operationId: getMetrics
+      x-permission: monitor
       summary: Returns Prometheus metrics
       responses:
         '200':
@@ -859,11 +997,14 @@ paths:
           content:
             text/plain:
               schema: { type: string }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
   /v1/openapi.yaml:
     get:
       tags: [health]
       operationId: getDescription
+      security: []
       summary: Returns this OpenAPI document
       responses:
         '200':
@@ -876,6 +1017,7 @@ paths:
     get:
       tags: [console]
       operationId: redirectToConsole
+      security: []
       summary: Redirects to /console/
       responses:
         '302': { $ref: '#/components/responses/ConsoleRedirect' }
@@ -884,6 +1026,7 @@ paths:
     get:
       tags: [console]
       operationId: getConsole
+      security: []
       summary: Returns the page of the web console
       responses:
         '200':
@@ -895,6 +1038,7 @@ paths:
     get:
       tags: [console]
       operationId: getConsoleFile
+      security: []
       summary: Returns a file of the web console
       parameters:
         - { name: file, in: path, required: true, schema: { type: string } }
@@ -911,6 +1055,7 @@ paths:
     get:
       tags: [health]
       operationId: listRoutes
+      security: []
       summary: Lists all routes
       description: A browser, recognized by its `Accept` and `User-Agent` headers, is redirected to the web console.
       responses:
@@ -941,6 +1086,7 @@ paths:
     post:
       tags: [ancestor]
       operationId: set
+      x-permission: write
       summary: Writes a key
       description: |
         Differs from the original in two ways: a malformed body writes nothing, and a failure has an error status
@@ -958,11 +1104,14 @@ paths:
                 value: { type: string }
       responses:
         '200': { $ref: '#/components/responses/Done' }
+        '401': { $ref: '#/components/responses/KeyError' }
+        '403': { $ref: '#/components/responses/KeyError' }
         default: { $ref: '#/components/responses/KeyError' }
   /delete:
     post:
       tags: [ancestor]
       operationId: delete
+      x-permission: write
       summary: Deletes a key, and succeeds even if it does not exist
       requestBody:
         required: true
@@ -975,11 +1124,14 @@ paths:
                 key: { type: string }
       responses:
         '200': { $ref: '#/components/responses/Done' }
+        '401': { $ref: '#/components/responses/KeyError' }
+        '403': { $ref: '#/components/responses/KeyError' }
         default: { $ref: '#/components/responses/KeyError' }
   /get:
     get:
       tags: [ancestor]
       operationId: get
+      x-permission: read
       summary: Reads a key
       parameters:
         - name: key
@@ -1003,11 +1155,14 @@ paths:
                   encoding: { $ref: '#/components/schemas/Encoding' }
                   found: { type: boolean }
                   error: { type: string, const: '' }
+        '401': { $ref: '#/components/responses/KeyError' }
+        '403': { $ref: '#/components/responses/KeyError' }
         default: { $ref: '#/components/responses/KeyError' }
   /shards:
     get:
       tags: [ancestor]
       operationId: shards
+      x-permission: monitor
       summary: Lists shards and their replicas
       parameters:
         - name: local
@@ -1022,8 +1177,18 @@ paths:
           content:
             application/json:
               schema: { $ref: '#/components/schemas/AncestorShards' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
 components:
+  securitySchemes:
+    bearerToken:
+      type: http
+      scheme: bearer
+      description: An API token (`mkv_...`), or the token of a Kubernetes service account.
+    clientCertificate:
+      type: mutualTLS
+      description: A certificate from `mkv certs`. It applies to requests without an Authorization header.
   parameters:
     timeout:
       name: timeout
@@ -1097,6 +1262,23 @@ components:
         Retry-After:
           description: The number of seconds to wait before a retry. Sent with 429 and 503.
           schema: { type: string }
+      content:
+        application/json:
+          schema:
+            $ref: '#/components/schemas/Error'
+            unevaluatedProperties: false
+    Unauthenticated:
+      description: The credentials are missing, invalid or expired (`UNAUTHENTICATED`).
+      headers:
+        WWW-Authenticate:
+          schema: { type: string }
+      content:
+        application/json:
+          schema:
+            $ref: '#/components/schemas/Error'
+            unevaluatedProperties: false
+    Forbidden:
+      description: The caller lacks the permission (`PERMISSION_DENIED`), or the request is cross-site (`UNSUPPORTED`).
       content:
         application/json:
           schema:

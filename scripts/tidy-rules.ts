@@ -28,7 +28,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   verify: ['kernel'],
   wire: ['kernel', 'retry', 'tls'],
   tls: ['kernel'],
-  auth: ['kernel'],
+  auth: ['kernel', 'collections'],
   telemetry: ['kernel'],
   'node/transport': ['kernel', 'collections', 'retry', 'wire', 'node/raft', 'node/shard'],
   'node/cluster': [
@@ -61,6 +61,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/routing': [
     'kernel',
+    'auth/credential.ts',
     'collections',
     'retry',
     'wire',
@@ -103,6 +104,9 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/security': [
     'kernel',
+    'auth',
+    'collections',
+    'node/config/security-config.ts',
     'tls',
     'wire',
     'node/routing/services.ts',
@@ -111,6 +115,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/metrics': [
     'kernel',
+    'auth/caller.ts',
     'node/security/tls-failures.ts',
     'telemetry/metric-table.ts',
     'node/prophet/operators/plan.ts',

@@ -7,10 +7,10 @@ export type Permission =
   | { readonly type: 'monitor' | 'admin' };
 
 /**
- * What a route or an RPC requires of its caller. Key-value operations require `authenticated`,
- * and their keys are checked when they are known.
+ * What a route or an RPC requires of its caller, before its body is read. Any prefix satisfies
+ * `read` and `write`, because the keys are checked later, when they are known.
  */
-export type Requirement = 'none' | 'authenticated' | 'monitor' | 'admin';
+export type Requirement = 'none' | 'authenticated' | Permission['type'];
 
 export interface Role {
   readonly name: string;

@@ -26,6 +26,12 @@ const RANDOM_BYTES = CLIENT_ID_BYTES - TIME_BYTES;
  */
 const PLAUSIBLE_MS_MAX = 2 ** (8 * TIME_BYTES) - 2 ** 40;
 
+/**
+ * How far a session id may be ahead of the clock on a node with `--auth`: about 1,000 years. The
+ * limit moves with the clock, so an id above any floor that a user can cause is soon allowed.
+ */
+const AHEAD_MS_MAX = 2 ** 45;
+
 /** A new session is newer than the shard's floor, so more than a few renewals indicate a bug. */
 const RENEWALS_MAX = 3;
 
@@ -156,6 +162,20 @@ export class WriteSession {
       outstanding: new Set(),
     };
   }
+}
+
+/** Rejects an id that could raise a shard's floor so far that no session can exceed it. */
+export function checkSessionTime({ clientId }: SessionStamp, wallMs: number): void {
+  // Comparing the first byte settles all ids before the year 3000 without an allocation.
+  if ((clientId[0] ?? 0) < AHEAD_MS_MAX / 2 ** 40) return;
+  if (timeOf(clientId) <= wallMs + AHEAD_MS_MAX) return;
+  const text = 'The session id starts with a time too far in the future: check the clock';
+  throw new MatrixError('INVALID_ARGUMENT', text, { retry: 'later' });
+}
+
+/** The greatest id with the same time. It serves as a floor without revealing the session. */
+export function withoutRandomPart(clientId: Uint8Array): Uint8Array {
+  return Uint8Array.from(clientId).fill(0xff, TIME_BYTES);
 }
 
 /** Finds a SESSION_EXPIRED error, also as the cause of an OUTCOME_UNKNOWN error. */

@@ -3,6 +3,7 @@
 // client or a shard id, because their cardinality is unbounded.
 
 import type { MetricTable } from '../telemetry/metric-table.ts';
+import { AUTH_METRICS } from './metrics/auth.ts';
 import { POLICY_METRICS } from './metrics/policy.ts';
 import { PROCESS_METRICS } from './metrics/process.ts';
 import { PROPHET_METRICS } from './metrics/prophet.ts';
@@ -21,6 +22,7 @@ export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Prophet: PROPHET_METRICS,
   TLS: TLS_METRICS,
   'Access policy': POLICY_METRICS,
+  Authentication: AUTH_METRICS,
   Node: PROCESS_METRICS,
 };
 

@@ -4,6 +4,8 @@
 // is only a warning, because reads and writes continue without it, and unready nodes would be cut
 // off from their clients (lesson 21).
 
+import type { Verifiers } from '../auth/caller.ts';
+import type { PolicySource } from '../auth/policy-source.ts';
 import {
   type DiskLevel,
   type DiskSpace,
@@ -29,7 +31,17 @@ export interface NodeHealthOptions {
   readonly hasProphetLeader: () => boolean;
   /** Absent with `--tls off`. */
   readonly tls?: (() => TlsHealth) | undefined;
+  readonly auth?: AuthState;
 }
+
+interface AuthState extends Pick<Verifiers, 'serviceAccounts'> {
+  /** Absent without `--auth`. */
+  readonly policy?: PolicySource | undefined;
+  readonly isUnprotected?: boolean;
+}
+
+export const UNPROTECTED =
+  'anyone who can reach this node can read, write and administer the cluster: set --auth, or acknowledge this with --unprotected';
 
 /** The maximum number of corrupt replicas that a warning lists. */
 const CORRUPT_LISTED_MAX = 3;
@@ -48,18 +60,20 @@ export class NodeHealth {
   readonly #corrupt: NodeHealthOptions['corrupt'];
   readonly #hasProphetLeader: NodeHealthOptions['hasProphetLeader'];
   readonly #tls: NodeHealthOptions['tls'];
+  readonly #auth: AuthState;
   #isOpen = false;
   #isRegistered = false;
   #member: MemberState = 'waiting';
   #isStopping = false;
   #isDraining = false;
 
-  constructor({ roles, disk, corrupt, hasProphetLeader, tls }: NodeHealthOptions) {
+  constructor({ roles, disk, corrupt, hasProphetLeader, tls, auth = {} }: NodeHealthOptions) {
     this.#roles = roles;
     this.#disk = disk;
     this.#corrupt = corrupt;
     this.#hasProphetLeader = hasProphetLeader;
     this.#tls = tls;
+    this.#auth = auth;
   }
 
   /** The replicas on disk are open and the transport has started. */
@@ -107,12 +121,14 @@ export class NodeHealth {
     if (this.#roles.isProphet) {
       checks.push(this.#memberCheck(corrupt.find(({ meta }) => meta.id === PROPHET_SHARD)));
     }
+    checks.push(...authChecks(this.#auth, this.#roles));
     const tls = this.#tls?.();
-    if (tls === undefined) return { isLive: true, checks };
+    const report = { isLive: true, checks, ...(this.#auth.policy && { isAuthEnabled: true }) };
+    if (tls === undefined) return report;
     // Only a warning, because certificates that expire together would make all nodes unready.
     const { warning } = tls;
     checks.push({ name: 'tls', problem: '', ...(warning !== undefined && { warning }) });
-    return { isLive: true, checks, tls };
+    return { ...report, tls };
   }
 
   #memberCheck(corrupt: QuarantinedShard | undefined): HealthCheck {
@@ -134,6 +150,30 @@ export class NodeHealth {
 
 function check(name: string, holds: boolean, problem: string): HealthCheck {
   return { name, problem: holds ? '' : problem };
+}
+
+/**
+ * A data node is not ready until it can check users. A stale policy is only a warning, because all
+ * nodes would fail together, and the operator needs them to repair Prophet.
+ */
+function authChecks(
+  { policy: source, serviceAccounts, isUnprotected }: AuthState,
+  { isData }: NodeHealthOptions['roles'],
+): HealthCheck[] {
+  const name = 'auth';
+  if (source === undefined)
+    return isUnprotected ? [{ name, problem: '', warning: UNPROTECTED }] : [];
+  if (isData && source.policy === undefined) {
+    return [{ name, problem: source.problem ?? 'the policy is not loaded yet' }];
+  }
+  const keysProblem = serviceAccounts?.problem;
+  const warning = [
+    source.problem && `${source.problem}; users are rejected`,
+    keysProblem && `--service-account-keys cannot be loaded: ${keysProblem}`,
+  ]
+    .filter((text) => text !== undefined)
+    .join('; ');
+  return [{ name, problem: '', ...(warning !== '' && { warning }) }];
 }
 
 /** Only a warning: the other replicas keep serving, and Prophet replaces these (lesson 23). */

@@ -2,6 +2,7 @@
 // simulated ones for the simulator. The constructor of `Node` lists the components in dependency
 // order.
 
+import { AccessControl, type AccessControlOptions } from '../auth/access-control.ts';
 import type { PolicyService } from '../auth/policy-service.ts';
 import { type Clock, sleep } from '../kernel/clock.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
@@ -51,7 +52,7 @@ import { Store } from './store/store.ts';
 import type { Envelope, Transport, TransportHandlers } from './transport/transport.ts';
 
 /** The node's external dependencies, all of which can be simulated. */
-export interface NodePorts {
+export interface NodePorts extends Pick<AccessControlOptions, 'auditLog' | 'verifiers'> {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
@@ -102,6 +103,8 @@ export class Node {
   readonly policyAdmin: PolicyService;
   /** This node's copy of the access policy. Undefined without `--auth`. */
   readonly policyCache: PolicyCache | undefined;
+  /** Authenticates clients. The servers check permissions, and the services above do not. */
+  readonly access: AccessControl;
   /** The memory budget for requests and responses, shared by all protocols. */
   readonly admission: Admission;
   /** Counts the requests of clients, over all protocols. */
@@ -174,15 +177,12 @@ export class Node {
     const limits = { requestsInFlight: config.requestsMax };
     const router = new Router({ ...shared, random: ports.random, limits });
     this.kv = router;
+    this.access = new AccessControl({ ...ports, policy: this.policyCache });
     this.admission = new Admission(serverLimits(config), ports);
     this.requests = new RequestMetrics(observer.metrics);
     this.#health = this.#buildHealth();
-    this.#reports = localReports({
-      clock,
-      name: config.name,
-      requests: this.requests,
-      prophet: local?.prophet,
-    });
+    const reported = { name: config.name, requests: this.requests, prophet: local?.prophet };
+    this.#reports = localReports({ clock, ...reported });
     this.admin = new Admin({
       ...{ ...shared, router, reports: this.#reports },
       nodeName: config.name,
@@ -265,6 +265,7 @@ export class Node {
     this.policyCache?.close();
     this.#introductions.close();
     this.#identity.close();
+    this.access.close();
     this.#prophet?.service.stop();
     await this.#store.stop();
     await this.#ports.transport.close();
@@ -484,6 +485,7 @@ export class Node {
       roles: this.#config.roles,
       disk: () => this.#disk,
       tls: this.#ports.tlsHealth,
+      auth: { ...this.#config, policy: this.policyCache, ...this.#ports.verifiers },
       corrupt: () => this.#store.quarantined(),
       hasProphetLeader: () => (this.#store.replica(PROPHET_SHARD)?.leader ?? NO_ID) !== NO_ID,
     });
@@ -538,7 +540,8 @@ export class Node {
       observer,
       limits,
       clusterId: this.#config.clusterId,
-      kv: new GrpcKv({ kv: this.kv, limits }),
+      kv: new GrpcKv({ kv: this.kv, access: this.access, clock, limits }),
+      access: this.access,
       places: this.kv,
       admission: this.admission,
       requests: this.requests,

@@ -7,14 +7,15 @@ import type { Metrics, Observer } from '../kernel/observer.ts';
 import { formatHostPort, formatSize } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { readVersion } from '../telemetry/version.ts';
-import { CredentialStore } from '../tls/credential-store.ts';
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
 import type { NodeConfig } from './node-config.ts';
+import { UNPROTECTED } from './node-health.ts';
 import type { NodeObserver } from './observer.ts';
-import { NodeTls } from './security/node-tls.ts';
+import { type NodeSecurity, openSecurity } from './security/node-security.ts';
+import type { NodeTls } from './security/node-tls.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
 import { OpenConnections } from './server/http/open-connections.ts';
@@ -52,7 +53,8 @@ export async function runNode(
     observer.log.error({ error }, 'Fatal error; the node is exiting');
     host.die(error);
   };
-  const tls = await openTls(config, { clock, observer, host });
+  const security = await startSecurity(config, { clock, observer, host });
+  const { tls, verifiers } = security ?? {};
   const opening = { clock, random, observer, v8Version: host.v8Version, onFailure: onFatal };
   const { engine, diskSpace, ballast, capacityBytes, isUpgraded } = await openDataDirectory(
     config,
@@ -67,9 +69,7 @@ export async function runNode(
     clock,
     security: tls,
     addServices: (server) => {
-      if (node === undefined) return;
-      const { kv, admin, admission, requests } = node;
-      grpc = addKvService(server, { kv, admin, admission, requests, clock, observer, limits });
+      grpc = node && addKvService(server, { ...node, clock, observer, limits });
     },
   });
   const transport = new NodeTransport({
@@ -81,28 +81,20 @@ export async function runNode(
   });
   const ports = { clock, random, observer, engine, transport, diskSpace, ballast, onFatal };
   const replicaLimits = { ...storeLimitsFor(capacityBytes), ...config.replicaLimits };
+  const tlsMode = config.tls?.mode ?? 'off';
   const version = await readVersion();
   publishIdentity(observer.metrics, { version, roles: config.roles });
   node = await build(
-    { ...ports, tlsHealth: tls && (() => tls.health()) },
-    {
-      ...config,
-      replicaLimits,
-      isUpgraded,
-      memoryBytes,
-      version,
-      tlsMode: config.tls?.mode ?? 'off',
-    },
+    { ...ports, verifiers, auditLog: observed.auditLog, tlsHealth: tls && (() => tls.health()) },
+    { ...config, replicaLimits, isUpgraded, memoryBytes, version, tlsMode },
   );
-  const { kv, admin, admission, requests } = node;
   const openConnections = new OpenConnections({ ...host, clock, observer });
   await node.start();
   const http = await startHttpServer({
     ...(await anyAddressOf(config.http)),
     httpAdvertise: config.httpAdvertise,
     httpNames: config.httpNames ?? [],
-    ...{ kv, admin, admission, requests, clock, observer, limits },
-    policyAdmin: node.policyAdmin,
+    ...{ ...node, clock, observer, limits },
     metricsText: () => metricsOf(observed, { node, tls }),
     detect: tls?.detectOnClientPort,
     openConnections,
@@ -115,27 +107,22 @@ export async function runNode(
   await stopServing({ node, http, grpc });
   await engine.close();
   openConnections.close();
-  tls?.close();
+  security?.close();
   observed.close();
   observer.log.info({}, 'Node has stopped');
 }
 
 /** Runs before the data directory is opened, so that invalid files leave no trace. */
-async function openTls(
-  { tls, clusterId, name }: Config,
-  {
-    clock,
-    observer,
-    host,
-  }: { readonly clock: Clock; readonly observer: Observer; readonly host: Host },
-): Promise<NodeTls | undefined> {
-  if (tls === undefined) return undefined;
-  const options = { ...tls, clusterId, name, clock, log: observer.log };
-  const store = await CredentialStore.open(options).catch((error: unknown) =>
+async function startSecurity(
+  config: Config,
+  { host, ...ports }: { readonly clock: Clock; readonly observer: Observer; readonly host: Host },
+): Promise<NodeSecurity | undefined> {
+  const security = await openSecurity(config, ports).catch((error: unknown) =>
     host.die(error, NODE_EXIT_CODES.usage),
   );
-  host.onReloadWanted(() => void store.reload());
-  return new NodeTls({ mode: tls.mode, clusterId, store, clock, observer });
+  if (security !== undefined) host.onReloadWanted(() => void security.reload());
+  if (config.isUnprotected) ports.observer.log.warn({ reason: UNPROTECTED }, 'Node is unprotected');
+  return security;
 }
 
 function describeBudget(

@@ -38,6 +38,8 @@ export interface ObserverOptions {
 
 export interface ProgramObserver {
   readonly observer: Observer;
+  /** Writes to the same output, but at level `info` whatever the configured level is. */
+  readonly auditLog: Logger;
   /** The body of `/metrics`, in the Prometheus text format. */
   metricsText(): Promise<string>;
   readonly metricsContentType: string;
@@ -56,6 +58,7 @@ export function observeProgram(options: ObserverOptions): ProgramObserver {
   let countedLines = 0;
   return {
     observer: { log: createLogger(options), metrics },
+    auditLog: createLogger({ ...options, level: 'info' }),
     metricsText: async () => {
       reportLoopDelay(loopDelay, (quantile, seconds) =>
         metrics.series(options.loopDelayMetric, { quantile }).record(seconds),

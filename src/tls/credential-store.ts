@@ -1,11 +1,11 @@
-// Holds a node's current credentials and reloads them. It compares the contents of the files,
-// because Kubernetes updates a Secret by swapping a symbolic link, which a file watcher misses.
+// Holds a node's current credentials, and replaces them when the contents of the files change.
 
-import { type Clock, every, formatTime, type Timer } from '../kernel/clock.ts';
+import { type Clock, formatTime } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type { Logger } from '../kernel/observer.ts';
 import { type Credentials, type CredentialsOwner, checkCredentials } from './credentials.ts';
 import { readTlsFiles } from './directory.ts';
+import { Reloader } from './reloader.ts';
 
 export interface CredentialStoreOptions extends CredentialsOwner {
   readonly directory: string;
@@ -13,20 +13,16 @@ export interface CredentialStoreOptions extends CredentialsOwner {
   readonly log: Logger;
 }
 
-const RELOAD_INTERVAL_MS = 30_000;
-
 export class CredentialStore {
   readonly #options: CredentialStoreOptions;
-  readonly #timer: Timer;
+  readonly #reloader: Reloader;
   #current: Credentials;
   #problem: string | undefined;
-  #running: Promise<void> = Promise.resolve();
-  #queued: Promise<void> | undefined;
 
   private constructor(options: CredentialStoreOptions, current: Credentials) {
     this.#options = options;
     this.#current = current;
-    this.#timer = every(options.clock, RELOAD_INTERVAL_MS, () => void this.reload());
+    this.#reloader = new Reloader(options.clock, () => this.#load());
   }
 
   /** Rejects with INVALID_ARGUMENT unless the directory holds a valid set. */
@@ -52,18 +48,13 @@ export class CredentialStore {
     return this.#problem;
   }
 
-  /** Never rejects. Reloads run one at a time, and at most one waits. */
+  /** Never rejects. */
   reload(): Promise<void> {
-    this.#queued ??= this.#running.then(() => {
-      this.#queued = undefined;
-      this.#running = this.#load();
-      return this.#running;
-    });
-    return this.#queued;
+    return this.#reloader.reload();
   }
 
   close(): void {
-    this.#timer.cancel();
+    this.#reloader.close();
   }
 
   async #load(): Promise<void> {

@@ -31,6 +31,8 @@ export interface Credentials {
   readonly fingerprint: string;
   /** The SHA-256 fingerprints of the certificates in ca.crt. */
   readonly authorities: readonly string[];
+  /** The certificates in ca.crt. */
+  readonly anchors: readonly X509Certificate[];
 }
 
 export interface CredentialsOwner {
@@ -65,6 +67,7 @@ export async function checkCredentials(
     ...{ files, options, context: createSecureContext(options) },
     notBefore: parseTime(own.validFrom) ?? 0,
     notAfter: parseTime(own.validTo) ?? 0,
+    anchors: authorities,
     fingerprint: own.fingerprint256,
     authorities: authorities.map(({ fingerprint256 }) => fingerprint256),
   };

@@ -13,6 +13,8 @@ export interface NodeIdentity {
 
 const SCHEME = 'matrixkv://';
 const NODE_URI = /^matrixkv:\/\/(?<cluster>[\w.-]+)\/node(?:\/(?<name>[\w.-]+))?$/;
+const CLIENT_URI =
+  /^matrixkv:\/\/(?<cluster>[\w.-]+)\/(?<type>user|admin|monitor)(?:\/(?<name>[\w.:@-]+))?$/;
 
 export function nodeUri({ cluster, name }: NodeIdentity): string {
   return `${SCHEME}${initialClusterId(cluster)}/node${name === undefined ? '' : `/${name}`}`;
@@ -53,12 +55,42 @@ export function checkNodeIdentity(
   clusterId: string,
 ): NodeCheck {
   const cluster = initialClusterId(clusterId);
-  const uris = alternativeNames(certificate, 'URI').filter((uri) => uri.startsWith(SCHEME));
+  const uris = urisOf(certificate);
   const groups = uris.length === 1 ? NODE_URI.exec(uris[0] ?? '')?.groups : undefined;
   if (groups?.['cluster'] === cluster) {
     return { type: 'node', identity: { cluster, name: groups['name'] } };
   }
-  const actual = uris.length === 0 ? `has no ${SCHEME} URI` : `is for ${uris.join(' and ')}`;
   const expected = `a node of cluster ${cluster} needs exactly one, such as ${nodeUri({ cluster })}`;
-  return { type: 'rejected', reason: `Certificate ${actual}, but ${expected}` };
+  return { type: 'rejected', reason: `Certificate ${describeUris(uris)}, but ${expected}` };
+}
+
+export type ClientCheck =
+  | NodeCheck
+  | { readonly type: 'client'; readonly identity: ClientIdentity };
+
+/** Like `checkNodeIdentity`, for a client. A node's certificate is valid for a client too. */
+export function checkClientIdentity(
+  certificate: Pick<X509Certificate, 'subjectAltName'>,
+  clusterId: string,
+): ClientCheck {
+  const asNode = checkNodeIdentity(certificate, clusterId);
+  if (asNode.type === 'node') return asNode;
+  const uris = urisOf(certificate);
+  const groups = uris.length === 1 ? CLIENT_URI.exec(uris[0] ?? '')?.groups : undefined;
+  const { cluster, type, name } = groups ?? {};
+  if (cluster === initialClusterId(clusterId)) {
+    if (type === 'admin' || type === 'monitor') return { type: 'client', identity: { type, name } };
+    if (name !== undefined) return { type: 'client', identity: { type: 'user', name } };
+  }
+  const example = clientUri(clusterId, { type: 'user', name: 'NAME' });
+  const expected = `a client of this cluster needs exactly one, such as ${example}: see \`mkv certs user\``;
+  return { type: 'rejected', reason: `Certificate ${describeUris(uris)}, but ${expected}` };
+}
+
+function urisOf(certificate: Pick<X509Certificate, 'subjectAltName'>): readonly string[] {
+  return alternativeNames(certificate, 'URI').filter((uri) => uri.startsWith(SCHEME));
+}
+
+function describeUris(uris: readonly string[]): string {
+  return uris.length === 0 ? `has no ${SCHEME} URI` : `is for ${uris.join(' and ')}`;
 }

@@ -15,6 +15,7 @@ import { GrpcKv } from '../../src/node/server/grpc/grpc-kv.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
 import { RequestMetrics } from '../../src/node/server/request-metrics.ts';
 import { SharedPort } from '../../src/node/server/shared-port.ts';
+import { openAccess } from '../../src/node/server/testing/open-access.ts';
 import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
 import { NOOP_EVENTS } from '../../src/wire/streams/link.ts';
 
@@ -33,9 +34,11 @@ export async function startStaleProxy(node: string): Promise<StaleProxy> {
   const kv = await connect({ endpoints: [node], discover: false });
   const liar = new Liar(kv);
   const limits = DEFAULT_SERVER_LIMITS;
+  const access = openAccess();
   const streams = {
+    access,
     ...{ clusterId: await clusterIdOf(node), clock, observer: NOOP_OBSERVER, limits },
-    ...{ kv: new GrpcKv({ kv: liar, limits }), admission: new Admission(limits) },
+    ...{ kv: new GrpcKv({ kv: liar, access, clock, limits }), admission: new Admission(limits) },
     requests: new RequestMetrics(NOOP_OBSERVER.metrics),
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };

@@ -2,6 +2,7 @@
 // requests into these calls, and `Router` implements the key-value ones. Any node serves any call,
 // and every call has one absolute deadline.
 
+import type { Credential } from '../../auth/credential.ts';
 import type { ReadBudget } from '../../kernel/budget.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type {
@@ -25,6 +26,8 @@ export interface CallContext {
   /** An absolute time on the node's clock, in milliseconds. */
   readonly deadline: number;
   readonly signal?: AbortSignal;
+  /** Set by the servers. With `--auth`, `authorized-kv.ts` denies a call without it. */
+  readonly credential?: Credential;
   /**
    * The caller's session, which lets it retry a write on another node. Defaults to this node's
    * session.

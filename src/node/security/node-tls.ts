@@ -1,9 +1,10 @@
 // TLS for one node: it ends TLS on both ports, below the detection of the protocol, and dials other
-// nodes. Only nodes are authenticated: by a certificate that a trusted authority has issued for
-// this cluster. A node with `--tls off` has no instance of this class.
+// nodes. A peer needs a node certificate that a trusted authority has issued for this cluster. A
+// node with `--tls off` has no instance of this class.
 
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import type { ClientSocket, Denial, Proof } from '../../auth/caller.ts';
 import { type Clock, formatTime, parseTime } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
@@ -21,6 +22,7 @@ import {
 } from '../../wire/tcp/first-bytes.ts';
 import type { TlsHealth } from '../routing/services.ts';
 import type { PeerSecurity } from '../transport/peer-security.ts';
+import { checkClientCertificate } from './client-certificate.ts';
 import { PeerConnections } from './peer-connections.ts';
 import { rejectPlaintext, TLS_REQUIRED } from './plaintext-rejection.ts';
 import { type TlsFailure, TlsFailures } from './tls-failures.ts';
@@ -29,6 +31,8 @@ import { TlsHandshakes } from './tls-handshakes.ts';
 export interface NodeTlsOptions {
   readonly mode: 'prefer' | 'require';
   readonly clusterId: string;
+  /** Set with `--auth`. Otherwise a browser would prompt its user for a certificate in vain. */
+  readonly authenticatesClients?: boolean;
   readonly store: CredentialStore;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -50,13 +54,12 @@ export class NodeTls implements PeerSecurity {
   readonly #connections = { tls: 0, plaintext: 0 };
 
   constructor(options: NodeTlsOptions) {
-    const { clock, observer, store } = options;
+    const { clock, observer, store, authenticatesClients = false } = options;
     const failures = new TlsFailures(options);
     this.#options = options;
     this.#failures = failures;
     this.#handshakes = {
-      // A browser would prompt its user for a certificate.
-      client: new TlsHandshakes({ clock, failures, requestsCertificate: false }),
+      client: new TlsHandshakes({ clock, failures, requestsCertificate: authenticatesClients }),
       peer: new TlsHandshakes({ clock, failures, requestsCertificate: true }),
     };
     const authorities = (): readonly string[] => store.current.authorities;
@@ -90,6 +93,10 @@ export class NodeTls implements PeerSecurity {
       throw new MatrixError('UNAVAILABLE', text);
     }
   };
+
+  /** Undefined if the client has presented no certificate. */
+  readonly checkClient = (socket: ClientSocket): Proof | Denial | undefined =>
+    socket instanceof TLSSocket ? checkClientCertificate(socket, this.#options) : undefined;
 
   peerRejection(socket: Socket): MatrixError | undefined {
     if (!(socket instanceof TLSSocket)) {

@@ -5,6 +5,7 @@
 // - A response counts until it has left the socket. A read waits for memory (`budget/`). A write
 //   never does, and its response is never dropped.
 // - While the budget is exhausted, connections that hold memory without progress are closed.
+// - Callers without permissions have a small budget of their own, and cannot lock out users.
 
 import { assert } from '../../kernel/assert.ts';
 import type { Admitted, ConnectionBudget } from '../../kernel/budget.ts';
@@ -31,6 +32,8 @@ const PEER_FACTOR = 1.5;
  * run.
  */
 const WAITING_SHARE = 0.75;
+/** The size of the budget for callers without permissions, relative to the main one. */
+const ANONYMOUS_SHARE = 0.125;
 const SAMPLE_INTERVAL_MS = 1000;
 const STALLED_SAMPLES_MAX = 5;
 /** Sampling continues this long after a shortage, because rejected clients retry later. */
@@ -64,6 +67,7 @@ export class Admission {
   #wasExhausted = false;
   #calmSamples = 0;
   #sampler: Timer | undefined;
+  #anonymous: Admission | undefined;
 
   constructor(
     limits: AdmissionLimits,
@@ -74,6 +78,16 @@ export class Admission {
     this.#limits = limits;
     this.#responses = new ResponsePool(responseBytesMax(limits));
     this.#peerResponses = new ResponsePool(responseBytesMax(limits));
+  }
+
+  /** The budget for callers without permissions, which exists only with `--auth`. */
+  get anonymous(): Admission {
+    const { requestsInFlightMax, bodyBytesInFlightMax } = this.#limits;
+    this.#anonymous ??= new Admission(
+      { requestsInFlightMax, bodyBytesInFlightMax: bodyBytesInFlightMax * ANONYMOUS_SHARE },
+      { clock: this.clock, observer: this.#observer },
+    );
+    return this.#anonymous;
   }
 
   get requestsInFlight(): number {
@@ -230,6 +244,7 @@ export class Account implements ConnectionBudget, ReservationHost {
   readonly #sending = new Transfer();
   readonly #admission: Admission;
   readonly #disconnect: (() => void) | undefined;
+  #anonymous: Account | undefined;
   #isClosed = false;
 
   constructor(
@@ -244,6 +259,13 @@ export class Account implements ConnectionBudget, ReservationHost {
 
   get isPeer(): boolean {
     return this.#disconnect === undefined;
+  }
+
+  /** The account of the same connection in the budget for callers without permissions. */
+  get anonymous(): Account {
+    if (this.#isClosed) return this.#anonymous ?? this;
+    this.#anonymous ??= this.#admission.anonymous.openClient(() => this.disconnect());
+    return this.#anonymous;
   }
 
   enter(bytes: number): Ticket {
@@ -268,6 +290,7 @@ export class Account implements ConnectionBudget, ReservationHost {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#anonymous?.close();
     this.share.close();
     this.share.giveBack(this.#sending.pending);
     this.#admission.forget(this);

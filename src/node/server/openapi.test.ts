@@ -89,6 +89,18 @@ test('every query parameter of a route is described, and every described one is 
   }
 });
 
+test('every operation describes the permission of its route', () => {
+  for (const { method, path, permission } of routesOfServer()) {
+    const operation = at('paths', path, method.toLowerCase());
+    const isPublic = JSON.stringify(operation?.['security']) === '[]';
+    assert.equal(isPublic ? 'none' : operation?.['x-permission'], permission, `${method} ${path}`);
+    assert.equal(
+      at('paths', path, method.toLowerCase(), 'responses', '401') === undefined,
+      isPublic,
+    );
+  }
+});
+
 test('the described error codes are the codes of the program', () => {
   const codes = at('components', 'schemas', 'Error', 'properties', 'code', 'enum');
   assert.deepEqual(Object.values(codes ?? {}).sort(), [...ERROR_CODES].sort());
@@ -184,6 +196,7 @@ const CALLS: readonly Call[] = [
   aboutA('POST', `${ROLE}/grant`, PERMISSIONS),
   aboutA('POST', `${USER}/grant`, '{"roles":["a"]}'),
   { method: 'POST', path: TOKENS, init: { body: '{"user":"a"}' }, status: 201 },
+  { method: 'GET', path: '/v1/auth/whoami', status: 200 },
   { method: 'GET', path: '/v1/auth/status', status: 200 },
   { method: 'GET', path: '/v1/auth/roles', status: 200 },
   { method: 'GET', path: '/v1/auth/users', status: 200 },

@@ -2,7 +2,6 @@
 // native protocol). The peer service is available only on the peer port. The client services are
 // available on both ports. A caller that can reach only the client port cannot act as a peer.
 
-import type { ServerHttp2Stream } from 'node:http2';
 import { createServer, type Socket } from 'node:net';
 import type {
   Metadata,
@@ -30,7 +29,12 @@ import {
   toServiceError,
   toServiceOfBytes,
 } from '../../wire/grpc/grpc.ts';
-import { type CallGuard, GrpcHost, type ServiceHost } from '../../wire/grpc/grpc-host.ts';
+import {
+  type CallGuard,
+  GrpcHost,
+  type NewCall,
+  type ServiceHost,
+} from '../../wire/grpc/grpc-host.ts';
 import { limitMessages, resetStream } from '../../wire/grpc/grpc-intake.ts';
 import {
   acceptDuplex,
@@ -168,20 +172,23 @@ function addPeer(
 
 function addOperations(host: ServiceHost, acceptor: Acceptor): void {
   // A handler cannot reach the stream of its call, but it shares the metadata with the guard.
-  const streams = new WeakMap<Metadata, ServerHttp2Stream>();
-  const guard: CallGuard = ({ stream }) => ({
+  const calls = new WeakMap<Metadata, NewCall>();
+  const guard: CallGuard = (opened) => ({
     onReceiveMetadata: (metadata, next) => {
-      streams.set(metadata, stream);
+      calls.set(metadata, opened);
       next(metadata);
     },
   });
   const operate = (call: ServerDuplexStream<Uint8Array, OperateResponseInit>): void => {
-    const stream = must(streams.get(call.metadata), 'A call bypassed its guard');
+    const { stream, headers } = must(calls.get(call.metadata), 'A call bypassed its guard');
     let intake: Intake | undefined;
     acceptDuplex(call, (link) => {
       const events = acceptor.onOperations({
         ...link,
         isGrpc: true,
+        // A destroyed stream has no session.
+        socket: stream.session?.socket ?? {},
+        authorization: headers.authorization,
         abort: () => resetStream(stream),
       });
       intake = events.intake;

@@ -19,6 +19,7 @@ import { addKvService } from '../server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../server/limits.ts';
 import { SharedPort } from '../server/shared-port.ts';
 import { MemoryAdmin, MemoryKv } from '../server/testing/memory-services.ts';
+import { openAccess } from '../server/testing/open-access.ts';
 import { GrpcWire } from './grpc-wire.ts';
 import { TcpWire } from './tcp-wire.ts';
 
@@ -33,7 +34,7 @@ async function start(): Promise<{ nodes: string; users: string }> {
   const wire = new TcpWire({
     clock,
     addServices: (host) => {
-      const handle = addKvService(host, options);
+      const handle = addKvService(host, { ...options, access: openAccess() });
       closers.push(() => handle.close());
     },
   });

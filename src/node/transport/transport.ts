@@ -17,7 +17,7 @@ import type {
   PeerResponse,
   PeerResponseInit,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import type { Link, LinkEvents } from '../../wire/streams/link.ts';
+import type { ClientLink, LinkEvents } from '../../wire/streams/link.ts';
 import type { SentMessage } from '../raft/messages.ts';
 import type { ReplicaDescriptor, ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Identity, Registered } from './handshake.ts';
@@ -77,7 +77,7 @@ export interface TransportHandlers {
   /** Counts the forwarded requests and the responses of one incoming stream. */
   openBudget?(): ConnectionBudget;
   /** A client has opened a stream. Frames are delivered after this returns. */
-  onClient(link: Link<OperateResponseInit>): LinkEvents<Uint8Array>;
+  onClient(link: ClientLink<OperateResponseInit>): LinkEvents<Uint8Array>;
   /** The connection to this address broke or could not be opened. The process may be down. */
   onUnreachable(address: string): void;
   /** The newest incarnation of a store that this node has recorded as a Prophet member. */

@@ -17,7 +17,7 @@ import type {
   InstallSnapshotResponse,
   InstallSnapshotResponseInit,
 } from '../../wire/gen/matrixkv/v1/transport_pb.ts';
-import type { Link, LinkEvents } from '../../wire/streams/link.ts';
+import type { ClientLink, Link, LinkEvents } from '../../wire/streams/link.ts';
 
 /** Votes, heartbeats and small calls use the control lane. Large messages use the bulk lane. */
 export type Lane = 'control' | 'bulk';
@@ -27,7 +27,7 @@ export interface Acceptor {
   onExchange(link: Link<ExchangeResponseInit>): LinkEvents<ExchangeRequest>;
   onSnapshot(link: Link<InstallSnapshotResponseInit>): LinkEvents<InstallSnapshotRequest>;
   /** A stream from a client, not a node. Each frame is an `OperateRequest`, still encoded. */
-  onOperations(link: Link<OperateResponseInit>): LinkEvents<Uint8Array>;
+  onOperations(link: ClientLink<OperateResponseInit>): LinkEvents<Uint8Array>;
 }
 
 export interface Wire {

@@ -5,8 +5,6 @@ import type { MatrixError } from '../../kernel/errors.ts';
 
 /** The sending side of one end of a stream. All methods do nothing after the stream has closed. */
 export interface Link<Sent> {
-  /** Set on a client's stream that gRPC carries instead of the native protocol. */
-  readonly isGrpc?: true;
   /** Always accepts the frame. False means that the caller should wait for `onDrain`. */
   write(frame: Sent): boolean;
   /** Half-closes the stream. Frames already written are still delivered. */
@@ -18,6 +16,16 @@ export interface Link<Sent> {
   /** Stops `onFrame` after at most a few more frames, until `resume`. Applies backpressure. */
   pause(): void;
   resume(): void;
+}
+
+/** The node's end of a stream that a client has opened. */
+export interface ClientLink<Sent> extends Link<Sent> {
+  /** Set if gRPC carries the stream instead of the native protocol. */
+  readonly isGrpc?: true;
+  /** The connection, which may have a client certificate. Read it only when the stream opens. */
+  readonly socket: { readonly remoteAddress?: string | undefined; readonly encrypted?: boolean };
+  /** From the metadata of a gRPC stream. */
+  readonly authorization?: string | undefined;
 }
 
 /** The receiving side of one end of a stream. Link methods never call these synchronously. */

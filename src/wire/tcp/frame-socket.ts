@@ -72,6 +72,10 @@ export class FrameSocket {
     socket.on('close', () => this.#close());
   }
 
+  get socket(): Socket {
+    return this.#socket;
+  }
+
   /** Sets or replaces the listener. Make the first call in the same tick as the constructor. */
   listen(events: FrameSocketEvents): void {
     const { intake, frameBytesMax = MESSAGE_BYTES_MAX } = events;

@@ -1,6 +1,7 @@
 // One end of a stream on a dedicated TCP connection (ADR 0033). Each end sends an `end` frame, so
 // that an interrupted connection is never mistaken for a graceful close.
 
+import type { Socket } from 'node:net';
 import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { decodeError } from '../protobuf/error-codec.ts';
@@ -14,7 +15,7 @@ import {
   smallFrame,
   writeHead,
 } from '../streams/frame-reader.ts';
-import type { Intake, Link, LinkEvents } from '../streams/link.ts';
+import type { ClientLink, Intake, LinkEvents } from '../streams/link.ts';
 import { OneClose } from '../streams/one-close.ts';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.ts';
 
@@ -25,12 +26,12 @@ export interface TcpLinkOptions<Sent, Received> {
   /** The accepting end sends an error when it aborts the stream. The dialing end disconnects. */
   readonly side: 'dialled' | 'accepted';
   /** Receives this link and returns its event handlers. */
-  readonly accept: (link: Link<Sent>) => LinkEvents<Received>;
+  readonly accept: (link: ClientLink<Sent>) => LinkEvents<Received>;
 }
 
 const END = smallFrame(FRAME_KINDS.end, EMPTY);
 
-export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
+export class TcpLink<Sent, Received> implements ClientLink<Sent>, FrameSocketEvents {
   readonly #options: TcpLinkOptions<Sent, Received>;
   readonly #frames: FrameSocket;
   readonly #events: LinkEvents<Received>;
@@ -43,6 +44,10 @@ export class TcpLink<Sent, Received> implements Link<Sent>, FrameSocketEvents {
     this.#frames = options.frames;
     this.#events = options.accept(this);
     this.#frames.listen(this);
+  }
+
+  get socket(): Socket {
+    return this.#frames.socket;
   }
 
   get intake(): Intake | undefined {

@@ -14,7 +14,7 @@ import type { Method, Service } from '../protobuf/service.ts';
 import { toTrailer } from '../protobuf/status.ts';
 import { FRAME_KINDS, smallFrame } from '../streams/frame-reader.ts';
 import { LateLink } from '../streams/late-link.ts';
-import type { Link, LinkEvents } from '../streams/link.ts';
+import type { ClientLink, Link, LinkEvents } from '../streams/link.ts';
 import { type Connector, connectPlain } from './connector.ts';
 import { detectProtocol, FRAMES_PREFACE, type Protocol } from './first-bytes.ts';
 import { FrameSocket } from './frame-socket.ts';
@@ -105,7 +105,7 @@ export function served<Received, Sent>(
   }: Omit<StreamMethod<Received, Sent>, 'request'> & {
     readonly request: Pick<MessageCodec<never, Received>, 'decode'>;
   },
-  accept: (link: Link<Sent>) => LinkEvents<Received>,
+  accept: (link: ClientLink<Sent>) => LinkEvents<Received>,
 ): readonly [string, (frames: FrameSocket) => void] {
   return [
     path,

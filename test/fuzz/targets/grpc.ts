@@ -11,6 +11,7 @@ import { SeededRandom } from '../../../src/kernel/random.ts';
 import { addKvService } from '../../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { MemoryAdmin, MemoryKv } from '../../../src/node/server/testing/memory-services.ts';
+import { openAccess } from '../../../src/node/server/testing/open-access.ts';
 import { GrpcWire } from '../../../src/node/transport/grpc-wire.ts';
 import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
 import { KV } from '../../../src/wire/gen/matrixkv/v1/kv_pb.ts';
@@ -138,7 +139,7 @@ async function startServer(): Promise<() => Promise<void>> {
   const observer = NOOP_OBSERVER;
   const wire = new GrpcWire({
     addServices: (server) => {
-      const services = { kv: new MemoryKv(clock), admin: new MemoryAdmin() };
+      const services = { kv: new MemoryKv(clock), admin: new MemoryAdmin(), access: openAccess() };
       const kv = addKvService(server, {
         ...services,
         clock,

@@ -2,6 +2,8 @@
 // service as they arrive. Responses return in any order, batched into one message per event-loop
 // tick. A client may name the session of a write, so that it can retry the write on another node.
 
+import type { AccessControl, ClientConnection } from '../../../auth/access-control.ts';
+import type { Credential } from '../../../auth/credential.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Place } from '../../../kernel/kv-types.ts';
@@ -14,10 +16,11 @@ import type {
 import { toErrorMessage } from '../../../wire/protobuf/error-codec.ts';
 import { fromSession } from '../../../wire/protobuf/kv-codec.ts';
 import type { OperationSlice, ReadOperation } from '../../../wire/protobuf/operation-slices.ts';
-import type { Link, LinkEvents } from '../../../wire/streams/link.ts';
+import type { ClientLink, LinkEvents } from '../../../wire/streams/link.ts';
 import { ResponseQueue } from '../../../wire/streams/response-queue.ts';
 import type { CallContext, PlaceService } from '../../routing/services.ts';
-import type { Account, Admission, Ticket } from '../admission.ts';
+import type { Admission, Ticket } from '../admission.ts';
+import { authorizedPlaces } from '../authorized-kv.ts';
 import { toFailure } from '../failure.ts';
 import { checkBound, type ServerLimits } from '../limits.ts';
 import {
@@ -28,12 +31,14 @@ import {
 } from '../request-metrics.ts';
 import type { GrpcKv } from './grpc-kv.ts';
 import { OperationFeed } from './operation-feed.ts';
+import { StreamAccount } from './stream-account.ts';
 import { StreamIntake } from './stream-intake.ts';
 
 export interface ClientStreamOptions {
   readonly clusterId: string;
   readonly kv: GrpcKv;
   readonly places: PlaceService;
+  readonly access: AccessControl;
   readonly admission: Admission;
   readonly requests: RequestMetrics;
   readonly limits: ServerLimits;
@@ -61,9 +66,11 @@ interface Completion {
 export class ClientStream implements LinkEvents<Uint8Array> {
   readonly intake: StreamIntake;
   readonly #options: ClientStreamOptions;
-  readonly #link: Link<OperateResponseInit>;
+  readonly #link: ClientLink<OperateResponseInit>;
+  readonly #connection: ClientConnection;
+  readonly #places: PlaceService;
   readonly #feed: OperationFeed;
-  readonly #account: Account;
+  readonly #account: StreamAccount;
   readonly #meters: Meters;
   readonly #responses: ResponseQueue<OperationAnswerInit>;
   /**
@@ -73,21 +80,31 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   readonly #placesToReport = new Map<Uint8Array, Place>();
   /** The time of the current burst of completions. */
   #completedAt: number | undefined;
+  /** Applies to all operations until the next `authenticate`. */
+  #credential: Credential;
   #lastId = 0;
   #hasGreeted = false;
-  #isPaused = false;
+  /** The two reasons to pause the feed: unsent responses, and a token that is being verified. */
+  #isBacklogged = false;
+  #isVerifying = false;
   #isClosed = false;
 
-  constructor(link: Link<OperateResponseInit>, options: ClientStreamOptions) {
+  constructor(link: ClientLink<OperateResponseInit>, options: ClientStreamOptions) {
     this.#options = options;
     this.#link = link;
+    this.#connection = options.access.connect(link.socket);
+    this.#credential = this.#connection.credentialOf(link.authorization);
+    this.#places = authorizedPlaces(options.places, options.access);
     this.#meters = options.requests.of(link.isGrpc === true ? 'grpc' : 'native');
     this.#feed = new OperationFeed({
       link,
       clock: options.clock,
       take: (slice) => this.#takeSlice(slice),
     });
-    this.#account = options.admission.openClient(() => link.abort?.());
+    this.#account = new StreamAccount(
+      options.admission.openClient(() => link.abort?.()),
+      () => this.#credential.hasPermissions,
+    );
     this.#responses = new ResponseQueue({
       clock: options.clock,
       counter: this.#account,
@@ -98,7 +115,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     // first.
     this.#responses.hold();
     this.intake = new StreamIntake({
-      account: this.#account,
+      account: () => this.#account.current,
       limits: options.limits,
       reject: (id, error) => {
         this.#meters.unknown.rejected(error.code);
@@ -129,7 +146,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#isClosed = true;
     this.#feed.close();
     this.intake.release();
-    this.#account.close();
+    this.#account.main.close();
     this.#responses.clear();
   }
 
@@ -138,9 +155,39 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     if (!this.#hasGreeted && !this.#greet(clusterId)) return;
     this.#lastId = Math.max(this.#lastId, operations.at(-1)?.id ?? 0);
     // One reading of the clock serves the slice, because its operations arrived together.
-    const startedAt = this.#options.clock.now();
+    this.#takeAll(operations, this.#options.clock.now());
+  }
+
+  #takeAll(operations: readonly ReadOperation[], startedAt: number): void {
     this.#completedAt = undefined;
-    for (const operation of operations) this.#take(operation, startedAt);
+    for (const operation of operations) {
+      const { request } = operation;
+      if (request.case === 'authenticate' && this.#credential.verification === undefined) {
+        this.#credential = this.#connection.credentialOf(`Bearer ${request.value.token}`);
+      }
+      const { verification } = this.#credential;
+      if (verification !== undefined) {
+        const rest = operations.slice(operations.indexOf(operation));
+        this.#pauseUntil(verification, () => this.#takeAll(rest, startedAt));
+        return;
+      }
+      this.#take(operation, startedAt);
+    }
+  }
+
+  #pauseUntil(verification: Promise<void>, proceed: () => void): void {
+    this.#isVerifying = true;
+    this.#feed.pause();
+    void verification.then(() => {
+      this.#isVerifying = false;
+      if (this.#isClosed) return;
+      proceed();
+      this.#resumeFeed();
+    });
+  }
+
+  #resumeFeed(): void {
+    if (!this.#isBacklogged && !this.#isVerifying) this.#feed.resume();
   }
 
   /** Closes the stream and returns false if the client expects another cluster. */
@@ -187,7 +234,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     };
     try {
       if (operation.error !== undefined) throw operation.error;
-      ticket = this.#account.enter(operation.bytes);
+      ticket = this.#account.current.enter(operation.bytes);
       this.#perform(operation, this.#contextOf(operation, { ticket, startedAt })).then(
         respond,
         fail,
@@ -199,7 +246,9 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 
   /** Throws synchronously if the request is invalid. */
   #perform({ request }: Operation, context: CallContext): Promise<Result['value']> {
-    const { kv, places } = this.#options;
+    const { kv } = this.#options;
+    // Without `--auth`, only this check rejects a token that was sent in plain text.
+    if (request.case !== undefined) this.#credential.authorize('authenticated', request.case);
     switch (request.case) {
       case 'get':
         return kv.get(request.value, context);
@@ -216,8 +265,11 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       case 'places':
         checkBound(request.value.start);
         checkBound(request.value.end);
-        return places.places(request.value, context).then((found) => ({ places: [...found] }));
+        return this.#places
+          .places(request.value, context)
+          .then((found) => ({ places: [...found] }));
       case 'authenticate':
+        return Promise.resolve({});
       case undefined:
         throw new MatrixError('UNSUPPORTED', 'This node does not support the operation type');
     }
@@ -233,6 +285,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       deadline: startedAt + Math.min(wanted, limits.timeoutMaxMs),
       budget: ticket.reads,
       ticket,
+      credential: this.#credential,
       onForwarded: (place) => this.#placesToReport.set(place.start, place),
       ...(session === undefined ? {} : { session: fromSession(session) }),
     };
@@ -270,8 +323,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #respond({ id }: Pick<Operation, 'id'>, result: Result, bytes: number): void {
     if (this.#isClosed) return;
     this.#responses.push({ id, result }, RESPONSE_BYTES + bytes);
-    if (this.#isPaused || this.#responses.bytes <= RESPONSE_BYTES_MAX) return;
-    this.#isPaused = true;
+    if (this.#isBacklogged || this.#responses.bytes <= RESPONSE_BYTES_MAX) return;
+    this.#isBacklogged = true;
     this.#feed.pause();
   }
 
@@ -280,9 +333,9 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     const places = [...this.#placesToReport.values()];
     this.#placesToReport.clear();
     const isFree = this.#link.write({ answers, places });
-    if (this.#isPaused && this.#responses.bytes <= RESPONSE_BYTES_MAX / 2) {
-      this.#isPaused = false;
-      this.#feed.resume();
+    if (this.#isBacklogged && this.#responses.bytes <= RESPONSE_BYTES_MAX / 2) {
+      this.#isBacklogged = false;
+      this.#resumeFeed();
     }
     return isFree;
   }

@@ -22,6 +22,7 @@ import {
   fromWriteRequest,
 } from '../../../wire/protobuf/kv-codec.ts';
 import type { CallContext, KvService } from '../../routing/services.ts';
+import { type AuthorizedKvOptions, authorizedKv } from '../authorized-kv.ts';
 import type { ServerLimits } from '../limits.ts';
 import {
   BATCH_WRITE_BYTES,
@@ -37,8 +38,8 @@ export class GrpcKv {
   readonly #kv: KvService;
   readonly #limits: ServerLimits;
 
-  constructor(options: { readonly kv: KvService; readonly limits: ServerLimits }) {
-    this.#kv = options.kv;
+  constructor(options: AuthorizedKvOptions & { readonly limits: ServerLimits }) {
+    this.#kv = authorizedKv(options);
     this.#limits = options.limits;
   }
 

@@ -20,6 +20,7 @@ import type { ServerLimits } from '../limits.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { startGrpcListener } from '../testing/grpc-listener.ts';
 import { ManualClock, MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
+import { openAccess } from '../testing/open-access.ts';
 import type { KvServiceHandle } from './grpc-server.ts';
 import { addKvService } from './grpc-server.ts';
 
@@ -56,7 +57,14 @@ async function start(
   const kv = new MemoryKv(clock);
   const admin = new MemoryAdmin();
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes.limits };
-  const handle = addKvService(host, { kv, admin, clock, observer: NOOP_OBSERVER, limits });
+  const handle = addKvService(host, {
+    kv,
+    admin,
+    access: openAccess(),
+    clock,
+    observer: NOOP_OBSERVER,
+    limits,
+  });
   const address = `127.0.0.1:${port}`;
   const insecure = credentials.createInsecure();
   const client = new (toClientConstructor(KV))(

@@ -1,10 +1,12 @@
 // The public gRPC API: adds the KV service, the standard health service and server reflection to
 // the grpc-js servers of the client port and the peer port.
 
-import type { handleUnaryCall, Metadata, ServiceDefinition } from '@grpc/grpc-js';
+import type { handleUnaryCall, Metadata, ServerListener, ServiceDefinition } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
+import type { AccessControl } from '../../../auth/access-control.ts';
+import type { Credential } from '../../../auth/credential.ts';
 import { must } from '../../../kernel/assert.ts';
 import { view } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
@@ -13,6 +15,7 @@ import type { Observer } from '../../../kernel/observer.ts';
 import { KV } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import { toServiceError, toServiceOfBytes } from '../../../wire/grpc/grpc.ts';
 import type { CallGuard, ServiceHost } from '../../../wire/grpc/grpc-host.ts';
+import { limitMessages } from '../../../wire/grpc/grpc-intake.ts';
 import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
@@ -27,6 +30,7 @@ import {
   type RequestMeter,
   RequestMetrics,
 } from '../request-metrics.ts';
+import { CallAuthorizer, denialOf } from './call-authorizer.ts';
 import { GrpcKv } from './grpc-kv.ts';
 import { OpenStreams } from './open-streams.ts';
 import { UnaryIntake } from './unary-intake.ts';
@@ -35,6 +39,7 @@ import { type Rpc, UnaryRunner } from './unary-runner.ts';
 export interface KvServiceOptions {
   readonly kv: KvService;
   readonly admin: AdminService;
+  readonly access: AccessControl;
   readonly clock: Clock;
   readonly observer: Observer;
   readonly limits: ServerLimits;
@@ -45,7 +50,7 @@ export interface KvServiceOptions {
 }
 
 /** The intake of each unary call. Its metadata is the one object that guard and handler share. */
-type Intakes = WeakMap<Metadata, UnaryIntake>;
+type Intakes = WeakMap<Metadata, { readonly intake: UnaryIntake; readonly credential: Credential }>;
 
 export interface KvServiceHandle {
   /**
@@ -71,9 +76,10 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
     name,
     unary(rpcs[name], { runner, intakes, clock, meter: meters[name] }),
   ]);
-  const guard = unaryGuard({ streams, intakes, limits, meters });
+  const authorizer = new CallAuthorizer(options.access);
+  const guard = unaryGuard({ authorizer, rpcs, streams, intakes, limits, meters });
   server.addService(kvServiceOfBytes(), Object.fromEntries(handlers), guard);
-  addReflection(server);
+  addReflection(server, reflectionGuard(authorizer));
   const health = new HealthImplementation();
   health.addToServer(server);
   let reported: boolean | undefined;
@@ -135,28 +141,56 @@ function kvServiceOfBytes(): ServiceDefinition {
 }
 
 function unaryGuard(options: {
+  readonly authorizer: CallAuthorizer;
+  readonly rpcs: Readonly<Record<keyof typeof KV.methods, Rpc>>;
   readonly streams: OpenStreams;
   readonly intakes: Intakes;
   readonly limits: ServerLimits;
   readonly meters: Meters;
 }): CallGuard {
-  const { streams, intakes, limits, meters } = options;
+  const { authorizer, rpcs, streams, intakes, limits, meters } = options;
   const service = kvServiceOfBytes();
-  const meterByPath = new Map(OPERATIONS.map((name) => [service[name]?.path, meters[name]]));
+  const nameByPath = new Map(OPERATIONS.map((name) => [service[name]?.path, name]));
   return (call) => {
-    const meter = must(meterByPath.get(call.path), 'A guard runs only for its own service');
-    const account = streams.add(call.stream);
-    const intake = account && UnaryIntake.admit(call, { account, limits, meter });
-    if (intake === undefined) return undefined;
-    return {
-      onReceiveMetadata: (metadata, next) => {
-        intakes.set(metadata, intake);
-        next(metadata);
-      },
-      onReceiveMessage: (message, next) => intake.onMessage(message, next),
-      onCancel: () => intake.release(),
+    const name = must(nameByPath.get(call.path), 'A guard runs only for its own service');
+    const meter = meters[name];
+    const admit = (credential: Credential): ServerListener | undefined => {
+      const account = streams.add(call.stream);
+      const intake = account && UnaryIntake.admit(call, { account, limits, meter });
+      if (intake === undefined) return undefined;
+      return {
+        onReceiveMetadata: (metadata, next) => {
+          intakes.set(metadata, { intake, credential });
+          next(metadata);
+        },
+        onReceiveMessage: (message, next) => intake.onMessage(message, next),
+        onCancel: () => intake.release(),
+      };
     };
+    const requirement = rpcs[name].isWrite ? 'write' : 'read';
+    return authorizer.guard(call, {
+      requirement,
+      admit,
+      onDenied: ({ code }) => meter.rejected(code),
+    });
   };
+}
+
+/** Reflection is a stream, so each of its requests is authorized again. */
+function reflectionGuard(authorizer: CallAuthorizer): CallGuard {
+  const requirement = 'authenticated';
+  return (call) =>
+    authorizer.guard(call, {
+      requirement,
+      admit: (credential) => {
+        limitMessages(call.stream);
+        return {
+          onReceiveMessage: (message, next) => {
+            if (denialOf(call, { credential, requirement }) === undefined) next(message);
+          },
+        };
+      },
+    });
 }
 
 function unary(
@@ -170,11 +204,11 @@ function unary(
 ): handleUnaryCall<Uint8Array, Uint8Array> {
   const { runner, intakes, clock, meter } = options;
   return (call, respond) => {
-    const intake = intakes.get(call.metadata);
+    const { intake, credential } = intakes.get(call.metadata) ?? {};
     // grpc-js reports the deadline in wall-clock time, or as Infinity. Its timer can fire late.
     const timeoutMs = Number(call.getDeadline()) - clock.wallNow();
     const ticket = timeoutMs > 0 ? intake?.takeTicket() : undefined;
-    if (intake === undefined || ticket === undefined) {
+    if (intake === undefined || credential === undefined || ticket === undefined) {
       intake?.release(timeoutMs > 0 ? 'CANCELLED' : 'TIMEOUT');
       respond({ code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
       return;
@@ -194,6 +228,7 @@ function unary(
     call.on('cancelled', giveUp);
     runner.run(rpc, {
       request: call.request,
+      credential,
       ticket,
       timeoutMs,
       abort,
@@ -215,7 +250,7 @@ function unary(
  * Describes the KV and health services to tools such as grpcurl. The peer protocol is internal and
  * is not listed.
  */
-function addReflection(server: ServiceHost): void {
+function addReflection(server: ServiceHost, guard: CallGuard): void {
   const kv = fileDescriptorsOf(KV.file);
   const health = Object.values(healthService).flatMap((method) => [
     ...method.requestType.fileDescriptorProtos,
@@ -226,5 +261,7 @@ function addReflection(server: ServiceHost): void {
     type: {},
   } as const;
   const fileDescriptorProtos = [...kv, ...health];
-  new ReflectionService({ files: { ...described, fileDescriptorProtos } }).addToServer(server);
+  new ReflectionService({ files: { ...described, fileDescriptorProtos } }).addToServer({
+    addService: (service, handlers) => server.addService(service, handlers, guard),
+  });
 }

@@ -71,7 +71,7 @@ export class OperationFeed {
       if (this.#cost >= SLICE_COST) this.#yield();
     }
     this.#updateLink();
-    if (this.#isEnding && this.#frames.length === 0 && !this.#isClosed) {
+    if (this.#isEnding && this.#frames.length === 0 && !this.#isPaused && !this.#isClosed) {
       this.close();
       this.#options.link.end();
     }

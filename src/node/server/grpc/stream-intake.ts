@@ -10,7 +10,8 @@ import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.t
 const OPERATIONS_FIELD = 2;
 
 export interface StreamIntakeOptions {
-  readonly account: Account;
+  /** Called for each message, because the account changes when the stream authenticates. */
+  readonly account: () => Account;
   readonly limits: ServerLimits;
   readonly reject: (operationId: number, error: MatrixError) => void;
 }
@@ -32,7 +33,7 @@ export class StreamIntake implements Intake {
       return false;
     }
     try {
-      this.#ticket = account.enter(bytes);
+      this.#ticket = account().enter(bytes);
     } catch (error) {
       if (!(error instanceof MatrixError)) throw error;
       this.#rejection = error;

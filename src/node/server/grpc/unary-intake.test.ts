@@ -15,6 +15,7 @@ import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { startGrpcListener } from '../testing/grpc-listener.ts';
 import { startMemoryNode } from '../testing/memory-node.ts';
 import { MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
+import { openAccess } from '../testing/open-access.ts';
 import { addKvService } from './grpc-server.ts';
 
 interface Served {
@@ -30,7 +31,7 @@ async function serve(): Promise<Served> {
   const clock = new SystemClock();
   const kv = new MemoryKv(clock);
   const admission = new Admission(limits);
-  const services = { kv, admin: new MemoryAdmin(), admission };
+  const services = { kv, admin: new MemoryAdmin(), access: openAccess(), admission };
   const handle = addKvService(host, { ...services, clock, observer: NOOP_OBSERVER, limits });
   const session = connect(`http://127.0.0.1:${port}`);
   await once(session, 'remoteSettings');

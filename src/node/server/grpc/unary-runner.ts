@@ -1,6 +1,7 @@
 // Runs one unary gRPC call: bounds its deadline, and converts any thrown value into an error
 // response.
 
+import type { Credential } from '../../../auth/credential.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
@@ -28,6 +29,7 @@ export interface Rpc {
 /** A call whose request is complete. The runner calls either `respond` or `fail`, exactly once. */
 export interface UnaryCall {
   readonly request: Uint8Array;
+  readonly credential: Credential;
   /** The runner releases it after the response. */
   readonly ticket: Ticket;
   /** The time until the client's deadline, or Infinity if it set none. */
@@ -75,7 +77,7 @@ export class UnaryRunner {
    * client that keeps reading its responses can therefore wait until its own deadline.
    */
   async #attempt(rpc: Rpc, call: UnaryCall): Promise<object> {
-    const { ticket } = call;
+    const { ticket, credential } = call;
     const { reads } = ticket;
     const { clock } = this.#options;
     const { signal } = call.abort;
@@ -84,7 +86,7 @@ export class UnaryRunner {
     let timeoutMs = this.#bounded(call.timeoutMs);
     for (;;) {
       try {
-        const context = { deadline: now + timeoutMs, signal, budget: reads, ticket };
+        const context = { deadline: now + timeoutMs, signal, budget: reads, ticket, credential };
         return await withinDeadline(rpc.run(call.request, context), {
           clock,
           timeoutMs,

@@ -1,9 +1,10 @@
 // One connection on the fast path. It serves eligible requests (`fast-path-request.ts`) directly
 // from the socket, one at a time. In any other case it hands the connection and all unserved bytes
 // to Node's HTTP server permanently: an ineligible request, a pipelined request, or a request that
-// exceeds the memory budget. The rules for those cases therefore exist in one place only.
+// is denied or exceeds the memory budget. The rules for those cases therefore exist in one place.
 
 import type { Socket } from 'node:net';
+import type { Credential } from '../../../auth/credential.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../kernel/clock.ts';
 import type { Account, Ticket } from '../admission.ts';
@@ -32,6 +33,7 @@ export interface FastPathHost {
 interface Incoming {
   readonly request: FastPathRequest;
   readonly route: Route;
+  readonly credential: Credential;
   readonly ticket: Ticket | undefined;
 }
 
@@ -56,6 +58,8 @@ export class FastPathConnection {
   #responses = 0;
   /** The size of the response that is being sent. */
   #unsentBytes = 0;
+  /** The account that counts it. */
+  #payer: Account;
   #isEnding = false;
   #probe: Timer | undefined;
   /** The number of bytes read, and the time at which `idleMs` last saw activity. */
@@ -65,6 +69,7 @@ export class FastPathConnection {
     this.#socket = socket;
     this.#service = service;
     this.#account = service.accountOf(socket);
+    this.#payer = this.#account;
     socket.on('data', this.#read).on('end', this.#end).on('close', this.#close).on('error', ignore);
   }
 
@@ -123,8 +128,13 @@ export class FastPathConnection {
     }
     this.#pieces.push(chunk);
     try {
-      if (this.#incoming === undefined) this.#incoming = this.#begin(chunk);
-      else this.#incoming.ticket?.grow(chunk.length);
+      const incoming = this.#incoming ?? this.#begin(chunk);
+      if (incoming instanceof Promise) {
+        this.#readAgainAfter(incoming);
+        return;
+      }
+      this.#incoming?.ticket?.grow(chunk.length);
+      this.#incoming = incoming;
     } catch {
       // The memory budget is exhausted. The fallback path sends the rejection.
       this.handOver();
@@ -145,20 +155,36 @@ export class FastPathConnection {
     return pieces > PIECES_MIN && bytes < pieces * PIECE_BYTES_MIN;
   }
 
-  /** Returns undefined if the request is not eligible for the fast path. */
-  #begin(chunk: Buffer): Incoming | undefined {
+  /** Leaves the request unread while the signature of its token is verified. */
+  #readAgainAfter(verification: Promise<void>): void {
+    const socket = this.#socket;
+    socket.pause();
+    socket.unshift(Buffer.concat(this.#pieces.splice(0)));
+    void verification.then(() => socket.resume());
+  }
+
+  /**
+   * Returns undefined if the request is not eligible for the fast path, and a promise if its token
+   * is being verified.
+   */
+  #begin(chunk: Buffer): Incoming | Promise<void> | undefined {
     const request = readFastPathRequest(chunk, this.#lastHeaders);
     if (request === undefined) return undefined;
     const route = this.#service.routeOf(request);
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
+    const credential = this.#service.runner.credentialOf(this.#socket, request.headers);
+    if (credential.verification !== undefined) return credential.verification;
+    if (!credential.allows(route.permission)) return undefined;
+    const isKnown = route.operation !== undefined || credential.hasPermissions;
+    this.#payer = isKnown ? this.#account : this.#account.anonymous;
     this.#missingBytes = request.headBytes + request.bodyBytes;
     const bodyBytes = chunk.length - request.headBytes;
-    const ticket = route.kind === 'probe' ? undefined : this.#account.enter(bodyBytes);
+    const ticket = route.kind === 'probe' ? undefined : this.#payer.enter(bodyBytes);
     if (bodyBytes < request.bodyBytes) ticket?.expectMore();
-    return { request, route, ticket };
+    return { request, route, credential, ticket };
   }
 
-  #serve({ request, route, ticket }: Incoming): void {
+  #serve({ request, route, credential, ticket }: Incoming): void {
     const [first, ...others] = this.#pieces;
     const bytes = first === undefined || others.length > 0 ? Buffer.concat(this.#pieces) : first;
     this.#pieces = [];
@@ -171,6 +197,7 @@ export class FastPathConnection {
       rawUrl: request.url,
       params: {},
       headers: request.headers,
+      credential,
       abort: this.#abort,
       ticket,
       body: request.bodyBytes === 0 ? EMPTY : bytes.subarray(request.headBytes),
@@ -188,7 +215,7 @@ export class FastPathConnection {
     const isLast = this.#service.isClosing || socket.readableEnded;
     const bytes = encodeResponse(response, this.#service.connectionLines(isLast));
     this.#unsentBytes = bytes.length;
-    this.#account.queued(bytes.length);
+    this.#payer.queued(bytes.length);
     this.#releaseTicket();
     if (isLast) this.#endWith(bytes);
     else socket.write(bytes, this.#finish);
@@ -234,7 +261,7 @@ export class FastPathConnection {
 
   #release(): void {
     this.#releaseTicket();
-    if (this.#unsentBytes > 0) this.#account.sent(this.#unsentBytes);
+    if (this.#unsentBytes > 0) this.#payer.sent(this.#unsentBytes);
     this.#unsentBytes = 0;
   }
 

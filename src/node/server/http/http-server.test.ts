@@ -9,6 +9,7 @@ import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
+import { openAccess } from '../testing/open-access.ts';
 import { startHttpServer } from './http-server.ts';
 
 /** Sends bytes as they are and answers everything that comes back until the connection closes. */
@@ -297,6 +298,7 @@ test('an occupied port is one clear sentence', async () => {
   const second = startHttpServer({
     host: '127.0.0.1',
     port: server.port,
+    access: openAccess(),
     kv,
     admin,
     policyAdmin: new MemoryPolicy(),

@@ -11,10 +11,12 @@
 
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
+import type { AccessControl } from '../../../auth/access-control.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { Admission } from '../admission.ts';
+import { authorizedKv } from '../authorized-kv.ts';
 import { assertLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
 import { RouteMatcher } from '../routes/route-matcher.ts';
@@ -34,6 +36,7 @@ export interface HttpServerOptions extends RouteOptions {
   readonly port: number;
   readonly clock: Clock;
   readonly observer: Observer;
+  readonly access: AccessControl;
   /** The node's memory budget. Without it, the server creates its own. */
   readonly admission?: Admission;
   /** The node's request counters. Without them, the server creates its own. */
@@ -86,7 +89,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const admission = options.admission ?? new Admission(limits, options);
   const requests = options.requests ?? new RequestMetrics(observer.metrics);
   const service = {
-    matcher: new RouteMatcher(allRoutes(options)),
+    matcher: new RouteMatcher(allRoutes({ ...options, kv: authorizedKv(options) })),
     runner: new RouteRunner({ ...options, requests }),
     accountOf: socketAccounts(admission),
   };

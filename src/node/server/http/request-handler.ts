@@ -1,9 +1,10 @@
 // Serves the requests that Node's HTTP server has parsed, which are those that the fast path does
-// not take. It finds the route, admits the request before its body is read, reads the body, runs
-// the route in the `RouteRunner`, and sends the response.
+// not take. It finds the route, authorizes and admits the request before its body is read, reads
+// the body, runs the route in the `RouteRunner`, and sends the response.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import type { Credential } from '../../../auth/credential.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
@@ -23,8 +24,12 @@ export interface RequestHandlerOptions {
   readonly isClosing: () => boolean;
 }
 
-interface Admitted extends Exchange, RouteMatch {
+interface Routed extends RouteMatch {
   readonly rawUrl: string;
+  readonly credential: Credential;
+}
+
+interface Admitted extends Exchange, Routed {
   readonly abort: AbortController;
   readonly account: Account;
   readonly ticket: Ticket | undefined;
@@ -60,8 +65,19 @@ export class RequestHandler {
       this.#send(exchange, errorResponse(MatrixError.from(error)));
       return;
     }
-    if (match === undefined) this.#handleNoRoute(exchange, rawUrl);
-    else this.#handleRoute(exchange, match, rawUrl);
+    if (match === undefined) {
+      this.#handleNoRoute(exchange, rawUrl);
+      return;
+    }
+    const { socket, headers } = exchange.request;
+    const credential = this.#options.runner.credentialOf(socket, headers);
+    const routed = { ...match, rawUrl, credential };
+    if (credential.verification === undefined) this.#handleRoute(exchange, routed);
+    else {
+      void credential.verification.then(() => {
+        if (!socket.destroyed) this.#handleRoute(exchange, routed);
+      });
+    }
   }
 
   #handleNoRoute(exchange: Exchange, rawUrl: string): void {
@@ -79,13 +95,13 @@ export class RequestHandler {
     else respond();
   }
 
-  #handleRoute(exchange: Exchange, match: RouteMatch, rawUrl: string): void {
+  #handleRoute(exchange: Exchange, routed: Routed): void {
     const { request, response } = exchange;
     let admitted: Admitted;
     try {
-      admitted = this.#admit(exchange, match, rawUrl);
+      admitted = this.#admit(exchange, routed);
     } catch (error) {
-      this.#reject(exchange, match.route, error);
+      this.#reject(exchange, routed.route, error);
       return;
     }
     if (!shouldReadBody(request)) {
@@ -93,20 +109,23 @@ export class RequestHandler {
       return;
     }
     // A route that takes no body still tolerates a line break.
-    const bytesMax = Math.max(1, match.route.bodyBytesMax);
+    const bytesMax = Math.max(1, routed.route.bodyBytesMax);
     readBody({ request, response, bytesMax, ticket: admitted.ticket }, (error, body = EMPTY) => {
       if (error === null) void this.#serve(admitted, body);
-      else this.#reject(exchange, match.route, error);
+      else this.#reject(exchange, routed.route, error);
     });
   }
 
   /** Counts the request against the budget, and watches for the client to disconnect. */
-  #admit({ request, response }: Exchange, { route, params }: RouteMatch, rawUrl: string): Admitted {
-    const { admission, accountOf } = this.#options;
+  #admit({ request, response }: Exchange, routed: Routed): Admitted {
+    const { admission, accountOf, runner } = this.#options;
+    const { route, credential } = routed;
     if (request.httpVersion === '1.1' && request.headers.host === undefined) {
       throw new MatrixError('INVALID_ARGUMENT', 'Missing Host header, required by HTTP/1.1');
     }
-    const account = accountOf(request.socket);
+    runner.authorize(route, credential);
+    const own = accountOf(request.socket);
+    const account = credential.hasPermissions ? own : own.anonymous;
     let ticket: Ticket | undefined;
     if (route.kind !== 'probe') {
       admission.expect(Math.min(announcedBytes(request.headers) ?? 0, route.bodyBytesMax));
@@ -126,14 +145,15 @@ export class RequestHandler {
       if (!response.writableFinished) abort.abort();
       release();
     });
-    return { request, response, route, params, rawUrl, abort, account, ticket, release };
+    return { ...routed, request, response, abort, account, ticket, release };
   }
 
   async #serve(admitted: Admitted, body: Uint8Array): Promise<void> {
     const { request, response, route, params, rawUrl, abort, account, ticket } = admitted;
+    const { credential } = admitted;
     ticket?.retain();
     ticket?.received();
-    const call = { rawUrl, params, headers: request.headers, body, abort, ticket };
+    const call = { rawUrl, params, headers: request.headers, body, credential, abort, ticket };
     const result = await this.#options.runner.run(route, call);
     const bytes = Buffer.byteLength(result.body ?? EMPTY);
     account.queued(bytes);

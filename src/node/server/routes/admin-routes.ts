@@ -1,6 +1,7 @@
 // The admin API, for people and the Kubernetes operator: the status of the cluster, its stores and
 // shards, draining a store, splitting a shard, and transferring leadership.
 
+import { describeKey } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID } from '../../../kernel/ids.ts';
 import type { AdminService, ShardView } from '../../routing/services.ts';
@@ -155,6 +156,7 @@ async function split(admin: AdminService, request: RouteRequest): Promise<RouteR
   allowFields(body, ['key', 'encoding']);
   const { key } = bytesFromJson(body, ['key']);
   checkKey(key);
+  request.audit({ key: describeKey(key) });
   const { shardId, leftShardId } = await admin.split(key, request.context);
   return jsonResponse({ shardId, ...(leftShardId !== NO_ID && { leftShardId }) });
 }
@@ -162,6 +164,7 @@ async function split(admin: AdminService, request: RouteRequest): Promise<RouteR
 async function transferLeader(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
   const shardId = idOf(request, 'Shard id');
   const storeId = idField(parseJsonObject(request.body), 'storeId');
+  request.audit({ storeId });
   await admin.transferLeader({ shardId, storeId }, request.context);
   return jsonResponse({ shardId, storeId });
 }

@@ -21,7 +21,7 @@ export function batchRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'POST',
       path: '/v1/batch',
-      permission: 'authenticated',
+      permission: 'write',
       summary:
         'Applies several writes atomically: {"writes":[{"type":"put","key":"k","value":"v","if":"absent"}]}',
       kind: 'write',

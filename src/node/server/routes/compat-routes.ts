@@ -26,7 +26,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'POST',
       path: '/set',
-      permission: 'authenticated',
+      permission: 'write',
       summary: 'Writes a key: {"key":"k","value":"v"}',
       kind: 'write',
       operation: 'put',
@@ -38,7 +38,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'POST',
       path: '/delete',
-      permission: 'authenticated',
+      permission: 'write',
       summary: 'Deletes a key: {"key":"k"}',
       kind: 'write',
       operation: 'delete',
@@ -50,7 +50,7 @@ export function compatRoutes({ kv, admin, limits }: CompatOptions): Route[] {
     {
       method: 'GET',
       path: '/get',
-      permission: 'authenticated',
+      permission: 'read',
       summary: 'Reads a key: /get?key=k',
       kind: 'read',
       operation: 'get',

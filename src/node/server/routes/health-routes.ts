@@ -63,10 +63,12 @@ interface Probe {
   readonly field: 'isLive' | 'isReady';
 }
 
-function probe({ query }: RouteRequest, { name, field }: Probe, health: Health): RouteResponse {
+function probe(request: RouteRequest, { name, field }: Probe, health: Health): RouteResponse {
+  const { query, context } = request;
   const isOk = health[field];
   const lines = [`${name} ${isOk ? 'ok' : 'failed'}`];
-  for (const check of health.checks) {
+  const checks = context.credential?.allows('monitor') === true ? health.checks : [];
+  for (const check of checks) {
     if (check.problem !== '') lines.push(`[-] ${check.name}: ${check.problem}`);
     else if (check.warning !== undefined) lines.push(`[!] ${check.name}: ${check.warning}`);
     else if (query.flag('verbose')) lines.push(`[+] ${check.name} ok`);

@@ -53,7 +53,7 @@ export function errorResponse(
     retry: error.retry,
     outcome: error.outcome,
   };
-  const headers = { ...retryAfter(status, error), ...options.headers };
+  const headers = { ...retryAfter(status, error), ...challenge(status), ...options.headers };
   return { ...jsonResponse(body, status, headers), code: error.code };
 }
 
@@ -148,4 +148,9 @@ function retryAfter(status: number, error: MatrixError): Record<string, string> 
   if (status !== 429 && status !== 503) return {};
   const delayMs = error.retryAfterMs ?? RETRY_AFTER_DEFAULT_MS;
   return { 'retry-after': String(Math.max(1, Math.ceil(delayMs / 1000))) };
+}
+
+/** RFC 9110, 15.5.2. A browser shows no password dialog for this scheme. */
+function challenge(status: number): Record<string, string> {
+  return status === 401 ? { 'www-authenticate': 'Bearer realm="matrixkv"' } : {};
 }

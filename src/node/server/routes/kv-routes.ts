@@ -20,7 +20,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'GET',
       path: KEY_PATH,
-      permission: 'authenticated',
+      permission: 'read',
       summary: 'Reads a key: the body is the raw value, and the ETag is its version',
       kind: 'read',
       operation: 'get',
@@ -32,7 +32,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'PUT',
       path: KEY_PATH,
-      permission: 'authenticated',
+      permission: 'write',
       summary: 'Writes the body as the value; use If-Match or If-None-Match for compare-and-set',
       kind: 'write',
       operation: 'put',
@@ -43,7 +43,7 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
     {
       method: 'DELETE',
       path: KEY_PATH,
-      permission: 'authenticated',
+      permission: 'write',
       summary: 'Deletes a key; succeeds even if the key does not exist',
       kind: 'write',
       operation: 'delete',

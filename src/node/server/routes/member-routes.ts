@@ -53,6 +53,7 @@ async function add(admin: AdminService, request: RouteRequest): Promise<RouteRes
   const name = checkName(stringField(body, 'name'));
   const address = normalizeAddress(stringField(body, 'address'));
   const isForced = flagField(body, 'force');
+  request.audit({ name, address, isForced });
   await admin.changeMember({ action: 'add', name, address, isForced }, request.context);
   return jsonResponse({ action: 'add', name, address }, 202);
 }
@@ -67,6 +68,7 @@ async function retire(
   const id = request.query.integer('id');
   if (id === 0) throw invalid('Parameter id is 0, but ids start at 1');
   const forced = action === 'remove' && request.query.flag('force') ? { isForced: true } : {};
+  request.audit({ id, ...forced });
   await admin.changeMember({ action, name, id, ...forced }, request.context);
   return jsonResponse({ action, name }, 202);
 }

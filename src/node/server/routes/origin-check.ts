@@ -1,7 +1,7 @@
-// Rejects browser requests from other sites. The API has no authentication, so any web page could
-// otherwise use a local node, through a cross-site request (CSRF) or through its own host name
-// pointed at 127.0.0.1 (DNS rebinding). Browsers identify such requests in headers that a page can
-// neither set nor remove.
+// Rejects browser requests from other sites. Any web page could otherwise use a local node without
+// `--auth`, or the browser's client certificate, through a cross-site request (CSRF) or through its
+// own host name pointed at 127.0.0.1 (DNS rebinding). Browsers identify such requests in headers
+// that a page can neither set nor remove.
 
 import { isIPv4 } from 'node:net';
 import { type Headers, headerOf, type Route } from './route.ts';

@@ -1,6 +1,10 @@
-// Runs one request on its route: checks the origin, parses the query, sets the deadline, calls the
-// handler, records metrics, and converts any failure into an error response.
+// Runs one request on its route: checks the origin and the permission, parses the query, sets the
+// deadline, calls the handler, records metrics and the audit line, and converts any failure into an
+// error response.
 
+import type { AccessControl, ClientConnection } from '../../../auth/access-control.ts';
+import type { ClientSocket } from '../../../auth/caller.ts';
+import type { Credential } from '../../../auth/credential.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer, Series } from '../../../kernel/observer.ts';
@@ -30,6 +34,7 @@ export interface RunnerOptions extends OwnNames {
   readonly observer: Observer;
   readonly limits: ServerLimits;
   readonly requests: RequestMetrics;
+  readonly access: AccessControl;
 }
 
 /** A request as the fast path or the fallback path provides it. */
@@ -39,6 +44,7 @@ export interface IncomingCall {
   readonly params: Readonly<Record<string, string>>;
   readonly headers: Headers;
   readonly body: Uint8Array;
+  readonly credential: Credential;
   /** The server aborts it when the client disconnects, and the runner aborts it on timeout. */
   readonly abort: AbortController;
   readonly ticket?: Ticket | undefined;
@@ -67,9 +73,24 @@ interface RouteMeters {
 export class RouteRunner {
   readonly #options: RunnerOptions;
   readonly #meters = new Map<Route, RouteMeters>();
+  readonly #connections = new WeakMap<ClientSocket, ClientConnection>();
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+  }
+
+  credentialOf(socket: ClientSocket, headers: Headers): Credential {
+    let connection = this.#connections.get(socket);
+    if (connection === undefined) {
+      connection = this.#options.access.connect(socket);
+      this.#connections.set(socket, connection);
+    }
+    return connection.credentialOf(headerOf(headers, 'authorization'));
+  }
+
+  /** Throws unless the caller may use the route. Call it before the body is read. */
+  authorize(route: Route, credential: Credential): void {
+    if (!credential.allows(route.permission)) credential.authorize(route.permission, nameOf(route));
   }
 
   /** Never rejects. */
@@ -85,12 +106,15 @@ export class RouteRunner {
     const details = {};
     let request: RouteRequest | undefined;
     let response: RouteResponse;
+    const { credential, ticket } = call;
     try {
+      // The body may have taken a minute. The key-value service repeats the check for its routes.
+      if (route.operation === undefined) credential.authorize(route.permission, nameOf(route));
       const query = Query.parse(queryOf(call.rawUrl));
       if (route.query !== 'any') query.allowOnly([...route.query, 'timeout']);
       if (route.kind === 'write') checkCompleteBody(call.headers, call.body);
       const timeoutMs = timeoutOf(query, call.headers, limits);
-      const { ticket } = call;
+      const deadline = startedAt + timeoutMs;
       const budget = ticket?.reads;
       if (budget !== undefined && route.isRaw !== true) budget.expansion = JSON_BYTES_PER_BYTE;
       request = {
@@ -99,7 +123,7 @@ export class RouteRunner {
         query,
         headers: call.headers,
         body: call.body,
-        context: { deadline: startedAt + timeoutMs, signal: call.abort.signal, budget, ticket },
+        context: { deadline, signal: call.abort.signal, budget, ticket, credential },
         audit: (more) => Object.assign(details, more),
       };
       response = await withinDeadline(Promise.resolve(route.handle(request)), {
@@ -115,6 +139,10 @@ export class RouteRunner {
         return this.run(route, call);
       }
       response = this.#failure(route, error, { request });
+    }
+    if (route.permission === 'admin' && route.method !== 'GET' && request !== undefined) {
+      const result = response.code ?? 'OK';
+      credential.auditChange({ action: nameOf(route), path: request.rawPath, details, result });
     }
     this.#measure(route, response, { call, elapsedMs: clock.now() - startedAt });
     return response;

@@ -19,6 +19,7 @@ import { policyRoutes } from './policy-routes.ts';
 import type { Route, RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
+import { WHOAMI_ROUTE } from './whoami-route.ts';
 
 const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
 
@@ -42,6 +43,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),
+    WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
     ...healthRoutes(options),
     ...consoleRoutes(options.consoleDirectory),

@@ -31,7 +31,7 @@ export function scanRoutes(kv: KvService): Route[] {
     {
       method: 'GET',
       path: '/v1/kv',
-      permission: 'authenticated',
+      permission: 'read',
       summary: 'Scans keys: ?prefix=&start=&end=&limit=&reverse=&keysOnly=&encoding=&continue=',
       kind: 'read',
       operation: 'scan',
@@ -42,7 +42,7 @@ export function scanRoutes(kv: KvService): Route[] {
     {
       method: 'GET',
       path: '/v1/count',
-      permission: 'authenticated',
+      permission: 'read',
       summary: 'Counts keys: ?prefix=&start=&end=&continue=',
       kind: 'read',
       operation: 'count',

@@ -1,6 +1,7 @@
 // The client-facing side of a node for tests: all protocols on one real port, backed by keys in
 // memory instead of a cluster.
 
+import type { AccessControl } from '../../../auth/access-control.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
@@ -19,6 +20,7 @@ import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
+import { openAccess } from './open-access.ts';
 
 export interface MemoryNode {
   readonly port: number;
@@ -37,6 +39,8 @@ export interface MemoryNodeOptions {
   readonly httpClock?: Clock;
   readonly limits?: Partial<ServerLimits>;
   readonly admin?: MemoryAdmin;
+  /** Defaults to no `--auth`. */
+  readonly access?: AccessControl;
   readonly policy?: MemoryPolicy;
   /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
@@ -51,6 +55,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const {
     metrics = NOOP_OBSERVER.metrics,
     admin = new MemoryAdmin(),
+    access = openAccess(),
     before = (kv) => kv,
     onPeerStream = () => NOOP_EVENTS,
   } = changes;
@@ -61,7 +66,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   });
   const requests = new RequestMetrics(metrics);
   const services = {
-    ...{ kv: before(kv), admin, admission, requests },
+    ...{ kv: before(kv), admin, access, admission, requests },
     ...{ clock, observer: NOOP_OBSERVER, limits },
   };
   const closers: (() => Promise<void>)[] = [];
@@ -76,6 +81,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const streams = {
     ...{ clusterId: 'c-1', clock, observer: NOOP_OBSERVER, limits, admission, requests },
     kv: new GrpcKv(services),
+    access,
     // One shard with an unknown leader.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };

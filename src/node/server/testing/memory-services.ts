@@ -51,6 +51,7 @@ import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import type { Route } from '../routes/route.ts';
 import { allRoutes } from '../routes/route-table.ts';
 import { MemoryPolicy } from './memory-policy.ts';
+import { openAccess } from './open-access.ts';
 
 interface Stored {
   readonly key: Uint8Array;
@@ -407,6 +408,7 @@ export async function startTestServer(
     port: 0,
     kv,
     admin,
+    access: openAccess(),
     policyAdmin: new MemoryPolicy(clock),
     clock,
     observer: NOOP_OBSERVER,

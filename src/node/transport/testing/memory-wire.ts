@@ -83,7 +83,13 @@ export class MemoryNetwork {
         requests: ENCODED_OPERATE_REQUEST,
         responses: OperateResponse,
         events,
-        accept: (link) => this.#listening.get(address)?.acceptor?.onOperations(link),
+        accept: (link) => {
+          // Nobody can read a message in memory, so the connection counts as encrypted.
+          const socket = { remoteAddress: from, encrypted: true };
+          return this.#listening
+            .get(address)
+            ?.acceptor?.onOperations(Object.assign(link, { socket }));
+        },
       });
   }
 

@@ -1,0 +1,131 @@
+// The authenticator for all protocols. It turns the bearer token of a request, or else the
+// certificate of its connection, into a Credential. One that is given and wrong is never skipped.
+
+import type { Clock } from '../kernel/clock.ts';
+import type { Logger, Observer } from '../kernel/observer.ts';
+import { AuditLog } from './audit-log.ts';
+import { type ClientSocket, denial, type Verifiers } from './caller.ts';
+import { type Claim, Credential, type CredentialHost } from './credential.ts';
+import { TOKEN_PREFIX } from './policy.ts';
+import { PolicyIndex } from './policy-index.ts';
+import type { PolicySource } from './policy-source.ts';
+import { hashToken } from './token-secret.ts';
+
+export interface AccessControlOptions {
+  readonly clock: Clock;
+  readonly observer: Observer;
+  /** Defaults to the observer's log. */
+  readonly auditLog?: Logger | undefined;
+  /** Absent without `--auth`, in which case everything is allowed. */
+  readonly policy?: PolicySource | undefined;
+  readonly verifiers?: Verifiers | undefined;
+}
+
+/** The credentials of one connection. */
+export interface ClientConnection {
+  /** For a request with this `authorization` header. Repeating the previous one costs nothing. */
+  credentialOf(authorization: string | undefined): Credential;
+}
+
+const BEARER = /^bearer +(\S+)$/i;
+/** Several times the size of a Kubernetes token. */
+const TOKEN_LENGTH_MAX = 8000;
+/** A rejected service account token is verified again after this time, as the keys may change. */
+const REJECTION_KEPT_MS = 1000;
+
+const UNCHECKED: Claim = { type: 'unchecked' };
+const MISSING = denial(
+  'missing',
+  'This cluster requires credentials: send a bearer token, or connect with a client certificate',
+);
+const MALFORMED = denial(
+  'invalid',
+  `The credentials are malformed: expected Bearer and a token of at most ${TOKEN_LENGTH_MAX} characters, without spaces`,
+);
+const NOT_AN_API_TOKEN = denial(
+  'invalid',
+  `The token does not start with ${TOKEN_PREFIX}, and this node accepts no service account tokens: use \`mkv token create\`, or set --service-account-keys`,
+);
+const EXPOSED = denial(
+  'plaintext',
+  'The API token was sent without TLS, so others may have read it: revoke it with `mkv token revoke`, and connect with TLS',
+);
+
+export class AccessControl {
+  readonly #options: AccessControlOptions;
+  readonly #audit: AuditLog;
+  #index: PolicyIndex | undefined;
+
+  constructor(options: AccessControlOptions) {
+    const { clock, observer, auditLog = observer.log } = options;
+    this.#options = options;
+    this.#audit = new AuditLog({ clock, log: auditLog, metrics: observer.metrics });
+  }
+
+  get isEnabled(): boolean {
+    return this.#options.policy !== undefined;
+  }
+
+  /** Reads the socket at once, and does not keep it. */
+  connect(socket: ClientSocket): ClientConnection {
+    const { clock, verifiers } = this.#options;
+    const isEncrypted = socket.encrypted === true;
+    const host: CredentialHost = {
+      ...{ clock, audit: this.#audit, address: socket.remoteAddress },
+      policy: () => this.#currentPolicy(),
+    };
+    const ownClaim = this.isEnabled ? (verifiers?.certificate?.(socket) ?? MISSING) : UNCHECKED;
+    const withoutToken = new Credential(ownClaim, host);
+    let last: CachedCredential | undefined;
+    return {
+      credentialOf: (authorization) => {
+        if (authorization === undefined) return withoutToken;
+        const isCached = last?.authorization === authorization && !isStale(last, clock);
+        if (last !== undefined && isCached) return last.credential;
+        const claim = this.#claimOf(authorization, { isEncrypted });
+        const cached: CachedCredential = { authorization, credential: new Credential(claim, host) };
+        void Promise.resolve(claim).then(({ type }) => {
+          if (type === 'denial') cached.rejectedAt = clock.now();
+        });
+        last = cached;
+        return cached.credential;
+      },
+    };
+  }
+
+  close(): void {
+    this.#audit.flush();
+  }
+
+  #claimOf(
+    authorization: string,
+    { isEncrypted }: { readonly isEncrypted: boolean },
+  ): Claim | Promise<Claim> {
+    const token = BEARER.exec(authorization.trim())?.[1];
+    const isApiToken = token?.startsWith(TOKEN_PREFIX) === true;
+    if (isApiToken && !isEncrypted) return { ...EXPOSED, hash: hashToken(token) };
+    if (!this.isEnabled) return UNCHECKED;
+    if (token === undefined || token.length > TOKEN_LENGTH_MAX) return MALFORMED;
+    if (isApiToken) return { type: 'token', hash: hashToken(token) };
+    return this.#options.verifiers?.serviceAccounts?.verify(token) ?? NOT_AN_API_TOKEN;
+  }
+
+  #currentPolicy(): PolicyIndex | string {
+    const policy = this.#options.policy?.policy;
+    const problem = this.#options.policy?.problem;
+    if (policy === undefined || problem !== undefined)
+      return problem ?? 'This node has no access policy';
+    if (this.#index?.policy !== policy) this.#index = new PolicyIndex(policy);
+    return this.#index;
+  }
+}
+
+interface CachedCredential {
+  readonly authorization: string;
+  readonly credential: Credential;
+  rejectedAt?: number;
+}
+
+function isStale({ rejectedAt }: CachedCredential, clock: Clock): boolean {
+  return rejectedAt !== undefined && clock.now() - rejectedAt >= REJECTION_KEPT_MS;
+}

@@ -1,0 +1,220 @@
+// What a client has presented, and the authorizer for all protocols. Every operation checks it
+// against the current policy and the time, so a revocation also reaches open connections. The
+// caller is looked up once per revision of the policy.
+
+import { EMPTY } from '../kernel/bytes.ts';
+import { type Clock, formatTime } from '../kernel/clock.ts';
+import { type ErrorCode, MatrixError } from '../kernel/errors.ts';
+import type { Fields } from '../kernel/observer.ts';
+import type { AuditLog } from './audit-log.ts';
+import { type Caller, type Denial, denial, type Proof } from './caller.ts';
+import { Grants } from './grants.ts';
+import { type Requirement, tokenId } from './policy.ts';
+import type { PolicyIndex } from './policy-index.ts';
+
+export type Claim =
+  | Proof
+  | { readonly type: 'token'; readonly hash: string }
+  /** The node runs without `--auth`. */
+  | { readonly type: 'unchecked' }
+  | (Denial & { readonly hash?: string });
+
+/** What the credentials of one connection share. */
+export interface CredentialHost {
+  readonly clock: Clock;
+  readonly audit: AuditLog;
+  readonly address: string | undefined;
+  /** The current policy, or why it must not be used. */
+  policy(): PolicyIndex | string;
+}
+
+const EVERYTHING = new Grants([
+  { type: 'read', prefix: EMPTY },
+  { type: 'write', prefix: EMPTY },
+  { type: 'admin' },
+]);
+const MONITOR = new Grants([{ type: 'monitor' }]);
+
+const VERIFYING = denial('unavailable', 'The token is still being verified');
+const UNKNOWN_TOKEN = denial(
+  'invalid',
+  'The API token is unknown or was revoked: create one with `mkv token create`',
+);
+const UNTRUSTED: Readonly<Record<Proof['method'], Denial>> = {
+  certificate: denial(
+    'invalid',
+    'The authority of the client certificate is no longer trusted: connect with a new certificate',
+  ),
+  'service-account': denial(
+    'invalid',
+    'The key that signed the service account token is no longer trusted: use a new token',
+  ),
+};
+const EXPIRED: Readonly<Record<Caller['method'], readonly [subject: string, remedy: string]>> = {
+  token: ['API token', 'create one with `mkv token create`'],
+  'service-account': ['service account token', 'read the token file again for each request'],
+  certificate: ['client certificate', 'connect with a new certificate'],
+};
+const CODES: Readonly<Record<Denial['reason'], ErrorCode>> = {
+  missing: 'UNAUTHENTICATED',
+  invalid: 'UNAUTHENTICATED',
+  expired: 'UNAUTHENTICATED',
+  plaintext: 'UNAUTHENTICATED',
+  permission: 'PERMISSION_DENIED',
+  unavailable: 'UNAVAILABLE',
+};
+
+export class Credential {
+  readonly #host: CredentialHost;
+  #claim: Claim;
+  #verification: Promise<void> | undefined;
+  /** The last result of a lookup, and the policy that it came from. */
+  #caller: Caller | undefined;
+  #index: PolicyIndex | undefined;
+  /** The actions for which the use of a superuser certificate has been logged. */
+  #audited: Set<string> | undefined;
+
+  constructor(claim: Claim | Promise<Claim>, host: CredentialHost) {
+    this.#host = host;
+    this.#claim = claim instanceof Promise ? VERIFYING : claim;
+    if (!(claim instanceof Promise)) return;
+    this.#verification = claim.then((verified) => {
+      this.#claim = verified;
+      this.#verification = undefined;
+    });
+  }
+
+  /** Set while a signature is being verified. Until it resolves, everything is denied. */
+  get verification(): Promise<void> | undefined {
+    return this.#verification;
+  }
+
+  /** False for a caller who must not use the memory that users share. It has no side effects. */
+  get hasPermissions(): boolean {
+    if (this.#claim.type === 'unchecked') return true;
+    const caller = this.#current(this.#claim);
+    return caller.type === 'caller' && caller.grants.permissions.length > 0;
+  }
+
+  /** Whether `authorize` would succeed now. It has no side effects. */
+  allows(requirement: Requirement): boolean {
+    if (this.#claim.type === 'unchecked') return true;
+    if (requirement === 'none') return !this.#isExposed;
+    const caller = this.#current(this.#claim);
+    return caller.type === 'caller' && caller.grants.satisfies(requirement);
+  }
+
+  /**
+   * Logs a denial and throws UNAUTHENTICATED, PERMISSION_DENIED or UNAVAILABLE unless the caller
+   * meets the requirement. `action` names a route or an operation, and is never user input.
+   */
+  authorize(requirement: Requirement, action: string): void {
+    if (requirement === 'none' && !this.#isExposed) return;
+    const caller = this.authenticate(action);
+    if (caller === undefined || caller.grants.satisfies(requirement)) return;
+    const flag = requirement === 'read' || requirement === 'write' ? ' PREFIX' : '';
+    throw this.forbid(action, {
+      lack: `lacks the permission ${requirement}`,
+      flags: `--${requirement}${flag}`,
+    });
+  }
+
+  /** Like `authorize`, for code that checks the grants itself. Undefined without `--auth`. */
+  authenticate(action: string): Caller | undefined {
+    if (this.#claim.type === 'unchecked') return undefined;
+    const caller = this.#current(this.#claim);
+    if (caller.type === 'denial') throw this.#deny(action, caller);
+    if (caller.isSuperuser) this.#auditSuperuser(action);
+    return caller;
+  }
+
+  /** Logs and returns PERMISSION_DENIED. `flags` are for the `mkv` command that would grant it. */
+  forbid(
+    action: string,
+    { lack, flags }: { readonly lack: string; readonly flags: string },
+  ): MatrixError {
+    const isBuiltIn = this.#claim.type === 'proof' && this.#claim.builtIn !== undefined;
+    const user = this.#caller?.user;
+    const text = isBuiltIn
+      ? `Certificate ${user} ${lack}: use the credentials of a user`
+      : `User ${user} ${lack}: an administrator can grant it with \`mkv user add ${user} ${flags}\``;
+    return this.#deny(action, denial('permission', text));
+  }
+
+  /** Writes the audit record of an administrative change, whether it has succeeded or not. */
+  auditChange(fields: Fields): void {
+    this.#host.audit.record({ ...this.#identity(), ...fields }, 'Administrative request');
+  }
+
+  get #isExposed(): boolean {
+    return this.#claim.type === 'denial' && this.#claim.reason === 'plaintext';
+  }
+
+  #current(claim: Exclude<Claim, { type: 'unchecked' }>): Caller | Denial {
+    if (claim.type === 'denial') return claim;
+    const caller = this.#lookUp(claim);
+    if (caller.type === 'denial') return caller;
+    if (this.#host.clock.wallNow() >= caller.expiresAt) return expired(caller);
+    return claim.type === 'proof' && !claim.isTrusted() ? UNTRUSTED[claim.method] : caller;
+  }
+
+  #lookUp(claim: Extract<Claim, { type: 'proof' | 'token' }>): Caller | Denial {
+    if (claim.type === 'proof' && claim.builtIn !== undefined) {
+      this.#caller ??= builtInCaller(claim);
+      return this.#caller;
+    }
+    const index = this.#host.policy();
+    if (typeof index === 'string') return denial('unavailable', index);
+    if (index !== this.#index) {
+      this.#index = index;
+      this.#caller = claim.type === 'token' ? ownerOf(claim.hash, index) : userOf(claim, index);
+    }
+    return this.#caller ?? UNKNOWN_TOKEN;
+  }
+
+  /** Once per connection and action, because a line for each key would flood the log. */
+  #auditSuperuser(action: string): void {
+    this.#audited ??= new Set();
+    if (this.#audited.has(action)) return;
+    this.#audited.add(action);
+    const fields = { ...this.#identity(), action, result: 'ALLOWED' };
+    this.#host.audit.record(fields, 'Superuser certificate was used');
+  }
+
+  #deny(action: string, denied: Denial): MatrixError {
+    const code = CODES[denied.reason];
+    this.#host.audit.denied({ ...this.#identity(), action, result: code }, denied);
+    return new MatrixError(code, denied.text);
+  }
+
+  #identity(): Fields {
+    const claim = this.#claim;
+    const { address } = this.#host;
+    if (claim.type === 'proof') return { user: claim.user, method: claim.method, address };
+    const hash = claim.type === 'unchecked' ? undefined : claim.hash;
+    if (hash === undefined) return { method: 'none', address };
+    return { user: this.#caller?.user, method: 'token', tokenId: tokenId({ hash }), address };
+  }
+}
+
+export function expired({ method, expiresAt }: Pick<Caller, 'method' | 'expiresAt'>): Denial {
+  const [subject, remedy] = EXPIRED[method];
+  return denial('expired', `The ${subject} expired at ${formatTime(expiresAt)}: ${remedy}`);
+}
+
+function builtInCaller({ user, method, expiresAt, builtIn }: Proof): Caller {
+  const caller = { type: 'caller', user, method, expiresAt, roles: [] } as const;
+  if (builtIn === 'monitor') return { ...caller, grants: MONITOR };
+  return { ...caller, grants: EVERYTHING, isSuperuser: true };
+}
+
+function userOf({ user, method, expiresAt }: Proof, index: PolicyIndex): Caller {
+  return { type: 'caller', user, method, expiresAt, ...index.accessOf(user) };
+}
+
+function ownerOf(hash: string, index: PolicyIndex): Caller | undefined {
+  const token = index.token(hash);
+  if (token === undefined) return undefined;
+  const { user, expiresAt } = token;
+  return { type: 'caller', user, method: 'token', expiresAt, ...index.accessOf(user) };
+}

@@ -1,0 +1,113 @@
+// Holds the public keys of `--service-account-keys`, and reloads them. A file that cannot be used
+// leaves the previous keys in place, and an empty one removes all keys.
+
+import { calculateJwkThumbprint, createLocalJWKSet, type JWK, type JWTVerifyGetKey } from 'jose';
+import { type Clock, sleep } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Logger } from '../../kernel/observer.ts';
+import { readPem } from '../../tls/directory.ts';
+import { Reloader } from '../../tls/reloader.ts';
+
+export interface ServiceAccountKeysOptions {
+  readonly keysFile: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+export interface SigningKey {
+  /** Identifies the key itself (RFC 7638), whatever its `kid` is. */
+  readonly thumbprint: string;
+  /** Throws JWKSNoMatchingKey for a token with another `kid` or algorithm. */
+  readonly select: JWTVerifyGetKey;
+}
+
+const KEYS_MAX = 64;
+/** A program that overwrites the file leaves it empty for a moment. */
+const REREAD_AFTER_MS = 100;
+const NOT_A_KEY_SET =
+  'it is not a JSON Web Key Set: save the output of `kubectl get --raw /openid/v1/jwks`';
+
+export class ServiceAccountKeys {
+  readonly #options: ServiceAccountKeysOptions;
+  readonly #reloader: Reloader;
+  #text = '';
+  #keys: readonly SigningKey[] = [];
+  #problem: string | undefined;
+
+  /** It has no keys until the first `reload`. */
+  constructor(options: ServiceAccountKeysOptions) {
+    this.#options = options;
+    this.#reloader = new Reloader(options.clock, () => this.#load());
+  }
+
+  /** The array is replaced when the file changes. */
+  get current(): readonly SigningKey[] {
+    return this.#keys;
+  }
+
+  /** Why the file on disk is not in use, or undefined if it is. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** Never rejects. */
+  reload(): Promise<void> {
+    return this.#reloader.reload();
+  }
+
+  close(): void {
+    this.#reloader.close();
+  }
+
+  async #load(): Promise<void> {
+    const { keysFile, log } = this.#options;
+    try {
+      const text = await this.#read();
+      if (text !== this.#text) {
+        this.#keys = await Promise.all(keysIn(text).map(toSigningKey));
+        this.#text = text;
+        log.info({ keys: this.#keys.length }, 'Service account keys were loaded');
+      }
+      this.#problem = undefined;
+    } catch (error) {
+      const reason = MatrixError.from(error).text;
+      if (reason !== this.#problem) {
+        const message = 'Cannot load the service account keys; keeping the previous ones';
+        log.warn({ file: keysFile, reason }, message);
+      }
+      this.#problem = reason;
+    }
+  }
+
+  async #read(): Promise<string> {
+    const { keysFile, clock } = this.#options;
+    // A key set is ASCII like PEM, and is saved by the same editors and shells.
+    const text = (await readPem(keysFile)).trim();
+    if (text !== '' || this.#text === '') return text;
+    await sleep(clock, REREAD_AFTER_MS);
+    return (await readPem(keysFile)).trim();
+  }
+}
+
+function keysIn(text: string): readonly JWK[] {
+  if (text === '') return [];
+  let keys: readonly JWK[];
+  try {
+    keys = createLocalJWKSet(JSON.parse(text)).jwks().keys;
+  } catch {
+    // The parser's message would quote the file, which may hold a private key by mistake.
+    throw new Error(NOT_A_KEY_SET);
+  }
+  if (keys.length > KEYS_MAX) throw new Error(`it has more than ${KEYS_MAX} keys`);
+  if (keys.some((key) => key.kty === 'oct' || 'd' in key)) {
+    throw new Error('it contains a secret key: list only public keys');
+  }
+  return keys;
+}
+
+async function toSigningKey(key: JWK): Promise<SigningKey> {
+  return {
+    thumbprint: await calculateJwkThumbprint(key),
+    select: createLocalJWKSet({ keys: [key] }),
+  };
+}

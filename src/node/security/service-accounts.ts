@@ -1,0 +1,165 @@
+// Verifies the tokens of Kubernetes service accounts with the issuer's public keys, and without
+// calling the API server. Each token is verified once, and is valid until it expires or its key
+// leaves the file.
+
+import { errors, type JWTPayload, jwtVerify } from 'jose';
+import { type Denial, denial, type Proof, type ServiceAccountVerifier } from '../../auth/caller.ts';
+import { expired } from '../../auth/credential.ts';
+import { nameProblem, SERVICE_ACCOUNT_PREFIX } from '../../auth/policy.ts';
+import { hashToken } from '../../auth/token-secret.ts';
+import { forgetOldest } from '../../collections/forget-oldest.ts';
+import type { Clock } from '../../kernel/clock.ts';
+import { Semaphore } from '../../kernel/semaphore.ts';
+import type { ServiceAccountKeys, SigningKey } from './service-account-keys.ts';
+
+export interface ServiceAccountsOptions {
+  readonly keys: ServiceAccountKeys;
+  readonly issuer: string;
+  readonly audience: string;
+  readonly clock: Clock;
+}
+
+/** No HMAC, because its secret would be the public key. */
+const ALGORITHMS = [
+  'RS256',
+  'RS384',
+  'RS512',
+  'PS256',
+  'PS384',
+  'PS512',
+  'ES256',
+  'ES384',
+  'ES512',
+];
+/** How far the issuer's clock may be ahead. A token still ends exactly at its `exp`. */
+const CLOCK_TOLERANCE_SECONDS = 30;
+/** The latest time that a Date can hold. */
+const TIME_MS_MAX = 8.64e15;
+/** Beyond this limit, the oldest token is evicted, and is verified again if it returns. */
+const PROOFS_MAX = 10_000;
+/** Verification uses the thread pool, which forged tokens must not take from the storage engine. */
+const RUNNING_MAX = 1;
+/** Further tokens are rejected with UNAVAILABLE. */
+const WAITING_MAX = 512;
+const WAITING_MS_MAX = 3000;
+
+const METHOD = 'service-account';
+const BUSY = denial('unavailable', 'This node is verifying too many tokens: try again');
+const UNKNOWN_KEY = denial(
+  'invalid',
+  'The service account token is not signed by a key in --service-account-keys: use a token of that Kubernetes cluster, or update the file',
+);
+
+export class ServiceAccounts implements ServiceAccountVerifier {
+  readonly #options: ServiceAccountsOptions;
+  readonly #permits: Semaphore;
+  /** Both maps are keyed by the hash of the token. */
+  readonly #proofs = new Map<string, Proof>();
+  readonly #verifying = new Map<string, Promise<Proof | Denial>>();
+
+  constructor(options: ServiceAccountsOptions) {
+    this.#options = options;
+    this.#permits = new Semaphore({ clock: options.clock, callsMax: RUNNING_MAX });
+  }
+
+  get problem(): string | undefined {
+    return this.#options.keys.problem;
+  }
+
+  verify(token: string): Proof | Denial | Promise<Proof | Denial> {
+    const hash = hashToken(token);
+    const known = this.#proofs.get(hash) ?? this.#verifying.get(hash);
+    if (known !== undefined) return known;
+    if (this.#permits.waiting >= WAITING_MAX) return BUSY;
+    const verifying = this.#verifyInTurn(token).then((result) => {
+      this.#verifying.delete(hash);
+      if (result.type === 'proof') forgetOldest(this.#proofs.set(hash, result), PROOFS_MAX);
+      return result;
+    });
+    this.#verifying.set(hash, verifying);
+    return verifying;
+  }
+
+  async #verifyInTurn(token: string): Promise<Proof | Denial> {
+    try {
+      await this.#permits.acquire(this.#options.clock.now() + WAITING_MS_MAX);
+    } catch {
+      return BUSY;
+    }
+    try {
+      for (const key of this.#options.keys.current) {
+        const result = await this.#verifyWith(key, token);
+        if (result !== UNKNOWN_KEY) return result;
+      }
+      return UNKNOWN_KEY;
+    } finally {
+      this.#permits.release();
+    }
+  }
+
+  async #verifyWith(key: SigningKey, token: string): Promise<Proof | Denial> {
+    const { issuer, audience, clock } = this.#options;
+    try {
+      const { payload } = await jwtVerify(token, key.select, {
+        ...{ issuer, audience, algorithms: ALGORITHMS, requiredClaims: ['exp', 'sub'] },
+        clockTolerance: CLOCK_TOLERANCE_SECONDS,
+        currentDate: new Date(clock.wallNow()),
+      });
+      return this.#proofOf(payload, key);
+    } catch (error) {
+      return denialOf(error, this.#options);
+    }
+  }
+
+  #proofOf(payload: JWTPayload, { thumbprint }: SigningKey): Proof | Denial {
+    const { keys } = this.#options;
+    const user: unknown = payload.sub;
+    // Otherwise the issuer could act as any user.
+    const isAccount = typeof user === 'string' && user.startsWith(SERVICE_ACCOUNT_PREFIX);
+    if (!isAccount || nameProblem(user) !== undefined) {
+      return invalid(`its subject is not ${SERVICE_ACCOUNT_PREFIX}NAMESPACE:NAME`);
+    }
+    let checked: readonly SigningKey[] | undefined;
+    let isListed = false;
+    const isTrusted = (): boolean => {
+      if (checked !== keys.current) {
+        checked = keys.current;
+        isListed = checked.some((key) => key.thumbprint === thumbprint);
+      }
+      return isListed;
+    };
+    return { type: 'proof', method: METHOD, user, expiresAt: expiryOf(payload), isTrusted };
+  }
+}
+
+/** jose checks the claims after the signature, so only a real token learns the expected values. */
+function denialOf(error: unknown, { issuer, audience }: ServiceAccountsOptions): Denial {
+  if (error instanceof errors.JWKSNoMatchingKey) return UNKNOWN_KEY;
+  if (error instanceof errors.JWSSignatureVerificationFailed) return UNKNOWN_KEY;
+  if (error instanceof errors.JWTExpired) {
+    return expired({ method: METHOD, expiresAt: expiryOf(error.payload) });
+  }
+  if (error instanceof errors.JOSEAlgNotAllowed) {
+    return invalid(`its algorithm is not one of ${ALGORITHMS.join(', ')}`);
+  }
+  if (error instanceof errors.JWTClaimValidationFailed) {
+    if (error.claim === 'iss') return invalid(`its issuer is not ${issuer}`);
+    if (error.claim === 'nbf') return invalid('it is not valid yet: check the clocks');
+    if (error.claim !== 'aud') return invalid(`its claim ${error.claim} is missing or invalid`);
+    return invalid(`it is for another audience: request one for the audience ${audience}`);
+  }
+  // Any other error comes from a key that Web Crypto cannot use.
+  if (!(error instanceof errors.JOSEError)) return UNKNOWN_KEY;
+  return denial(
+    'invalid',
+    'The token is neither an API token nor a JWT: check that it is complete',
+  );
+}
+
+function expiryOf({ exp = 0 }: JWTPayload): number {
+  return Math.max(0, Math.min(exp * 1000, TIME_MS_MAX));
+}
+
+function invalid(reason: string): Denial {
+  return denial('invalid', `The service account token is rejected because ${reason}`);
+}

@@ -1,0 +1,164 @@
+// The only place that checks permissions on keys. It wraps the services that all protocols call,
+// and denies a call without a credential. It also removes what would reveal other users' data:
+// shard boundaries are keys, and whoever knows a session id can interfere with its writes.
+
+import type { AccessControl } from '../../auth/access-control.ts';
+import type { Caller } from '../../auth/caller.ts';
+import type { Credential } from '../../auth/credential.ts';
+import type { KeyAccess } from '../../auth/grants.ts';
+import { describeKey } from '../../kernel/batches.ts';
+import { intersectRanges, type KeyRange } from '../../kernel/bytes.ts';
+import type { Clock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Place, ScanRequest, ScanResult, WriteResult } from '../../kernel/kv-types.ts';
+import { promised } from '../../kernel/promised.ts';
+import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
+import type {
+  CallContext,
+  DeleteRequest,
+  KvService,
+  PlaceService,
+  PutRequest,
+} from '../routing/services.ts';
+
+export interface AuthorizedKvOptions {
+  readonly kv: KvService;
+  readonly access: AccessControl;
+  readonly clock: Clock;
+}
+
+/** An authenticated call. */
+interface Call {
+  readonly action: string;
+  readonly credential: Credential;
+  readonly caller: Caller;
+}
+
+/** Without `--auth` it returns the service itself. */
+export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvService {
+  if (!access.isEnabled) return kv;
+  const guarded =
+    <Request, Result>(
+      action: keyof KvService,
+      {
+        check,
+        run,
+      }: {
+        check(call: Call, request: Request): void;
+        run(request: Request, context: CallContext): Promise<Result>;
+      },
+    ) =>
+    (request: Request, context: CallContext): Promise<Result> =>
+      promised(() => {
+        const call = authenticate(action, context);
+        if (call.caller.isSuperuser) return run(request, context);
+        check(call, request);
+        if (context.session !== undefined) checkSessionTime(context.session, clock.wallNow());
+        return run(request, withClippedPlaces(context, call.caller)).catch(throwWithoutHints);
+      });
+  return {
+    get: guarded('get', {
+      check: (call, key) => checkKey(call, { access: 'read', key }),
+      run: (key, context) => kv.get(key, context),
+    }),
+    put: guarded<PutRequest, WriteResult>('put', {
+      check: checkWrite,
+      run: (put, context) => kv.put(put, context),
+    }),
+    delete: guarded<DeleteRequest, WriteResult>('delete', {
+      check: checkWrite,
+      run: (request, context) => kv.delete(request, context),
+    }),
+    batch: guarded('batch', {
+      check: (call, writes) => {
+        for (const write of writes) checkWrite(call, write);
+      },
+      run: (writes, context) => kv.batch(writes, context),
+    }),
+    scan: guarded<ScanRequest, ScanResult>('scan', {
+      check: checkRange,
+      run: (scan, context) => kv.scan(scan, context),
+    }),
+    count: guarded('count', {
+      check: checkRange,
+      run: (range, context) => kv.count(range, context),
+    }),
+  };
+}
+
+/** Without `monitor`, a caller gets the places of the prefixes that it may read or write. */
+export function authorizedPlaces(service: PlaceService, access: AccessControl): PlaceService {
+  if (!access.isEnabled) return service;
+  return {
+    places: async (request, context) => {
+      const { action, credential, caller } = authenticate('places', context);
+      if (caller.grants.satisfies('monitor')) return service.places(request, context);
+      const parts = caller.grants.clip(request);
+      if (parts.length === 0) {
+        const lack = `may not read or write any key ${describeRange(request)}`;
+        throw credential.forbid(action, { lack, flags: '--read PREFIX' });
+      }
+      const places: Place[] = [];
+      for (const part of parts) {
+        const limit = request.limit === 0 ? 0 : request.limit - places.length;
+        const found = await service.places({ ...part, limit }, context).catch(throwWithoutHints);
+        for (const place of found) places.push({ ...place, ...intersectRanges(part, place) });
+        if (request.limit > 0 && places.length >= request.limit) break;
+      }
+      return places;
+    },
+  };
+}
+
+function authenticate(action: string, { credential }: CallContext): Call {
+  const caller = credential?.authenticate(action);
+  if (credential !== undefined && caller !== undefined) return { action, credential, caller };
+  throw new MatrixError('INTERNAL', `Operation ${action} has bypassed authentication`, {
+    outcome: 'not-applied',
+  });
+}
+
+function checkWrite(call: Call, { key }: { readonly key: Uint8Array }): void {
+  checkKey(call, { access: 'write', key });
+}
+
+function checkKey(
+  { action, credential, caller }: Call,
+  { access, key }: { readonly access: KeyAccess; readonly key: Uint8Array },
+): void {
+  if (caller.grants.coversKey(access, key)) return;
+  const lack = `may not ${access} key ${describeKey(key)}`;
+  throw credential.forbid(action, { lack, flags: `--${access} PREFIX` });
+}
+
+function checkRange({ action, credential, caller }: Call, range: KeyRange): void {
+  if (caller.grants.coversRange(range)) return;
+  const lack = `may not read the keys ${describeRange(range)}, because a range must lie within one granted prefix`;
+  throw credential.forbid(action, { lack, flags: '--read PREFIX' });
+}
+
+function describeRange({ start, end }: KeyRange): string {
+  const first = start.length === 0 ? 'the start' : describeKey(start);
+  return `from ${first} to ${end.length === 0 ? 'the end' : describeKey(end)}`;
+}
+
+function withClippedPlaces(context: CallContext, { grants }: Caller): CallContext {
+  const { onForwarded } = context;
+  if (onForwarded === undefined || grants.satisfies('monitor')) return context;
+  const report = (place: Place): void => {
+    for (const part of grants.clip(place)) onForwarded({ ...place, ...part });
+  };
+  return { ...context, onForwarded: report };
+}
+
+/** Of all hints, a client needs only the time of the session floor. */
+function throwWithoutHints(error: unknown): never {
+  if (!(error instanceof MatrixError) || error.hint === undefined) throw error;
+  const { code, text, retry, outcome, retryAfterMs } = error;
+  const { sessionFloor } = error.hint;
+  throw new MatrixError(code, text, {
+    ...{ retry, outcome },
+    ...(retryAfterMs !== undefined && { retryAfterMs }),
+    ...(sessionFloor && { hint: { sessionFloor: withoutRandomPart(sessionFloor) } }),
+  });
+}

@@ -1,0 +1,27 @@
+// `/v1/auth/whoami`: tells a client who this node takes it for, and what it may do.
+
+import { formatTime } from '../../../kernel/clock.ts';
+import { permissionToJson } from './policy-json.ts';
+import { jsonResponse, type Route } from './route.ts';
+
+const PATH = '/v1/auth/whoami';
+
+export const WHOAMI_ROUTE: Route = {
+  method: 'GET',
+  path: PATH,
+  permission: 'authenticated',
+  summary: 'The user, roles and permissions of the credentials in this request',
+  kind: 'probe',
+  bodyBytesMax: 0,
+  query: [],
+  handle: ({ context }) => {
+    const caller = context.credential?.authenticate(`GET ${PATH}`);
+    if (caller === undefined) return jsonResponse({ authEnabled: false });
+    const { user, method, roles, grants, expiresAt } = caller;
+    return jsonResponse({
+      ...{ authEnabled: true, user, method, roles },
+      permissions: grants.permissions.map(permissionToJson),
+      expiresAt: formatTime(expiresAt),
+    });
+  },
+};
