@@ -166,7 +166,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/store/replicas/state-reader.ts',
   ],
   console: ['kernel/disk-level.ts', 'kernel/quantity.ts'],
-  operator: ['kernel', 'retry', 'telemetry'],
+  operator: ['kernel', 'retry', 'telemetry', 'tls'],
 };
 
 /** Other modules may import only these files of a module. A module that is not listed is open. */

@@ -1,7 +1,9 @@
 // Parses the operator's options from flags and the environment. Flags take precedence.
 
 import { parseArgs } from 'node:util';
+import { isObject, type JsonObject } from '../kernel/json-reader.ts';
 import { type HostPort, parseHostPort } from '../kernel/quantity.ts';
+import type { TlsOptions } from './objects/tls-objects.ts';
 
 export interface OperatorConfig {
   /** Empty for all namespaces. */
@@ -12,6 +14,7 @@ export interface OperatorConfig {
   readonly lease: { readonly name: string; readonly namespace: string; readonly identity: string };
   readonly mayReadNodes: boolean;
   readonly platformAssignsUserIds: boolean;
+  readonly tlsOptions: TlsOptions;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
 }
 
@@ -43,6 +46,16 @@ const OPTIONS = {
   'platform-assigns-user-ids': {
     default: 'false',
     help: 'true or false: omit runAsUser, runAsGroup and fsGroup from pods, as OpenShift requires',
+  },
+  'pod-monitors': {
+    default: 'true',
+    help: 'true or false: create a PodMonitor for each cluster with TLS, if that CRD exists',
+  },
+  'pod-monitor-labels': { default: '', help: 'labels of these PodMonitors, as a JSON object' },
+  'pod-monitor-interval': { default: '', help: 'their scrape interval, such as 30s' },
+  'metrics-from': {
+    default: '',
+    help: 'NetworkPolicy peers that scrape clusters, as a JSON list (default: pods named prometheus)',
   },
   'log-level': { default: 'info', help: 'debug, info, warn or error' },
 } as const satisfies Readonly<Record<string, Option>>;
@@ -94,6 +107,8 @@ export function parseOperatorConfig(
       fail(`Invalid --${name} ${value}: use true or false`);
     return value === 'true';
   };
+  const leaseNamespace = required('lease-namespace', environment['POD_NAMESPACE']);
+  const labels = readLabels(read('pod-monitor-labels'));
   return {
     watchNamespaces: read('watch-namespaces')
       .split(/[\s,]+/)
@@ -104,14 +119,41 @@ export function parseOperatorConfig(
       fail(`Invalid --http ${read('http')}: use HOST:PORT, such as 0.0.0.0:8080`),
     lease: {
       name: required('lease-name', undefined),
-      namespace: required('lease-namespace', environment['POD_NAMESPACE']),
+      namespace: leaseNamespace,
       identity: required('identity', environment['POD_NAME']),
     },
     mayReadNodes: flag('watch-nodes'),
     platformAssignsUserIds: flag('platform-assigns-user-ids'),
+    tlsOptions: {
+      operatorNamespace: environment['POD_NAMESPACE'] ?? leaseNamespace,
+      metricsFrom: readPeers(read('metrics-from')),
+      podMonitors: flag('pod-monitors')
+        ? { labels, interval: read('pod-monitor-interval') }
+        : undefined,
+    },
     logLevel:
       logLevel ?? fail(`Invalid --log-level ${read('log-level')}: use ${LEVELS.join(', ')}`),
   };
+}
+
+function readLabels(text: string): Readonly<Record<string, string>> {
+  const labels = readJson(text || '{}');
+  if (!isObject(labels)) fail(`Invalid --pod-monitor-labels ${text}: use a JSON object`);
+  return Object.fromEntries(Object.entries(labels).map(([name, value]) => [name, String(value)]));
+}
+
+function readPeers(text: string): readonly JsonObject[] {
+  const peers = readJson(text || '[]');
+  if (Array.isArray(peers) && peers.every(isObject)) return peers;
+  return fail(`Invalid --metrics-from ${text}: use a JSON list of NetworkPolicy peers`);
+}
+
+function readJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined; // The caller names the option.
+  }
 }
 
 function fail(text: string): never {

@@ -12,7 +12,7 @@ import { KINDS, type Kind } from './kube/kube-client.ts';
 import type { KubeObject, Pod } from './kube/objects.ts';
 import { liveSource, type ObjectSource } from './observe/cluster-objects.ts';
 import type { EventInput } from './runtime/event-recorder.ts';
-import { asStored, claimFor, clusterOf, podOf } from './testing/test-world.ts';
+import { asStored, claimFor, clusterOf, podOf, TLS_OPTIONS } from './testing/test-world.ts';
 
 const KEY = { namespace: 'kv', name: 'demo' };
 const PODS = [
@@ -71,6 +71,7 @@ async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Pr
         imageRepository: 'matrixkv/matrixkv',
         mayReadNodes: false,
         platformAssignsUserIds: false,
+        tlsOptions: TLS_OPTIONS,
       },
       events: { record: (happening) => events.push(happening) },
       database: new DatabaseClient((url) => {
@@ -233,7 +234,7 @@ test('the TLS options are rejected, because the probes would fail', async (t) =>
   const stage = await setUp(t, clusterOf({ data }));
   const { status } = await stage.controllerWith({}).reconcile(KEY);
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
-  assert.match(ready?.message ?? '', /tls-dir cannot be set: the operator does not support TLS/);
+  assert.match(ready?.message ?? '', /tls-dir cannot be set: set spec.tls instead/);
 });
 
 test('a cluster that is gone or being deleted is left alone', async (t) => {

@@ -2,30 +2,31 @@
 // controller is level-triggered: a watch event only requests a reconcile, and the next reconcile
 // finds any unfinished work. The work queue runs at most one reconcile per cluster at a time.
 
-import type { Clock } from '../kernel/clock.ts';
 import { type ClusterStatus, type MatrixKVCluster, readSpec } from './cluster/custom-resource.ts';
 import { Executor, type ExecutorOptions } from './execute/executor.ts';
 import { ObjectWriter } from './execute/object-writer.ts';
-import type { ObjectKey } from './kube/kube-client.ts';
+import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { clusterIdOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';
 import {
   type ClusterObjects,
   liveSource,
-  nodeAddresses,
   type ObjectSource,
   readObjects,
 } from './observe/cluster-objects.ts';
 import { withConflicts } from './observe/conflicts.ts';
 import { readVolumes } from './observe/persistent-volumes.ts';
-import { plan } from './plan/plan.ts';
+import { TlsForbiddenError } from './observe/tls-objects.ts';
+import { TlsObserver, type TlsObserverOptions } from './observe/tls-observer.ts';
+import { type Plan, plan } from './plan/plan.ts';
 import { retainClaims } from './policies/retain-claims.ts';
 import { invalidSpecStatus } from './status/conditions.ts';
 import { writeStatus } from './status/status-writer.ts';
 
-export interface ControllerOptions extends Omit<ExecutorOptions, 'readLive' | 'writer'> {
-  readonly clock: Clock;
+export interface ControllerOptions
+  extends Omit<ExecutorOptions, 'readLive' | 'writer'>,
+    TlsObserverOptions {
   readonly caches: ObjectSource;
   readonly imageRepository: string;
   readonly mayReadNodes: boolean;
@@ -41,11 +42,14 @@ export interface ReconcileResult {
 }
 
 const RETRY_MS = 2_000;
+/** No watch reports that the operator was granted a permission. */
+const FORBIDDEN_RETRY_MS = 15_000;
 
 export class Controller {
   readonly #options: ControllerOptions;
   readonly #writer: ObjectWriter;
   readonly #executor: Executor;
+  readonly #tls: TlsObserver;
   /**
    * The errors of each cluster's last reconcile, for its status. They need not survive a restart,
    * because the operator retries the actions.
@@ -55,6 +59,7 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     this.#writer = new ObjectWriter(options.kube);
+    this.#tls = new TlsObserver(options);
     this.#executor = new Executor({
       ...options,
       writer: this.#writer,
@@ -65,24 +70,35 @@ export class Controller {
     });
   }
 
-  async reconcile(key: ObjectKey): Promise<ReconcileResult> {
+  reconcile(key: ObjectKey): Promise<ReconcileResult> {
+    return this.#reconcile(key, { isLive: false });
+  }
+
+  /** Starts again from live objects if the caches suggest a change that they cannot justify. */
+  async #reconcile(
+    key: ObjectKey,
+    { isLive }: { readonly isLive: boolean },
+  ): Promise<ReconcileResult> {
+    const { kube, caches } = this.#options;
     const id = formatKey(key);
-    const cached = await this.#read(this.#options.caches, key);
-    const objects =
-      cached !== undefined && mayClearDeletionFlag(cached)
-        ? await this.#read(liveSource(this.#options.kube), key)
-        : cached;
+    const objects = await this.#read(isLive ? liveSource(kube) : caches, key);
     if (objects === undefined) {
       this.#obstacles.delete(id);
       this.#executor.forget(id);
       this.#writer.forget(id);
       return { status: undefined, requeueAfterMs: undefined };
     }
+    if (!isLive && mayClearDeletionFlag(objects)) return this.#reconcile(key, { isLive: true });
     const { cluster } = objects;
     const specError = describeInvalid(cluster);
     if (specError !== '') return this.#reconcileInvalid(objects, specError);
-    const world = await this.#observe(objects);
+    const world = await this.#observe(objects).catch(keepForbidden);
+    if (world instanceof TlsForbiddenError) {
+      const result = await this.#reconcileInvalid(objects, world.message);
+      return { ...result, requeueAfterMs: result.requeueAfterMs ?? FORBIDDEN_RETRY_MS };
+    }
     const planned = plan(world);
+    if (!isLive && mayChangeTlsMode(world, planned)) return this.#reconcile(key, { isLive: true });
     // The status comes first: it must record the cluster id before a pod uses it, and
     // `volumesDeletedWithCluster` before a PVC gets an owner.
     await writeStatus(cluster, planned.status, this.#options);
@@ -110,14 +126,15 @@ export class Controller {
     const { database, imageRepository, clock, kube, mayReadNodes } = this.#options;
     const id = formatKey(keyOf(objects.cluster));
     const spec = readSpec(objects.cluster);
+    const { endpoints, ...observed } = await this.#tls.observe({ ...objects, spec });
     const world: World = {
       ...objects,
+      ...observed,
       spec,
       volumes: mayReadNodes ? await readVolumes(kube, objects) : undefined,
-      database: await database.view(nodeAddresses(objects), clusterIdOf({ ...objects, spec })),
+      database: await database.view([...endpoints.values()], clusterIdOf({ ...objects, spec })),
       imageRepository,
       platformAssignsUserIds: this.#options.platformAssignsUserIds,
-      conflicts: [],
       admissions: this.#writer.admissionsOf(id),
       obstacle: this.#obstacles.get(id) ?? '',
       now: clock.wallNow(),
@@ -135,6 +152,16 @@ function mayClearDeletionFlag(objects: ClusterObjects): boolean {
     objects.cluster.status?.volumesDeletedWithCluster === true &&
     !retainClaims(objects, { isFrozen: true }).volumesDeletedWithCluster
   );
+}
+
+/** The caches may lack a pod that was just created, and that cannot talk to the next mode. */
+function mayChangeTlsMode({ tls }: World, { apply }: Plan): boolean {
+  return tls !== undefined && apply.some(({ kind }) => kind === KINDS.statefulSet.kind);
+}
+
+function keepForbidden(error: unknown): TlsForbiddenError {
+  if (error instanceof TlsForbiddenError) return error;
+  throw error;
 }
 
 /** Returns why a spec that passed schema validation is invalid, or '' if it is valid. */

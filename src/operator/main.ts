@@ -20,7 +20,7 @@ import { EventRecorder } from './runtime/event-recorder.ts';
 import { Health, startHealthServer } from './runtime/health.ts';
 import { LeaderLease } from './runtime/leader-lease.ts';
 import { WorkQueue } from './runtime/work-queue.ts';
-import { ConditionGauges } from './status/condition-gauges.ts';
+import { StatusGauges } from './status/status-gauges.ts';
 
 /** The timeout of one call to the API server. */
 const CALL_MS = 10_000;
@@ -42,7 +42,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     identity: config.lease.identity,
     onLost: (why) => die(`Lost the leader Lease: ${why}`),
   });
-  const gauges = new ConditionGauges(program);
+  const gauges = new StatusGauges(program);
   const queue = new WorkQueue({
     ...common,
     work: async (text) => {
@@ -63,6 +63,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
   const controller = new Controller({
     ...{ ...common, kube: api, caches: watches, events, imageRepository, mayReadNodes },
     platformAssignsUserIds: config.platformAssignsUserIds,
+    tlsOptions: config.tlsOptions,
     database: new DatabaseClient(httpFetch(clock)),
   });
   const health = new Health({ clock, observer, caches: watches.caches, lease });

@@ -3,11 +3,11 @@
 import { doubling } from '../kernel/buckets.ts';
 import { allOf, type MetricTable } from '../telemetry/metric-table.ts';
 import { KINDS } from './kube/kube-client.ts';
-import type { Action, RetentionAction } from './model/actions.ts';
+import type { AnyAction } from './model/actions.ts';
 
 /** Exponential buckets from 10 ms to 41 s. */
 const SECONDS = doubling(0.01, 13);
-const ACTIONS = allOf<(Action | RetentionAction)['type']>({
+const ACTIONS = allOf<AnyAction['type']>({
   'remake-pod': true,
   'restart-pod': true,
   'replace-volume': true,
@@ -23,11 +23,16 @@ const ACTIONS = allOf<(Action | RetentionAction)['type']>({
   'retain-claims': true,
   'own-claim': true,
   'disown-claim': true,
+  'create-authority': true,
+  'issue-certificate': true,
+  'copy-certificate': true,
+  'delete-object': true,
 });
 
 export const LOOP_DELAY = 'matrixkv_operator_event_loop_delay_seconds';
 export const DROPPED_LOG_LINES = 'matrixkv_operator_dropped_log_lines_total';
 export const CLUSTER_CONDITION = 'matrixkv_operator_cluster_condition';
+export const CERTIFICATE_EXPIRY = 'matrixkv_operator_certificate_expiry_timestamp_seconds';
 
 export const OPERATOR_METRICS: MetricTable = {
   matrixkv_operator_build_info: {
@@ -84,6 +89,15 @@ export const OPERATOR_METRICS: MetricTable = {
     type: 'gauge',
     help: 'The conditions of each cluster: 1 for True, 0 for False, -1 for Unknown.',
     labels: { namespace: 'the namespace of the cluster', name: 'its name', type: 'the condition' },
+  },
+  [CERTIFICATE_EXPIRY]: {
+    type: 'gauge',
+    help: 'When the first certificate, or the first authority in use, of a cluster with TLS expires.',
+    labels: {
+      namespace: 'the namespace of the cluster',
+      name: 'its name',
+      certificate: ['leaf', 'authority'],
+    },
   },
   [DROPPED_LOG_LINES]: {
     type: 'counter',

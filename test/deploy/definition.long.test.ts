@@ -43,6 +43,16 @@ const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
   [{ data: { config: { 'cluster-id': 'a' } } }, /spec.data.config.*options that the operator sets/],
   [{ prophet: { config: { 'max-replicas': 5 } } }, /spec.prophet.config.*use spec.replication/],
   [{ data: { config: { 'tls-dir': '/tls' } } }, /spec.data.config.*use spec.tls/],
+  [{ prophet: { config: { auth: 'true' } } }, /spec.prophet.config.*use spec.tls/],
+  [{ tls: { mode: 'Off' } }, /spec.tls.mode.*supported values/],
+  [{ tls: { hosts: ['https://kv.example.com'] } }, /spec.tls.hosts.*without a scheme or port/],
+  [{ tls: { certificateDuration: '90d' } }, /spec.tls.certificateDuration.*from 10m to 8760h/],
+  [{ tls: { certificateDuration: '10m', issuerRef: { name: 'a' } } }, /at least 1h with issuerRef/],
+  [
+    { tls: { issuerRef: { name: 'a', kind: 'ClusterIssuer' } } },
+    /spec.tls.sharedIssuer.*must be true/,
+  ],
+  [{ tls: { networkPolicy: { clients: [{}] } } }, /spec.tls.networkPolicy.clients.*either ipBlock/],
   [{ failover: { downAfter: '5s' } }, /spec.failover.downAfter.*must be a duration .*such as 90s/],
   [
     { failover: { downAfter: '5 minutes' } },
@@ -64,6 +74,9 @@ const ACCEPTED: readonly JsonObject[] = [
   { data: { resources: { requests: { cpu: 2, memory: '8Gi' } } } },
   { data: { storage: { size: 1e10 } }, prophet: { storage: { size: '1.5e9' } } },
   { data: { template: { spec: { tolerations: [{ operator: 'Exists' }], hostNetwork: true } } } },
+  { tls: {}, data: { config: { unprotected: 'true', 'auth-max-age': '2h' } } },
+  { tls: { hosts: ['*.example.com', '10.0.0.1', '::1'], certificateDuration: '10m' } },
+  { tls: { issuerRef: { name: 'a', kind: 'ClusterIssuer' }, sharedIssuer: true } },
   { failover: { mode: 'Manual', downAfter: '1m30s', replaceAfter: '1h' } },
 ];
 
@@ -190,6 +203,18 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     for (const size of ['10Ti', '1Gi']) {
       assert.equal((await change({ data: { storage: { size } } })).status, 200);
     }
+  });
+
+  test('a move from Prefer to Require needs a decision about the NetworkPolicy', async () => {
+    assert.equal((await make('moving', { ...SMALLEST, tls: { mode: 'Prefer' } })).status, 201);
+    const change = (networkPolicy: JsonObject) =>
+      server().call({
+        ...{ method: 'PATCH', path: `${CLUSTERS}/moving?dryRun=All`, contentType: MERGE },
+        body: { spec: { tls: { mode: 'Require', networkPolicy } } },
+      });
+    assert.match(complaintIn((await change({})).body), /blocks other namespaces/);
+    assert.equal((await change({ clients: [] })).status, 200);
+    assert.equal((await change({ enabled: false })).status, 200);
   });
 
   test('kubectl scale changes the data nodes, within the same bounds', async () => {

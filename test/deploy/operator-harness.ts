@@ -16,11 +16,14 @@ import type { MatrixKVCluster } from '../../src/operator/cluster/custom-resource
 import { Controller } from '../../src/operator/controller.ts';
 import { DatabaseClient } from '../../src/operator/database/database-client.ts';
 import { connectApiServer } from '../../src/operator/kube/api-server.ts';
-import { KINDS, type Kind } from '../../src/operator/kube/kube-client.ts';
+import { KINDS, type Kind, type ObjectKey } from '../../src/operator/kube/kube-client.ts';
 import { formatKey, parseKey } from '../../src/operator/kube/object-key.ts';
-import type { KubeObject, Pod } from '../../src/operator/kube/objects.ts';
+import type { ConfigMap, KubeObject, Pod, Secret } from '../../src/operator/kube/objects.ts';
+import { keyPairIn } from '../../src/operator/observe/certificates.ts';
 import { Watches } from '../../src/operator/observe/watches.ts';
 import { WorkQueue } from '../../src/operator/runtime/work-queue.ts';
+import { TLS_OPTIONS } from '../../src/operator/testing/test-world.ts';
+import { certificatesIn } from '../../src/tls/pem.ts';
 import { until } from '../process/until.ts';
 import { ApiServer } from './api-server.ts';
 import type { Program } from './programs.ts';
@@ -124,12 +127,14 @@ export class Scenario {
     });
     const controller = new Controller({
       ...{ ...common, kube: api, caches: watches, imageRepository: 'matrixkv/matrixkv' },
-      ...{ mayReadNodes: true, platformAssignsUserIds: false },
+      ...{ mayReadNodes: true, platformAssignsUserIds: false, tlsOptions: TLS_OPTIONS },
       events: { record: ({ reason }) => this.events.push(reason) },
-      database: new DatabaseClient(async (url) => ({
-        status: 200,
-        text: JSON.stringify(this.#respondAsProphet(new URL(url).pathname)),
-      })),
+      database: new DatabaseClient(async (url) => {
+        const { pathname } = new URL(url);
+        const isHealth = pathname === '/v1/health';
+        const body = isHealth ? await this.#respondAsNode() : this.#respondAsProphet(pathname);
+        return { status: 200, text: JSON.stringify(body) };
+      }),
     });
     const close = async (): Promise<void> => {
       await queue.close();
@@ -261,6 +266,17 @@ export class Scenario {
     await Promise.all(
       pending.map(({ metadata }) => this.patch(KINDS.pod, `${metadata.name}/status`, { status })),
     );
+  }
+
+  /** Like a node that has loaded the current contents of its volume. */
+  async #respondAsNode(): Promise<JsonObject> {
+    const key = (name: string): ObjectKey => ({ namespace: this.namespace, name });
+    const secret: Secret | undefined = await this.admin.get(KINDS.secret, key('demo-node'));
+    const trust: ConfigMap | undefined = await this.admin.get(KINDS.configMap, key('demo-trust'));
+    const [fingerprint, ...authorities] = [keyPairIn(secret).cert, trust?.data?.['ca.crt'] ?? '']
+      .flatMap(certificatesIn)
+      .map(({ fingerprint256 }) => fingerprint256);
+    return { auth: {}, tls: { fingerprint, authorities } };
   }
 
   #respondAsProphet(path: string): JsonObject {

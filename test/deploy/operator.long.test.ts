@@ -16,6 +16,11 @@ import { MEMBERS_ANNOTATION } from '../../src/operator/cluster/names.ts';
 import { KINDS } from '../../src/operator/kube/kube-client.ts';
 import type { StatefulSet } from '../../src/operator/kube/objects.ts';
 import { type ControlPlane, post, Scenario, startControlPlane } from './operator-harness.ts';
+import {
+  enableAndDisableTls,
+  installDefinition,
+  replaceAuthorities,
+} from './operator-tls-scenarios.ts';
 import { findProgram } from './programs.ts';
 
 const { pod: POD, volumeClaim: PVC, statefulSet: SET } = KINDS;
@@ -43,9 +48,13 @@ function scenario(
 suite('The operator on a control plane', { skip: kube.skip, concurrency: 4 }, () => {
   before(async () => {
     started = await startControlPlane(kube);
+    await installDefinition(started, KINDS.podMonitor);
+    await installDefinition(started, KINDS.certificate);
   });
   after(() => started?.server.close());
 
+  scenario('TLS is enabled and disabled through Prefer', enableAndDisableTls);
+  scenario('TLS certificates and authorities are replaced without a restart', replaceAuthorities);
   testScaling();
   testMembers();
   testDeletion();

@@ -4,6 +4,8 @@
 
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import type { Condition, KubeObject } from '../kube/objects.ts';
+import { count, duration, fail, MINUTE_MS, part, quantity, text } from './spec-fields.ts';
+import { readTlsSpec, type TlsSpec, type TlsStatus } from './tls-spec.ts';
 
 export type Component = 'prophet' | 'data';
 
@@ -40,6 +42,7 @@ export interface ClusterSpec {
     readonly downAfterMs: number;
     readonly replaceAfterMs: number;
   };
+  readonly tls: TlsSpec | undefined;
   readonly claimRetention: { readonly whenDeleted: string; readonly whenScaled: string };
   readonly isSuspended: boolean;
   readonly isPaused: boolean;
@@ -106,19 +109,13 @@ export interface ClusterStatus {
   readonly data?: ComponentStatus;
   readonly stores?: readonly StoreStatus[];
   readonly operation?: Operation;
+  readonly tls?: TlsStatus;
   /** The data pod that the operator is draining for a scale-in. */
   readonly leavingPod?: string;
   /** At least one PVC has an owner reference that deletes it with the cluster. */
   readonly volumesDeletedWithCluster?: boolean;
   readonly conditions?: readonly ClusterCondition[];
 }
-
-const MINUTE_MS = 60_000;
-const DURATION_UNITS: Readonly<Record<string, number>> = {
-  s: 1_000,
-  m: MINUTE_MS,
-  h: 60 * MINUTE_MS,
-};
 
 /** Throws an Error that names the field if the object violates the schema. */
 export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
@@ -140,9 +137,10 @@ export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
     data: readComponent(part(spec, 'data'), undefined),
     failover: {
       isAutomatic: failover['mode'] !== 'Manual',
-      downAfterMs: duration(failover, 'downAfter') ?? 5 * MINUTE_MS,
-      replaceAfterMs: duration(failover, 'replaceAfter') ?? 15 * MINUTE_MS,
+      downAfterMs: duration(failover, 'spec.failover.downAfter') ?? 5 * MINUTE_MS,
+      replaceAfterMs: duration(failover, 'spec.failover.replaceAfter') ?? 15 * MINUTE_MS,
     },
+    tls: isObject(spec['tls']) ? readTlsSpec(spec['tls']) : undefined,
     claimRetention: {
       whenDeleted: text(retention, 'whenDeleted') ?? 'Retain',
       whenScaled: text(retention, 'whenScaled') ?? 'Delete',
@@ -167,39 +165,4 @@ function readComponent(component: JsonObject, defaultSize: string | undefined): 
     ),
     template: part(component, 'template'),
   };
-}
-
-function part(object: JsonObject, name: string): JsonObject {
-  const value = object[name];
-  return isObject(value) ? value : {};
-}
-
-function text(object: JsonObject, name: string): string | undefined {
-  const value = object[name];
-  return typeof value === 'string' && value !== '' ? value : undefined;
-}
-
-/** An integer is also a valid quantity, in bytes. */
-function quantity(object: JsonObject, name: string): string | undefined {
-  return text(object, name) ?? count(object, name)?.toString();
-}
-
-function count(object: JsonObject, name: string): number | undefined {
-  const value = object[name];
-  return typeof value === 'number' ? value : undefined;
-}
-
-/** Parses a duration such as `90s` or `1h30m` into milliseconds. */
-function duration(object: JsonObject, name: string): number | undefined {
-  const value = text(object, name);
-  if (value === undefined) return undefined;
-  const parts = [...value.matchAll(/(\d+)([smh])/g)];
-  if (parts.map(([match]) => match).join('') !== value) {
-    return fail(`spec.failover.${name} is ${value}: use a duration such as 90s, 5m or 1h30m`);
-  }
-  return parts.reduce((sum, [, n, unit]) => sum + Number(n) * (DURATION_UNITS[unit ?? ''] ?? 0), 0);
-}
-
-function fail(message: string): never {
-  throw new Error(message);
 }

@@ -15,6 +15,8 @@ export const LABELS = {
   managedBy: 'app.kubernetes.io/managed-by',
   /** On PVCs: the ID of the cluster whose data the volume holds. */
   clusterId: 'matrixkv.io/cluster-id',
+  /** On pods with TLS: their mode. */
+  tls: 'matrixkv.io/tls',
 } as const;
 
 /** On the PVCs of a bootstrapped cluster: the number of Prophet members. */

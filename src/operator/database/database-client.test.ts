@@ -36,9 +36,9 @@ test('membership changes use the documented routes', async () => {
     requests.push(`${method} ${url.replace('http://node:8080', '')} ${body}`.trim());
     return Promise.resolve({ status: 202, text: '{}' });
   });
-  await client.addMember('node', { name: 'a', address: 'a:9080', force: true });
-  await client.removeMember('node', { name: 'a', id: 4, force: true });
-  await client.replaceMember('node', { name: 'a', id: 4 });
+  await client.addMember({ host: 'node' }, { name: 'a', address: 'a:9080', force: true });
+  await client.removeMember({ host: 'node' }, { name: 'a', id: 4, force: true });
+  await client.replaceMember({ host: 'node' }, { name: 'a', id: 4 });
   assert.deepEqual(requests, [
     'POST /v1/prophet/members?timeout=3000 {"name":"a","address":"a:9080","force":true}',
     'DELETE /v1/prophet/members/a?id=4&force=true&timeout=3000',

@@ -8,15 +8,24 @@ import { CLIENT_PORT } from '../cluster/names.ts';
 import {
   type DatabaseView,
   errorTextIn,
+  type NodeEndpoint,
+  type NodeReport,
+  type NodeTls,
   readDatabase,
+  readReport,
   readSafety,
   type Safety,
 } from './database-view.ts';
 
-/** Sends one HTTP request with a timeout. Production uses `fetch`, and tests inject a fake. */
+/** Sends one HTTP request with a timeout. Production uses `httpFetch`, and tests inject a fake. */
 export type Fetch = (
   url: string,
-  request: { readonly method: string; readonly body?: string; readonly timeoutMs: number },
+  request: {
+    readonly method: string;
+    readonly body?: string;
+    readonly timeoutMs: number;
+    readonly tls: NodeTls | undefined;
+  },
 ) => Promise<{ readonly status: number; readonly text: string }>;
 
 interface Call {
@@ -59,17 +68,17 @@ export class DatabaseClient {
   }
 
   /** Another cluster may respond at a pod IP that was reused, so the cluster id must match. */
-  async view(addresses: readonly string[], clusterId: string): Promise<DatabaseView | NoView> {
+  async view(nodes: readonly NodeEndpoint[], clusterId: string): Promise<DatabaseView | NoView> {
     let cause: NoView = 'unreachable';
-    for (const address of addresses.slice(0, NODES_TRIED_MAX)) {
+    for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
       try {
         const [cluster, { stores }] = await Promise.all([
-          this.#request(address, { method: 'GET', path: '/v1/cluster' }),
-          this.#request(address, { method: 'GET', path: '/v1/stores' }).then((response) => ({
+          this.#request(node, { method: 'GET', path: '/v1/cluster' }),
+          this.#request(node, { method: 'GET', path: '/v1/stores' }).then((response) => ({
             stores: objectsIn(response, 'stores'),
           })),
         ]);
-        const view = { ...readDatabase(cluster, stores), source: address };
+        const view = { ...readDatabase(cluster, stores), source: node };
         if (view.clusterId === clusterId) return view;
       } catch (error) {
         // This node is starting, stopping or partitioned, so try the next one.
@@ -79,56 +88,69 @@ export class DatabaseClient {
     return cause;
   }
 
-  async safety(address: string, storeId: number): Promise<Safety> {
+  /** Undefined if the node does not respond, or does not accept the operator's certificate yet. */
+  report(node: NodeEndpoint): Promise<NodeReport | undefined> {
+    const health = this.#request(node, { method: 'GET', path: '/v1/health' });
+    return health.then(readReport, () => undefined);
+  }
+
+  async safety(node: NodeEndpoint, storeId: number): Promise<Safety> {
     const path = `/v1/stores/${storeId}/safety`;
-    return readSafety(await this.#request(address, { method: 'GET', path }));
+    return readSafety(await this.#request(node, { method: 'GET', path }));
   }
 
-  async drain(address: string, storeId: number): Promise<void> {
-    await this.#request(address, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
+  async drain(node: NodeEndpoint, storeId: number): Promise<void> {
+    await this.#request(node, { method: 'POST', path: `/v1/stores/${storeId}/drain` });
   }
 
-  async cancelDrain(address: string, storeId: number): Promise<void> {
-    await this.#request(address, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
+  async cancelDrain(node: NodeEndpoint, storeId: number): Promise<void> {
+    await this.#request(node, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
   }
 
   /** `force` asserts that the members' configuration has `--join`. */
   async addMember(
-    address: string,
+    node: NodeEndpoint,
     body: { readonly name: string; readonly address: string; readonly force: boolean },
   ): Promise<void> {
-    await this.#request(address, { method: 'POST', path: '/v1/prophet/members', body });
+    await this.#request(node, { method: 'POST', path: '/v1/prophet/members', body });
   }
 
   async removeMember(
-    address: string,
+    node: NodeEndpoint,
     { name, id, force }: MemberKey & { readonly force: boolean },
   ): Promise<void> {
     const path = `/v1/prophet/members/${name}`;
-    await this.#request(address, {
+    await this.#request(node, {
       method: 'DELETE',
       path,
       query: { id: String(id), force: String(force) },
     });
   }
 
-  async replaceMember(address: string, { name, id }: MemberKey): Promise<void> {
+  async replaceMember(node: NodeEndpoint, { name, id }: MemberKey): Promise<void> {
     const path = `/v1/prophet/members/${name}/replace`;
-    await this.#request(address, { method: 'POST', path, query: { id: String(id) } });
+    await this.#request(node, { method: 'POST', path, query: { id: String(id) } });
   }
 
-  async #request(address: string, call: Call): Promise<JsonObject> {
+  async #request(node: NodeEndpoint, call: Call): Promise<JsonObject> {
     const { method, path } = call;
     const query = new URLSearchParams({ ...call.query, timeout: String(TIMEOUT_MS) });
-    const url = `http://${formatHostPort({ host: address, port: CLIENT_PORT })}${path}?${query}`;
+    const { host, tls } = node;
+    const scheme = tls === undefined ? 'http' : 'https';
+    const url = `${scheme}://${formatHostPort({ host, port: CLIENT_PORT })}${path}?${query}`;
     const content = call.body === undefined ? {} : { body: JSON.stringify(call.body) };
-    const { status, text } = await this.#fetch(url, { method, ...content, timeoutMs: TIMEOUT_MS });
+    const { status, text } = await this.#fetch(url, {
+      method,
+      ...content,
+      tls,
+      timeoutMs: TIMEOUT_MS,
+    });
     const body: unknown = text === '' ? {} : JSON.parse(text);
     if (status >= 400 && status < 500 && status !== 408 && status !== 429) {
       throw new RejectedError(errorTextIn(body) || `The node responded with HTTP ${status}`);
     }
     if (status >= 300 || !isObject(body))
-      throw new NodeError(errorTextIn(body) || `${address} responded with HTTP ${status}`);
+      throw new NodeError(errorTextIn(body) || `${host} responded with HTTP ${status}`);
     return body;
   }
 }

@@ -1,6 +1,7 @@
 // The operator's view of a cluster, parsed from the responses of its nodes. A field that an older
 // node omits is treated as unknown, which never permits a disruptive action.
 
+import type { SecureContext } from 'node:tls';
 import {
   isObject,
   type JsonObject,
@@ -10,6 +11,28 @@ import {
   stringIn,
 } from '../../kernel/json-reader.ts';
 import type { MemberState, StoreState } from '../cluster/custom-resource.ts';
+
+export interface NodeEndpoint {
+  /** The pod's IP. */
+  readonly host: string;
+  /** Absent for a pod without TLS. */
+  readonly tls?: NodeTls;
+}
+
+export interface NodeTls {
+  /** The trusted authorities and the operator's certificate. */
+  readonly secureContext: SecureContext;
+  readonly clusterId: string;
+}
+
+/** What one node says about its own security. */
+export interface NodeReport {
+  /** False for a release that has no `--auth`. */
+  readonly supportsAuth: boolean;
+  /** The fingerprints of its certificate, and of the authorities that it trusts. */
+  readonly fingerprint: string | undefined;
+  readonly authorities: readonly string[];
+}
 
 export interface StoreView {
   readonly id: number;
@@ -35,8 +58,8 @@ export interface MemberView {
 }
 
 export interface DatabaseView {
-  /** The address of the node that responded. */
-  readonly source: string;
+  /** The node that responded. */
+  readonly source: NodeEndpoint;
   readonly clusterId: string;
   readonly isBootstrapped: boolean;
   /** Undefined for a release that has no cluster versions. */
@@ -111,6 +134,15 @@ export function readDatabase(
     isAwaitingReports: stores.some(
       (store) => store['state'] === 'up' && store['capacityBytes'] === 0,
     ),
+  };
+}
+
+export function readReport(health: JsonObject): NodeReport {
+  const { fingerprint, authorities } = isObject(health['tls']) ? health['tls'] : {};
+  return {
+    supportsAuth: isObject(health['auth']),
+    fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
+    authorities: Array.isArray(authorities) ? authorities.map(String) : [],
   };
 }
 

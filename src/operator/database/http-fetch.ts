@@ -1,21 +1,45 @@
 // Sends HTTP requests to the nodes of a cluster. The timeout includes reading the body.
 
+import { request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
+import type { ConnectionOptions } from 'node:tls';
 import type { Clock } from '../../kernel/clock.ts';
+import { checkNodeIdentity } from '../../tls/identity.ts';
+import { readText } from '../kube/http-exchange.ts';
 import type { Fetch } from './database-client.ts';
+import type { NodeTls } from './database-view.ts';
 
 export function httpFetch(clock: Clock): Fetch {
-  return async (url, { method, body, timeoutMs }) => {
+  return async (url, { method, body, timeoutMs, tls }) => {
     const abort = new AbortController();
     const timer = clock.after(timeoutMs, () =>
       abort.abort(new Error(`Request timed out after ${timeoutMs} ms`)),
     );
+    const headers = body === undefined ? {} : { 'content-type': 'application/json' };
+    const options = { method, headers, signal: abort.signal, ...(tls && tlsOptions(tls)) };
+    const request = tls === undefined ? httpRequest : httpsRequest;
     try {
-      const content =
-        body === undefined ? {} : { body, headers: { 'content-type': 'application/json' } };
-      const response = await fetch(url, { method, ...content, signal: abort.signal });
-      return { status: response.status, text: await response.text() };
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        request(url, options, resolve).on('error', reject).end(body);
+      });
+      return { status: response.statusCode ?? 0, text: await readText(response) };
+    } catch (error) {
+      throw abort.signal.aborted ? abort.signal.reason : error;
     } finally {
       timer.cancel();
     }
+  };
+}
+
+function tlsOptions({ secureContext, clusterId }: NodeTls): RequestOptions & ConnectionOptions {
+  return {
+    secureContext,
+    // A pooled connection could have been verified with other credentials, or for another cluster.
+    agent: false,
+    // The operator dials pod IPs, so the URI identifies the node, as it does between nodes.
+    checkServerIdentity: (_host, { subjectaltname }) => {
+      const check = checkNodeIdentity({ subjectAltName: subjectaltname }, clusterId);
+      return check.type === 'node' ? undefined : new Error(check.reason);
+    },
   };
 }

@@ -9,11 +9,17 @@ import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
-import { type Action, needsLiveCheck, type RetentionAction } from '../model/actions.ts';
+import {
+  type Action,
+  type AnyAction,
+  needsLiveCheck,
+  type RetentionAction,
+} from '../model/actions.ts';
 import type { World } from '../model/world.ts';
 import { type Plan, plan } from '../plan/plan.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { Attempts } from './attempts.ts';
+import { runTlsAction } from './certificates.ts';
 import { changeRetention } from './claim-retention.ts';
 import type { ObjectWriter } from './object-writer.ts';
 import { checkSafety, runAction } from './run-action.ts';
@@ -52,7 +58,10 @@ export class Executor {
   }
 
   /** Returns a message for each step that failed or is blocked. */
-  async execute({ retention, apply, actions }: Plan, world: World): Promise<readonly string[]> {
+  async execute(
+    { retention, apply, tls, actions }: Plan,
+    world: World,
+  ): Promise<readonly string[]> {
     const { cluster } = world;
     const obstacles = [...(await this.retain(retention, cluster))];
     let lacksDependency = false;
@@ -64,6 +73,14 @@ export class Executor {
         return '';
       });
       lacksDependency ||= obstacle !== '' && POD_DEPENDENCIES.has(object.kind);
+      obstacles.push(obstacle);
+    }
+    for (const action of tls) {
+      const obstacle = await this.#attempt(cluster, describeAction(action), async () => {
+        await runTlsAction(action, { ...this.#options, cluster });
+        this.#report(action, cluster);
+        return '';
+      });
       obstacles.push(obstacle);
     }
     for (const action of actions) {
@@ -115,7 +132,7 @@ export class Executor {
     return '';
   }
 
-  #report(action: Action | RetentionAction, cluster: MatrixKVCluster): void {
+  #report(action: AnyAction, cluster: MatrixKVCluster): void {
     const { observer, events } = this.#options;
     const message = describeAction(action);
     observer.metrics.count('matrixkv_operator_actions_total', 1, { action: action.type });
@@ -156,9 +173,7 @@ export class Executor {
   }
 }
 
-const EVENT_REASONS: Readonly<
-  Record<Exclude<(Action | RetentionAction)['type'], 'annotate-claim'>, string>
-> = {
+const EVENT_REASONS: Readonly<Record<Exclude<AnyAction['type'], 'annotate-claim'>, string>> = {
   'remake-pod': 'PodRemade',
   'restart-pod': 'PodRestarted',
   'replace-volume': 'VolumeReplaced',
@@ -173,9 +188,13 @@ const EVENT_REASONS: Readonly<
   'replace-member-volume': 'VolumeReplaced',
   drain: 'StoreDraining',
   'cancel-drain': 'StoreTakenBack',
+  'create-authority': 'AuthorityCreated',
+  'issue-certificate': 'CertificateIssued',
+  'copy-certificate': 'CertificateIssued',
+  'delete-object': 'ObjectDeleted',
 };
 
-function describeAction(action: Action | RetentionAction): string {
+function describeAction(action: AnyAction): string {
   switch (action.type) {
     case 'remake-pod':
       return `recreate pod ${action.pod.metadata.name}: ${action.reason}`;
@@ -206,6 +225,14 @@ function describeAction(action: Action | RetentionAction): string {
       return `drain store ${action.storeId} (${action.pod})`;
     case 'cancel-drain':
       return `cancel the drain of store ${action.storeId} (${action.pod})`;
+    case 'create-authority':
+      return `create a certificate authority: ${action.reason}`;
+    case 'issue-certificate':
+      return `issue the ${action.holder} certificate`;
+    case 'copy-certificate':
+      return `publish the ${action.holder} certificate from cert-manager`;
+    case 'delete-object':
+      return `delete ${action.object.kind} ${action.object.metadata.name}`;
     default:
       return unreachable(action);
   }

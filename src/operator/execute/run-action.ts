@@ -3,6 +3,7 @@
 import { unreachable } from '../../kernel/assert.ts';
 import { LABELS } from '../cluster/names.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
+import type { NodeEndpoint } from '../database/database-view.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import type { KubeObject, Pod } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
@@ -135,7 +136,7 @@ function checkMember(world: World, pod: Pod): string {
 }
 
 /** Only the node that supplied the view is known to belong to this cluster. */
-function sourceOf(world: World): string {
+function sourceOf(world: World): NodeEndpoint {
   const source = databaseOf(world)?.source;
   if (source === undefined) throw new Error('No node of the cluster can be reached');
   return source;

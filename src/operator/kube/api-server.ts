@@ -100,6 +100,11 @@ class HttpApiServer implements ApiServer {
     }
   }
 
+  getDocument(path: string): Promise<JsonObject> {
+    // The JWKS has its own media type, and a request for application/json gets 406.
+    return this.#call({ method: 'GET', path, accept: 'application/json, */*' });
+  }
+
   async list(kind: Kind, options: ListOptions): ReturnType<KubeClient['list']> {
     try {
       return await this.#listPages(kind, options, PAGE_ITEMS);

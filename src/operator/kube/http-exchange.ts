@@ -11,6 +11,7 @@ export interface Exchange {
   /** Includes the query string. */
   readonly path: string;
   readonly contentType?: string;
+  readonly accept?: string;
   readonly body?: unknown;
 }
 
@@ -39,10 +40,15 @@ export class Connections {
 
   /** Resolves when the response headers arrive. The signal also aborts the response body. */
   async open(exchange: Exchange, signal: AbortSignal): Promise<IncomingMessage> {
-    const { method, path, contentType = 'application/json' } = exchange;
+    const {
+      method,
+      path,
+      contentType = 'application/json',
+      accept = 'application/json',
+    } = exchange;
     const access = await this.#credentials.forRequest();
     const body = exchange.body === undefined ? undefined : JSON.stringify(exchange.body);
-    const headers = { ...access.headers, accept: 'application/json', 'user-agent': USER_AGENT };
+    const headers = { ...access.headers, accept, 'user-agent': USER_AGENT };
     // Node.js frames a body automatically only for methods that usually have one, which excludes
     // DELETE.
     const bodyHeaders =

@@ -22,6 +22,10 @@ export const KINDS = {
   serviceAccount: kind('v1', 'ServiceAccount', 'serviceaccounts'),
   statefulSet: kind('apps/v1', 'StatefulSet', 'statefulsets'),
   disruptionBudget: kind('policy/v1', 'PodDisruptionBudget', 'poddisruptionbudgets'),
+  secret: kind('v1', 'Secret', 'secrets'),
+  networkPolicy: kind('networking.k8s.io/v1', 'NetworkPolicy', 'networkpolicies'),
+  podMonitor: kind('monitoring.coreos.com/v1', 'PodMonitor', 'podmonitors'),
+  certificate: kind('cert-manager.io/v1', 'Certificate', 'certificates'),
   node: { ...kind('v1', 'Node', 'nodes'), isNamespaced: false },
   volume: { ...kind('v1', 'PersistentVolume', 'persistentvolumes'), isNamespaced: false },
   lease: kind('coordination.k8s.io/v1', 'Lease', 'leases'),
@@ -56,6 +60,9 @@ export interface ReadOptions {
 export interface KubeClient {
   /** Reads the live object, bypassing the informer caches. Undefined if it does not exist. */
   get(kind: Kind, key: ObjectKey, options?: ReadOptions): Promise<KubeObject | undefined>;
+
+  /** Reads a JSON document that is not an object, such as the list of a group's kinds. */
+  getDocument(path: string): Promise<JsonObject>;
 
   /** Lists the objects of a kind in one namespace, or in all namespaces if none is given. */
   list(

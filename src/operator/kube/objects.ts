@@ -131,11 +131,21 @@ export interface ConfigMap extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
+export interface Secret extends KubeObject {
+  /** The values are in base64. */
+  readonly data?: Readonly<Record<string, string>>;
+}
+
+/** cert-manager's request for a certificate. */
+export interface Certificate extends KubeObject {
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
 export interface StatefulSet extends KubeObject {
   readonly spec?: {
     readonly replicas?: number;
     readonly template?: {
-      readonly metadata?: Pick<ObjectMeta, 'annotations'>;
+      readonly metadata?: Pick<ObjectMeta, 'annotations' | 'labels'>;
       readonly spec?: Pod['spec'];
     };
     readonly persistentVolumeClaimRetentionPolicy?: {

@@ -1,7 +1,9 @@
 // The operator's actions, other than applying objects. An action identifies its target by uid, so a
 // delayed action cannot affect a successor. `run-action.ts` executes them.
 
-import type { OwnerReference, Pod, StatefulSet, VolumeClaim } from '../kube/objects.ts';
+import type { CertificateProfile } from '../cluster/tls-names.ts';
+import type { Holder } from '../cluster/tls-spec.ts';
+import type { KubeObject, OwnerReference, Pod, StatefulSet, VolumeClaim } from '../kube/objects.ts';
 
 export type Action =
   /** Deletes a pod that is not serving. Its StatefulSet recreates it from the newest template. */
@@ -48,6 +50,25 @@ export type Action =
   | { readonly type: 'drain'; readonly storeId: number; readonly pod: string }
   | { readonly type: 'cancel-drain'; readonly storeId: number; readonly pod: string };
 
+/** Changes a Secret, or deletes an obsolete TLS object. Certificates are named by fingerprint. */
+export type TlsAction =
+  | {
+      readonly type: 'create-authority';
+      readonly generation: number;
+      /** The authority whose key the Secret keeps as the previous one. */
+      readonly keep: string | undefined;
+      readonly reason: string;
+    }
+  | {
+      readonly type: 'issue-certificate';
+      readonly holder: Holder;
+      readonly authority: string;
+      readonly profile: CertificateProfile;
+    }
+  /** Publishes a certificate that cert-manager has issued. */
+  | { readonly type: 'copy-certificate'; readonly holder: Holder; readonly certificate: string }
+  | { readonly type: 'delete-object'; readonly object: KubeObject };
+
 /** Decides which PVCs outlive the cluster, and what they record. Runs before all other changes. */
 export type RetentionAction =
   | { readonly type: 'annotate-claim'; readonly claim: VolumeClaim; readonly members: number }
@@ -58,6 +79,8 @@ export type RetentionAction =
       readonly claim: VolumeClaim;
       readonly owners: readonly OwnerReference[];
     };
+
+export type AnyAction = Action | RetentionAction | TlsAction;
 
 /** Such an action is planned again from live objects before it runs. */
 export function needsLiveCheck({ type }: Action): boolean {

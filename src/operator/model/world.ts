@@ -15,6 +15,7 @@ import type {
   StatefulSet,
   VolumeClaim,
 } from '../kube/objects.ts';
+import type { TlsState } from './tls-state.ts';
 
 export interface World {
   readonly cluster: MatrixKVCluster;
@@ -35,6 +36,8 @@ export interface World {
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
   readonly database: DatabaseView | NoView;
+  /** Undefined unless the cluster has TLS, or is still giving it up. */
+  readonly tls: TlsState | undefined;
   /** The default for clusters that do not set `spec.image.repository`. */
   readonly imageRepository: string;
   /** Pod templates omit user and group IDs, as OpenShift requires. */

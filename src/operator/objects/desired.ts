@@ -8,7 +8,6 @@ import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-
 import {
   CLAIM_TEMPLATE,
   CLIENT_PORT,
-  instanceLabels,
   LABELS,
   PEER_PORT,
   peerAddress,
@@ -17,12 +16,11 @@ import {
   selectorOf,
   setName,
 } from '../cluster/names.ts';
-import { referenceTo } from '../cluster/ownership.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { hashOf } from './hash.ts';
+import { ownedObject } from './owned-object.ts';
 import { podTemplate } from './pod-template.ts';
-
-const HASH_ANNOTATION = 'matrixkv.io/spec-hash';
+import { type PodTls, withTls } from './pod-tls.ts';
 
 /** Otherwise `kubectl scale` would delete data. The operator deletes PVCs itself. */
 export const RETAIN_CLAIMS = { whenDeleted: 'Retain', whenScaled: 'Retain' } as const;
@@ -42,6 +40,8 @@ export interface DesiredInput {
   /** The config hashes that are in use, the preferred one first. */
   readonly configHashes: Readonly<Record<Component, readonly string[]>>;
   readonly platformAssignsUserIds: boolean;
+  /** The current step, which differs from the spec while the mode changes. */
+  readonly tls: PodTls;
   /**
    * The volumeClaimTemplates of existing StatefulSets. They are immutable, so the operator resizes
    * each PVC directly.
@@ -71,41 +71,10 @@ export function desiredObjects(input: DesiredInput): DesiredObjects {
   };
 }
 
-export function specHashOf(object: KubeObject | undefined): string | undefined {
-  return object?.metadata.annotations?.[HASH_ANNOTATION];
-}
-
-/** Adds the kind and the metadata that all objects of a cluster share. */
-function object(
-  { cluster }: DesiredInput,
-  head: { readonly apiVersion: string; readonly kind: string; readonly name: string },
-  body: JsonObject,
-): KubeObject {
-  const { apiVersion, kind, name } = head;
-  const { namespace = 'default' } = cluster.metadata;
-  // These templates are read back from the API server with defaults added, which would change the
-  // hash.
-  const forHash = { ...body, spec: without(body['spec'], 'volumeClaimTemplates') };
-  const metadata = {
-    name,
-    namespace,
-    labels: instanceLabels(cluster),
-    // Only the hash reveals that a field was removed from the desired state, because any extra
-    // field of a live object could be a default.
-    annotations: { [HASH_ANNOTATION]: hashOf(forHash) },
-    ownerReferences: [{ ...referenceTo(cluster), controller: true, blockOwnerDeletion: true }],
-  };
-  return { apiVersion, kind, metadata, ...body };
-}
-
-function without(value: unknown, name: string): unknown {
-  return isObject(value) ? { ...value, [name]: undefined } : value;
-}
-
 function serviceAccount(input: DesiredInput): KubeObject {
   const { name } = input.cluster.metadata;
-  return object(
-    input,
+  return ownedObject(
+    input.cluster,
     { apiVersion: 'v1', kind: 'ServiceAccount', name },
     { automountServiceAccountToken: false },
   );
@@ -117,8 +86,8 @@ function serviceAccount(input: DesiredInput): KubeObject {
  */
 function peerService(input: DesiredInput): KubeObject {
   const { cluster } = input;
-  return object(
-    input,
+  return ownedObject(
+    cluster,
     { apiVersion: 'v1', kind: 'Service', name: peerServiceName(cluster) },
     {
       spec: {
@@ -134,8 +103,8 @@ function peerService(input: DesiredInput): KubeObject {
 /** The Service for clients. It selects only data nodes, because they store the keys. */
 function clientService(input: DesiredInput): KubeObject {
   const { cluster } = input;
-  return object(
-    input,
+  return ownedObject(
+    cluster,
     { apiVersion: 'v1', kind: 'Service', name: cluster.metadata.name },
     {
       spec: {
@@ -161,8 +130,8 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   const replicas = input.replicas[of];
   const minAvailable =
     of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
-  return object(
-    input,
+  return ownedObject(
+    cluster,
     { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: setName(cluster, of) },
     {
       spec: {
@@ -177,8 +146,8 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
   const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
   const name = setName(input.cluster, of);
-  const configMap = object(
-    input,
+  const configMap = ownedObject(
+    input.cluster,
     { apiVersion: 'v1', kind: 'ConfigMap', name },
     { data: { ...nodeSettings(input, of), ...join } },
   );
@@ -219,8 +188,16 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
 function statefulSet(input: DesiredInput, of: Component, configHash: string): KubeObject {
   const { cluster, spec, imageRepository, replicas, platformAssignsUserIds } = input;
   const image = `${spec.image.repository ?? imageRepository}:${spec.version}`;
-  return object(
-    input,
+  const template = podTemplate({
+    cluster,
+    spec,
+    component: of,
+    image,
+    configHash,
+    platformAssignsUserIds,
+  });
+  return ownedObject(
+    cluster,
     { apiVersion: 'apps/v1', kind: 'StatefulSet', name: setName(cluster, of) },
     {
       spec: {
@@ -231,14 +208,7 @@ function statefulSet(input: DesiredInput, of: Component, configHash: string): Ku
         updateStrategy: { type: 'OnDelete' },
         persistentVolumeClaimRetentionPolicy: RETAIN_CLAIMS,
         selector: { matchLabels: selectorOf(cluster, of) },
-        template: podTemplate({
-          cluster,
-          spec,
-          component: of,
-          image,
-          configHash,
-          platformAssignsUserIds,
-        }),
+        template: withTls(template, { cluster, ...input.tls }),
         volumeClaimTemplates: input.claimTemplates[of] ?? [claimTemplate(input, of)],
       },
     },

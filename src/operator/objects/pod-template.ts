@@ -87,7 +87,7 @@ function container({ cluster, spec, component, image }: TemplateInput): JsonObje
     image,
     imagePullPolicy: spec.image.pullPolicy,
     // Passed as flags, so that the node rejects an unknown option.
-    ...(options.length === 0 ? {} : { args: options.map(([name, value]) => `--${name}=${value}`) }),
+    ...(options.length === 0 ? {} : { args: options.flatMap(flagsOf) }),
     envFrom: [{ configMapRef: { name: setName(cluster, component) } }],
     env: [
       fromField('POD_NAME', 'metadata.name'),
@@ -117,6 +117,12 @@ function container({ cluster, spec, component, image }: TemplateInput): JsonObje
     },
     volumeMounts: [{ name: CLAIM_TEMPLATE, mountPath: '/data' }],
   };
+}
+
+/** `unprotected` is the only switch that `config` may set, and a switch takes no value. */
+function flagsOf([name, value]: readonly [string, string]): readonly string[] {
+  if (name === 'unprotected' && value === 'true') return ['--unprotected'];
+  return name === 'unprotected' && value === 'false' ? [] : [`--${name}=${value}`];
 }
 
 function fromField(name: string, fieldPath: string): JsonObject {

@@ -19,18 +19,18 @@ const RESERVED: Readonly<Record<string, string>> = {
   'store-down-after': 'spec.failover.downAfter',
   labels: '',
   'exit-with-parent': '',
+  tls: 'spec.tls',
+  'tls-dir': 'spec.tls',
+  auth: 'spec.tls',
+  'service-account-keys': 'spec.tls',
+  'service-account-issuer': 'spec.tls',
+  'service-account-audience': 'spec.tls',
 };
-
-/** The operator mounts no certificates, and its probes and API calls use plain HTTP. */
-const UNSUPPORTED: readonly string[] = ['tls', 'tls-dir'];
 
 /** Returns an error message for the user, or '' if the spec is valid. */
 export function checkReservedOptions(spec: ClusterSpec): string {
   for (const component of ['prophet', 'data'] as const) {
     for (const name of Object.keys(spec[component].config)) {
-      if (UNSUPPORTED.includes(name)) {
-        return `spec.${component}.config.${name} cannot be set: the operator does not support TLS`;
-      }
       const field = RESERVED[name];
       if (field === undefined) continue;
       const instead = field === '' ? 'the operator sets it' : `set ${field} instead`;

@@ -89,14 +89,11 @@ export async function readObjects(
   };
 }
 
-/** The IPs of the cluster's pods, ready ones first. A deleted cluster's pods may still run. */
-export function nodeAddresses({ pods, owned }: ClusterObjects): readonly string[] {
+/** The cluster's pods, ready ones first. A deleted cluster's pods may still run. */
+export function ownPods({ pods, owned }: ClusterObjects): readonly Pod[] {
   const isOwn = (pod: Pod): boolean => {
     const owner = controllerOf(pod);
     return owner === undefined || owned.some(({ metadata }) => metadata.uid === owner.uid);
   };
-  return pods
-    .filter(isOwn)
-    .sort((a, b) => Number(isReady(b)) - Number(isReady(a)))
-    .flatMap(({ status }) => status?.podIP ?? []);
+  return pods.filter(isOwn).sort((a, b) => Number(isReady(b)) - Number(isReady(a)));
 }

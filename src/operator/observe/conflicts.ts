@@ -32,7 +32,8 @@ export async function withConflicts(world: World, kube: KubeClient): Promise<Wor
     ...objects.filter((object) => !isOwnObject(object, cluster)),
     ...claims.filter((claim) => !isOwnClaim(claim, cluster)),
   ];
-  return { ...world, owned, conflicts: foreign.map((object) => describeConflict(object, cluster)) };
+  const conflicts = foreign.map((object) => describeConflict(object, cluster));
+  return { ...world, owned, conflicts: [...world.conflicts, ...conflicts] };
 }
 
 export function describeConflict(object: KubeObject, cluster: MatrixKVCluster): string {

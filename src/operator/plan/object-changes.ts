@@ -7,18 +7,16 @@
 import type { Component } from '../cluster/custom-resource.ts';
 import type { KubeObject, StatefulSet } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
+import { enablingBlocker, nextMode } from '../model/tls-mode.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
-import {
-  claimTemplatesOf,
-  type DesiredObjects,
-  desiredObjects,
-  specHashOf,
-} from '../objects/desired.ts';
+import { claimTemplatesOf, type DesiredObjects, desiredObjects } from '../objects/desired.ts';
 import { hashOf } from '../objects/hash.ts';
 import { isCovered } from '../objects/is-covered.ts';
+import { specHashOf } from '../objects/owned-object.ts';
 import { CONFIG_HASH_ANNOTATION } from '../objects/pod-template.ts';
 import { isProphetRolledOut } from '../policies/rollout.ts';
 import { dataReplicasNow } from '../policies/scale-in.ts';
+import { desiredTlsObjects } from './tls-changes.ts';
 
 export interface ObjectChanges {
   /** The objects to write now, in order. */
@@ -42,8 +40,11 @@ export function objectChanges(world: World): ObjectChanges {
   // Repeating an earlier apply is not progress: Ready would flap with every operator restart.
   const isRepeat = (object: KubeObject): boolean =>
     world.obstacle === '' && specHashOf(liveOf(world, object)) === specHashOf(object);
+  // The first pods of a new cluster would wait for their certificates with a growing backoff.
+  const lacksCertificates = nextMode(world) !== 'Off' && enablingBlocker(world) !== undefined;
+  const held = lacksCertificates ? [...prophet, ...data] : isDataFree ? [] : data;
   return {
-    apply: outdated.filter((object) => isDataFree || !data.includes(object)),
+    apply: outdated.filter((object) => !held.includes(object)),
     isApplied: outdated.every(isRepeat),
   };
 }
@@ -52,7 +53,7 @@ export function desiredOf(world: World): DesiredObjects {
   const { cluster, spec, imageRepository, platformAssignsUserIds } = world;
   const templatesOf = (component: Component): ReturnType<typeof claimTemplatesOf> =>
     claimTemplatesOf(setOf(world, component));
-  return desiredObjects({
+  const desired = desiredObjects({
     ...{ cluster, spec, imageRepository, platformAssignsUserIds },
     clusterId: clusterIdOf(world),
     replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
@@ -63,7 +64,9 @@ export function desiredOf(world: World): DesiredObjects {
       data: configHashesOf(world, 'data'),
     },
     claimTemplates: { prophet: templatesOf('prophet'), data: templatesOf('data') },
+    tls: { mode: nextMode(world), accountIssuer: world.tls?.accounts?.issuer },
   });
+  return { ...desired, shared: [...desired.shared, ...desiredTlsObjects(world)] };
 }
 
 /** The template's hash first. Those of the pods matter when a change is reverted half-way. */

@@ -6,7 +6,12 @@
 
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import type { KubeObject } from '../kube/objects.ts';
-import { type Action, isDisruptive, type RetentionAction } from '../model/actions.ts';
+import {
+  type Action,
+  isDisruptive,
+  type RetentionAction,
+  type TlsAction,
+} from '../model/actions.ts';
 import { clusterIdOf, databaseOf, hasConflicts, type World } from '../model/world.ts';
 import { annotateClaims } from '../policies/annotate-claims.ts';
 import { deleteClaims } from '../policies/delete-claims.ts';
@@ -21,11 +26,13 @@ import { scaleIn } from '../policies/scale-in.ts';
 import { scaleMembers } from '../policies/scale-members.ts';
 import { statusOf } from '../status/status.ts';
 import { objectChanges } from './object-changes.ts';
+import { tlsActions } from './tls-changes.ts';
 
 export interface Plan {
   readonly retention: readonly RetentionAction[];
   /** The objects that are missing or outdated, in the order to apply them. */
   readonly apply: readonly KubeObject[];
+  readonly tls: readonly TlsAction[];
   readonly actions: readonly Action[];
   readonly status: ClusterStatus;
   readonly requeueAfterMs: number;
@@ -62,11 +69,15 @@ export function plan(world: World): Plan {
     ...(isRunning ? [...deleteClaims(world), ...recreateStuckPods(world)] : []),
     ...(move?.actions ?? []),
   ];
-  const status = { ...statusOf(world, { clusterId, move, isApplied }), volumesDeletedWithCluster };
-  const isIdle = retention.length + apply.length + actions.length === 0 && isClusterReady(status);
+  const tls = tlsActions(world);
+  const planned = { clusterId, move, isApplied, hasTlsActions: tls.length > 0 };
+  const status = { ...statusOf(world, planned), volumesDeletedWithCluster };
+  const steps = retention.length + apply.length + tls.length + actions.length;
+  const isIdle = steps === 0 && isClusterReady(status);
   return {
     retention,
     apply,
+    tls: isFrozen ? [] : tls,
     actions: [
       ...actions.filter((action) => !isDisruptive(action)),
       ...actions.filter(isDisruptive).slice(0, 1),

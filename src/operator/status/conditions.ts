@@ -1,4 +1,5 @@
-// The four conditions of a cluster, each with a stable reason. `Ready` summarizes the other three.
+// The conditions of a cluster, each with a stable reason. `Ready` summarizes Available, Progressing
+// and Degraded. Only a cluster with TLS has TLSReady.
 // A condition reports only what this reconcile observed, and is Unknown otherwise.
 // conditions.test.ts lists the rules that hold between them.
 
@@ -12,17 +13,14 @@ import type {
 } from '../cluster/custom-resource.ts';
 import { hasServed } from '../model/history.ts';
 import { isFounded } from '../model/membership.ts';
+import { activeTlsOf } from '../model/tls-mode.ts';
 import { databaseOf, isReady, newestRevision, podsOf, setOf, type World } from '../model/world.ts';
 import { resizeOf } from '../policies/fit-claims.ts';
 import type { Move } from '../policies/policy.ts';
 import { describeMove } from './describe-move.ts';
+import { type Finding, no, unknown, yes } from './finding.ts';
 import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
-
-interface Finding {
-  readonly status: ClusterCondition['status'];
-  readonly reason: string;
-  readonly message: string;
-}
+import { describeModeChange, describeTls } from './tls-status.ts';
 
 const PROGRESS_REASONS: Readonly<Record<OperationType, string>> = {
   ScaleIn: 'Draining',
@@ -56,11 +54,13 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
   const paused = world.spec.isPaused
     ? no('Paused', 'spec.paused is true: reconciliation is paused')
     : undefined;
+  const tls = activeTlsOf(world);
   const findings = {
     Ready: blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded }),
     Available: available,
     Progressing: paused ?? blocked ?? progressing,
     Degraded: degraded,
+    ...(tls && { TLSReady: describeTls({ ...world, tls }) }),
   };
   return withTimes(findings, world);
 }
@@ -171,6 +171,8 @@ function describeWork(
     const reason = step === 'WaitingForHuman' ? 'WaitingForHuman' : PROGRESS_REASONS[type];
     return yes(reason, describeMove(move));
   }
+  const modeChange = describeModeChange(world);
+  if (modeChange !== undefined) return modeChange;
   if (available.reason === 'Bootstrapping') return yes('Bootstrapping', available.message);
   const database = databaseOf(world);
   const wanted = world.spec.data.replicas;
@@ -227,16 +229,4 @@ function describeCause({ available, progressing, degraded }: Findings): Finding 
 
 function withObstacle(finding: Finding, { obstacle }: World): Finding {
   return obstacle === '' ? finding : { ...finding, message: `${finding.message}; ${obstacle}` };
-}
-
-function unknown({ reason, message }: Omit<Finding, 'status'>): Finding {
-  return { status: 'Unknown', reason, message };
-}
-
-function yes(reason: string, message: string): Finding {
-  return { status: 'True', reason, message };
-}
-
-function no(reason: string, message: string): Finding {
-  return { status: 'False', reason, message };
 }

@@ -1,5 +1,4 @@
-// Writes the status of a cluster, and records an event when the reason of its Ready condition
-// changes.
+// Writes the status of a cluster. A new reason of Ready or TLSReady is also recorded as an event.
 
 import type {
   ClusterCondition,
@@ -21,7 +20,9 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'Applying',
   'AwaitingReports',
   'Bootstrapping',
+  'ChangingTLSMode',
   'Draining',
+  'IssuingCertificates',
   'Paused',
   'RemovingMember',
   'ReplacingMember',
@@ -30,6 +31,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'ScalingOut',
   'Suspended',
   'Upgrading',
+  'WaitingForNodes',
 ]);
 
 /** An unchanged status is not written: each write wakes every watcher, the operator included. */
@@ -55,12 +57,13 @@ export async function writeStatus(
       'Upgrade the CRD: the operator cannot replace Prophet members without its new fields';
     events.record({ about: cluster, type: 'Warning', reason: 'OutdatedCRD', message });
   }
-  const before = readyIn(cluster.status);
-  const after = readyIn(status);
-  if (after === undefined || after.reason === before?.reason) return;
-  const { reason, message } = after;
-  const isExpected = after.status === 'True' || EXPECTED.has(reason);
-  events.record({ about: cluster, type: isExpected ? 'Normal' : 'Warning', reason, message });
+  for (const type of ['Ready', 'TLSReady']) {
+    const after = conditionIn(status, type);
+    if (after === undefined || after.reason === conditionIn(cluster.status, type)?.reason) continue;
+    const { reason, message } = after;
+    const isExpected = after.status === 'True' || EXPECTED.has(reason);
+    events.record({ about: cluster, type: isExpected ? 'Normal' : 'Warning', reason, message });
+  }
 }
 
 function withoutNewFields(status: ClusterStatus): object {
@@ -68,6 +71,9 @@ function withoutNewFields(status: ClusterStatus): object {
   return { ...status, prophet, clusterVersion: undefined, volumesDeletedWithCluster: undefined };
 }
 
-function readyIn(status: ClusterStatus | undefined): ClusterCondition | undefined {
-  return status?.conditions?.find(({ type }) => type === 'Ready');
+function conditionIn(
+  status: ClusterStatus | undefined,
+  type: string,
+): ClusterCondition | undefined {
+  return status?.conditions?.find((condition) => condition.type === type);
 }

@@ -14,6 +14,7 @@ import type {
 } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, PEER_PORT, peerServiceName, selectorOf } from '../cluster/names.ts';
 import { memberStatusOf } from '../model/member-loss.ts';
+import { activeTlsOf } from '../model/tls-mode.ts';
 import {
   databaseOf,
   isOutdated,
@@ -28,6 +29,7 @@ import { CONTAINER } from '../objects/pod-template.ts';
 import type { Move } from '../policies/policy.ts';
 import { leavingPod } from '../policies/scale-in.ts';
 import { conditionsOf } from './conditions.ts';
+import { tlsStatusOf } from './tls-status.ts';
 
 /** The number of removed stores that the status still lists. */
 const REMOVED_LISTED_MAX = 10;
@@ -37,6 +39,7 @@ export interface Planned {
   readonly move: Move | undefined;
   /** All objects match the desired state. */
   readonly isApplied: boolean;
+  readonly hasTlsActions: boolean;
 }
 
 export function statusOf(world: World, planned: Planned): ClusterStatus {
@@ -46,6 +49,8 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
   const clusterVersion = clusterVersionOf(world);
   const operation = operationOf(world, planned.move);
   const leaving = leavingPod(world);
+  // `status.tls` makes the operator look for TLS objects, so it stays until they are deleted.
+  const tls = planned.hasTlsActions ? world.tls : activeTlsOf(world);
   const selector = Object.entries(selectorOf(cluster, 'data')).map((pair) => pair.join('='));
   const { conditions, ...status } = {
     observedGeneration: generation,
@@ -66,6 +71,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
     stores: storeStatuses(world),
     ...(operation === undefined ? {} : { operation }),
     ...(leaving === undefined ? {} : { leavingPod: leaving }),
+    ...(tls && { tls: tlsStatusOf({ ...world, tls }) }),
     conditions: conditionsOf(world, planned),
   };
   return spec.isPaused ? { ...cluster.status, ...status, conditions } : { ...status, conditions };

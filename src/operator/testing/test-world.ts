@@ -25,6 +25,7 @@ import type {
   VolumeClaim,
 } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';
+import type { TlsOptions } from '../objects/tls-objects.ts';
 import { plan } from '../plan/plan.ts';
 
 export const NOW = Date.parse('2026-12-20T12:00:00Z');
@@ -32,6 +33,12 @@ export const MINUTE = 60_000;
 const LONG_AGO = formatTime(NOW - 60 * MINUTE);
 export const HOSTNAME = 'kubernetes.io/hostname';
 const REVISION = 'newest';
+
+export const TLS_OPTIONS: TlsOptions = {
+  operatorNamespace: 'matrixkv-system',
+  metricsFrom: [],
+  podMonitors: { labels: { release: 'prometheus' }, interval: '30s' },
+};
 
 export function clusterOf(
   spec: Readonly<Record<string, unknown>> = {},
@@ -181,7 +188,7 @@ export function memberFacts(ordinal: number, more: Partial<MemberView> = {}): Me
 
 export function databaseWith(more: Partial<DatabaseView> = {}): DatabaseView {
   return {
-    source: '10.0.0.1',
+    source: { host: '10.0.0.1' },
     clusterId: 'demo-0a1b2c3d',
     isBootstrapped: true,
     clusterVersion: 2,
@@ -225,6 +232,7 @@ export function worldOf(facts: WorldFacts = {}): World {
     nodes: undefined,
     volumes: new Map<string, PersistentVolume>(),
     conflicts: [],
+    tls: undefined,
     admissions: new Set(),
     platformAssignsUserIds: false,
     database: facts.database ?? databaseWith(),

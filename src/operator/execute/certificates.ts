@@ -1,0 +1,137 @@
+// Executes the actions that create keys and write Secrets. Private keys stay in this file and in
+// the Secrets: a plan names certificates only by their fingerprints.
+
+import { unreachable } from '../../kernel/assert.ts';
+import { type Clock, formatTime } from '../../kernel/clock.ts';
+import { createAuthority, issueCertificate, type KeyPair, type Validity } from '../../tls/issue.ts';
+import { certificatesIn } from '../../tls/pem.ts';
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { MINUTE_MS } from '../cluster/spec-fields.ts';
+import { issuedSecretName, secretName, TLS_ANNOTATIONS, TLS_KEYS } from '../cluster/tls-names.ts';
+import type { Holder } from '../cluster/tls-spec.ts';
+import { KINDS, type KubeClient } from '../kube/kube-client.ts';
+import { keyOf } from '../kube/object-key.ts';
+import type { Secret } from '../kube/objects.ts';
+import { kindOf } from '../kube/resource-paths.ts';
+import type { TlsAction } from '../model/actions.ts';
+import { hashOf } from '../objects/hash.ts';
+import { ownedObject } from '../objects/owned-object.ts';
+import { keyPairIn, previousKeyPairIn, textIn } from '../observe/certificates.ts';
+import { AUTHORITY_LIFETIME_MS } from '../policies/renew-certificates.ts';
+import type { ObjectWriter } from './object-writer.ts';
+
+interface Context {
+  readonly cluster: MatrixKVCluster;
+  readonly clock: Clock;
+  readonly kube: KubeClient;
+  readonly writer: ObjectWriter;
+}
+
+interface Contents {
+  readonly holder: Holder | 'ca';
+  readonly pair: KeyPair;
+  readonly more: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+}
+
+type ActionOf<Type> = Extract<TlsAction, { type: Type }>;
+
+/** A certificate is backdated, because the clocks of its verifiers may be behind. */
+const BACKDATE_MS_MAX = 5 * MINUTE_MS;
+
+export async function runTlsAction(action: TlsAction, context: Context): Promise<void> {
+  switch (action.type) {
+    case 'create-authority':
+      return write(await newAuthority(action, context), context);
+    case 'issue-certificate':
+      return write(await newCertificate(action, context), context);
+    case 'copy-certificate':
+      return write(await issuedCertificate(action, context), context);
+    case 'delete-object': {
+      const { object } = action;
+      await context.kube.delete(kindOf(object), keyOf(object), { uid: object.metadata.uid ?? '' });
+      return;
+    }
+    default:
+      return unreachable(action);
+  }
+}
+
+async function newAuthority(
+  action: ActionOf<'create-authority'>,
+  context: Context,
+): Promise<Contents> {
+  const { cluster, clock } = context;
+  const previous = action.keep === undefined ? undefined : await signer(action.keep, context);
+  const pair = await createAuthority({
+    commonName: `${secretName(cluster, 'ca')} ${formatTime(clock.wallNow()).slice(0, 19)}`,
+    ...validity(clock, AUTHORITY_LIFETIME_MS),
+  });
+  return {
+    ...{ holder: 'ca', pair },
+    more: previous
+      ? { [TLS_KEYS.previousCert]: previous.cert, [TLS_KEYS.previousKey]: previous.key }
+      : {},
+    annotations: { [TLS_ANNOTATIONS.generation]: String(action.generation) },
+  };
+}
+
+async function newCertificate(
+  action: ActionOf<'issue-certificate'>,
+  context: Context,
+): Promise<Contents> {
+  const { holder, profile } = action;
+  const { commonName, uri, hosts, durationMs } = profile;
+  const authority = await signer(action.authority, context);
+  const request = { commonName, uris: [uri], hosts, ...validity(context.clock, durationMs) };
+  return {
+    holder,
+    pair: await issueCertificate(authority, request),
+    more: { [TLS_KEYS.ca]: authority.cert },
+    annotations: { [TLS_ANNOTATIONS.profile]: hashOf(profile) },
+  };
+}
+
+async function issuedCertificate(
+  action: ActionOf<'copy-certificate'>,
+  context: Context,
+): Promise<Contents> {
+  const { holder, certificate } = action;
+  const name = issuedSecretName(context.cluster, holder);
+  const secret = await read(name, context);
+  const pair = keyPairIn(secret);
+  if (fingerprintOf(pair) !== certificate) throw new Error(`Secret ${name} has just changed`);
+  return { holder, pair, more: { [TLS_KEYS.ca]: textIn(secret, TLS_KEYS.ca) }, annotations: {} };
+}
+
+async function signer(fingerprint: string, context: Context): Promise<KeyPair> {
+  const name = secretName(context.cluster, 'ca');
+  const secret = await read(name, context);
+  const pairs = [keyPairIn(secret), previousKeyPairIn(secret)];
+  const found = pairs.find((pair) => fingerprintOf(pair) === fingerprint);
+  if (found === undefined) throw new Error(`Secret ${name} has just changed`);
+  return found;
+}
+
+function read(name: string, { kube, cluster }: Context): Promise<Secret | undefined> {
+  return kube.get(KINDS.secret, { namespace: cluster.metadata.namespace, name });
+}
+
+function write({ holder, pair, more, annotations }: Contents, context: Context): Promise<void> {
+  const { cluster, writer } = context;
+  const texts = { [TLS_KEYS.cert]: pair.cert, [TLS_KEYS.key]: pair.key, ...more };
+  const data = Object.fromEntries(
+    Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
+  );
+  const head = { ...KINDS.secret, name: secretName(cluster, holder), annotations };
+  return writer.write(ownedObject(cluster, head, { type: 'kubernetes.io/tls', data }), cluster);
+}
+
+function fingerprintOf({ cert }: KeyPair): string | undefined {
+  return certificatesIn(cert)[0]?.fingerprint256;
+}
+
+function validity(clock: Clock, durationMs: number): Validity {
+  const notBefore = clock.wallNow() - Math.min(BACKDATE_MS_MAX, durationMs / 10);
+  return { notBefore, notAfter: notBefore + durationMs };
+}

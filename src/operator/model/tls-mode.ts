@@ -1,0 +1,74 @@
+// Chooses the TLS mode of the pod templates. Nodes with Off and Require cannot communicate, so no
+// pod or template may have one of them while another has the other. The rule looks only at what
+// exists, so it also holds when the user changes the spec halfway or the operator restarts.
+
+import { COMPONENTS, LABELS } from '../cluster/names.ts';
+import { TLS_MODES, type TlsMode } from '../cluster/tls-spec.ts';
+import type { ObjectMeta } from '../kube/objects.ts';
+import { leafOf, type TlsState } from './tls-state.ts';
+import { newestRevision, setOf, type World } from './world.ts';
+
+export interface TlsBlocker {
+  readonly reason: 'ImageTooOld' | 'IssuerNotReady' | 'IssuingCertificates' | 'WaitingForNodes';
+  readonly message: string;
+}
+
+type Objects = Pick<World, 'cluster' | 'owned' | 'pods'>;
+
+export function modeOf(pod: { readonly metadata?: Pick<ObjectMeta, 'labels'> }): TlsMode {
+  return TLS_MODES.find((mode) => mode === pod.metadata?.labels?.[LABELS.tls]) ?? 'Off';
+}
+
+/** The modes of all pods, and of the templates from which a pod may be created at any time. */
+export function modesInUse(objects: Objects): readonly TlsMode[] {
+  const templates = COMPONENTS.flatMap((of) => setOf(objects, of)?.spec?.template ?? []);
+  const modes = [...templates, ...objects.pods].map(modeOf);
+  return TLS_MODES.filter((mode) => modes.includes(mode));
+}
+
+export function usesTls(objects: Objects): boolean {
+  return modesInUse(objects).some((mode) => mode !== 'Off');
+}
+
+/** The state of a cluster that needs certificates: it uses TLS, or is about to. */
+export function activeTlsOf(world: World): TlsState | undefined {
+  return world.spec.tls !== undefined || usesTls(world) ? world.tls : undefined;
+}
+
+export function wantedMode({ spec }: World): TlsMode {
+  return spec.tls?.mode ?? 'Off';
+}
+
+export function nextMode(world: World): TlsMode {
+  const wanted = wantedMode(world);
+  const inUse = modesInUse(world);
+  if (inUse.every((mode) => mode === wanted)) return wanted;
+  if (enablingBlocker(world) !== undefined) return 'Off';
+  if (wanted === 'Prefer' || inUse.includes(wanted === 'Off' ? 'Require' : 'Off')) return 'Prefer';
+  // Until a StatefulSet has observed its template, it may create a pod from the previous one.
+  const sets = COMPONENTS.flatMap((component) => setOf(world, component) ?? []);
+  const isSettled = sets.every((set) => newestRevision(set) !== undefined);
+  return isSettled || inUse.includes(wanted) ? wanted : 'Prefer';
+}
+
+/** Why the first pod cannot get TLS yet. It would not start, and so would cost a replica. */
+export function enablingBlocker(world: World): TlsBlocker | undefined {
+  const { spec, tls, pods, now } = world;
+  if (spec.tls === undefined || tls === undefined || usesTls(world)) return undefined;
+  const names = pods.map(({ metadata }) => metadata.name);
+  const old = names.find((name) => tls.reports.get(name)?.supportsAuth === false);
+  if (old !== undefined) {
+    const message = `pod ${old} runs a version that does not support spec.tls: raise spec.version`;
+    return { reason: 'ImageTooOld', message };
+  }
+  const isValid = (holder: 'node' | 'operator'): boolean =>
+    (leafOf(tls, holder)?.notAfter ?? 0) > now;
+  if (tls.trusted.length === 0 || !isValid('node') || !isValid('operator')) {
+    return tls.issuerProblem === ''
+      ? { reason: 'IssuingCertificates', message: 'the certificates are being issued' }
+      : { reason: 'IssuerNotReady', message: tls.issuerProblem };
+  }
+  const silent = names.find((name) => !tls.reports.has(name));
+  if (silent === undefined) return undefined;
+  return { reason: 'WaitingForNodes', message: `TLS will be enabled once pod ${silent} responds` };
+}

@@ -1,0 +1,73 @@
+// What a reconcile observed about a cluster's certificates. It contains no private key.
+
+import type { Authority, Chain } from '../../tls/chain.ts';
+import type { Holder, TlsSpec } from '../cluster/tls-spec.ts';
+import type { NodeReport } from '../database/database-view.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import type { AccountKeys, TlsOptions } from '../objects/tls-objects.ts';
+
+export interface TlsState {
+  /** `spec.tls`, or its last value if the user has removed it. */
+  readonly spec: TlsSpec;
+  readonly options: TlsOptions;
+  /** The contents of ca.crt in the trust ConfigMap. Empty if it is missing or corrupt. */
+  readonly trusted: readonly Authority[];
+  /** The authorities whose keys the operator has. Undefined if the Secret is missing or invalid. */
+  readonly own: OwnAuthorities | undefined;
+  /** The valid certificates in the Secrets that pods and clients use. */
+  readonly published: Leaves;
+  /** The valid certificates in the Secrets that cert-manager writes. */
+  readonly issued: Leaves;
+  /** Why cert-manager has not issued all certificates, or '' if it has or is not in use. */
+  readonly issuerProblem: string;
+  /** The Secrets that exist, without their data. */
+  readonly secrets: readonly KubeObject[];
+  /** By pod. Nodes are asked only before TLS is enabled and while an authority is replaced. */
+  readonly reports: ReadonlyMap<string, NodeReport>;
+  /** The newest keys that are known: from the API server, or else from the trust ConfigMap. */
+  readonly accounts: AccountKeys | undefined;
+  /** Why the API server did not provide the keys, or '' if it did. */
+  readonly accountsProblem: string;
+  /** Whether the CRD exists, and the operator may use it. */
+  readonly hasCertManager: boolean;
+  readonly hasPodMonitors: boolean;
+}
+
+export interface OwnAuthorities {
+  readonly current: Authority;
+  /** Renews certificates until they can switch to the current one. */
+  readonly previous: Authority | undefined;
+  readonly generation: number;
+}
+
+/** A valid certificate with the URI of its holder. It may have expired. */
+export interface Leaf extends Omit<Chain, 'uris'> {
+  /** Set only if the operator has issued it. */
+  readonly profileHash: string | undefined;
+}
+
+export type Leaves = Readonly<Record<Holder, Leaf | undefined>>;
+
+export function includesAuthority(authorities: readonly Authority[], wanted: Authority): boolean {
+  return authorities.some(({ fingerprint }) => fingerprint === wanted.fingerprint);
+}
+
+/**
+ * The holder's certificate, unless the trust ConfigMap lacks its authority. A lost ConfigMap is
+ * rebuilt from the certificates, so it invalidates none.
+ */
+export function leafOf({ published, trusted }: TlsState, holder: Holder): Leaf | undefined {
+  const leaf = published[holder];
+  return leaf && (trusted.length === 0 || includesAuthority(trusted, leaf.authority))
+    ? leaf
+    : undefined;
+}
+
+export function isDueForRenewal({ notBefore, notAfter }: Leaf, now: number): boolean {
+  return notAfter - now < (notAfter - notBefore) / 3;
+}
+
+/** Half of the time for its renewal has passed. */
+export function isExpiring({ notBefore, notAfter }: Leaf, now: number): boolean {
+  return notAfter - now < (notAfter - notBefore) / 6;
+}

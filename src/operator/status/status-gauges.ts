@@ -1,0 +1,56 @@
+// Exports the conditions and certificate expiries of all clusters as gauges for alerting, and
+// removes the gauges that a status no longer has.
+
+import { parseTime } from '../../kernel/clock.ts';
+import type { ProgramObserver } from '../../telemetry/program-observer.ts';
+import type { ClusterStatus } from '../cluster/custom-resource.ts';
+import type { ObjectKey } from '../kube/kube-client.ts';
+import { formatKey } from '../kube/object-key.ts';
+import { CERTIFICATE_EXPIRY, CLUSTER_CONDITION } from '../metrics.ts';
+
+const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
+
+interface Gauge {
+  readonly metric: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+export class StatusGauges {
+  readonly #program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>;
+  readonly #exported = new Map<string, readonly Gauge[]>();
+
+  constructor(program: Pick<ProgramObserver, 'observer' | 'forgetGauge'>) {
+    this.#program = program;
+  }
+
+  /** An undefined status means that the cluster was deleted. */
+  update(key: ObjectKey, status: ClusterStatus | undefined): void {
+    const { observer, forgetGauge } = this.#program;
+    const id = formatKey(key);
+    for (const { metric, labels } of this.#exported.get(id) ?? []) forgetGauge(metric, labels);
+    this.#exported.delete(id);
+    if (status === undefined) return;
+    const gauges = gaugesOf(key, status);
+    for (const { metric, labels, value } of gauges) observer.metrics.gauge(metric, value, labels);
+    this.#exported.set(id, gauges);
+  }
+}
+
+function gaugesOf({ namespace = '', name }: ObjectKey, status: ClusterStatus): readonly Gauge[] {
+  const { conditions = [], tls } = status;
+  const gauges: Gauge[] = conditions.map(({ type, status: value }) => ({
+    metric: CLUSTER_CONDITION,
+    labels: { namespace, name, type },
+    value: VALUES[value],
+  }));
+  const inUse = tls?.authorities.filter(({ unusedSince }) => unusedSince === undefined) ?? [];
+  const [authority] = inUse.map(({ expiresAt }) => expiresAt).sort();
+  for (const [certificate, expiresAt] of Object.entries({ leaf: tls?.expiresAt, authority })) {
+    const expiry = parseTime(expiresAt ?? '');
+    if (expiry === undefined) continue;
+    const labels = { namespace, name, certificate };
+    gauges.push({ metric: CERTIFICATE_EXPIRY, labels, value: expiry / 1000 });
+  }
+  return gauges;
+}
