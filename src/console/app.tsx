@@ -1,104 +1,90 @@
-// The frame around all pages. It polls the cluster, so the charts keep their history across pages.
+// Shows the sign-in form or the pages. All loaded data and all polling belong to the pages, so both
+// end when the form appears. Only the editor's draft outlives them.
 
-import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { EVENTS, SHARDS, TOPOLOGY, TRAFFIC } from './api/cluster-api.ts';
-import { NodePage, NodesPage } from './cluster/node-pages.tsx';
-import { ShardPage, ShardsPage } from './cluster/shard-pages.tsx';
-import { HealthBanner, useHealth } from './health-banner.tsx';
-import { KeysPage } from './keys/keys-page.tsx';
-import { OverviewPage } from './overview/overview-page.tsx';
-import { Empty, PageHeader, Pending, Status } from './ui/elements.tsx';
-import { usePoll, useTheme } from './ui/hooks.ts';
-import { Icon } from './ui/icon.tsx';
-import { type Route, useRoute } from './ui/route.ts';
-import { SessionContext, useSession } from './ui/session.ts';
-
-const SECTIONS = new Map([
-  ['', 'Overview'],
-  ['nodes', 'Nodes'],
-  ['shards', 'Shards'],
-  ['keys', 'Keys'],
-]);
-const TOAST_MS = 6_000;
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { ACCESS } from './api/auth-api.ts';
+import { onRejection } from './api/request.ts';
+import { forgetToken, storedToken } from './api/token.ts';
+import { Pages } from './pages.tsx';
+import { SignIn } from './sign-in.tsx';
+import { TopBar } from './top-bar.tsx';
+import { Button, PageHeader, Pending } from './ui/elements.tsx';
+import { type ThemeSwitch, usePoll, useTheme } from './ui/hooks.ts';
+import type { Edit } from './ui/session.ts';
 
 export function App() {
-  const route = useRoute();
-  const [theme, toggleTheme] = useTheme();
-  const [topology, shards] = [usePoll(TOPOLOGY), usePoll(SHARDS)];
-  const [traffic, events] = [usePoll(TRAFFIC), usePoll(EVENTS)];
-  const [toast, setToast] = useState<{ message: string }>();
-  useEffect(() => {
-    const timer = setTimeout(() => setToast(undefined), TOAST_MS);
-    return () => clearTimeout(timer);
-  }, [toast]);
-  const report = (message: string): void => {
-    setToast({ message });
-    for (const live of [topology, shards, events]) live.refresh();
+  const themeSwitch = useTheme();
+  const [form, setForm] = useState<{ reason?: string }>();
+  const [edit, setEdit] = useState<OwnedEdit>();
+  useLayoutEffect(
+    () =>
+      onRejection((reason) => {
+        forgetToken();
+        setForm((shown) => shown ?? { reason });
+      }),
+    [],
+  );
+  const signOut = (): void => {
+    forgetToken();
+    setEdit(undefined);
+    setForm({});
+    // The fragment can name a key.
+    history.replaceState(null, '', location.pathname);
   };
-  const main = useRef<HTMLElement>(null);
-  const page = `${route.section}/${route.id}`;
-  const shownPage = useRef(page);
-  useLayoutEffect(() => {
-    document.title = `${SECTIONS.get(route.section) ?? 'Not found'} · MatrixKV`;
-    if (shownPage.current === page) return;
-    shownPage.current = page;
-    // The browser does neither of these for a change of the fragment.
-    main.current?.focus({ preventScroll: true });
-    scrollTo(0, 0);
-  }, [page]);
+  if (form === undefined) return <SignedIn {...{ themeSwitch, edit, setEdit, signOut }} />;
   return (
-    <SessionContext.Provider value={{ topology, shards, traffic, events, theme, report }}>
-      <TopBar section={route.section} onToggleTheme={toggleTheme} />
-      <main ref={main} tabIndex={-1}>
-        {(route.section === '' || topology.error) && <HealthBanner />}
-        <Page key={page} route={route} />
+    <>
+      <TopBar themeSwitch={themeSwitch} />
+      <main>
+        <SignIn
+          reason={form.reason}
+          hasDraft={edit?.draft !== undefined}
+          onSignedIn={() => setForm(undefined)}
+        />
       </main>
-      <output class="toast">{toast?.message}</output>
-    </SessionContext.Provider>
+    </>
   );
 }
 
-function TopBar({ section, onToggleTheme }: { section: string; onToggleTheme: () => void }) {
-  const { topology, theme } = useSession();
-  const health = useHealth();
-  const other = theme === 'dark' ? 'light' : 'dark';
-  return (
-    <header class="top-bar">
-      <div class="brand">
-        <img src="icon.svg" alt="" width="22" height="22" />
-        <strong>MatrixKV</strong>
-        <span title="Cluster id">{topology.data?.cluster.clusterId}</span>
-      </div>
-      <nav aria-label="Sections">
-        {[...SECTIONS].map(([path, title]) => (
-          <a key={path} href={`#/${path}`} aria-current={path === section && 'page'}>
-            {title}
-          </a>
-        ))}
-      </nav>
-      <Status {...health} />
-      <button type="button" aria-label={`Switch to the ${other} theme`} onClick={onToggleTheme}>
-        <Icon name={other} />
-      </button>
-    </header>
-  );
+/** `owner` is undefined if the editor was opened while authentication was off. */
+type OwnedEdit = Edit & { readonly owner: string | undefined };
+
+interface SignedInProps {
+  readonly themeSwitch: ThemeSwitch;
+  readonly edit: OwnedEdit | undefined;
+  readonly setEdit: (edit: OwnedEdit | undefined) => void;
+  readonly signOut: () => void;
 }
 
-function Page({ route: { section, id, query } }: { route: Route }) {
-  const { data: topology, error } = useSession().topology;
-  const title = SECTIONS.get(section);
-  if (section === '') return <OverviewPage />;
-  if (section === 'keys') return <KeysPage query={query} />;
-  if (title === undefined || topology === undefined) {
+function SignedIn({ themeSwitch, edit, setEdit, signOut }: SignedInProps) {
+  const { data: access, error } = usePoll(ACCESS);
+  const owner = access?.user?.name;
+  const isForeign = owner !== undefined && (edit?.owner ?? owner) !== owner;
+  useLayoutEffect(() => {
+    if (isForeign) setEdit(undefined);
+  }, [isForeign]);
+  if (access === undefined) {
     return (
       <>
-        <PageHeader title={title ?? 'Not found'} />
-        {title ? <Pending error={error} /> : <Empty title="The console has no such page" />}
+        <TopBar themeSwitch={themeSwitch} />
+        <main>
+          {error && (
+            <PageHeader title="Cannot load the console">
+              {storedToken() && <Button onClick={signOut}>Sign out</Button>}
+            </PageHeader>
+          )}
+          <Pending error={error} />
+        </main>
       </>
     );
   }
-  if (section === 'nodes') {
-    return id === '' ? <NodesPage topology={topology} /> : <NodePage id={id} topology={topology} />;
-  }
-  return id === '' ? <ShardsPage topology={topology} /> : <ShardPage id={id} topology={topology} />;
+  return (
+    <Pages
+      // Discards the cluster's data when the user loses the permission to see it.
+      key={access.canMonitor}
+      {...{ access, themeSwitch, signOut }}
+      edit={isForeign ? undefined : edit}
+      setEdit={(next) => setEdit(next && { ...next, owner })}
+    />
+  );
 }

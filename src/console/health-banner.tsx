@@ -4,6 +4,7 @@ import { hasCode } from './api/request.ts';
 import { formatClock } from './model/format.ts';
 import { type Health, healthOf, unknownHealth } from './model/health.ts';
 import { recentErrorShare } from './model/traffic.ts';
+import { Notice } from './ui/elements.tsx';
 import { Icon } from './ui/icon.tsx';
 import { useSession } from './ui/session.ts';
 
@@ -24,20 +25,27 @@ export function useHealth(): Health {
   return healthOf(data, { timeMs: updatedAtMs, errorShare });
 }
 
-export function HealthBanner() {
+export function HealthBanner({ warnings }: { warnings: readonly string[] }) {
   const { tone, verdict, causes } = useHealth();
   const { isStale, updatedAtMs } = useSession().topology;
   return (
-    <div class={`health ${tone}`}>
-      <Icon name={tone} />
-      <p role="status">
-        <strong>{verdict}:</strong> {causes}.
-      </p>
-      {updatedAtMs !== undefined && (
-        <small>
-          {isStale ? 'Stale data from' : 'Updated'} {formatClock(updatedAtMs)}
-        </small>
-      )}
-    </div>
+    <>
+      <div class={`health ${tone}`}>
+        <Icon name={tone} />
+        <p role="status">
+          <strong>{verdict}:</strong> {causes}.
+        </p>
+        {updatedAtMs !== undefined && (
+          <small>
+            {isStale ? 'Stale data from' : 'Updated'} {formatClock(updatedAtMs)}
+          </small>
+        )}
+      </div>
+      {warnings.map((warning) => (
+        <Notice key={warning} tone="warning">
+          {warning}
+        </Notice>
+      ))}
+    </>
   );
 }

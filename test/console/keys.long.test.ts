@@ -121,7 +121,7 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
       await click(page, 'Delete');
       await confirm(page, { button: 'Delete', result: 'The key was deleted' });
       assert.equal(await stored(key), undefined, name);
-      await untilText(page, 'The key does not exist');
+      await untilText(page.locator(':focus'), 'The key does not exist');
     }
   });
 
@@ -188,6 +188,22 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     await assertAccessible(page);
     await confirm(page, { ...SAVED, button: `Overwrite version ${version}` });
     assert.equal(String(await stored('greeting')), 'mine');
+  });
+
+  test('closes the editor on Back, unless it holds a draft', async () => {
+    await follow(page, 'Nodes');
+    await follow(page, 'Keys');
+    await click(page, 'New key');
+    await page.goBack();
+    await page.locator('dialog').waitFor({ state: 'detached' });
+    await follow(page, 'Keys');
+    await click(page, 'New key');
+    await page.getByRole('textbox', { name: 'Key' }).fill('kept');
+    await editor().fill('unsaved');
+    await page.goBack();
+    await untilText(page, 'Disk used');
+    await confirm(page, SAVED);
+    await untilText(card(page, 'Value'), 'unsaved');
   });
 
   test('neither deletes a changed key nor creates an existing one', async () => {

@@ -1,5 +1,7 @@
 // Calls the HTTP API of the node that served the console.
 
+import { IS_ENCRYPTED, storedToken } from './token.ts';
+
 export class ApiError extends Error {
   /** The API's error code, or `UNREACHABLE` if no response came from the node. */
   readonly code: string;
@@ -17,21 +19,28 @@ interface Call {
   readonly method?: 'GET' | 'POST' | 'DELETE';
   readonly body?: unknown;
   readonly timeoutMs?: number;
+  /** Replaces the stored token. */
+  readonly token?: string;
 }
 
 /** The time for the transfer, on top of the time that the node may take. */
 const TRANSFER_MS = 4_000;
+const REJECTION_EVENT = 'matrixkv-rejection';
 
 /** `path` follows `/v1/`. The URL is relative, because a proxy may add a path prefix. */
 export async function request<T>(path: string, call: Call = {}): Promise<T> {
-  const { method = 'GET', body, timeoutMs = 10_000 } = call;
+  const { method = 'GET', body, timeoutMs = 10_000, token = storedToken() } = call;
   const isWrite = method !== 'GET';
   let status: number | undefined;
   let failure: { error?: string; code?: string; outcome?: string } | null = null;
   try {
     const response = await fetch(`../v1/${path}`, {
       method,
-      headers: { 'content-type': 'application/json', 'x-timeout-ms': String(timeoutMs) },
+      headers: {
+        'content-type': 'application/json',
+        'x-timeout-ms': String(timeoutMs),
+        ...(IS_ENCRYPTED && token !== undefined && { authorization: `Bearer ${token}` }),
+      },
       body: body === undefined ? null : JSON.stringify(body),
       cache: 'no-store',
       signal: AbortSignal.timeout(timeoutMs + TRANSFER_MS),
@@ -43,11 +52,24 @@ export async function request<T>(path: string, call: Call = {}): Promise<T> {
     // The connection failed, or a proxy responded in place of the node. Both are reported below.
   }
   if (typeof failure?.error === 'string' && typeof failure.code === 'string') {
+    // A late response to a previous token must not end the current session.
+    if (failure.code === 'UNAUTHENTICATED' && token === storedToken()) {
+      dispatchEvent(new CustomEvent(REJECTION_EVENT, { detail: failure.error }));
+    }
     const isOutcomeUnknown = isWrite && failure.outcome !== 'not-applied';
     throw new ApiError(failure.error, { code: failure.code, isOutcomeUnknown });
   }
   const message = status ? `A proxy responded with status ${status}` : 'The node does not respond';
   throw new ApiError(message, { code: 'UNREACHABLE', isOutcomeUnknown: isWrite });
+}
+
+/** Calls `listener` when the node rejects the credentials. Returns a function that removes it. */
+export function onRejection(listener: (reason: string) => void): () => void {
+  const handle = (event: Event): void => {
+    if (event instanceof CustomEvent) listener(event.detail);
+  };
+  addEventListener(REJECTION_EVENT, handle);
+  return () => removeEventListener(REJECTION_EVENT, handle);
 }
 
 export function hasCode(error: unknown, code: string): boolean {

@@ -68,7 +68,9 @@ export function NodePage({ id, topology }: { id: string; topology: Topology }) {
   return (
     <>
       <PageHeader title={node.name} status={<NodeStatus node={node} />}>
-        {store && store.state !== 'removed' && <DrainAction store={store} />}
+        {session.access.canAdminister && store && store.state !== 'removed' && (
+          <DrainAction store={store} />
+        )}
       </PageHeader>
       {store?.blockedBy && <Notice tone="info">The drain is waiting: {store.blockedBy}</Notice>}
       <div class="detail">

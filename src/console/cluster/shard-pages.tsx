@@ -28,6 +28,7 @@ const ROLES = { leader: 'Leader', follower: 'Follower', learner: 'Learner' };
 
 export function ShardsPage({ topology }: { topology: Topology }) {
   const { data, error, isStale } = useSession().shards;
+  const { canAdminister } = useSession().access;
   const [search, setSearch] = useState('');
   const [view, setView] = useState<'All' | 'Not healthy'>('All');
   const found = useMemo(() => findShards(data?.shards ?? [], search), [data, search]);
@@ -46,9 +47,7 @@ export function ShardsPage({ topology }: { topology: Topology }) {
   );
   return (
     <>
-      <PageHeader title="Shards">
-        <SplitAction />
-      </PageHeader>
+      <PageHeader title="Shards">{canAdminister && <SplitAction />}</PageHeader>
       <Card
         title={data ? countOf(shards.length, 'shard') : 'Shards'}
         aside={filters}
@@ -62,6 +61,7 @@ export function ShardsPage({ topology }: { topology: Topology }) {
 
 export function ShardPage({ id, topology }: { id: string; topology: Topology }) {
   const { data, error, isStale } = useSession().shards;
+  const { canAdminister } = useSession().access;
   const shard = data?.shards.find((candidate) => String(candidate.id) === id);
   if (shard === undefined) {
     return (
@@ -95,8 +95,8 @@ export function ShardPage({ id, topology }: { id: string; topology: Topology }) 
   return (
     <>
       <PageHeader title={`Shard ${id}`} status={<LiveStatus {...stateOf(shard, topology)} />}>
-        <TransferAction shard={shard} topology={topology} />
-        <SplitAction shard={shard} />
+        {canAdminister && <TransferAction shard={shard} topology={topology} />}
+        {canAdminister && <SplitAction shard={shard} />}
       </PageHeader>
       <div class="detail shard">
         <Card title="Details" isStale={isStale}>

@@ -1,54 +1,60 @@
 // One key with its value, and the actions on it.
 
-import { useCallback, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { deleteKey, type Entry, readKey } from '../api/keys-api.ts';
 import { hasCode } from '../api/request.ts';
-import { parseKey } from '../model/key-notation.ts';
+import { covers } from '../model/access.ts';
+import { formatKey, parseKey } from '../model/key-notation.ts';
 import { holdsKey } from '../model/shards.ts';
 import { ActionDialog } from '../ui/action-dialog.tsx';
 import { Button, Card, Empty, KeyText, Pending } from '../ui/elements.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';
-import { KeyEditor } from './key-editor.tsx';
 import { ValueView } from './value-view.tsx';
 
-interface KeyDetailProps {
-  /** The key in its notation. */
-  readonly name: string;
-  /** Changes when the key must be read again. */
-  readonly revision: number;
-  readonly onChange: () => void;
-}
-
-export function KeyDetail({ name, revision, onChange }: KeyDetailProps) {
-  const {
-    data: entry,
-    error,
-    isDone,
-  } = useLoad(useCallback(async () => await readKey(parseKey(name)), [name, revision]));
-  // A dialog keeps the version that the user saw when opening it.
-  const [dialog, setDialog] = useState<{ action: 'edit' | 'delete'; entry: Entry }>();
+/** `name` is the key in its notation. */
+export function KeyDetail({ name }: { name: string }) {
+  const { access, keysRevision, reloadKeys, setEdit } = useSession();
+  const load = useCallback(async () => {
+    const key = parseKey(name);
+    if (!covers(access.readable, key)) throw new Error('You have no permission to read this key');
+    return await readKey(key);
+  }, [name, keysRevision, access]);
+  const { data: entry, error, isDone } = useLoad(load);
+  // The dialog keeps the version that the user saw when opening it.
+  const [deleting, setDeleting] = useState<Entry>();
   // On a narrow screen, the value is above the list.
   useLayoutEffect(() => scrollTo(0, 0), []);
   const close = (): void => {
-    setDialog(undefined);
-    onChange();
+    setDeleting(undefined);
+    reloadKeys();
   };
-  const actions = entry && (
+  const actions = entry && covers(access.writable, entry.key) && (
     <>
-      <Button onClick={() => setDialog({ action: 'edit', entry })}>Edit</Button>
-      <Button onClick={() => setDialog({ action: 'delete', entry })}>Delete</Button>
+      <Button onClick={() => setEdit({ entry, name: formatKey(entry.key) })}>Edit</Button>
+      <Button onClick={() => setDeleting(entry)}>Delete</Button>
     </>
   );
   return (
     <Card title="Value" class="key-detail" aside={actions}>
       {entry && <KeyHeading entry={entry} />}
       {entry && <ValueView value={entry.value} label={`Version ${entry.version}`} />}
-      {!entry &&
-        (isDone && !error ? <Empty title="The key does not exist" /> : <Pending error={error} />)}
-      {dialog?.action === 'edit' && <KeyEditor entry={dialog.entry} onClose={close} />}
-      {dialog?.action === 'delete' && <DeleteDialog entry={dialog.entry} onClose={close} />}
+      {!entry && (isDone && !error ? <MissingKey /> : <Pending error={error} />)}
+      {deleting && <DeleteDialog entry={deleting} onClose={close} />}
     </Card>
+  );
+}
+
+/** Takes the focus if nothing has it, as happens when a delete removes the focused button. */
+function MissingKey() {
+  const message = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (document.activeElement === document.body) message.current?.focus();
+  }, []);
+  return (
+    <div ref={message} tabIndex={-1}>
+      <Empty title="The key does not exist" />
+    </div>
   );
 }
 

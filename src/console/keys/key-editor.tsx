@@ -1,29 +1,39 @@
 // Creates or edits a key with compare-and-set. After a conflict, the dialog keeps the draft and
 // shows the stored value, and the next attempt is conditional on the version that it shows.
 
-import { useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { type Entry, putKey, readKey } from '../api/keys-api.ts';
 import { hasCode } from '../api/request.ts';
+import { covers } from '../model/access.ts';
 import { type Bytes, toLatin1 } from '../model/bytes.ts';
 import { bytesOfDraft, type Draft, draftOf, hexDraftOf } from '../model/draft.ts';
 import { formatKey, parseKey } from '../model/key-notation.ts';
 import { asError } from '../model/poller.ts';
 import { ActionDialog } from '../ui/action-dialog.tsx';
 import { Choice, KeyInput, KeyText, Notice } from '../ui/elements.tsx';
+import { keysLink } from '../ui/route.ts';
+import { type Edit, useSession } from '../ui/session.ts';
 import { ValueView } from './value-view.tsx';
 
-interface KeyEditorProps {
-  /** Undefined for a new key, whose name starts as `prefix`. */
-  readonly entry?: Entry;
-  readonly prefix?: string;
-  readonly onSaved?: (key: Bytes) => void;
-  readonly onClose: () => void;
-}
-
-export function KeyEditor({ entry, prefix = '', onSaved, onClose }: KeyEditorProps) {
-  const initial = useMemo(() => draftOf(entry?.value ?? new Uint8Array()), [entry]);
-  const [draft, setDraft] = useState(initial);
-  const [name, setName] = useState(entry ? formatKey(entry.key) : prefix);
+export function KeyEditor({ edit }: { edit: Edit }) {
+  const { access, setEdit, reloadKeys } = useSession();
+  const initial = useMemo(() => draftOf(edit.entry?.value ?? new Uint8Array()), [edit.entry]);
+  const { entry, name, prefix = '', draft = initial } = edit;
+  const isDirty = draft.text !== initial.text;
+  const close = (): void => {
+    setEdit(undefined);
+    reloadKeys();
+  };
+  // The browser's Back button closes the editor, unless that would discard a draft.
+  useLayoutEffect(() => {
+    if (!isDirty) addEventListener('hashchange', close);
+    return () => removeEventListener('hashchange', close);
+  });
+  const show = (key: Bytes): void => {
+    if (entry || !covers(access.readable, key)) return;
+    const saved = formatKey(key);
+    location.hash = keysLink({ prefix: saved.startsWith(prefix) ? prefix : '', key: saved });
+  };
   const [found, setFound] = useState<{ name: string; stored: Entry | undefined }>();
   const conflict = found?.name === name ? found : undefined;
   const save = async (): Promise<string> => {
@@ -32,15 +42,18 @@ export function KeyEditor({ entry, prefix = '', onSaved, onClose }: KeyEditorPro
     const version = (conflict ? conflict.stored : entry)?.version ?? 0;
     try {
       const written = await putKey({ key, value, version });
-      onSaved?.(key);
+      show(key);
       return `Saved as version ${written}`;
     } catch (error) {
       if (!hasCode(error, 'PRECONDITION_FAILED')) throw error;
     }
+    if (!covers(access.readable, key)) {
+      throw new Error('The key already exists, and you have no permission to read it');
+    }
     const stored = await readKey(key);
     // An earlier attempt with an unknown outcome may have written this value.
     if (stored !== undefined && toLatin1(stored.value) === toLatin1(value)) {
-      onSaved?.(key);
+      show(key);
       return `Version ${stored.version} already has this value`;
     }
     setFound({ name, stored });
@@ -53,20 +66,24 @@ export function KeyEditor({ entry, prefix = '', onSaved, onClose }: KeyEditorPro
       title={entry ? 'Edit value' : 'New key'}
       confirm={conflict && !conflict.stored ? 'Create again' : confirm}
       kind={conflict ? 'danger' : 'primary'}
-      isDirty={draft.text !== initial.text}
+      isDirty={isDirty}
       run={save}
-      onClose={onClose}
+      onClose={close}
     >
       {entry ? (
         <KeyText bytes={entry.key} />
       ) : (
         <>
           <label htmlFor="new-key">Key</label>
-          <KeyInput id="new-key" value={name} onInput={setName} />
+          <KeyInput
+            id="new-key"
+            value={name}
+            onInput={(text) => setEdit({ ...edit, name: text })}
+          />
           <small>Type \xFF for any byte, and \\ for a backslash.</small>
         </>
       )}
-      <DraftField draft={draft} onChange={setDraft} />
+      <DraftField draft={draft} onChange={(next) => setEdit({ ...edit, draft: next })} />
       {conflict?.stored && (
         <ValueView
           value={conflict.stored.value}

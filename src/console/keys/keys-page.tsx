@@ -2,54 +2,59 @@
 
 import { useCallback, useLayoutEffect, useState } from 'preact/hooks';
 import { listKeys } from '../api/keys-api.ts';
+import { covers } from '../model/access.ts';
 import type { Bytes } from '../model/bytes.ts';
 import { formatKey, parseKey } from '../model/key-notation.ts';
 import { Button, Card, Empty, KeyInput, KeyText, PageHeader, Pending } from '../ui/elements.tsx';
 import { useLoad } from '../ui/hooks.ts';
 import { keysLink } from '../ui/route.ts';
+import { useSession } from '../ui/session.ts';
 import { Pager } from '../ui/table.tsx';
 import { KeyDetail } from './key-detail.tsx';
-import { KeyEditor } from './key-editor.tsx';
 
 export function KeysPage({ query }: { query: URLSearchParams }) {
-  const [prefix, selected] = [query.get('prefix') ?? '', query.get('key') ?? ''];
-  const [revision, setRevision] = useState(0);
-  const [isCreating, setCreating] = useState(false);
-  const reload = (): void => setRevision((last) => last + 1);
-  const show = (key: Bytes): void => {
-    const name = formatKey(key);
-    location.hash = keysLink({ prefix: name.startsWith(prefix) ? prefix : '', key: name });
-    reload();
-  };
+  const { access, reloadKeys, setEdit } = useSession();
+  const [readable, writable] = [access.readable.map(formatKey), access.writable.map(formatKey)];
+  const selected = query.get('key') ?? '';
+  const prefix =
+    query.get('prefix') || (readable.find((own) => selected.startsWith(own)) ?? readable[0] ?? '');
+  const name = writable.some((own) => prefix.startsWith(own)) ? prefix : writable[0];
   return (
     <>
       <PageHeader title="Keys">
-        <Button onClick={reload}>Refresh</Button>
-        <Button kind="primary" onClick={() => setCreating(true)}>
-          New key
-        </Button>
+        <Button onClick={reloadKeys}>Refresh</Button>
+        {name !== undefined && (
+          <Button kind="primary" onClick={() => setEdit({ name, prefix })}>
+            New key
+          </Button>
+        )}
       </PageHeader>
+      {readable[0] && (
+        <nav class="prefixes" aria-label="Readable prefixes">
+          <span class="muted">You can read</span>
+          {access.readable.map((own) => (
+            <a key={formatKey(own)} href={keysLink({ prefix: formatKey(own) })}>
+              <KeyText bytes={own} />
+            </a>
+          ))}
+        </nav>
+      )}
       <div class="keys">
         <Card
           title="Browse"
           class="key-list"
-          aside={<PrefixForm prefix={prefix} onSubmit={reload} />}
+          aside={<PrefixForm prefix={prefix} onSubmit={reloadKeys} />}
         >
-          <KeyList key={prefix} prefix={prefix} selected={selected} revision={revision} />
+          <KeyList key={prefix} prefix={prefix} selected={selected} />
         </Card>
         {selected === '' ? (
           <Card title="Value" class="unselected">
-            <Empty title="No key is selected">
-              Select a key to view, edit or delete its value.
-            </Empty>
+            <Empty title="No key is selected">Select a key to see its value.</Empty>
           </Card>
         ) : (
-          <KeyDetail key={selected} name={selected} revision={revision} onChange={reload} />
+          <KeyDetail key={selected} name={selected} />
         )}
       </div>
-      {isCreating && (
-        <KeyEditor prefix={prefix} onSaved={show} onClose={() => setCreating(false)} />
-      )}
     </>
   );
 }
@@ -70,24 +75,16 @@ function PrefixForm({ prefix, onSubmit }: { prefix: string; onSubmit: () => void
   );
 }
 
-function KeyList({
-  prefix,
-  selected,
-  revision,
-}: {
-  prefix: string;
-  selected: string;
-  revision: number;
-}) {
+function KeyList({ prefix, selected }: { prefix: string; selected: string }) {
+  const { access, keysRevision } = useSession();
   // The first keys of the pages after the first, up to the current one.
   const [starts, setStarts] = useState<readonly Bytes[]>([]);
-  const { data, error, isDone } = useLoad(
-    useCallback(
-      async () =>
-        await listKeys({ prefix: parseKey(prefix), start: starts.at(-1) ?? new Uint8Array() }),
-      [prefix, starts, revision],
-    ),
-  );
+  const load = useCallback(async () => {
+    const range = { prefix: parseKey(prefix), start: starts.at(-1) ?? new Uint8Array() };
+    if (covers(access.readable, range.prefix)) return await listKeys(range);
+    throw new Error(`You have no permission to read ${prefix === '' ? 'keys' : 'this prefix'}`);
+  }, [prefix, starts, keysRevision, access]);
+  const { data, error, isDone } = useLoad(load);
   const next = data?.next;
   const items = data?.keys.map(({ key, version }) => {
     const name = formatKey(key);
@@ -105,7 +102,7 @@ function KeyList({
       {items === undefined && <Pending error={error} />}
       {items?.length === 0 && (
         <Empty title="No keys">
-          {prefix === '' ? 'Write one with New key.' : 'No key starts with this prefix.'}
+          {prefix === '' ? 'The cluster is empty.' : 'No key starts with this prefix.'}
         </Empty>
       )}
       {items !== undefined && items.length > 0 && <ul key={starts.length}>{items}</ul>}

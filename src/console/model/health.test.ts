@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sampleTopology } from '../testing/samples.ts';
-import { healthOf } from './health.ts';
+import { healthOf, securityWarnings } from './health.ts';
 
 const member = { name: 'prophet-0', address: '', state: 'voter' } as const;
 const down = { state: 'down' } as const;
@@ -54,4 +54,21 @@ test('healthOf() gives the shards time to report to a new leader of Prophet', ()
   const topology = { ...sampleTopology({ cluster: { shardsWithoutLeader: 1 } }), electedAtMs: 0 };
   const tones = [2_999, 3_000].map((timeMs) => healthOf(topology, { timeMs, errorShare: 0 }).tone);
   assert.deepEqual(tones, ['neutral', 'critical']);
+});
+
+test('securityWarnings() is silent about nodes on loopback and about other checks', () => {
+  const nodes = [{ name: 'node1', authEnabled: false, isUnprotected: false }];
+  const checks = [{ name: 'tls' }, { name: 'disk', warning: 'the disk is crowded' }];
+  assert.deepEqual(securityWarnings(nodes, { checks }), []);
+});
+
+test('securityWarnings() keeps the auth check of a node that has authentication', () => {
+  const nodes = [
+    { name: 'node1', authEnabled: true, isUnprotected: false },
+    { name: 'node2', authEnabled: false, isUnprotected: true },
+  ];
+  const checks = [{ name: 'auth', warning: 'the policy is stale' }];
+  const [cluster = '', ...own] = securityWarnings(nodes, { auth: { enabled: true }, checks });
+  assert.match(cluster, /^node2 is running without authentication/);
+  assert.deepEqual(own, ["This node's auth check warns: the policy is stale"]);
 });

@@ -1,8 +1,9 @@
-// States the health of the cluster in one sentence.
+// States the health of the cluster in one sentence, and words its security warnings.
 
 import { rejectsWrites } from '../../kernel/disk-level.ts';
 import { countOf, formatList } from './format.ts';
 import { type ClusterNode, isOffline, type Topology } from './nodes.ts';
+import type { AuthStatus, NodeHealth } from './responses.ts';
 
 /** `info` is planned work, and `neutral` means that the state is not known. */
 export type Tone = 'good' | 'info' | 'warning' | 'critical' | 'neutral';
@@ -58,6 +59,28 @@ export function unknownHealth(causes: string): Health {
   return { tone: 'neutral', label: 'Unknown', verdict: 'The health is unknown', causes };
 }
 
+/** `nodes` covers the whole cluster, and `health` only the node that serves the console. */
+export function securityWarnings(
+  nodes: AuthStatus['nodes'],
+  health: NodeHealth,
+): readonly string[] {
+  const remedy = 'Set --tls-dir and --auth, or on Kubernetes spec.tls.mode: Require';
+  const cluster = nodes.some(({ authEnabled }) => authEnabled)
+    ? subjects(nodes, 'running without authentication', ({ authEnabled }) => !authEnabled).map(
+        (fact) => `${fact}, so clients can bypass the permissions of the other nodes. ${remedy}.`,
+      )
+    : subjects(nodes, 'unprotected', ({ isUnprotected }) => isUnprotected).map(
+        (fact) =>
+          `${fact}: anyone on the network can read, write and administer. ${remedy}. If the network itself restricts access, set --unprotected.`,
+      );
+  // The check of an unprotected node would repeat the warning above.
+  const names = cluster.length > 0 && !health.auth?.enabled ? ['tls'] : ['tls', 'auth'];
+  const own = health.checks.flatMap(({ name, warning }) =>
+    warning && names.includes(name) ? [`This node's ${name} check warns: ${warning}`] : [],
+  );
+  return [...cluster, ...own];
+}
+
 /** Problems that can make requests fail. */
 function outagesOf({ cluster, nodes }: Topology): readonly string[] {
   const isFull = ({ store, state }: ClusterNode): boolean =>
@@ -91,10 +114,10 @@ function shardsHave(count: number, what: string): readonly string[] {
 }
 
 /** For example `node1 and node2 are down`, or nothing if no node matches. */
-function subjects(
-  nodes: readonly ClusterNode[],
+function subjects<T extends { readonly name: string }>(
+  nodes: readonly T[],
   predicate: string,
-  matches: (node: ClusterNode) => boolean,
+  matches: (node: T) => boolean,
 ): readonly string[] {
   const names = nodes.filter(matches).map(({ name }) => name);
   if (names.length === 0) return [];

@@ -98,3 +98,31 @@ export interface Counters {
   /** The count of each bucket, and one more for the overflow. */
   readonly latency: readonly number[];
 }
+
+export type Identity =
+  | { readonly authEnabled: false }
+  | {
+      readonly authEnabled: true;
+      readonly user: string;
+      readonly method: 'token' | 'service-account' | 'certificate';
+      readonly permissions: readonly Permission[];
+    };
+
+export interface Permission {
+  readonly type: 'read' | 'write' | 'monitor' | 'admin';
+  readonly prefix?: string;
+  readonly encoding?: 'base64';
+}
+
+export interface AuthStatus {
+  readonly nodes: readonly {
+    readonly name: string;
+    readonly authEnabled: boolean;
+    readonly isUnprotected: boolean;
+  }[];
+}
+
+export interface NodeHealth {
+  readonly auth?: { readonly enabled: boolean };
+  readonly checks: readonly { readonly name: string; readonly warning?: string }[];
+}

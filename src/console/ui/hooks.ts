@@ -6,6 +6,8 @@ import { asError, type Polled, Poller, type PollSource } from '../model/poller.t
 
 export type Theme = 'light' | 'dark';
 
+export type ThemeSwitch = readonly [theme: Theme, toggle: () => void];
+
 export interface Live<T> extends Polled<T> {
   /** True if the last attempt failed, or if the tab was hidden since. */
   readonly isStale: boolean;
@@ -16,12 +18,12 @@ const THEME_KEY = 'matrixkv-theme';
 const HIDDEN_FRESH_MS = 10_000;
 
 /** Polls while the tab is visible. `source` must keep its identity. */
-export function usePoll<T>(source: PollSource<T>): Live<T> {
+export function usePoll<T>(source: PollSource<T>, isEnabled = true): Live<T> {
   const [state, setState] = useState<Polled<T> & { isOld?: boolean }>({});
   const poller = useMemo(() => new Poller(source, setState), [source]);
   useLayoutEffect(() => {
     const follow = (): void => {
-      poller.setActive(!document.hidden);
+      poller.setActive(isEnabled && !document.hidden);
       const oldMs = Date.now() - HIDDEN_FRESH_MS;
       setState((last) => ({ ...last, isOld: (last.updatedAtMs ?? Infinity) < oldMs }));
     };
@@ -31,7 +33,7 @@ export function usePoll<T>(source: PollSource<T>): Live<T> {
       document.removeEventListener('visibilitychange', follow);
       poller.setActive(false);
     };
-  }, [poller]);
+  }, [poller, isEnabled]);
   const isStale = state.error !== undefined || state.isOld === true;
   return { ...state, isStale, refresh: () => poller.refresh() };
 }
@@ -62,8 +64,8 @@ export function useWidth(element: RefObject<HTMLElement | null>): number {
   return width;
 }
 
-/** Follows the system until the user picks the other theme. Returns the theme and its switch. */
-export function useTheme(): readonly [Theme, () => void] {
+/** Follows the system until the user picks the other theme. */
+export function useTheme(): ThemeSwitch {
   const media = useMemo(() => matchMedia('(prefers-color-scheme: dark)'), []);
   // Chromium skips the change event if a render reads `matches` first.
   const [isSystemDark, setSystemDark] = useState(() => media.matches);

@@ -9,7 +9,8 @@ export interface Route {
   readonly query: URLSearchParams;
 }
 
-export function useRoute(): Route {
+/** `home` is the section for a URL that names none. */
+export function useRoute(home: string): Route {
   const [hash, setHash] = useState(location.hash);
   useLayoutEffect(() => {
     const follow = (): void => setHash(location.hash);
@@ -17,7 +18,7 @@ export function useRoute(): Route {
     return () => removeEventListener('hashchange', follow);
   }, []);
   const [, section = '', id = '', query = ''] = /^#\/([^/?]*)\/?([^?]*)(.*)$/.exec(hash) ?? [];
-  return { section, id, query: new URLSearchParams(query) };
+  return { section: section || home, id, query: new URLSearchParams(query) };
 }
 
 /** Leaves out empty parameters. */

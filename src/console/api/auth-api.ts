@@ -1,0 +1,47 @@
+// Signs in, and polls the user's permissions and the security warnings of the cluster.
+
+import { type Access, accessOf } from '../model/access.ts';
+import { securityWarnings } from '../model/health.ts';
+import type { PollSource } from '../model/poller.ts';
+import type { AuthStatus, Identity, NodeHealth } from '../model/responses.ts';
+import { hasCode, request } from './request.ts';
+import { storeToken } from './token.ts';
+
+export const ACCESS: PollSource<Access> = {
+  async load(previous) {
+    const access = accessOf((await ifSupported<Identity>('auth/whoami')) ?? { authEnabled: false });
+    // The key browser loads its keys again whenever this object is a new one.
+    return previous && JSON.stringify(previous) === JSON.stringify(access) ? previous : access;
+  },
+  intervalMs: (access) => (access && !access.user ? 30_000 : 2_000),
+};
+
+export const WARNINGS: PollSource<readonly string[]> = {
+  async load() {
+    const [status, health] = await Promise.all([
+      ifSupported<AuthStatus>('auth/status'),
+      request<NodeHealth>('health'),
+    ]);
+    return securityWarnings(status?.nodes ?? [], health);
+  },
+  // The node calls every other node for the status.
+  intervalMs: () => 10_000,
+};
+
+/** Keeps the token only if the node accepts it. */
+export async function signIn(token: string): Promise<void> {
+  // fetch() reports an invalid header in the same way as a failed connection.
+  if (!/^[!-~]+$/.test(token)) throw new Error('A token is one word of ASCII characters');
+  await request('auth/whoami', { token });
+  storeToken(token);
+}
+
+/** A load balancer may pass the request to a node of an older release, which lacks the route. */
+async function ifSupported<T>(path: string): Promise<T | undefined> {
+  try {
+    return await request<T>(path);
+  } catch (error) {
+    if (hasCode(error, 'UNSUPPORTED')) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Access, accessOf, covers } from './access.ts';
+import { utf8 } from './bytes.ts';
+import { formatKey } from './key-notation.ts';
+import type { Permission } from './responses.ts';
+
+function accessWith(...permissions: readonly Permission[]): Access {
+  return accessOf({ authEnabled: true, user: 'alice', method: 'token', permissions });
+}
+
+test('accessOf() sorts the prefixes, and omits those that another one covers', () => {
+  const { readable, writable } = accessWith(
+    ...['shop/cart/', 'shop/', 'é', 'shop/'].map((prefix) => ({ type: 'read', prefix }) as const),
+    { type: 'read', prefix: '/w==', encoding: 'base64' },
+    { type: 'write', prefix: 'log/' },
+  );
+  assert.deepEqual(readable.map(formatKey), ['shop/', 'é', '\\xFF']);
+  assert.deepEqual(writable.map(formatKey), ['log/']);
+});
+
+test('accessOf() lets admin imply monitor, but no access to keys', () => {
+  const { canMonitor, canAdminister, readable, writable } = accessWith({ type: 'admin' });
+  assert.deepEqual([canMonitor, canAdminister, readable, writable], [true, true, [], []]);
+});
+
+test('covers() accepts only keys that start with a whole prefix', () => {
+  const keys = ['shop/', 'shop/a', 'shop', 'shop0', ''];
+  const covered = keys.filter((key) => covers([utf8('shop/')], utf8(key)));
+  assert.deepEqual(covered, ['shop/', 'shop/a']);
+});
