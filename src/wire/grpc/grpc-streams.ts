@@ -220,13 +220,10 @@ function openSecureClient(
   { secureContext, options }: { secureContext: SecureContext; options: ChannelOptions },
 ): Client {
   const host = parseHostPort(address)?.host ?? '';
-  // Explicit, because NODE_TLS_REJECT_UNAUTHORIZED=0 changes the default.
-  const strict = { rejectUnauthorized: true };
   if (isIP(host) === 0) {
-    return new Client(address, credentials.createFromSecureContext(secureContext, strict), options);
+    return new Client(address, credentials.createFromSecureContext(secureContext), options);
   }
   const verified = credentials.createFromSecureContext(secureContext, {
-    ...strict,
     checkServerIdentity: (_placeholder, certificate) => checkServerIdentity(host, certificate),
   });
   const placeholder = { 'grpc.ssl_target_name_override': 'ip-address.invalid' };
