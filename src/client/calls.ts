@@ -165,8 +165,9 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     return response.catch(async (error: unknown) => {
       if (!(error instanceof MatrixError && error.code === 'UNAUTHENTICATED')) throw error;
       this.#reloaded ??= this.#reload(credentials, error);
-      if ((await this.#reloaded) <= sent) throw error;
-      if (stream.hasOldCertificate) nodes.reconnect(stream);
+      const generation = await this.#reloaded;
+      if (stream.mayNeedNewHandshake) nodes.reconnect(stream);
+      if (generation <= sent) throw error;
       throw new MatrixError(error.code, error.text, { retry: 'elsewhere' });
     });
   }

@@ -69,6 +69,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   #pingTimer: Timer | undefined;
   /** The credentials with which the connection was opened. */
   #dialledWith: LoadedCredentials | undefined;
+  #dialledAt = 0;
   #sentToken: string | undefined;
   #isUnresponsive = false;
   #readsInRow = 0;
@@ -104,15 +105,26 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     return this.#isUnresponsive;
   }
 
-  /** The client certificate has been replaced since the connection was opened. */
-  get hasOldCertificate(): boolean {
+  /**
+   * Whether a node that rejects this connection's certificate may accept a new connection. A node
+   * verifies a certificate only in the handshake, and may have learned of its authority since.
+   */
+  get mayNeedNewHandshake(): boolean {
+    const { clock, limits } = this.#options;
+    const { token, keyPair } = this.#dialledWith ?? {};
+    if (token !== undefined || keyPair === undefined) return false;
+    return this.#hasOldCertificate || clock.now() - this.#dialledAt >= limits.redialBackoffMsMax;
+  }
+
+  get #hasOldCertificate(): boolean {
     const [dialled, current] = [this.#dialledWith, this.#options.credentials?.current];
-    return dialled !== undefined && current !== undefined && !hasSameCertificate(dialled, current);
+    if (dialled === undefined || dialled.token !== undefined) return false;
+    return current !== undefined && !hasSameCertificate(dialled, current);
   }
 
   /** A call that starts now is sent with credentials of at least this generation. */
   get credentialsGeneration(): number {
-    const used = this.hasOldCertificate ? this.#dialledWith : this.#options.credentials?.current;
+    const used = this.#hasOldCertificate ? this.#dialledWith : this.#options.credentials?.current;
     return used?.generation ?? 0;
   }
 
@@ -218,11 +230,12 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   }
 
   #dialWith(credentials: CredentialCache): Link<OperateRequestInit> {
-    const { address, dial } = this.#options;
+    const { address, clock, dial } = this.#options;
     const link = new LateLink<OperateRequestInit>({ events: this, giveUp: () => {} });
     credentials.forConnection().then(
       (loaded) => {
         this.#dialledWith = loaded;
+        this.#dialledAt = clock.now();
         link.carryBy(() => dial(address, this, loaded.keyPair));
       },
       (error: unknown) => link.fail(MatrixError.from(error)),

@@ -133,7 +133,7 @@ export class Nodes {
     }
   }
 
-  /** Dials the node again, because a connection cannot change its client certificate. */
+  /** Dials the node again, because only a new connection can present a certificate again. */
   reconnect(stream: NodeStream): void {
     if (this.#isClosed || this.#streams.get(stream.address) !== stream) return;
     this.#dial(stream.address);

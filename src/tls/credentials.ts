@@ -1,7 +1,7 @@
 // Validates a node's certificate, key and trusted authorities as one set, so that a node never
 // presents a certificate that its peers would reject. No message contains any part of the key.
 
-import { constants, createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
+import { constants, type KeyObject, type X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { Duplex } from 'node:stream';
 import {
@@ -17,7 +17,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { verificationProblem } from './certificate-problems.ts';
 import type { TlsFiles } from './directory.ts';
 import { checkNodeIdentity } from './identity.ts';
-import { certificatesIn, mentionsCertificate } from './pem.ts';
+import { certificatesIn, mentionsCertificate, privateKeyIn } from './pem.ts';
 
 export interface Credentials {
   readonly files: TlsFiles;
@@ -48,7 +48,7 @@ export async function checkCredentials(
   const chain = requireCertificates(files.cert, { file: 'tls.crt' });
   const authorities = requireCertificates(files.ca, { file: 'ca.crt' });
   const [own] = chain;
-  if (!own.checkPrivateKey(privateKeyIn(files.key))) {
+  if (!own.checkPrivateKey(requirePrivateKey(files.key))) {
     reject(
       'tls.key does not match the first certificate in tls.crt: replace both files, and list ' +
         "the node's certificate before any intermediate",
@@ -87,15 +87,11 @@ function requireCertificates(
   );
 }
 
-function privateKeyIn(pem: string): KeyObject {
+function requirePrivateKey(pem: string): KeyObject {
   if (/BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/.test(pem)) {
     reject('tls.key is encrypted: remove its passphrase with `openssl pkey`');
   }
-  try {
-    return createPrivateKey(pem);
-  } catch {
-    return reject('tls.key has no complete private key in PEM format');
-  }
+  return privateKeyIn(pem) ?? reject('tls.key has no complete private key in PEM format');
 }
 
 function checkOwner(certificate: X509Certificate, { clusterId, name }: CredentialsOwner): void {

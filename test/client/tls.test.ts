@@ -90,6 +90,17 @@ test('the gRPC fallback verifies the authority and the IP address itself', async
   await assertFails(await startProxy(context, valid, foreign), { text: /self-signed certificate/ });
 });
 
+test('NODE_TLS_REJECT_UNAUTHORIZED=0 does not switch off verification', async (context) => {
+  process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0';
+  context.after(() => delete process.env['NODE_TLS_REJECT_UNAUTHORIZED']);
+  const foreign = await stranger.issue(URI);
+  await assertFails(await startProxy(context, foreign), { text: /not a trusted authority/ });
+  for (const host of ['127.0.0.1', 'localhost']) {
+    const port = await startProxy(context, valid, foreign);
+    await assertFails(port, { endpoints: [`${host}:${port}`], text: /self-signed|SELF_SIGNED/ });
+  }
+});
+
 test('a node that is down does not hide the TLS failure of another', async () => {
   const endpoints = [`127.0.0.1:${node.port}`, `127.0.0.1:${await findFreePorts(1)}`];
   await assert.rejects(connect({ endpoints, tls, timeoutMs: 1_500 }), {
@@ -118,6 +129,13 @@ test('connect() rejects options that would not encrypt as intended', async () =>
     [{ tls: { ca: 'ca.crt' } }, /not its path/],
     [{ tls: { ca: '' } }, /not a list of PEM/],
     [{ tls: 'true' }, /must be true or an object/],
+    [{ token: 'secret' }, /never sent in plain text/],
+    [{ token: () => 'secret', tls: false }, /never sent in plain text/],
+    [{ tls, token: '\n' }, /token is empty/],
+    [{ tls, token: 'Bearer secret' }, /^(?!.*secret).*one word/],
+    [{ tls: { cert: valid.cert } }, /needs both/],
+    [{ tls: { cert: 'tls.crt', key: 'tls.key' } }, /not its path/],
+    [{ tls: { cert: authority.cert, key: valid.key } }, /tls.key does not match/],
   ];
   for (const [options, text] of cases) {
     const connecting = connect({ endpoints: [address], ...options });
