@@ -3,8 +3,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../kernel/quantity.ts';
 import type { Random } from '../kernel/random.ts';
-import { readTrusted } from './certs/certificate-files.ts';
-import { findKeyPair, findToken } from './credentials.ts';
+import { findKeyPair, findToken, findTrusted } from './credentials.ts';
 import { CliError } from './exit-codes.ts';
 import { Api } from './http/api.ts';
 import { DEFAULT_ENDPOINTS, isHttps, parseEndpoints, type Target } from './http/endpoints.ts';
@@ -93,7 +92,7 @@ export async function endpointsOf(
   }
   const directory = tlsDirectory ?? (await localTlsDirectoryFor(endpoints));
   if (directory === undefined) return { endpoints, isExplicit, token };
-  const ca = await readTrusted(directory);
+  const ca = await findTrusted(directory);
   const keyPair = token === undefined ? await usableKeyPair(directory, context) : undefined;
   return { endpoints, isExplicit, ca, keyPair, token };
 }

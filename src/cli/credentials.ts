@@ -1,5 +1,5 @@
-// Finds the credentials that a command presents: a token, or a client certificate. Secrets come
-// from files and the environment, because other users of a machine can see arguments.
+// Finds a command's token, client certificate and trusted authorities. Secrets come from files and
+// the environment, because other users of a machine can see arguments.
 
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { isBearerToken, TOKEN_LENGTH_MAX } from '../kernel/bearer-token.ts';
 import { type KeyPair, keyPairProblem } from '../tls/pem.ts';
-import { readOptionalPem } from './certs/certificate-files.ts';
+import { readOptionalPem, readTrusted } from './certs/certificate-files.ts';
 import { CliError } from './exit-codes.ts';
 import { textOf } from './file-text.ts';
 import type { Environment } from './output/terminal.ts';
 
-/** Returns the current version, because `mkv verify` can outlive a token or a certificate. */
+/** Returns the current version, because `mkv verify` can outlive any of these files. */
 export type Current<Value> = () => Promise<Value>;
 
 /** Room for the longest token in UTF-16, and for whitespace. */
@@ -43,6 +43,10 @@ export async function findToken(
 export async function findKeyPair(directory: string): Promise<Current<KeyPair> | undefined> {
   const first = await readKeyPair(directory);
   return first && rereading(first, () => readKeyPair(directory));
+}
+
+export async function findTrusted(directory: string): Promise<Current<string>> {
+  return rereading(await readTrusted(directory), () => readTrusted(directory));
 }
 
 function rereading<Value>(first: Value, read: () => Promise<Value | undefined>): Current<Value> {

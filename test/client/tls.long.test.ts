@@ -108,5 +108,5 @@ test('mkv status shows the TLS warning of the node that responds', async () => {
     const { out } = await secure('status', '-e', `localhost:${cluster.port}`);
     return /^TLS: +warning: .*cannot be reloaded/m.test(out) ? '' : `the warning: ${out}`;
   });
-  assert.doesNotMatch((await secure('status', '-e', address(1))).out, /TLS/);
+  assert.doesNotMatch((await secure('status', '-e', address(1))).out, /warning/);
 });

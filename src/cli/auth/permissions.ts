@@ -31,6 +31,8 @@ export function append(text: string, known: readonly string[] = []): readonly st
 
 /** Parses the name of a user or a role. */
 export function toName(text: string): string {
+  // A name goes into URLs and the audit log.
+  if (/^mkv_[0-9a-f]{64}$/.test(text)) throw new InvalidArgumentError('It is a token, not a name.');
   const problem = nameProblem(text);
   if (problem === undefined) return text;
   throw new InvalidArgumentError(`The name ${problem}.`);

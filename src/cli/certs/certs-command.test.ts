@@ -108,3 +108,21 @@ test('--tls-dir needs a ca.crt, and TLS excludes http:// endpoints', async () =>
   const mixed = await status('-e', 'https://127.0.0.1:2,http://127.0.0.1:1');
   assert.match(mixed.notes, /No node is reachable at https:.*, http:/);
 });
+
+test('a client certificate has its identity and lifetime, and cannot serve', async () => {
+  for (const [words, path, days] of [
+    [['user', 'a@b.example'], 'user/a@b.example', 90],
+    [['admin'], 'admin', 1],
+    [['admin', 'ada'], 'admin/ada', 1],
+    [['monitor'], 'monitor', 365],
+  ] as const) {
+    const where = ['--authority', join(root, 'a'), '--dir', join(root, words.join('-'))];
+    const args = ['certs', ...words, '--cluster-id', 'demo-recovered-2', ...where];
+    assert.equal((await runMkv(args, { environment: {} })).code, 0);
+    const certificate = await certificateAt(`${words.join('-')}/tls.crt`);
+    assert.equal(certificate.subjectAltName, `URI:matrixkv://demo/${path}`);
+    assert.deepEqual(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2']);
+    assert.equal(Math.round((Date.parse(certificate.validTo) - Date.now()) / 86_400_000), days);
+    assertRejected(await runMkv(args, { environment: {} }), /renew it with --force/);
+  }
+});

@@ -18,7 +18,7 @@ export interface Target extends Security {
 /** How a command verifies the nodes and authenticates to them. */
 export interface Security {
   /** The authorities to trust for https, in PEM. Default: those of Node. */
-  readonly ca?: string | undefined;
+  readonly ca?: Current<string> | undefined;
   readonly keyPair?: Current<KeyPair> | undefined;
   readonly token?: Current<string> | undefined;
 }

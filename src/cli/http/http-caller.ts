@@ -59,9 +59,17 @@ export class HttpCaller {
 
   /** Reads a path from the node that responded last, once, and accepts any status. */
   async followUp(path: string): Promise<HttpResponse> {
-    const signal = AbortSignal.timeout(Math.min(this.#timeoutMs, FOLLOW_UP_MS_MAX));
+    const timeoutMs = Math.min(this.#timeoutMs, FOLLOW_UP_MS_MAX);
+    const signal = AbortSignal.timeout(timeoutMs);
+    // A node that asks other nodes must give up on them in time to respond.
+    const headers = { 'x-timeout-ms': String(Math.ceil(timeoutMs / 2)) };
     const endpoint = this.#lastResponder ?? this.#endpoints[0];
-    return await exchange(`${endpoint}${path}`, { method: 'GET', ...this.#security, signal });
+    return await exchange(`${endpoint}${path}`, {
+      method: 'GET',
+      headers,
+      ...this.#security,
+      signal,
+    });
   }
 
   #unreachableError(failures: readonly Failure[]): MatrixError {

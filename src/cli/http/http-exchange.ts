@@ -126,7 +126,10 @@ async function connect(
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
   const port = Number(url.port || (isTls ? 443 : 80));
   const connector = isTls
-    ? verifyingConnector(trustOnly(request.ca, await request.keyPair?.()), new SystemClock())
+    ? verifyingConnector(
+        trustOnly(await request.ca?.(), await request.keyPair?.()),
+        new SystemClock(),
+      )
     : connectPlain;
   const timer = setTimeout(() => connection.abort(), CONNECT_MS_MAX);
   try {

@@ -48,10 +48,11 @@ export async function provideCertificates(
     const subject = nodeSubject({ cluster: clusterId, name }, ['localhost', LOCAL_HOST, '::1']);
     await provide(tlsDirectoryOf(directory, name), subject);
   }
-  if (cluster.isAuth !== true) return { ca: authority.trusted };
+  const ca = async (): Promise<string> => authority.trusted;
+  if (cluster.isAuth !== true) return { ca };
   const admin = clientDirectoryOf(directory, cluster);
   await provide(admin, clientSubject(clusterId, { type: 'admin' }));
-  return { ca: authority.trusted, keyPair: await findKeyPair(admin) };
+  return { ca, keyPair: await findKeyPair(admin) };
 }
 
 async function provideAuthority(

@@ -6,7 +6,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { CliError } from '../exit-codes.ts';
 import { listenForInterrupts } from '../interrupts.ts';
-import { findIgnoredEdits, planCluster, readCluster, writeCluster } from './cluster-file.ts';
+import {
+  findIgnoredEdits,
+  planCluster,
+  readCluster,
+  replaceCluster,
+  writeCluster,
+} from './cluster-file.ts';
 import { askControl, isRunning, openControl, socketPathsOf } from './control-channel.ts';
 import {
   claimDirectory,
@@ -270,4 +276,22 @@ test('interrupts count signals within a second as one press', () => {
   now = 1_000;
   press();
   assert.equal(interrupts.force.aborted, true);
+});
+
+test('--auth implies --tls, and lasts until --no-auth', async () => {
+  await writeCluster(directory, planCluster({ isAuth: true }, undefined));
+  const stored = await readCluster(directory);
+  assert.deepEqual(await findIgnoredEdits(directory, {}), []);
+  for (const plan of [planCluster, replaceCluster]) {
+    const modes = [{}, { isAuth: false }, { isAuth: false, isTls: false }].map((request) => {
+      const { isTls = false, isAuth = false } = plan(request, stored);
+      return `TLS ${isTls}, auth ${isAuth}`;
+    });
+    assert.deepEqual(modes, [
+      'TLS true, auth true',
+      'TLS true, auth false',
+      'TLS false, auth false',
+    ]);
+    assert.throws(() => plan({ isTls: false }, stored), refusedWith(2, /--no-auth/));
+  }
 });

@@ -65,6 +65,7 @@ export function readyText(run: LocalRun, { tookMs, pidOf, stateOf, strong }: Rea
     '',
     'Try in another terminal:',
     formatTable([], commandsToTry(run, pidOf)).trimEnd(),
+    ...(cluster.isAuth === true ? [curlWithCertificate(run, httpAddress(cluster, pidOf))] : []),
     '',
     'Ctrl-C stops the cluster; its data stays.',
     '',
@@ -89,13 +90,12 @@ function signInAdvice({ cluster, directory }: LocalRun): readonly string[] {
   ];
 }
 
-function curlCommand({ cluster, directory }: Omit<LocalRun, 'isNew'>): string {
-  if (cluster.isTls !== true) return 'curl';
-  const curl = `curl --cacert ${authorityFileOf(directory)}`;
-  if (cluster.isAuth !== true) return curl;
-  const file = (name: string): string =>
-    shellWord(join(clientDirectoryOf(directory, cluster), name));
-  return `${curl} --cert ${file('tls.crt')} --key ${file('tls.key')}`;
+/** With a certificate, the command is too long for the table of commands to try. */
+function curlWithCertificate({ cluster, directory }: LocalRun, address: string): string {
+  const admin = clientDirectoryOf(directory, cluster);
+  const file = (name: string): string => shellWord(join(admin, name));
+  const files = `--cacert ${file('ca.crt')} --cert ${file('tls.crt')} --key ${file('tls.key')}`;
+  return `  curl ${files} ${address}/v1/kv/greeting`;
 }
 
 function authorityFileOf(directory: string): string {
@@ -109,11 +109,15 @@ function commandsToTry(
   const mkv = `  npx mkv${endpointFlag(cluster, directory)}`;
   const last = cluster.nodes.findLast(({ name }) => pidOf(name) !== undefined)?.name ?? 'node0';
   const stop = `  npx mkv local stop ${last}${directoryFlag(directory)}`;
-  const curl = curlCommand({ cluster, directory });
+  const curl = cluster.isTls === true ? `curl --cacert ${authorityFileOf(directory)}` : 'curl';
+  const overHttp: [string, string] = [
+    `  ${curl} ${httpAddress(cluster, pidOf)}/v1/kv/greeting`,
+    'read it over HTTP',
+  ];
   return [
     [`${mkv} set greeting hello`, 'write a key'],
     [`${mkv} get greeting`, 'read it, from any node'],
-    [`  ${curl} ${httpAddress(cluster, pidOf)}/v1/kv/greeting`, 'read it over HTTP'],
+    ...(cluster.isAuth === true ? [] : [overHttp]),
     [`${mkv} status`, 'show cluster health; see also stores, shards, scan'],
     [stop, 'stop a node; start restarts it'],
   ];

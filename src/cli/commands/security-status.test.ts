@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { summarizeSecurity } from './security-status.ts';
+
+const PROTECTED = { authEnabled: true, tlsMode: 'require', isUnprotected: false, revision: 7 };
+const PLAIN = { authEnabled: false, tlsMode: 'off', isUnprotected: false };
+
+function summarize(nodes: readonly object[], unreachable: readonly string[] = []) {
+  const named = nodes.map((node, index) => ({ name: `n${index}`, ...node }));
+  return summarizeSecurity({ revision: 7, nodes: named, unreachable });
+}
+
+test('nodes that agree cause no warning, even next to an older release', () => {
+  const [on, off] = [
+    { tls: 'require', authentication: 'on', warnings: [] },
+    { tls: 'off', authentication: 'off', warnings: [] },
+  ];
+  assert.deepEqual(summarize([PROTECTED, PROTECTED]), on);
+  assert.deepEqual(summarize([PLAIN, { ...PLAIN, tlsMode: 'unknown' }], ['n2']), off);
+});
+
+test('the warnings name the nodes that are unprotected, differ, lag or do not respond', () => {
+  const open = { ...PLAIN, tlsMode: 'prefer', isUnprotected: true };
+  assert.deepEqual(summarize([PROTECTED, { ...PROTECTED, revision: 6 }, open], ['n3']), {
+    tls: 'mixed',
+    authentication: 'mixed',
+    warnings: [
+      'anyone who can reach n2 can read and write all keys: use --tls require and --auth',
+      '--tls differs: require (n0, n1), prefer (n2)',
+      '--auth differs: on (n0, n1), off (n2)',
+      'the latest change of users or roles has not reached n1',
+      'the settings of n3 are unknown',
+    ],
+  });
+});
