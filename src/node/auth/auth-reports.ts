@@ -1,11 +1,13 @@
 // Asks nodes directly whether they check credentials, and which revision of the policy they use.
 // After a change, the same call makes them load the new revision first.
 
-import type { NodeAuthStatus } from '../../auth/policy-service.ts';
+import type { AuthStatus, NodeAuthStatus } from '../../auth/policy-service.ts';
 import { type Clock, sleep } from '../../kernel/clock.ts';
+import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
+import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import type { MemberAddress } from '../../kernel/membership.ts';
 import type { PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
-import { type Collected, collect, type FanOutOptions } from '../routing/fan-out.ts';
+import { collect, type FanOutOptions } from '../routing/fan-out.ts';
 import type { PolicyCache } from './policy-cache.ts';
 
 export interface AuthReportsOptions extends FanOutOptions {
@@ -23,6 +25,8 @@ export interface AuthQuery {
 }
 
 const TLS_MODES = ['off', 'prefer', 'require'] as const;
+/** Every release responds to this call. */
+const VERSION_PROBE = { case: 'probeReplica', value: { shardId: PROPHET_SHARD } } as const;
 
 export class AuthReports {
   readonly #options: AuthReportsOptions;
@@ -47,26 +51,43 @@ export class AuthReports {
   async collect(
     nodes: readonly MemberAddress[],
     query: AuthQuery,
-  ): Promise<Collected<NodeAuthStatus>> {
+  ): Promise<Omit<AuthStatus, 'revision'>> {
     const { minRevision, deadline } = query;
     const request = { case: 'authStatus', value: { minRevision } } as const;
-    const [own, { reports, unreachable }] = await Promise.all([
+    const [own, others] = await Promise.all([
       this.local(query),
       collect(this.#options, { nodes, request, deadline, read: readReport }),
     ]);
-    return { reports: [own, ...reports].sort((a, b) => (a.name < b.name ? -1 : 1)), unreachable };
+    // A rejected handshake is UNSUPPORTED too, so only a second call proves an older release.
+    const probe = { nodes: others.unsupported, request: VERSION_PROBE, deadline, read: readOlder };
+    const { reports: older } = await collect(this.#options, probe);
+    return {
+      nodes: [own, ...others.reports, ...older].sort((a, b) => (a.name < b.name ? -1 : 1)),
+      unreachable: others.unreachable.filter((name) => !older.some((node) => node.name === name)),
+    };
   }
+}
+
+function readOlder(
+  response: PeerResponse['response'],
+  { name }: MemberAddress,
+): NodeAuthStatus | undefined {
+  const isOlder =
+    response.case === 'probeReplica' && response.value.supportedVersion < AUTH_VERSION;
+  if (!isOlder) return undefined;
+  return {
+    name,
+    authEnabled: false,
+    tlsMode: 'unknown',
+    isUnprotected: false,
+    revision: undefined,
+  };
 }
 
 function readReport(
   response: PeerResponse['response'],
   { name }: MemberAddress,
 ): NodeAuthStatus | undefined {
-  // A release that does not know the call has no `--auth` either.
-  if (response.case === 'error' && response.value.code === 'UNSUPPORTED') {
-    const unknown = { tlsMode: 'unknown', revision: undefined } as const;
-    return { name, authEnabled: false, isUnprotected: false, ...unknown };
-  }
   // Another node may have taken over the address.
   if (response.case !== 'authStatus' || response.value.name !== name) return undefined;
   const { authEnabled, isUnprotected, revision } = response.value;

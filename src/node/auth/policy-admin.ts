@@ -56,7 +56,7 @@ export class PolicyAdmin implements PolicyService {
       .commit(change, context)
       .catch((error: unknown) => this.#explain(error, context));
     const query = { minRevision: revision, deadline: this.#deadline(LOAD_TIMEOUT_MS, context) };
-    const { reports, unreachable } = await this.#options.reports.collect(nodes, query);
+    const { nodes: reports, unreachable } = await this.#options.reports.collect(nodes, query);
     const behind = reports.filter((node) => node.authEnabled && (node.revision ?? 0) < revision);
     return { revision, pendingNodes: [...behind.map(({ name }) => name), ...unreachable].sort() };
   }
@@ -80,17 +80,16 @@ export class PolicyAdmin implements PolicyService {
       readRevision(prophet, deadline).catch(ignoreCallFailure),
       reports.collect(nodes, { minRevision: 0, deadline }),
     ]);
-    return { revision, nodes: collected.reports, unreachable: collected.unreachable };
+    return { revision, ...collected };
   }
 
   /** A Prophet member of an older release cannot name the nodes that block the cluster version. */
   async #explain(error: unknown, context: PolicyContext): Promise<never> {
     if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
     const { nodes } = await this.status(context);
-    const older = nodes.filter(({ tlsMode }) => tlsMode === 'unknown').map(({ name }) => name);
-    const reasons = (older.length > 0 ? older : ['a Prophet member']).map(
-      (name) => `${name} runs an older release`,
-    );
+    const older = nodes.filter(({ tlsMode }) => tlsMode === 'unknown');
+    if (older.length === 0) throw error;
+    const reasons = older.map(({ name }) => `${name} runs an older release`);
     const text = `Cluster version ${AUTH_VERSION} is not available yet: ${reasons.join(', ')}`;
     throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
   }

@@ -25,6 +25,8 @@ export interface FanOut<Report> {
 export interface Collected<Report> {
   readonly reports: readonly Report[];
   readonly unreachable: readonly string[];
+  /** Those unreachable nodes that rejected the call or the connection as UNSUPPORTED. */
+  readonly unsupported: readonly MemberAddress[];
 }
 
 /** Short, because the console polls reports and a hanging node must not freeze it. */
@@ -38,15 +40,20 @@ export async function collect<Report>(
   others.delete(nodeName);
   const reports: Report[] = [];
   const unreachable: string[] = [];
+  const unsupported: MemberAddress[] = [];
   const ask = async (node: MemberAddress): Promise<void> => {
+    const onFailure = (error: unknown): undefined => {
+      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') unsupported.push(node);
+      return ignoreCallFailure(error);
+    };
     const report = await transport
       .call(node.address, { request }, { toStoreId: NO_ID, deadline })
-      .then(({ response }) => read(response, node), ignoreCallFailure);
+      .then(({ response }) => read(response, node), onFailure);
     if (report === undefined) unreachable.push(node.name);
     else reports.push(report);
   };
   await Promise.all([...others.values()].map(ask));
-  return { reports, unreachable: unreachable.sort() };
+  return { reports, unreachable: unreachable.sort(), unsupported };
 }
 
 export function ignoreCallFailure(error: unknown): undefined {
