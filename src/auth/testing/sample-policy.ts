@@ -2,6 +2,7 @@
 
 import { EMPTY_POLICY, type Permission, type Policy, type TokenRecord } from '../policy.ts';
 import { applyChange } from '../policy-change.ts';
+import { fitsSizeLimit } from '../policy-limits.ts';
 import type { PolicyChange } from '../policy-service.ts';
 import { hashToken } from '../token-secret.ts';
 
@@ -45,3 +46,19 @@ export const SAMPLE_POLICY: Policy = SAMPLE_CHANGES.reduce(
   (policy, change) => applyChange(policy, { change, wallMs: 0 }),
   EMPTY_POLICY,
 );
+
+/** The sample policy with so many more tokens that not even one more fits. */
+export function fullPolicy(changes: Partial<TokenRecord> = {}): Policy {
+  const template = sampleToken('filler', { ...changes, description: '' });
+  const fillers = Array.from({ length: 50_000 }, (_, at) => {
+    return { ...template, hash: at.toString(16).padStart(16, '0').padEnd(64, '0') };
+  });
+  const withFillers = (count: number): Policy => {
+    return { ...SAMPLE_POLICY, tokens: [...fillers.slice(0, count), ...SAMPLE_POLICY.tokens] };
+  };
+  let count = 0;
+  for (let step = 2 ** 15; step >= 1; step /= 2) {
+    if (fitsSizeLimit(withFillers(count + step))) count += step;
+  }
+  return withFillers(count);
+}

@@ -1,41 +1,19 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { KeyRange } from '../../../kernel/bytes.ts';
-import { compareBytes, EMPTY, rangeContains, toMapKey, utf8 } from '../../../kernel/bytes.ts';
+import { SAMPLE_CHANGES } from '../../../auth/testing/sample-policy.ts';
+import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Random } from '../../../kernel/random.ts';
 import { between, chance, SeededRandom } from '../../../kernel/random.ts';
-import type { ApplyBatch, StateReader } from '../../shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
+import { MapDisk } from '../testing/map-disk.ts';
 import type { Command } from './commands.ts';
 import { decodeResult, encodeCommand } from './commands.ts';
 import { ProphetMachine } from './prophet-machine.ts';
 import { PROPHET_RANGE, RECORD_KINDS } from './records.ts';
 
-/** A disk of one map, which takes every batch at once. */
-class Disk implements ApplyBatch, StateReader {
-  readonly #entries = new Map<string, { key: Uint8Array; value: Uint8Array }>();
-
-  get(key: Uint8Array): Uint8Array | undefined {
-    return this.#entries.get(toMapKey(key))?.value;
-  }
-
-  put(key: Uint8Array, value: Uint8Array): void {
-    this.#entries.set(toMapKey(key), { key, value: Uint8Array.from(value) });
-  }
-
-  delete(key: Uint8Array): void {
-    this.#entries.delete(toMapKey(key));
-  }
-
-  list(range: KeyRange): Promise<readonly { key: Uint8Array; value: Uint8Array }[]> {
-    const found = [...this.#entries.values()].filter((entry) => rangeContains(range, entry.key));
-    return Promise.resolve(found.sort((a, b) => compareBytes(a.key, b.key)));
-  }
-}
-
 class Machine {
-  readonly disk = new Disk();
+  readonly disk = new MapDisk();
   readonly machine = new ProphetMachine();
 
   get state() {
@@ -264,7 +242,7 @@ describe('durability', () => {
       const noise = Uint8Array.from({ length: random.below(40) }, () => random.below(256));
       // Anything may come out of noise, but only as an answer.
       assert.doesNotThrow(() =>
-        new ProphetMachine().apply({ term: 1, index: 1 }, noise, new Disk()),
+        new ProphetMachine().apply({ term: 1, index: 1 }, noise, new MapDisk()),
       );
     }
     assert.deepEqual(snapshotOf(machine.machine), before);
@@ -284,7 +262,7 @@ describe('durability', () => {
       const reloaded = new ProphetMachine();
       await reloaded.load(machine.disk);
       assert.deepEqual(snapshotOf(reloaded), snapshotOf(machine.machine), `seed ${seed}`);
-      await reloaded.load(new Disk());
+      await reloaded.load(new MapDisk());
       assert.deepEqual(snapshotOf(reloaded), snapshotOf(new ProphetMachine()));
     }
   });
@@ -305,9 +283,13 @@ test('lesson 23: each flipped byte of a record is noticed when it is loaded', as
     type: 'put-membership',
     membership: { revision: 1, members: [member], founders: [{ name: 'f', address: 'f:1' }] },
   });
+  for (const [at, change] of SAMPLE_CHANGES.slice(0, 7).entries()) {
+    const changeId = new Uint8Array(16).fill(at);
+    machine.apply({ type: 'change-policy', change, changeId, baseRevision: at, wallMs: 0 });
+  }
   const sound = await disk.list(PROPHET_RANGE);
   const kinds = new Set(sound.map(({ key }) => key[1]));
-  assert.deepEqual([...kinds].sort(), Object.values(RECORD_KINDS));
+  assert.deepEqual([...kinds], Object.values(RECORD_KINDS));
   for (const { key, value } of sound) {
     for (let at = 0; at < value.length; at += 1) {
       const bytes = Uint8Array.from(value);
