@@ -4,7 +4,7 @@
 import { CorruptionError } from '../kernel/corruption.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
-import { readIdent } from '../node/identity/ident.ts';
+import { checkClusterVersion, readIdent } from '../node/identity/ident.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
 import { readMeta } from '../node/shard/shard-records.ts';
 import type { Engine } from '../node/storage/engine.ts';
@@ -29,12 +29,13 @@ import { type Draft, draftReader, type SettledReplica, settle } from './settle.t
 
 const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024, keysOnly: true };
 
-/** Throws INVALID_ARGUMENT if no node has ever used the directory. */
+/** Throws INVALID_ARGUMENT if no node has used the directory, or UNSUPPORTED if it is too new. */
 export async function collectReport(engine: Engine): Promise<NodeReport> {
   const ident = readIdent(engine);
   if (ident === undefined) {
     throw new MatrixError('INVALID_ARGUMENT', 'This data directory was never used by a node');
   }
+  checkClusterVersion(ident);
   const replicas: ReplicaReport[] = [];
   const damaged: CorruptReplicaReport[] = [];
   let prophet: ProphetReport | undefined;

@@ -1,6 +1,7 @@
 // Formats a plan as text. The administrator confirms this text, and every data directory stores it.
 
 import { formatTable } from '../cli/output/table.ts';
+import { PolicyState } from '../node/prophet/state/policy-state.ts';
 import { describeStore } from './inventory.ts';
 import type { Plan } from './plan.ts';
 import type { ProphetPlan } from './prophet-plan.ts';
@@ -15,6 +16,7 @@ export function describePlan(plan: Plan): string {
     `Permanently lost: ${lost.map(describeStore).join(', ') || 'none'}`,
     `Surviving nodes: ${survivors.map(({ node }) => node).join(', ')}`,
     `Prophet: ${describeProphet(prophet)}`,
+    ...describePolicy(prophet),
     `Shards unchanged because they have a quorum: ${untouched}`,
   ];
   const rows = [...plan.restarts.map(restartRow), ...plan.empties.map(emptyRow)];
@@ -30,6 +32,19 @@ function describeProphet(prophet: ProphetPlan | undefined): string {
       ? 'no member survived, so its state is rebuilt from the stores'
       : `${votersLeft} of ${voters} members survived, its state is restored from ${from}`;
   return `${source}; new members: ${members.join(', ')}`;
+}
+
+/** Empty unless the access policy may change. A lost revocation makes its token valid again. */
+function describePolicy(prophet: ProphetPlan | undefined): readonly string[] {
+  if (prophet === undefined || prophet.votersLeft * 2 > prophet.voters) return [];
+  const state = new PolicyState();
+  state.load(prophet.records);
+  const { revision } = state.policy;
+  if (revision === 0)
+    return ['Access policy: none survived; create users and tokens again if you had any'];
+  return [
+    `Access policy: revision ${revision}; later changes are lost, so REVOKED ACCESS MAY BE VALID AGAIN`,
+  ];
 }
 
 function restartRow({ shardId, node, parts, voters, votersLeft }: Restart): readonly string[] {

@@ -120,8 +120,11 @@ function readFacts(reader: ByteReader): ClusterFacts {
   return { clusterVersion, membership: reader.bool() ? readMembership(reader) : undefined };
 }
 
-function checkOwner(stored: Ident, owner: IdentOwner): void {
-  const { supportedVersion = SUPPORTED_CLUSTER_VERSION } = owner;
+/** Throws UNSUPPORTED, because this release would treat the newer records as corrupt. */
+export function checkClusterVersion(
+  stored: Ident,
+  supportedVersion: number = SUPPORTED_CLUSTER_VERSION,
+): void {
   if (stored.facts.clusterVersion > supportedVersion) {
     throw new MatrixError(
       'UNSUPPORTED',
@@ -129,6 +132,10 @@ function checkOwner(stored: Ident, owner: IdentOwner): void {
         `versions up to ${supportedVersion}: use a newer release`,
     );
   }
+}
+
+function checkOwner(stored: Ident, owner: IdentOwner): void {
+  checkClusterVersion(stored, owner.supportedVersion);
   if (descendsFrom(owner.clusterId, stored.clusterId)) {
     throw new MatrixError(
       'LEFT_BEHIND',
