@@ -1,7 +1,8 @@
-// Reads all keys of a cluster, with their values and versions, through the HTTP API.
+// Reads all keys of a cluster, with their values and versions, and its access policy over HTTP.
 
 /** Stored in the archive next to the data. */
 export const EXPECTED_FILE = 'expected.json';
+export const POLICY_FILE = 'policy.json';
 
 export type Content = readonly {
   readonly key: string;
@@ -13,4 +14,11 @@ export async function contentOf(url: string): Promise<Content> {
   const response = await fetch(`${url}/v1/kv?limit=1000`);
   const { items } = (await response.json()) as { items: Content };
   return items;
+}
+
+export async function policyOf(url: string): Promise<unknown> {
+  const lists = ['roles', 'users', 'tokens'].map(async (list) =>
+    (await fetch(`${url}/v1/auth/${list}`)).json(),
+  );
+  return Object.assign({}, ...(await Promise.all(lists)));
 }

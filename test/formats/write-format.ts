@@ -12,7 +12,7 @@ import { must } from '../../src/kernel/assert.ts';
 import { LocalCluster, mkv } from '../process/local-cluster.ts';
 import { PATIENCE_MS, replaceLost, runProphet, untilVoters } from '../process/prophet-members.ts';
 import { until } from '../process/until.ts';
-import { contentOf, EXPECTED_FILE } from './content.ts';
+import { contentOf, EXPECTED_FILE, POLICY_FILE, policyOf } from './content.ts';
 
 const [format = '', checkout = '', archive = ''] = process.argv.slice(2);
 const KEYS = 60;
@@ -23,6 +23,7 @@ const NAMES = must(
     2: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     3: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     4: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    5: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -63,6 +64,30 @@ async function changeMembers(cluster: LocalCluster): Promise<void> {
     const { code, output } = await mkv('--endpoint', cluster.url(0), 'status');
     return code === 0 ? '' : output;
   });
+}
+
+/** Makes every type of change, so that the Raft log has every command as well as every record. */
+async function changePolicy(url: string): Promise<void> {
+  const post = async (path: string, body: object): Promise<{ readonly id?: string }> =>
+    (await ask(`${url}/v1/auth/${path}`, { method: 'POST', body: JSON.stringify(body) })).json();
+  const remove = (path: string): Promise<Response> =>
+    ask(`${url}/v1/auth/${path}`, { method: 'DELETE' });
+  const permissions = [
+    { type: 'read', prefix: 'key-' },
+    { type: 'write', prefix: '/wA=', encoding: 'base64' },
+    { type: 'monitor' },
+    { type: 'admin' },
+  ];
+  for (const role of ['all', 'some', 'deleted']) await post(`roles/${role}/grant`, { permissions });
+  await post('roles/some/revoke', { permissions: permissions.slice(1) });
+  for (const user of ['app', 'system:serviceaccount:shop:app', 'deleted']) {
+    await post(`users/${user}/grant`, { roles: ['all', 'some', 'deleted'] });
+    await post('tokens', { user, description: `Token of ${user}` });
+  }
+  await post('users/app/revoke', { roles: ['all'] });
+  await remove(`tokens/${(await post('tokens', { user: 'app' })).id}`);
+  await remove('users/deleted');
+  await remove('roles/deleted');
 }
 
 /** Writes transient records with that release's own functions, because they are hard to capture. */
@@ -129,6 +154,11 @@ try {
     return text.includes('"removed"') ? '' : text;
   });
   if (Number(format) >= 4) await changeMembers(cluster);
+  if (Number(format) >= 5) {
+    await changePolicy(cluster.url(0));
+    const policy = JSON.stringify(await policyOf(cluster.url(0)), null, 1);
+    writeFileSync(join(cluster.directory, POLICY_FILE), `${policy}\n`);
+  }
   await write(cluster, 4);
   const expected = await contentOf(cluster.url(0));
   await cluster.killAll();
