@@ -113,8 +113,8 @@ function Denied({ section }: { section: string }) {
       <Empty
         title={hasAny ? `This page needs the permission ${needed}` : 'You have no permissions'}
       >
-        An administrator can grant permissions with <code>mkv user grant {access.user?.name}</code>.
-        They take effect without a reload.
+        An administrator can grant permissions with <code>mkv user add</code> or{' '}
+        <code>mkv user grant</code>. They take effect without a reload.
       </Empty>
     </>
   );

@@ -28,7 +28,7 @@ export function KeyEditor({ edit }: { edit: Edit }) {
   useLayoutEffect(() => {
     if (!isDirty) addEventListener('hashchange', close);
     return () => removeEventListener('hashchange', close);
-  });
+  }, [isDirty]);
   const show = (key: Bytes): void => {
     if (entry || !covers(access.readable, key)) return;
     const saved = formatKey(key);
