@@ -6,7 +6,7 @@ import type { Logger, Observer } from '../kernel/observer.ts';
 import { AuditLog } from './audit-log.ts';
 import { type ClientSocket, denial, type Verifiers } from './caller.ts';
 import { type Claim, Credential, type CredentialHost } from './credential.ts';
-import { TOKEN_PREFIX } from './policy.ts';
+import { TOKEN_PREFIX, tokenId } from './policy.ts';
 import { PolicyIndex } from './policy-index.ts';
 import type { PolicySource } from './policy-source.ts';
 import { hashToken } from './token-secret.ts';
@@ -93,6 +93,14 @@ export class AccessControl {
     };
   }
 
+  /** Logs the id of an API token that has arrived in plain text at a port that requires TLS. */
+  auditExposure({ remoteAddress: address }: ClientSocket, authorization: string): void {
+    const token = tokenIn(authorization);
+    if (token?.startsWith(TOKEN_PREFIX) !== true) return;
+    const id = tokenId({ hash: hashToken(token) });
+    this.#audit.denied({ method: 'token', tokenId: id, address, result: 'UNSUPPORTED' }, EXPOSED);
+  }
+
   close(): void {
     this.#audit.flush();
   }
@@ -101,7 +109,7 @@ export class AccessControl {
     authorization: string,
     { isEncrypted }: { readonly isEncrypted: boolean },
   ): Claim | Promise<Claim> {
-    const token = BEARER.exec(authorization.trim())?.[1];
+    const token = tokenIn(authorization);
     const isApiToken = token?.startsWith(TOKEN_PREFIX) === true;
     if (isApiToken && !isEncrypted) return { ...EXPOSED, hash: hashToken(token) };
     if (!this.isEnabled) return UNCHECKED;
@@ -128,4 +136,8 @@ interface CachedCredential {
 
 function isStale({ rejectedAt }: CachedCredential, clock: Clock): boolean {
   return rejectedAt !== undefined && clock.now() - rejectedAt >= REJECTION_KEPT_MS;
+}
+
+function tokenIn(authorization: string): string | undefined {
+  return BEARER.exec(authorization.trim())?.[1];
 }

@@ -1,9 +1,9 @@
 // The node program: opens the real storage and network, builds the node, and serves until a
 // shutdown is requested. main.ts provides the process around it.
 
-import { type Clock, SystemClock } from '../kernel/clock.ts';
+import { SystemClock } from '../kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../kernel/node-exit-codes.ts';
-import type { Metrics, Observer } from '../kernel/observer.ts';
+import type { Metrics } from '../kernel/observer.ts';
 import { formatHostPort, formatSize } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { readVersion } from '../telemetry/version.ts';
@@ -14,7 +14,7 @@ import { build, type Node } from './node.ts';
 import type { NodeConfig } from './node-config.ts';
 import { UNPROTECTED } from './node-health.ts';
 import type { NodeObserver } from './observer.ts';
-import { type NodeSecurity, openSecurity } from './security/node-security.ts';
+import { type NodeSecurity, openSecurity, type SecurityPorts } from './security/node-security.ts';
 import type { NodeTls } from './security/node-tls.ts';
 import { addKvService, type KvServiceHandle } from './server/grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from './server/http/http-server.ts';
@@ -53,7 +53,11 @@ export async function runNode(
     observer.log.error({ error }, 'Fatal error; the node is exiting');
     host.die(error);
   };
-  const security = await startSecurity(config, { clock, observer, host });
+  let node: Node | undefined;
+  const security = await startSecurity(config, {
+    ...{ clock, observer, host },
+    onPlaintextCredentials: (socket, header) => node?.access.auditExposure(socket, header),
+  });
   const { tls, verifiers } = security ?? {};
   const opening = { clock, random, observer, v8Version: host.v8Version, onFailure: onFatal };
   const { engine, diskSpace, ballast, capacityBytes, isUpgraded } = await openDataDirectory(
@@ -63,7 +67,6 @@ export async function runNode(
   host.hasOpened();
   const memoryBytes = config.memoryBytes ?? host.memoryBytesMax;
   const limits = serverLimits({ ...config, memoryBytes });
-  let node: Node | undefined;
   let grpc: KvServiceHandle | undefined;
   const wire = new TcpWire({
     clock,
@@ -115,7 +118,7 @@ export async function runNode(
 /** Runs before the data directory is opened, so that invalid files leave no trace. */
 async function startSecurity(
   config: Config,
-  { host, ...ports }: { readonly clock: Clock; readonly observer: Observer; readonly host: Host },
+  { host, ...ports }: SecurityPorts & { readonly host: Host },
 ): Promise<NodeSecurity | undefined> {
   const security = await openSecurity(config, ports).catch((error: unknown) =>
     host.die(error, NODE_EXIT_CODES.usage),

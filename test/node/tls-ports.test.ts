@@ -57,6 +57,8 @@ after(() => removeDirectory(root));
 const IMPOSTORS: readonly (readonly [TestCredentials, RegExp])[] = [
   [await authority.issue('matrixkv://prod/node'), /is for matrixkv:\/\/prod\/node, but a node of/],
   [await authority.issue('matrixkv://demo/user/alice'), /is for matrixkv:\/\/demo\/user\/alice/],
+  [await authority.issue('matrixkv://demo/admin'), /is for matrixkv:\/\/demo\/admin/],
+  [await authority.issue('matrixkv://demo/monitor'), /is for matrixkv:\/\/demo\/monitor/],
   [await authority.issue(`spiffe://x, URI:${URI}`), /has no matrixkv:\/\/ URI/],
   [await authority.issue(URI, { notAfter: Date.now() - 1000 }), /Certificate expired at/],
   [await authority.issue(URI, { notBefore: Date.now() + DAY_MS / 2 }), /is not valid before/],
@@ -239,6 +241,7 @@ test('the peer service rejects every certificate but that of a node of the clust
     assert.equal(code, status.UNAUTHENTICATED);
     assert.match(details, reason);
     assert.equal(warnings.filter((warning) => reason.test(warning)).length, 1);
+    assert.match(await exchangeAs(files, clientAddress), /This is a client port/);
   }
   assert.match(await exchangeAs(good, clientAddress), /This is a client port/);
   assert.equal((await grpcExchange(grpcClient(clientAddress, good))).code, status.UNIMPLEMENTED);

@@ -117,6 +117,47 @@ test('parseConfig() derives the TLS mode from --tls and --tls-dir', () => {
   );
 });
 
+test('parseConfig() reads the options of authentication, which needs --tls require', () => {
+  const auth = { MATRIXKV_AUTH: 'true' };
+  assert.deepEqual(parse({ 'tls-dir': 'pem' }, auth).auth, { maxAgeMs: 3_600_000 });
+  for (const tls of [{}, { 'tls-dir': 'pem', tls: 'prefer' }]) {
+    assert.match(
+      refusal(() => parse(tls, auth)),
+      /^--auth needs --tls require/,
+    );
+  }
+  const keys = { 'tls-dir': 'pem', 'service-account-keys': 'keys', 'cluster-id': 'c-recovered-1' };
+  assert.match(
+    refusal(() => parse(keys)),
+    /needs --service-account-issuer/,
+  );
+  const accounts = { ...keys, 'service-account-issuer': 'https://issuer' };
+  assert.equal(parse(accounts).auth, undefined);
+  assert.deepEqual(parse(accounts, auth).auth?.serviceAccounts, {
+    keysFile: 'keys',
+    issuer: 'https://issuer',
+    audience: 'matrixkv/c',
+  });
+});
+
+test('parseConfig() marks a node as unprotected if a port listens beyond loopback', () => {
+  for (const host of ['localhost', '127.1.2.3', '[::1]']) {
+    assert.equal(parse({ http: `${host}:80` }).isUnprotected, undefined);
+  }
+  for (const open of [
+    { listen: '[::]:9080' },
+    { http: '10.0.0.1:80' },
+    { http: '127.example:80' },
+  ]) {
+    assert.equal(parse({ ...open, 'tls-dir': 'pem' }).isUnprotected, true);
+    assert.equal(parse(open, { MATRIXKV_UNPROTECTED: 'true' }).isUnprotected, undefined);
+    assert.equal(
+      parse({ ...open, 'tls-dir': 'pem' }, { MATRIXKV_AUTH: 'true' }).isUnprotected,
+      undefined,
+    );
+  }
+});
+
 test('parseConfig() reads the names that proxies use', () => {
   const names = parse({ 'http-names': 'KV.example.com, app' }).httpNames;
   assert.deepEqual(names, ['kv.example.com', 'app']);

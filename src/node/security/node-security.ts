@@ -1,13 +1,13 @@
 // Opens a node's TLS files and service account keys, and reloads them on request.
 
 import type { Verifiers } from '../../auth/caller.ts';
-import type { Clock } from '../../kernel/clock.ts';
-import type { Observer } from '../../kernel/observer.ts';
 import { CredentialStore } from '../../tls/credential-store.ts';
 import type { SecurityConfig } from '../config/security-config.ts';
-import { NodeTls } from './node-tls.ts';
+import { NodeTls, type NodeTlsOptions } from './node-tls.ts';
 import { ServiceAccountKeys } from './service-account-keys.ts';
 import { ServiceAccounts } from './service-accounts.ts';
+
+export type SecurityPorts = Pick<NodeTlsOptions, 'clock' | 'observer' | 'onPlaintextCredentials'>;
 
 export interface NodeSecurity {
   readonly tls: NodeTls;
@@ -23,15 +23,16 @@ export interface NodeSecurity {
  */
 export async function openSecurity(
   config: SecurityConfig & { readonly clusterId: string; readonly name: string },
-  { clock, observer }: { readonly clock: Clock; readonly observer: Observer },
+  ports: SecurityPorts,
 ): Promise<NodeSecurity | undefined> {
   const { clusterId, name, auth } = config;
   if (config.tls === undefined) return undefined;
   const { mode, directory } = config.tls;
-  const { log } = observer;
+  const { clock } = ports;
+  const { log } = ports.observer;
   const store = await CredentialStore.open({ directory, clusterId, name, clock, log });
   const authenticatesClients = auth !== undefined;
-  const tls = new NodeTls({ mode, clusterId, authenticatesClients, store, clock, observer });
+  const tls = new NodeTls({ ...ports, mode, clusterId, authenticatesClients, store });
   const accounts = auth?.serviceAccounts;
   const keys = accounts && new ServiceAccountKeys({ ...accounts, clock, log });
   await keys?.reload();

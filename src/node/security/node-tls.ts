@@ -33,6 +33,8 @@ export interface NodeTlsOptions {
   readonly clusterId: string;
   /** Set with `--auth`. Otherwise a browser would prompt its user for a certificate in vain. */
   readonly authenticatesClients?: boolean;
+  /** Receives the `authorization` header of a plain-text request that `require` has rejected. */
+  readonly onPlaintextCredentials?: ((socket: ClientSocket, header: string) => void) | undefined;
   readonly store: CredentialStore;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -161,7 +163,9 @@ export class NodeTls implements PeerSecurity {
           this.#failures.report(socket.remoteAddress, { reason: 'plaintext', text: TLS_REQUIRED });
           // Until then the port keeps the connection as undecided, and closes it at shutdown.
           socket.once('close', () => decide('none', socket));
-          rejectPlaintext(socket, { clock, protocol });
+          const onAuthorization = (header: string): void =>
+            this.#options.onPlaintextCredentials?.(socket, header);
+          rejectPlaintext(socket, { clock, protocol, onAuthorization });
         }
       },
     });
