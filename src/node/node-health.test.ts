@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shardMeta } from '../../test/store/hand-made.ts';
+import { EMPTY_POLICY } from '../auth/policy.ts';
 import type { DiskLevel } from '../kernel/disk-level.ts';
-import { NodeHealth } from './node-health.ts';
+import { NodeHealth, type NodeHealthOptions } from './node-health.ts';
 
 function healthOf(
   isProphet: boolean,
@@ -113,4 +114,23 @@ test('lesson 23: damaged replicas and a damaged member of Prophet warn, and keep
       'shard 5 (page 5), shard 6 (page 6), shard 7 (page 7) and 1 more',
     "this node's Prophet member is corrupt and stays out of its group until you run `mkv prophet replace`: page 0",
   ]);
+});
+
+test('a missing policy makes a data node unready, and an old one is only a warning', () => {
+  const checkOf = (isData: boolean, auth: NonNullable<NodeHealthOptions['auth']>) =>
+    new NodeHealth({
+      ...{ roles: { isProphet: true, isData }, corrupt: () => [], hasProphetLeader: () => true },
+      disk: () => ({ level: 'roomy', space: { capacityBytes: 1000, freeBytes: 900 } }),
+      auth,
+    })
+      .report()
+      .checks.find(({ name }) => name === 'auth');
+  const missing = { policy: { policy: undefined, problem: 'No policy' } };
+  assert.equal(checkOf(true, missing)?.problem, 'No policy');
+  assert.equal(checkOf(false, missing)?.problem, '');
+  assert.deepEqual(checkOf(true, { policy: { policy: EMPTY_POLICY, problem: 'Too old' } }), {
+    ...{ name: 'auth', problem: '' },
+    warning: 'Too old; users are rejected',
+  });
+  assert.equal(checkOf(true, {}), undefined);
 });

@@ -18,6 +18,7 @@ import { verificationProblem } from './certificate-problems.ts';
 import type { TlsFiles } from './directory.ts';
 import { checkNodeIdentity } from './identity.ts';
 import { certificatesIn, mentionsCertificate, privateKeyIn } from './pem.ts';
+import { isAnchoredIn } from './presented-chain.ts';
 
 export interface Credentials {
   readonly files: TlsFiles;
@@ -27,6 +28,8 @@ export interface Credentials {
   /** The validity of the node's certificate, in milliseconds since 1970. */
   readonly notBefore: number;
   readonly notAfter: number;
+  /** When the first of its signers expires: an intermediate, or its authority in ca.crt. */
+  readonly authorityNotAfter: number;
   /** The SHA-256 fingerprint of the node's certificate. */
   readonly fingerprint: string;
   /** The SHA-256 fingerprints of the certificates in ca.crt. */
@@ -67,10 +70,24 @@ export async function checkCredentials(
     ...{ files, options, context: createSecureContext(options) },
     notBefore: parseTime(own.validFrom) ?? 0,
     notAfter: parseTime(own.validTo) ?? 0,
+    authorityNotAfter: signersNotAfter(chain, { anchors: authorities }),
     anchors: authorities,
     fingerprint: own.fingerprint256,
     authorities: authorities.map(({ fingerprint256 }) => fingerprint256),
   };
+}
+
+/** ca.crt may hold an authority and its renewal with the same key. The later one counts. */
+function signersNotAfter(
+  chain: readonly X509Certificate[],
+  { anchors }: Pick<Credentials, 'anchors'>,
+): number {
+  const notAfter = ({ validTo }: X509Certificate): number => parseTime(validTo) ?? 0;
+  const own = anchors.filter((anchor) => isAnchoredIn(chain, { anchors: [anchor] }));
+  const intermediates = chain.slice(1).filter((link) => link.subject !== link.issuer);
+  // A self-signed certificate has no authority but itself.
+  const authority = Math.max(...(own.length > 0 ? own : chain).map(notAfter));
+  return Math.min(authority, ...intermediates.map(notAfter));
 }
 
 function requireCertificates(

@@ -2,7 +2,6 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
-import type { Credentials } from './credentials.ts';
 
 const CHAIN_LENGTH_MAX = 8;
 
@@ -28,7 +27,10 @@ export function presentedChain(socket: TLSSocket): readonly X509Certificate[] {
 }
 
 /** Whether a certificate in ca.crt has signed a link of the chain. */
-export function isAnchoredIn(chain: readonly X509Certificate[], { anchors }: Credentials): boolean {
+export function isAnchoredIn(
+  chain: readonly X509Certificate[],
+  { anchors }: { readonly anchors: readonly X509Certificate[] },
+): boolean {
   return chain.some((link) => anchors.some((anchor) => isSignedBy(link, anchor)));
 }
 

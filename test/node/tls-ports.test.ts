@@ -376,6 +376,14 @@ test('a node closes the connections that it dialed when the certificate of the p
   await eventually('both streams close', () => closed() === 2);
 });
 
+test('a node warns if its authority expires before its certificate', async () => {
+  const files = await authority.issue(URI, { notAfter: Date.now() + 365 * DAY_MS });
+  const node = await startNode('require', { ...files, ca: other.cert + ca });
+  assert.equal(node.tls.health().warning, undefined);
+  node.clock.advance(20 * DAY_MS);
+  assert.match(node.tls.health().warning ?? '', /^the authority expires at/);
+});
+
 test('a stalled handshake is closed at its timeout, and at shutdown', async () => {
   const node = await startNode('require');
   const stall = async (address: string) => {

@@ -114,13 +114,17 @@ export class NodeTls implements PeerSecurity {
 
   health(): TlsHealth {
     const { mode, store, clock } = this.#options;
-    const { notBefore, notAfter, fingerprint, authorities } = store.current;
+    const { notBefore, notAfter, authorityNotAfter, fingerprint, authorities } = store.current;
     const { plaintext } = this.#connections;
-    const leftMs = notAfter - clock.wallNow();
+    // A certificate is invalid as soon as its authority is.
+    const endsAt = Math.min(notAfter, authorityNotAfter);
+    const leftMs = endsAt - clock.wallNow();
     const warnings: string[] = [];
     if (leftMs < Math.min(EXPIRY_WARNING_MS_MAX, (notAfter - notBefore) / 10)) {
       const verb = leftMs < 0 ? 'expired' : 'expires';
-      warnings.push(`the certificate ${verb} at ${formatTime(notAfter)}: renew tls.crt`);
+      const [subject, remedy] =
+        endsAt === notAfter ? ['certificate', 'renew tls.crt'] : ['authority', 'replace it'];
+      warnings.push(`the ${subject} ${verb} at ${formatTime(endsAt)}: ${remedy}`);
     }
     if (store.problem !== undefined) {
       warnings.push(`the TLS files cannot be reloaded: ${store.problem}`);
@@ -140,6 +144,11 @@ export class NodeTls implements PeerSecurity {
     metrics.gauge('matrixkv_tls_certificate_expiry_timestamp_seconds', expiry, {
       certificate: 'node',
     });
+    metrics.gauge(
+      'matrixkv_tls_authority_expiry_timestamp_seconds',
+      store.current.authorityNotAfter / 1000,
+      { certificate: 'authority' },
+    );
     for (const [transport, open] of Object.entries(this.#connections)) {
       metrics.gauge('matrixkv_tls_connections', open, { transport });
     }

@@ -80,7 +80,7 @@ export class Admission {
     this.#peerResponses = new ResponsePool(responseBytesMax(limits));
   }
 
-  /** The budget for callers without permissions, which exists only with `--auth`. */
+  /** The budget for callers without permissions, created on first use. */
   get anonymous(): Admission {
     const { requestsInFlightMax, bodyBytesInFlightMax } = this.#limits;
     this.#anonymous ??= new Admission(

@@ -101,10 +101,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       clock: options.clock,
       take: (slice) => this.#takeSlice(slice),
     });
-    this.#account = new StreamAccount(
-      options.admission.openClient(() => link.abort?.()),
-      () => this.#credential.hasPermissions,
-    );
+    this.#account = new StreamAccount(options.admission.openClient(() => link.abort?.()));
     this.#responses = new ResponseQueue({
       clock: options.clock,
       counter: this.#account,
@@ -115,7 +112,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     // first.
     this.#responses.hold();
     this.intake = new StreamIntake({
-      account: () => this.#account.current,
+      account: () => this.#account.select(this.#credential.hasPermissions),
       limits: options.limits,
       reject: (id, error) => {
         this.#meters.unknown.rejected(error.code);
@@ -146,7 +143,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#isClosed = true;
     this.#feed.close();
     this.intake.release();
-    this.#account.main.close();
+    this.#account.close();
     this.#responses.clear();
   }
 
@@ -233,8 +230,14 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       ticket?.release();
     };
     try {
+      const { hasPermissions } = this.#credential;
+      const account = this.#account.select(hasPermissions);
+      // A ping needs no credentials. The services check all other operations in full.
+      if (!hasPermissions && request.case !== undefined) {
+        this.#credential.authorize('authenticated', request.case);
+      }
       if (operation.error !== undefined) throw operation.error;
-      ticket = this.#account.current.enter(operation.bytes);
+      ticket = account.enter(operation.bytes);
       this.#perform(operation, this.#contextOf(operation, { ticket, startedAt })).then(
         respond,
         fail,
@@ -247,8 +250,6 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   /** Throws synchronously if the request is invalid. */
   #perform({ request }: Operation, context: CallContext): Promise<Result['value']> {
     const { kv } = this.#options;
-    // Without `--auth`, only this check rejects a token that was sent in plain text.
-    if (request.case !== undefined) this.#credential.authorize('authenticated', request.case);
     switch (request.case) {
       case 'get':
         return kv.get(request.value, context);

@@ -5,30 +5,35 @@
 import type { Account } from '../admission.ts';
 
 export class StreamAccount {
-  readonly main: Account;
-  readonly #hasPermissions: () => boolean;
+  readonly #main: Account;
+  /** As of the latest request. */
+  #hasPermissions = false;
   /** The queued bytes that the anonymous budget counts. */
   #anonymousBytes = 0;
 
-  constructor(main: Account, hasPermissions: () => boolean) {
-    this.main = main;
-    this.#hasPermissions = hasPermissions;
+  constructor(main: Account) {
+    this.#main = main;
   }
 
-  get current(): Account {
-    return this.#hasPermissions() ? this.main : this.main.anonymous;
+  /** Returns the account for a request. It also counts the responses until the next request. */
+  select(hasPermissions: boolean): Account {
+    this.#hasPermissions = hasPermissions;
+    return hasPermissions ? this.#main : this.#main.anonymous;
   }
 
   queued(bytes: number): void {
-    const account = this.current;
-    if (account !== this.main) this.#anonymousBytes += bytes;
-    account.queued(bytes);
+    if (!this.#hasPermissions) this.#anonymousBytes += bytes;
+    this.select(this.#hasPermissions).queued(bytes);
   }
 
   sent(bytes: number): void {
     const anonymous = Math.min(bytes, this.#anonymousBytes);
     this.#anonymousBytes -= anonymous;
-    if (anonymous > 0) this.main.anonymous.sent(anonymous);
-    if (bytes > anonymous) this.main.sent(bytes - anonymous);
+    if (anonymous > 0) this.#main.anonymous.sent(anonymous);
+    if (bytes > anonymous) this.#main.sent(bytes - anonymous);
+  }
+
+  close(): void {
+    this.#main.close();
   }
 }
