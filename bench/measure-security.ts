@@ -123,5 +123,7 @@ console.log('CPU time per operation as a multiple of plain text: median (quartil
 for (const load of LOADS) {
   const [plain = [], tls = [], auth = []] = await measure(clusters, load);
   const name = `${load.operation}, ${load.calls} concurrent`.padEnd(22);
-  console.log(`${name} TLS ${formatRatios(tls, plain)}   with a token ${formatRatios(auth, plain)}`);
+  console.log(
+    `${name} TLS ${formatRatios(tls, plain)}   with a token ${formatRatios(auth, plain)}`,
+  );
 }

@@ -2,6 +2,9 @@
 // that a seed means the same run everywhere.
 
 import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
+import { AccessAdministrator } from './auth/access-administrator.ts';
+import { foreignPeer } from './auth/foreign-peer.ts';
+import { POLICY_MAX_AGE_MS } from './auth/grant.ts';
 import { drawBatchPercent, drawLoad, drawRestMs } from './clients/load.ts';
 import { maySpareDisk, maySpareRecords } from './faults/disk-losses.ts';
 import type { MayLose } from './faults/fault-injector.ts';
@@ -9,7 +12,7 @@ import type { FaultKind, PlannedFault } from './faults/faults.ts';
 import { maySpareMember, maySpareProphetRecords } from './faults/member-losses.ts';
 import { type DrawnRun, type Reduction, reducePlan, reduceRun } from './faults/reduction.ts';
 import { inspectDisks } from './invariants/disk-inspection.ts';
-import { type SimulationReport, simulate } from './simulation.ts';
+import { type ActorContext, type SimulationReport, simulate } from './simulation.ts';
 import type { Deployment } from './world/deployment.ts';
 import {
   drawQuietTicks,
@@ -40,6 +43,8 @@ const DISK_LOSSES: readonly FaultKind[] = ['lose', 'wipe', 'flip-bit', 'put-back
 const MEMBER_CHANGES_MS = 40_000;
 /** Clients take most of a run's time, and Prophet's members do not serve them. */
 const MEMBER_CHANGES_CLIENTS = 3;
+const AUTH_CLIENTS = 2;
+const AUTH_ACTORS = [(context: ActorContext) => new AccessAdministrator(context), foreignPeer];
 
 /** The options that all runs share. */
 export const EVERY_RUN = {
@@ -60,7 +65,7 @@ export const DAMAGE = maySpareRecords({ prophets: PROPHETS, maxReplicas: MAX_REP
 /** Runs a seed, optionally reduced. Throws SimulationFailure. */
 export function runCluster(seed: number, reduction: Reduction = {}): Promise<SimulationReport> {
   const drawn = reduction.wipes === true ? withWipes(drawRun(seed)) : drawRun(seed);
-  return runDrawn(seed, drawn, reduction);
+  return runDrawn(seed, reduction.auth === true ? withAuth(drawn) : drawn, reduction);
 }
 
 /** Runs a seed with changes of Prophet's membership. Throws SimulationFailure. */
@@ -107,6 +112,7 @@ function runDrawn(seed: number, drawn: DrawnRun, reduction: Reduction): Promise<
       return reducePlan({ ...plan, faults }, { reduction, nodes });
     },
     errands,
+    actors: reduction.auth === true ? AUTH_ACTORS : [],
     settings: JSON.stringify({
       ...settings,
       ...errands,
@@ -147,6 +153,13 @@ function withWipes(run: DrawnRun): DrawnRun {
   const nodes = run.nodes.length > MAX_REPLICAS ? run.nodes : FOUR;
   const settings = { ...run.settings, releases: USUAL_SETTINGS.releases };
   return { ...run, settings, nodes, founders: undefined, faultsMs: WIPES_RUN_MS };
+}
+
+/** Omits the workload's applications, which have no token. */
+function withAuth(run: DrawnRun): DrawnRun {
+  const auth = { maxAgeMs: POLICY_MAX_AGE_MS };
+  const settings = { ...run.settings, auth, releases: USUAL_SETTINGS.releases };
+  return { ...run, settings, programs: false, clients: AUTH_CLIENTS };
 }
 
 /** Uses a separate random generator, so that the rest of the run stays the same. */

@@ -27,6 +27,18 @@ describe('a simulated cluster of real nodes', () => {
     for (let seed = FROM; seed < FROM + SEEDS_PER_TEST; seed += 1) await runManualSplits(seed);
   });
 
+  test('enforces permissions and revocations, and rejects a peer of another cluster', async () => {
+    const seen = new Set<string>();
+    for (let seed = FROM; seed < FROM + Math.ceil(SEEDS / 30); seed += 1) {
+      const { faults } = await runCluster(seed, { auth: true });
+      for (const event of Object.keys(faults)) seen.add(event);
+    }
+    assert.ok(seen.has('served with a token'));
+    assert.ok(seen.has('denied outside the prefix'));
+    assert.ok(seen.has('denied after a revocation'));
+    assert.ok(seen.has('foreign peer rejected'));
+  });
+
   test('does the same again with the same seed, and something else with another', async () => {
     for (const seed of [FROM, FROM + 1, FROM + 2]) {
       const first = await runCluster(seed);

@@ -51,6 +51,8 @@ export interface SimulationOptions {
   readonly errands?: Errands;
   /** The deployment that `makeNode` uses. If set, an administrator changes Prophet's members. */
   readonly deployment?: Deployment | undefined;
+  /** Further participants, which have their own random generator. */
+  readonly actors?: readonly ((context: ActorContext) => Actor)[] | undefined;
   /** Reduces or replaces the plan that the seed generated. */
   readonly plan?: (drawn: RunPlan) => RunPlan;
   /** The other random settings of this run, printed with the plan. */
@@ -68,6 +70,19 @@ export interface RunSeen {
   readonly scheduler: Scheduler;
   readonly world: World;
   readonly history: History;
+}
+
+/** Acts on the cluster during the faults. The run ends only when every actor is done. */
+export interface Actor {
+  start(): void;
+  /** Called when the faults end. */
+  leave(): void;
+  isDone(): boolean;
+}
+
+export interface ActorContext extends Omit<RunSeen, 'history'> {
+  readonly clock: SimulatedClock;
+  readonly random: Random;
 }
 
 /** The result of a disk check. `wrong` fails the run immediately, `unfinished` after a timeout. */
@@ -146,7 +161,7 @@ class Simulation {
   readonly #plan: RunPlan;
   readonly #world: World;
   readonly #workload: Workload;
-  readonly #administrators: (Administrator | MemberAdministrator)[] = [];
+  readonly #actors: Actor[] = [];
 
   constructor(options: SimulationOptions) {
     this.#options = options;
@@ -180,6 +195,9 @@ class Simulation {
     const calls = fork(random);
     const called = targets.filter(({ name }) => options.called?.includes(name) ?? true);
     const programs = options.programs === true ? this.#world.startPrograms(fork(random)) : [];
+    for (const create of options.actors ?? []) {
+      this.#actors.push(create({ scheduler, world: this.#world, clock, random: fork(random) }));
+    }
     this.#workload = new Workload({
       random: calls,
       clock,
@@ -206,10 +224,10 @@ class Simulation {
       onBug: (error: unknown) => this.#scheduler.fail(error),
     };
     const targets = world.targets();
-    this.#administrators.push(new Administrator({ ...common, random, targets, errands }));
+    this.#actors.push(new Administrator({ ...common, random, targets, errands }));
     if (deployment === undefined) return;
     const own = { random: fork(random), world, deployment };
-    this.#administrators.push(new MemberAdministrator({ ...common, ...own }));
+    this.#actors.push(new MemberAdministrator({ ...common, ...own }));
   }
 
   async run(): Promise<SimulationReport> {
@@ -217,13 +235,13 @@ class Simulation {
     this.#options.onBegin?.(seen);
     this.#world.start();
     this.#workload.start();
-    for (const administrator of this.#administrators) administrator.start();
+    for (const actor of this.#actors) actor.start();
     await this.#advance({ untilMs: this.#options.faultsEndMs ?? this.#options.faultsMs });
     const recoveryMs = await this.#recover();
     this.#workload.stop();
     const endMs = this.#scheduler.now() + this.#options.calmMsMax;
     const until = (): boolean =>
-      this.#workload.isDone() && this.#administrators.every((one) => one.isDone());
+      this.#workload.isDone() && this.#actors.every((one) => one.isDone());
     const isDone = await this.#advance({ untilMs: endMs, until });
     if (!isDone) throw this.#failure('not-live', 'A client never got an end of its call');
     this.#judge();
@@ -234,7 +252,7 @@ class Simulation {
   async #recover(): Promise<number> {
     const healedMs = this.#scheduler.now();
     this.#world.heal();
-    for (const administrator of this.#administrators) administrator.leave();
+    for (const actor of this.#actors) actor.leave();
     this.#workload.resetStreaks();
     const isServed = await this.#advance({
       untilMs: healedMs + this.#options.calmMsMax,

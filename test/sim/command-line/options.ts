@@ -13,6 +13,8 @@ export interface SimulatorOptions {
   readonly jobs: number;
   /** Wipes disks in every run, regardless of the seed. */
   readonly wipes: boolean;
+  /** Turns on authentication in every run. */
+  readonly auth: boolean;
   /** Planted bugs to search for instead of real ones. */
   readonly mutants?: readonly Mutant[];
   readonly reduction: Reduction;
@@ -57,8 +59,9 @@ export function readOptions(args: readonly string[]): SimulatorOptions {
     ...(nodes !== undefined && { nodes }),
     ...(until !== undefined && { faultsMs: until }),
     ...(rest.wipes && { wipes: true }),
+    ...(rest.auth && { auth: true }),
   };
-  const isReduced = Object.keys(reduction).some((key) => key !== 'wipes');
+  const isReduced = Object.keys(reduction).some((key) => key !== 'wipes' && key !== 'auth');
   if (rest.shrink || isReduced) {
     if (rest.seed === undefined) {
       program.error('error: --shrink and options that reduce a run need --seed', { exitCode: 2 });
@@ -73,7 +76,7 @@ export function readOptions(args: readonly string[]): SimulatorOptions {
 
 /** The command that replays this run. */
 export function commandOf(seed: number, reduction: Reduction = {}): string {
-  const { keep, without, clients, keys, nodes, faultsMs, wipes } = reduction;
+  const { keep, without, clients, keys, nodes, faultsMs, wipes, auth } = reduction;
   const words: [string, string | number | undefined][] = [
     ['seed', seed],
     ['keep', keep?.length === 0 ? 'none' : keep?.join()],
@@ -85,7 +88,7 @@ export function commandOf(seed: number, reduction: Reduction = {}): string {
   ];
   const given = words.filter(([, value]) => value !== undefined);
   const command = given.map(([name, value]) => `--${name} ${value}`).join(' ');
-  return `npm run sim -- ${command}${wipes === true ? ' --wipes' : ''}`;
+  return `npm run sim -- ${command}${wipes === true ? ' --wipes' : ''}${auth === true ? ' --auth' : ''}`;
 }
 
 function command(): Command {
@@ -101,6 +104,11 @@ function command(): Command {
   program.option(
     '--wipes',
     'wipe disks in every run; these are short, with at least four nodes',
+    false,
+  );
+  program.option(
+    '--auth',
+    'turn on authentication, and grant and revoke access in every run',
     false,
   );
   program.option(

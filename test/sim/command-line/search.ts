@@ -12,6 +12,8 @@ export interface SearchOptions {
   readonly jobs: number;
   /** Wipes disks in every run. */
   readonly wipes: boolean;
+  /** Turns on authentication in every run. */
+  readonly auth?: boolean;
   /** Called in order of completion. */
   readonly onOutcome: (outcome: SeedOutcome) => void;
   readonly signal: AbortSignal;
@@ -34,6 +36,7 @@ export async function search(options: SearchOptions): Promise<void> {
 
 async function work(take: () => number | undefined, options: SearchOptions): Promise<void> {
   const { onOutcome, signal } = options;
+  const flags = (['wipes', 'auth'] as const).flatMap((name) => (options[name] ? `--${name}` : []));
   let worker: ChildProcess | undefined;
   const stop = (): void => {
     worker?.kill('SIGKILL');
@@ -41,7 +44,7 @@ async function work(take: () => number | undefined, options: SearchOptions): Pro
   signal.addEventListener('abort', stop);
   try {
     for (let seed = take(); seed !== undefined; seed = take()) {
-      worker ??= fork(WORKER, options.wipes ? ['--wipes'] : [], { execArgv: [] });
+      worker ??= fork(WORKER, flags, { execArgv: [] });
       const outcome = await runIn(worker, seed);
       if (signal.aborted) return;
       onOutcome(outcome);

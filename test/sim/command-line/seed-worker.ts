@@ -1,7 +1,8 @@
-// A worker process that runs the seeds it receives. With `--wipes`, every run wipes disks.
+// A worker process that runs the seeds it receives. `--wipes` and `--auth` apply to every run.
 
 import { runSeed } from './seed-outcome.ts';
 import { answerSeeds } from './seed-process.ts';
 
 const wipes = process.argv.includes('--wipes');
-answerSeeds((seed) => runSeed(seed, wipes ? { wipes } : {}));
+const auth = process.argv.includes('--auth');
+answerSeeds((seed) => runSeed(seed, { wipes, auth }));

@@ -18,8 +18,10 @@ export interface Reduction {
   readonly nodes?: number;
   /** Simulated time with clients and faults. */
   readonly faultsMs?: number;
-  /** The only option that adds to a run: it wipes disks regardless of the seed. */
+  /** Adds to the run: it wipes disks regardless of the seed. */
   readonly wipes?: boolean;
+  /** Adds to the run: users gain and lose access, and a peer of another cluster calls. */
+  readonly auth?: boolean;
 }
 
 /** The choices of a seed other than the fault plan. */

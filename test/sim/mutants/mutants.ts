@@ -1,5 +1,6 @@
 // The list of all mutants, and lookup by name.
 
+import { AUTH } from './auth.ts';
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
@@ -17,6 +18,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PLACEMENT,
   ...CLIENTS,
   ...MEMBERS,
+  ...AUTH,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

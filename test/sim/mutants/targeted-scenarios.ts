@@ -283,11 +283,12 @@ const SCENARIOS = {
   },
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
-export type ScenarioName = keyof typeof SCENARIOS | 'member-changes';
+export type ScenarioName = keyof typeof SCENARIOS | 'member-changes' | 'auth';
 
 export const SCENARIO_NAMES = [
   ...Object.keys(SCENARIOS),
   'member-changes',
+  'auth',
 ] as readonly ScenarioName[];
 
 /** Runs the scenario with this seed, or a random run if none is named. Throws SimulationFailure. */
@@ -297,6 +298,7 @@ export function runTargetedScenario(
 ): Promise<SimulationReport> {
   if (name === undefined) return runCluster(seed);
   if (name === 'member-changes') return runMemberChanges(seed);
+  if (name === 'auth') return runCluster(seed, { auth: true });
   const scenario: TargetedScenario = SCENARIOS[name];
   return simulateScene({
     ...scenario.scene,

@@ -1,6 +1,7 @@
 // One machine: a persistent disk and a succession of processes. A crash kills the process at any
 // point, and a start builds a new node from the contents of the disk.
 
+import type { PolicyService } from '../../../src/auth/policy-service.ts';
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
 import type { AdminService, KvService } from '../../../src/node/routing/services.ts';
 import type { Engine, WriteOperation } from '../../../src/node/storage/engine.ts';
@@ -47,6 +48,7 @@ export interface SimulatedNode {
   readonly kv: KvService;
   /** Undefined until the node listens. */
   readonly admin?: AdminService | undefined;
+  readonly policy?: PolicyService | undefined;
   start(): Promise<void>;
   /** Shuts down gracefully and resolves on exit. Without this method, a stop is a crash. */
   stop?(): Promise<void>;
@@ -123,7 +125,7 @@ export class Machine {
   endpoint(): Endpoint | undefined {
     if (this.#process === undefined) return undefined;
     const { node, clock } = this.#process;
-    return { kv: node.kv, admin: node.admin, clock };
+    return { kv: node.kv, admin: node.admin, policy: node.policy, clock };
   }
 
   start(): void {

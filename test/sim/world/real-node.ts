@@ -1,6 +1,7 @@
 // The real node on simulated interfaces: `build` from src/node/node.ts, with the production
 // transport over a simulated wire. No part of the node itself is replaced.
 
+import type { PolicyService } from '../../../src/auth/policy-service.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
 import {
   FIRST_CLUSTER_VERSION,
@@ -42,6 +43,8 @@ export interface ClusterSettings {
    * `reverted`: every second upgrade goes back to that release, and one member never leaves it.
    */
   readonly releases: 'current' | 'upgraded' | 'reverted';
+  /** Turns on `--auth`, with this `--auth-max-age`. */
+  readonly auth?: { readonly maxAgeMs: number };
   /** Overrides the cluster id and Prophet's members after a recovery. */
   readonly cluster?: { readonly clusterId: string; readonly prophets: readonly string[] };
 }
@@ -171,6 +174,10 @@ class RealNode implements SimulatedNode {
     return this.#isStarted ? this.#node?.admin : undefined;
   }
 
+  get policy(): PolicyService | undefined {
+    return this.#isStarted ? this.#node?.policyAdmin : undefined;
+  }
+
   /**
    * Follows the real shutdown order: leaderships, calls in flight, then the rest. A node that is
    * still starting just exits.
@@ -251,6 +258,7 @@ function configOf(
     hashCheckIntervalMs: settings.hashCheckIntervalMs,
     quietTicks: settings.quietTicks,
     labels: labelsOf(names.indexOf(name), settings.zones),
+    ...(settings.auth && { auth: settings.auth }),
     requestsMax: 8192,
     valueBytesMax: 2 ** 20,
     version,

@@ -17,6 +17,8 @@ export interface RecordingOptions {
 const EXPECTED: readonly string[] = [
   // Two of three machines can be unreachable for long enough to be declared down.
   'Too many stores are down; re-replication is paused',
+  // Partitions outlast the short `--auth-max-age` of a run.
+  'Access policy has expired; rejecting requests from users',
   // Faults fill the disks.
   'Disk is nearly full: delete keys or enlarge the volume',
   'Disk is too full for deletes: enlarge the volume',

@@ -1,5 +1,6 @@
 // A node as its callers see it.
 
+import type { PolicyService } from '../../../src/auth/policy-service.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
 import type { AdminService, KvService } from '../../../src/node/routing/services.ts';
 
@@ -14,6 +15,7 @@ export interface Target {
 export interface Endpoint {
   readonly kv: KvService;
   readonly admin: AdminService | undefined;
+  readonly policy?: PolicyService | undefined;
   /** Deadlines use the clock of the called node. */
   readonly clock: Clock;
 }

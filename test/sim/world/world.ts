@@ -1,8 +1,10 @@
 // The world of a run: the machines, the network between them, and their faults until healing.
 
+import type { Dial } from '../../../src/client/ports.ts';
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
+import type { Wire } from '../../../src/node/transport/wire-port.ts';
 import { Program, programOn } from '../clients/program.ts';
 import {
   type DiskHarm,
@@ -139,10 +141,20 @@ export class World {
         nodes,
         clock: new SimulatedClock({ scheduler, driftPpm: driftsPpm[index] ?? 0, wallOffsetMs }),
         random: fork(random),
-        dial: this.#wires.clientAt(programOn(machine)),
+        dial: this.dialFrom(machine),
         onBug: (error) => scheduler.fail(error),
       });
     });
+  }
+
+  /** The dial function of an application on this machine. */
+  dialFrom(machine: string): Dial {
+    return this.#wires.clientAt(programOn(machine));
+  }
+
+  /** A wire for a peer that is not one of the machines. */
+  wireAt(address: string): Wire {
+    return this.#wires.wire(address);
   }
 
   /** Returns copies of the current durable state of each disk. */
