@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { SystemClock } from '../kernel/clock.ts';
 import { isObject, type JsonObject } from '../kernel/json-reader.ts';
 import { parseDuration } from '../kernel/quantity.ts';
-import { CLIENT_PORT } from './cluster/names.ts';
+import { httpFetch } from './database/http-fetch.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
 import { runSmokeTest } from './smoke-test.ts';
@@ -33,10 +33,10 @@ async function main(signal: AbortSignal): Promise<void> {
   const clock = new SystemClock();
   const credentials = findCredentials();
   const kube = connectApiServer({ clock, credentials, timeoutMs: CALL_MS });
-  const url = `http://${name}.${namespace}.svc:${CLIENT_PORT}`;
+  const fetch = httpFetch(clock);
   const log = console.log;
   try {
-    await runSmokeTest({ kube, clock, namespace, name, spec, url, fetch, timeoutMs, signal, log });
+    await runSmokeTest({ kube, clock, namespace, name, spec, fetch, timeoutMs, signal, log });
   } finally {
     kube.close();
   }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Clock } from '../kernel/clock.ts';
+import type { Fetch } from './database/database-client.ts';
 import { KubeError } from './kube/kube-client.ts';
 import type { KubeObject } from './kube/objects.ts';
 import { runSmokeTest, type SmokeTest } from './smoke-test.ts';
@@ -44,7 +45,7 @@ class World {
 
   options(more: Partial<SmokeTest> = {}): SmokeTest {
     return {
-      ...{ namespace: 'kv', name: 'trial', url: 'http://trial.kv.svc:8080', timeoutMs: 60_000 },
+      ...{ namespace: 'kv', name: 'trial', timeoutMs: 60_000 },
       ...{ clock: new LeapClock(), signal: new AbortController().signal, spec: { version: '1' } },
       kube: {
         get: async () => this.#look(),
@@ -60,7 +61,7 @@ class World {
           return true;
         },
       },
-      fetch: async (url, request) => this.#answer(new URL(String(url)).pathname, request),
+      fetch: async (url, request) => this.#answer(new URL(url).pathname, request),
       log: (text) => this.log.push(text),
       ...more,
     };
@@ -74,12 +75,12 @@ class World {
     return this.cluster === undefined ? undefined : { ...this.cluster, ...found };
   }
 
-  #answer(path: string, { method = 'GET', body = '' }: RequestInit = {}): Response {
-    if (path === '/metrics') return new Response('matrixkv_store_leaders 1\n');
-    if (method === 'PUT') this.keys.set(path, String(body));
+  #answer(path: string, { method, body = '' }: Parameters<Fetch>[1]): Awaited<ReturnType<Fetch>> {
+    if (path === '/metrics') return { status: 200, text: 'matrixkv_store_leaders 1\n' };
+    if (method === 'PUT') this.keys.set(path, body);
     const value = this.keys.get(path);
     if (method === 'DELETE') this.keys.delete(path);
-    return new Response(value, { status: value === undefined ? 404 : 200 });
+    return { status: value === undefined ? 404 : 200, text: value ?? '' };
   }
 }
 

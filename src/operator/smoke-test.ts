@@ -2,12 +2,17 @@
 // metrics. If the test creates the cluster, it deletes the cluster and its volumes afterwards, even
 // after a failure.
 
+import { createSecureContext } from 'node:tls';
 import { type Clock, sleep } from '../kernel/clock.ts';
 import type { JsonObject } from '../kernel/json-reader.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
-import { LABELS } from './cluster/names.ts';
+import { CLIENT_PORT, LABELS } from './cluster/names.ts';
+import { secretName, TLS_KEYS, trustName } from './cluster/tls-names.ts';
+import type { Fetch } from './database/database-client.ts';
+import type { NodeTls } from './database/database-view.ts';
 import { KINDS, type KubeClient, KubeError } from './kube/kube-client.ts';
-import type { KubeObject } from './kube/objects.ts';
+import type { ConfigMap, KubeObject, Secret } from './kube/objects.ts';
+import { keyPairIn } from './observe/certificates.ts';
 
 export interface SmokeTest {
   readonly kube: Pick<KubeClient, 'get' | 'list' | 'apply' | 'delete'>;
@@ -19,9 +24,7 @@ export interface SmokeTest {
    * it.
    */
   readonly spec: JsonObject | undefined;
-  /** The URL of the cluster's Service. */
-  readonly url: string;
-  readonly fetch: typeof fetch;
+  readonly fetch: Fetch;
   readonly timeoutMs: number;
   /** Aborts the test. The cleanup still runs. */
   readonly signal: AbortSignal;
@@ -140,19 +143,29 @@ function describeRetryable(error: unknown): string {
 async function fetchText(
   test: SmokeTest,
   path: string,
-  request: RequestInit = {},
+  request: { readonly method: string; readonly body?: string } = { method: 'GET' },
 ): Promise<string> {
-  const limit = new AbortController();
-  const timer = test.clock.after(REQUEST_TIMEOUT_MS, () =>
-    limit.abort(new Error('Request timed out')),
-  );
-  try {
-    const response = await test.fetch(`${test.url}${path}`, { ...request, signal: limit.signal });
-    const text = await response.text();
-    if (!response.ok)
-      throw new Error(`${path} responded with HTTP ${response.status}: ${text.trim()}`);
-    return text;
-  } finally {
-    timer.cancel();
-  }
+  const tls = await readTls(test);
+  const url = `${tls ? 'https' : 'http'}://${test.name}.${test.namespace}.svc:${CLIENT_PORT}${path}`;
+  const { status, text } = await test.fetch(url, {
+    ...request,
+    timeoutMs: REQUEST_TIMEOUT_MS,
+    tls,
+  });
+  if (status >= 300) throw new Error(`${path} responded with HTTP ${status}: ${text.trim()}`);
+  return text;
+}
+
+/** Returns the operator's credentials, or undefined if the cluster has no TLS. */
+async function readTls({ kube, namespace, name }: SmokeTest): Promise<NodeTls | undefined> {
+  const cluster: MatrixKVCluster | undefined = await kube.get(KINDS.cluster, { namespace, name });
+  const { tls, clusterID: clusterId = '' } = cluster?.status ?? {};
+  if (cluster === undefined || tls === undefined || tls.mode === 'Off') return undefined;
+  const [trust, secret]: [ConfigMap | undefined, Secret | undefined] = await Promise.all([
+    kube.get(KINDS.configMap, { namespace, name: trustName(cluster) }),
+    kube.get(KINDS.secret, { namespace, name: secretName(cluster, 'operator') }),
+  ]);
+  const ca = trust?.data?.[TLS_KEYS.ca];
+  if (ca === undefined || secret === undefined) throw new Error('the certificates are missing');
+  return { secureContext: createSecureContext({ ca, ...keyPairIn(secret) }), clusterId };
 }

@@ -117,6 +117,7 @@ suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () 
       UNRELATED,
       { ...NODE, pod_container_port_name: 'peer' },
       { ...NODE, pod_container_name: 'sidecar' },
+      { ...NODE, pod_name: 'with-tls', pod_label_matrixkv_io_tls: 'Require' },
       { ...NODE, pod_name: 'evicted', pod_phase: 'Failed' },
       { ...OPERATOR, pod_container_name: 'sidecar' },
       { ...OPERATOR, pod_label_app_kubernetes_io_name: 'matrixkv-operator-test' },

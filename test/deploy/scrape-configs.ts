@@ -1,14 +1,16 @@
-// The scrape configurations of the two documented ways to scrape on Kubernetes: the chart's
-// PodMonitors, and the pods' annotations.
+// The scrape configurations of the two documented ways to scrape on Kubernetes: PodMonitors, and the
+// pods' annotations.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 import { must } from '../../src/kernel/assert.ts';
 import { template } from './rendered-chart.ts';
 
 const GUIDE = new URL('../../docs/operate/kubernetes.md', import.meta.url);
 const POD = '__meta_kubernetes_pod';
+const PRESENCE_ACTIONS: Readonly<Record<string, string>> = { Exists: 'keep', DoesNotExist: 'drop' };
 
 /** A `scrape_config` of Prometheus, except for its service discovery. */
 export interface PodJob {
@@ -47,20 +49,36 @@ export async function annotationJob(): Promise<PodJob> {
   return { namespaces: [], config };
 }
 
-interface PodMonitor {
+export interface PodMonitor {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly spec: {
-    readonly selector: { readonly matchLabels: Readonly<Record<string, string>> };
+    readonly selector: {
+      readonly matchLabels: Readonly<Record<string, string>>;
+      readonly matchExpressions?: readonly { readonly key: string; readonly operator: string }[];
+    };
     readonly namespaceSelector?: { readonly any?: boolean; readonly matchNames?: string[] };
     readonly podTargetLabels?: readonly string[];
     readonly podMetricsEndpoints: readonly Endpoint[];
   };
 }
 
+/** A key of a Secret or ConfigMap. */
+interface KeyReference {
+  readonly name: string;
+  readonly key: string;
+}
+
 interface Endpoint {
   readonly port: string;
   readonly interval: string;
   readonly honorLabels?: boolean;
+  readonly scheme?: string;
+  readonly tlsConfig?: {
+    readonly ca: { readonly configMap: KeyReference };
+    readonly cert: { readonly secret: KeyReference };
+    readonly keySecret: KeyReference;
+    readonly serverName: string;
+  };
   readonly relabelings: readonly {
     readonly action: string;
     readonly sourceLabels: readonly string[];
@@ -71,23 +89,28 @@ interface Endpoint {
 
 /**
  * Follows generatePodMonitorConfig of the Prometheus Operator 0.93, for a single Prometheus shard.
- * An untranslated field is an error, so that the tests cannot ignore part of the chart.
+ * An untranslated field is an error, so that the tests cannot ignore part of a monitor.
+ * The directory `mounts` holds the Secrets and ConfigMaps that the monitor names, as NAME/KEY.
  */
-function jobsOf({ metadata, spec }: PodMonitor): readonly PodJob[] {
+export function jobsOf({ metadata, spec }: PodMonitor, mounts = ''): readonly PodJob[] {
   const { selector, namespaceSelector, podTargetLabels = [], podMetricsEndpoints, ...rest } = spec;
-  const { matchLabels, ...selectorRest } = selector;
+  const { matchLabels, matchExpressions = [], ...selectorRest } = selector;
   const { any = false, matchNames = [metadata.namespace], ...scopeRest } = namespaceSelector ?? {};
   assertEmpty({ ...rest, ...selectorRest, ...scopeRest });
   const job = `${metadata.namespace}/${metadata.name}`;
   return podMetricsEndpoints.map((endpoint, index) => {
-    const { port, interval, honorLabels = false, relabelings, ...endpointRest } = endpoint;
-    assertEmpty(endpointRest);
+    const { port, interval, honorLabels = false, relabelings, ...transport } = endpoint;
     const relabel_configs = [
       { action: 'drop', source_labels: [`${POD}_phase`], regex: '(Failed|Succeeded)' },
       ...Object.entries(matchLabels).map(([name, value]) => ({
         action: 'keep',
         source_labels: ['label', 'labelpresent'].map((kind) => `${POD}_${kind}_${sanitize(name)}`),
         regex: `(${value});true`,
+      })),
+      ...matchExpressions.map(({ key, operator }) => ({
+        action: must(PRESENCE_ACTIONS[operator], `The operator ${operator} is translated`),
+        source_labels: [`${POD}_labelpresent_${sanitize(key)}`],
+        regex: 'true',
       })),
       { action: 'keep', source_labels: [`${POD}_container_port_name`], regex: port },
       { source_labels: ['__meta_kubernetes_namespace'], target_label: 'namespace' },
@@ -109,10 +132,28 @@ function jobsOf({ metadata, spec }: PodMonitor): readonly PodJob[] {
       job_name: `podMonitor/${job}/${index}`,
       honor_labels: honorLabels,
       scrape_interval: interval,
+      ...transportOf(transport, mounts),
       relabel_configs,
     };
     return { namespaces: any ? [] : matchNames, config };
   });
+}
+
+function transportOf(
+  { scheme = 'http', tlsConfig, ...rest }: Pick<Endpoint, 'scheme' | 'tlsConfig'>,
+  mounts: string,
+): object {
+  assertEmpty(rest);
+  if (tlsConfig === undefined) return { scheme };
+  const { ca, cert, keySecret, serverName, ...tlsRest } = tlsConfig;
+  assertEmpty(tlsRest);
+  const fileOf = ({ name, key }: KeyReference): string => join(mounts, name, key);
+  const files = {
+    ca_file: fileOf(ca.configMap),
+    cert_file: fileOf(cert.secret),
+    key_file: fileOf(keySecret),
+  };
+  return { scheme, tls_config: { ...files, server_name: serverName } };
 }
 
 function assertEmpty(fields: object): void {

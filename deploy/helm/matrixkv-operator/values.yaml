@@ -67,13 +67,15 @@ priorityClassName: ""
 networkPolicy:
   # Allows ingress to the operator only on its metrics and health port. Clusters are not affected.
   install: false
-  # The allowed sources, in the format of a NetworkPolicy's `from`. If empty, all sources are allowed.
-  # Otherwise the list must include Prometheus.
+  # Where Prometheus runs, in the format of a NetworkPolicy's `from`. Only these sources may scrape the
+  # operator, and clusters with spec.tls admit them too. If empty, all sources may scrape the operator, and
+  # such clusters admit pods whose app.kubernetes.io/name is prometheus or prometheus-agent.
   metricsFrom: []
 
 monitoring:
   # Whether to create PodMonitors for the operator and its clusters: Auto, Always or Never. Auto creates
   # them if the Prometheus Operator is installed. Otherwise, scrape by the pods' prometheus.io annotations.
+  # A cluster with spec.tls gets its own PodMonitor from the operator, with the same labels and interval.
   podMonitors: Auto
   # Whether to create a PrometheusRule with the alerts in files/alerts.yaml: Auto, Always or Never. Auto
   # creates it along with the PodMonitors if its CRD is installed.

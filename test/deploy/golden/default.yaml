@@ -78,12 +78,12 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  - apiGroups: [networking.k8s.io]
-    resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch, delete]
-  # The certificates of clusters with spec.tls. The operator reads them by name, and cannot list Secrets.
+  # Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
     verbs: [get, create, patch, delete]
   - apiGroups: [cert-manager.io]
     resources: [certificates]
@@ -296,6 +296,14 @@ spec:
               value: matrixkv-operator
             - name: MATRIXKV_OPERATOR_LOG_LEVEL
               value: info
+            - name: MATRIXKV_OPERATOR_POD_MONITORS
+              value: "true"
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_LABELS
+              value: "{}"
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_INTERVAL
+              value: "30s"
+            - name: MATRIXKV_OPERATOR_METRICS_FROM
+              value: "[]"
           ports:
             - {name: http, containerPort: 8080}
           livenessProbe:
@@ -624,6 +632,8 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator-test
     app.kubernetes.io/instance: matrixkv-operator
+    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test
     # Stop the pod as soon as Helm times out, while it still has permission to delete its cluster.

@@ -84,9 +84,6 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  - apiGroups: [networking.k8s.io]
-    resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch, delete]
 
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
@@ -297,6 +294,14 @@ spec:
               value: kv
             - name: MATRIXKV_OPERATOR_LOG_LEVEL
               value: debug
+            - name: MATRIXKV_OPERATOR_POD_MONITORS
+              value: "false"
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_LABELS
+              value: "{}"
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_INTERVAL
+              value: "10s"
+            - name: MATRIXKV_OPERATOR_METRICS_FROM
+              value: "[{\"namespaceSelector\":{\"matchLabels\":{\"kubernetes.io/metadata.name\":\"monitoring\"}}}]"
           ports:
             - {name: http, containerPort: 8080}
           livenessProbe:
@@ -639,6 +644,8 @@ metadata:
   labels:
     app.kubernetes.io/name: kv-test
     app.kubernetes.io/instance: matrixkv-operator
+    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test
     # Stop the pod as soon as Helm times out, while it still has permission to delete its cluster.

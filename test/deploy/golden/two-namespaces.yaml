@@ -79,12 +79,12 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  - apiGroups: [networking.k8s.io]
-    resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch, delete]
-  # The certificates of clusters with spec.tls. The operator reads them by name, and cannot list Secrets.
+  # Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
     verbs: [get, create, patch, delete]
   - apiGroups: [cert-manager.io]
     resources: [certificates]
@@ -136,12 +136,12 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  - apiGroups: [networking.k8s.io]
-    resources: [networkpolicies]
-    verbs: [get, list, watch, create, patch, delete]
-  # The certificates of clusters with spec.tls. The operator reads them by name, and cannot list Secrets.
+  # Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
     verbs: [get, create, patch, delete]
   - apiGroups: [cert-manager.io]
     resources: [certificates]
@@ -292,6 +292,14 @@ spec:
               value: matrixkv-operator
             - name: MATRIXKV_OPERATOR_LOG_LEVEL
               value: info
+            - name: MATRIXKV_OPERATOR_POD_MONITORS
+              value: "true"
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_LABELS
+              value: "{\"release\":\"prometheus\"}"
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_INTERVAL
+              value: "30s"
+            - name: MATRIXKV_OPERATOR_METRICS_FROM
+              value: "[]"
           ports:
             - {name: http, containerPort: 8080}
           livenessProbe:
@@ -377,6 +385,9 @@ spec:
     matchLabels:
       app.kubernetes.io/name: matrixkv
       app.kubernetes.io/managed-by: matrixkv-operator
+    # Pods with TLS need their cluster's certificate, so the operator creates a PodMonitor for them.
+    matchExpressions:
+      - {key: matrixkv.io/tls, operator: DoesNotExist}
   namespaceSelector:
     matchNames:
       - orders
@@ -434,6 +445,15 @@ rules:
     resources: [matrixkvclusters]
     resourceNames: [demo]
     verbs: [get]
+  # If the cluster has spec.tls, the test connects with the operator's certificate.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [demo-trust]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [demo-operator]
+    verbs: [get]
 
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
@@ -467,6 +487,8 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator-test
     app.kubernetes.io/instance: matrixkv-operator
+    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test
     # Stop the pod as soon as Helm times out, while it still has permission to delete its cluster.

@@ -58,6 +58,14 @@ spec:
               value: {{ include "operator.fullname" . }}
             - name: MATRIXKV_OPERATOR_LOG_LEVEL
               value: {{ .Values.logLevel }}
+            - name: MATRIXKV_OPERATOR_POD_MONITORS
+              value: {{ ne .Values.monitoring.podMonitors "Never" | quote }}
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_LABELS
+              value: {{ .Values.monitoring.podMonitorLabels | default dict | toJson | quote }}
+            - name: MATRIXKV_OPERATOR_POD_MONITOR_INTERVAL
+              value: {{ .Values.monitoring.interval | quote }}
+            - name: MATRIXKV_OPERATOR_METRICS_FROM
+              value: {{ .Values.networkPolicy.metricsFrom | default list | toJson | quote }}
             {{- if include "operator.platformAssignsUserIds" . }}
             - name: MATRIXKV_OPERATOR_PLATFORM_ASSIGNS_USER_IDS
               value: "true"

@@ -39,6 +39,9 @@ spec:
     matchLabels:
       app.kubernetes.io/name: matrixkv
       app.kubernetes.io/managed-by: matrixkv-operator
+    # Pods with TLS need their cluster's certificate, so the operator creates a PodMonitor for them.
+    matchExpressions:
+      - {key: matrixkv.io/tls, operator: DoesNotExist}
   namespaceSelector:
     {{- if .Values.watchNamespaces }}
     matchNames:

@@ -28,13 +28,13 @@
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch]
-- apiGroups: [networking.k8s.io]
-  resources: [networkpolicies]
-  verbs: [get, list, watch, create, patch, delete]
 {{- if include "operator.managesSecrets" . }}
-# The certificates of clusters with spec.tls. The operator reads them by name, and cannot list Secrets.
+# Only clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
 - apiGroups: [""]
   resources: [secrets]
+  verbs: [get, create, patch, delete]
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
   verbs: [get, create, patch, delete]
 - apiGroups: [cert-manager.io]
   resources: [certificates]

@@ -52,6 +52,16 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list]
+  {{- else if include "operator.managesSecrets" . }}
+  # If the cluster has spec.tls, the test connects with the operator's certificate.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [{{ .Values.test.cluster }}-trust]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [{{ .Values.test.cluster }}-operator]
+    verbs: [get]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -76,6 +86,8 @@ metadata:
   labels:
     app.kubernetes.io/name: {{ $name }}
     app.kubernetes.io/instance: {{ .Release.Name }}
+    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test
     # Stop the pod as soon as Helm times out, while it still has permission to delete its cluster.
