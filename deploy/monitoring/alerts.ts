@@ -44,7 +44,8 @@ const UNLESS_ROLLING = `unless ${ON_CLUSTER} (changes(${STARTS}[5m]) > 0 and cha
 
 export function ruleFile(): object {
   const alerts = [...scrapeAlerts(), ...quorumAlerts(), ...resourceAlerts(), ...integrityAlerts()];
-  return { groups: [{ name: 'matrixkv', rules: [...alerts, operatorAlert()].map(toRule) }] };
+  const rules = [...alerts, ...securityAlerts(), operatorAlert()].map(toRule);
+  return { groups: [{ name: 'matrixkv', rules }] };
 }
 
 function scrapeAlerts(): readonly Alert[] {
@@ -218,6 +219,39 @@ function integrityAlerts(): readonly Alert[] {
       ],
       summary: 'The replicas of a MatrixKV shard hold different data.',
       description: `A consistency check on ${NODE_NAME} found that the replicas of a shard differ. The log of that node names the shard.`,
+    },
+  ];
+}
+
+function securityAlerts(): readonly Alert[] {
+  const secondsLeft = `min ${BY_NODE} (matrixkv_tls_certificate_expiry_timestamp_seconds) - time()`;
+  const expiry = `The certificate of ${NODE_NAME} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.`;
+  return [
+    {
+      name: 'MatrixKVCertificateExpiring',
+      severity: 'warning',
+      // The operator and cert-manager renew a certificate of 90 days when 30 are left.
+      when: [`${secondsLeft} < 14 * 86400`],
+      for: '5m',
+      summary: 'The certificate of a MatrixKV node expires within 14 days.',
+      description: expiry,
+    },
+    {
+      name: 'MatrixKVCertificateExpiring',
+      severity: 'critical',
+      when: [`${secondsLeft} < 86400`],
+      for: '5m',
+      summary: 'The certificate of a MatrixKV node expires within a day.',
+      description: expiry,
+    },
+    {
+      name: 'MatrixKVAccessPolicyStale',
+      severity: 'warning',
+      // A healthy node confirms its policy every two seconds.
+      when: [`max ${BY_NODE} (matrixkv_auth_policy_age_seconds) > 30`],
+      for: '5m',
+      summary: 'A MatrixKV node cannot refresh its users and permissions.',
+      description: `The access policy of ${NODE_NAME} is {{ $value | humanizeDuration }} old. The node misses revocations, and rejects all users after --auth-max-age.`,
     },
   ];
 }

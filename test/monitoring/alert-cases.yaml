@@ -440,6 +440,61 @@ tests:
       - {series: 'matrixkv_shard_hash_checks_total{matrixkv_cluster="a",instance="n1",result="incomplete"}', values: 0+1x40}
     promql_expr_test: *silent
 
+  # The clock starts at 0, so an expiry of 86400 is one day ahead.
+  - name: MatrixKVCertificateExpiring fires a warning 13 days ahead
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 1123200x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVCertificateExpiring fires as critical on the last day
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 80000x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="critical",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVCertificateExpiring fires for an expired certificate
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 60x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+          - {labels: '{alertname="MatrixKVCertificateExpiring",severity="critical",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVCertificateExpiring is silent for a renewal with 30 days left
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 2592000x19 7776000x20}
+    promql_expr_test: *silent
+
+  - name: MatrixKVAccessPolicyStale fires for a node that cannot reach Prophet
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_auth_policy_age_seconds{matrixkv_cluster="a",instance="n1"}', values: 1+60x40}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVAccessPolicyStale",severity="warning",matrixkv_cluster="a",instance="n1"}', value: 1}
+
+  - name: MatrixKVAccessPolicyStale is silent for a short outage of Prophet
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_auth_policy_age_seconds{matrixkv_cluster="a",instance="n1"}', values: 1x9 1+60x3 2x26}
+    promql_expr_test: *silent
+
   - name: MatrixKVOperatorNotReconciling fires when no replica leads
     interval: 1m
     input_series:

@@ -1,5 +1,5 @@
 // A real Prometheus with the shipped alert rules, and everything that it scrapes: a cluster of four
-// nodes, a second cluster of one node, and the operator.
+// nodes, a second cluster of one node, a node with TLS, and the operator.
 
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { PlainNodes } from '../process/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import type { Sources } from './dashboard-view.ts';
 import { installGrafanaDisplay } from './grafana-display.ts';
+import { startNeglectedNode } from './neglected-node.ts';
 import { OperatorProcess } from './operator-process.ts';
 import { RULES } from './shipped-files.ts';
 
@@ -30,6 +31,8 @@ export interface MonitoredCluster extends Sources {
   readonly operator: OperatorProcess;
   /** Replaces the nodes of `kv/demo` in service discovery. */
   discover(indexes: readonly number[]): Promise<void>;
+  /** Adds the node of neglected-node.ts to service discovery, or removes it. */
+  discoverNeglected(isListed: boolean): Promise<void>;
 }
 
 /** Everything that it starts is stopped by `stack`, also if it fails. */
@@ -54,16 +57,19 @@ export async function startMonitoredCluster(
   const nodes = closing(await PlainNodes.prepare({ nodes: NODES.length, flags: FLAGS }));
   const solo = closing(await PlainNodes.prepare({ nodes: 1, start }));
   await Promise.all([...NODES.map((index) => nodes.start(index)), solo.start(0)]);
+  const neglected = await startNeglectedNode(directory, stack);
   await Promise.all([nodes.untilReady(NODES, READY_MS_MAX), solo.untilReady([0], READY_MS_MAX)]);
 
   const discovered = join(directory, 'targets.json');
   const discover = async (indexes: readonly number[]): Promise<void> => {
     const demo = { namespace: 'kv', matrixkv_cluster: 'demo' };
     const groups = indexes.map((at) => target(nodes.url(at), { ...demo, instance: `node${at}` }));
-    await writeFile(`${discovered}.new`, JSON.stringify(groups));
-    await rename(`${discovered}.new`, discovered);
+    await writeTargets(discovered, groups);
   };
-  await discover(NODES);
+  const discoveredTls = join(directory, 'tls-targets.json');
+  const discoverNeglected = (isListed: boolean): Promise<void> =>
+    writeTargets(discoveredTls, isListed ? [target(neglected.url, { namespace: 'tls' })] : []);
+  await Promise.all([discover(NODES), discoverNeglected(false)]);
   const others = [
     // The second cluster appears three times: with the first one's name, as a cluster outside
     // Kubernetes, and without any label next to a foreign target that is down.
@@ -76,11 +82,21 @@ export async function startMonitoredCluster(
   const rules = join(directory, 'rules.json');
   await writeFile(rules, JSON.stringify({ groups: [{ name: 'fast', rules: fastRules() }] }));
   const job = { job_name: 'any', honor_labels: true, static_configs: others };
-  const scrapeConfigs = [{ ...job, file_sd_configs: [{ files: [discovered] }] }];
+  const tlsJob = { job_name: 'tls', scheme: 'https', tls_config: neglected.tlsConfig };
+  const scrapeConfigs = [
+    { ...job, file_sd_configs: [{ files: [discovered] }] },
+    { ...tlsJob, file_sd_configs: [{ files: [discoveredTls] }] },
+  ];
   const prometheus = closing(
     await Prometheus.start(programs.prometheus, { scrapeConfigs, ruleFiles: [rules] }),
   );
-  return { nodes, solo, preload, operator, prometheus, display, discover };
+  return { nodes, solo, preload, operator, prometheus, display, discover, discoverNeglected };
+}
+
+/** Renames the file into place, so that Prometheus never reads half of it. */
+async function writeTargets(file: string, groups: readonly object[]): Promise<void> {
+  await writeFile(`${file}.new`, JSON.stringify(groups));
+  await rename(`${file}.new`, file);
 }
 
 function target(url: string, labels: Readonly<Record<string, string>>): object {

@@ -217,6 +217,8 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
   });
 
   test("without a Prophet leader, the tiles of Prophet's view are grey", async () => {
+    // The next test's alerts become pending meanwhile.
+    await world.discoverNeglected(true);
     await world.nodes.kill(1);
     await untilFiring([
       /^MatrixKVProphetWithoutLeader critical: .* cluster kv\/demo\./,
@@ -233,6 +235,14 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
       'Prophet leader': 'None (red)',
       'Nodes not scraped': '2 (orange)',
     });
+  });
+
+  test('an expiring certificate and a stale access policy fire their alerts', async () => {
+    await untilFiring([
+      /^MatrixKVCertificateExpiring critical: The certificate of \S+ of cluster tls\/.* expires in 23h /,
+      /^MatrixKVAccessPolicyStale warning: The access policy of \S+ of cluster tls\/.* is [\d. ms]+ old\./,
+    ]);
+    await world.discoverNeglected(false);
   });
 
   test('every alert has fired, and all resolve when the faults end', async (t) => {

@@ -145,6 +145,33 @@ groups:
           summary: The replicas of a MatrixKV shard hold different data.
           description: A consistency check on {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} found that the replicas of a shard differ. The log of that node names the shard.
           runbook: docs/operate/runbook.md#matrixkvhashmismatch
+      - alert: MatrixKVCertificateExpiring
+        expr: min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of a MatrixKV node expires within 14 days.
+          description: The certificate of {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
+          runbook: docs/operate/runbook.md#matrixkvcertificateexpiring
+      - alert: MatrixKVCertificateExpiring
+        expr: min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 86400
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The certificate of a MatrixKV node expires within a day.
+          description: The certificate of {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
+          runbook: docs/operate/runbook.md#matrixkvcertificateexpiring
+      - alert: MatrixKVAccessPolicyStale
+        expr: max by (namespace, matrixkv_cluster, instance) (matrixkv_auth_policy_age_seconds) > 30
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKV node cannot refresh its users and permissions.
+          description: The access policy of {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is {{ $value | humanizeDuration }} old. The node misses revocations, and rejects all users after --auth-max-age.
+          runbook: docs/operate/runbook.md#matrixkvaccesspolicystale
       - alert: MatrixKVOperatorNotReconciling
         expr: |-
           group by (namespace, matrixkv_operator) (last_over_time(up{matrixkv_operator!=""}[1h])) unless group by (namespace, matrixkv_operator) (matrixkv_operator_leads == 1)
