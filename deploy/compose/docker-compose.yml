@@ -7,8 +7,9 @@
 #
 # The first start builds the image. Set MATRIXKV_IMAGE to use an existing image instead.
 #
-# The nodes serve HTTP and gRPC on 127.0.0.1:8080 to 8083. They are reachable only from this machine, because
-# MatrixKV has no access control yet. The file also works with `docker-compose` 1.29.
+# The nodes serve HTTP and gRPC on 127.0.0.1:8080 to 8083, without TLS or authentication: every user of this
+# machine, and every container on the Compose network, has full access. docs/security.md shows how to protect a
+# cluster. The file also works with `docker-compose` 1.29.
 
 x-node: &node
   image: ${MATRIXKV_IMAGE:-matrixkv/matrixkv:0.1.0}
@@ -28,6 +29,8 @@ x-environment: &environment
   MATRIXKV_CLUSTER_ID: compose
   MATRIXKV_ROLES: prophet,data
   MATRIXKV_INITIAL_PROPHET: node0=node0:9080,node1=node1:9080,node2=node2:9080
+  # The nodes listen on all addresses of their containers, but the ports are published only on loopback.
+  MATRIXKV_UNPROTECTED: 'true'
   # For demos, the replicas of a lost node are re-replicated after seconds. The default is five minutes.
   MATRIXKV_STORE_DOWN_AFTER: 10s
   MATRIXKV_PREPARE_AFTER: 10s

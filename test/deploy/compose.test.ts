@@ -39,6 +39,15 @@ test('the monitoring services are optional, pinned, and published on loopback on
   }
 });
 
+test('the nodes acknowledge that they are unprotected, and are published on loopback only', () => {
+  const nodes = Object.values(services).filter(({ profiles }) => profiles === undefined);
+  assert.equal(nodes.length, 4);
+  for (const { environment, ports } of nodes) {
+    assert.equal(environment?.['MATRIXKV_UNPROTECTED'], 'true');
+    for (const port of ports) assert.match(port, /^127\.0\.0\.1:/);
+  }
+});
+
 test('every bind mount exists and is read-only', () => {
   for (const { source, mode } of [prometheus, grafana].flatMap(bindMounts)) {
     assert.ok(existsSync(source), `${source} does not exist`);
