@@ -11,14 +11,14 @@ import { checkCredentials } from '../../src/tls/credentials.ts';
 import { TestAuthority } from '../../src/tls/testing/test-authority.ts';
 import { type ControlPlane, post, type Scenario } from './operator-harness.ts';
 
-const SMALL = {
+export const SMALL = {
   prophet: { replicas: 1 },
   replication: 1,
   data: { replicas: 1, storage: { size: '1Gi' } },
 };
 const OWN_SECRETS = ['demo-ca', 'demo-monitor', 'demo-node', 'demo-operator'];
 
-/** Accepts any fields. The end-to-end tests run the real cert-manager. */
+/** Accepts any fields. third-party.long.test.ts uses the real CRDs. */
 export async function installDefinition(
   { server }: ControlPlane,
   { apiVersion, kind, plural }: Kind,
@@ -98,12 +98,12 @@ export async function replaceAuthorities(s: Scenario): Promise<void> {
   assert.ok(!s.events.includes('Failed'));
 }
 
-function shrink(s: Scenario): void {
+export function shrink(s: Scenario): void {
   s.stores.length = 1;
   s.members.length = 1;
 }
 
-async function replaceAuthority(s: Scenario, trigger: () => Promise<void>): Promise<void> {
+export async function replaceAuthority(s: Scenario, trigger: () => Promise<void>): Promise<void> {
   const authorities = async (): Promise<readonly string[]> =>
     (await s.cluster()).status?.tls?.authorities.map(({ fingerprint }) => fingerprint) ?? [];
   const [old] = await authorities();
@@ -113,7 +113,7 @@ async function replaceAuthority(s: Scenario, trigger: () => Promise<void>): Prom
 }
 
 /** No watch reports a change of a Secret, and the test does not wait for the periodic reconcile. */
-function untilReconciled(
+export function untilReconciled(
   s: Scenario,
   read: () => Promise<unknown>,
   expected: unknown,
@@ -135,7 +135,7 @@ async function issueLikeCertManager(s: Scenario): Promise<void> {
 }
 
 /** Rejects unless a node would accept the files of its volume. */
-async function nodeCertificate(s: Scenario): Promise<X509Certificate> {
+export async function nodeCertificate(s: Scenario): Promise<X509Certificate> {
   const pair = keyPairIn(await s.get<Secret>(KINDS.secret, 'demo-node'));
   const { data } = await s.get<ConfigMap>(KINDS.configMap, 'demo-trust');
   const owner = { clusterId: 'demo-id', name: 'demo-data-0', wallMs: Date.now() };
