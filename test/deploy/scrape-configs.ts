@@ -1,5 +1,5 @@
-// The scrape configurations of the two documented ways to scrape on Kubernetes: PodMonitors, and the
-// pods' annotations.
+// The scrape configurations of the two documented ways to scrape on Kubernetes: PodMonitors, and
+// the pods' annotations.
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

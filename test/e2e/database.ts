@@ -41,6 +41,12 @@ export interface Cluster {
   };
   readonly status?: {
     readonly conditions?: readonly Condition[];
+    readonly tls?: {
+      readonly mode: 'Off' | 'Prefer' | 'Require';
+      readonly audience: string;
+      readonly rotation?: string;
+      readonly authorities?: readonly { readonly fingerprint: string }[];
+    };
     readonly volumesDeletedWithCluster?: boolean;
     readonly operation?: { readonly type: string; readonly pod?: string; readonly step?: string };
   };
@@ -204,6 +210,11 @@ export async function changeOption(...parts: readonly ('prophet' | 'data')[]): P
   await changeCluster(Object.fromEntries(parts.map((part) => [part, other])));
 }
 
+/** Runs `mkv` in a pod of the cluster, as an administrator does, and returns its output. */
+export function mkv(...args: readonly string[]): Promise<string> {
+  return kubectl('exec', '-n', NAMESPACE, `${NAME}-prophet-0`, '--', 'mkv', ...args);
+}
+
 /** Patches only the given fields of the spec. */
 export async function changeCluster(spec: object): Promise<void> {
   const patch = ['--type=merge', '--patch', JSON.stringify({ spec })];
@@ -220,6 +231,8 @@ async function whatIsMissing(): Promise<string> {
   }
   const idle = (await allPods()).find((pod) => !isReady(pod));
   if (idle !== undefined) return `${idle.metadata.name} is not ready`;
+  // The API server's proxy cannot authenticate to a node, so the operator's verdict must suffice.
+  if (cluster.status?.tls?.mode === 'Require') return '';
   return await missingReplicas(cluster.spec.data.replicas);
 }
 

@@ -8,59 +8,77 @@ import { until } from '../process/until.ts';
 import { type Image, nameOf } from './chart.ts';
 import { apply, kubectl, look, type Pod, readText } from './kubernetes.ts';
 
-const NAME = 'load';
 const PROGRAM = 'markers.mts';
 const SOURCE = fileURLToPath(new URL('markers.ts', import.meta.url));
 /** The path of the client library in the image. */
 const LIBRARY = '/app/dist/client/connect.js';
+/** Where a pod with `access` has the files `ca.crt` and `token`. */
+const CREDENTIALS = '/var/run/matrixkv';
 const START_MS = 60_000;
 const JUDGE_MS = 120_000;
 const POLL_MS = 250;
 const LOG_TAIL = 500;
 
+/** How a pod authenticates, as in docs/operate/kubernetes-security.md. */
+export interface Access {
+  readonly serviceAccount: string;
+  readonly audience: string;
+  /** The ConfigMap with the cluster's authorities. */
+  readonly trust: string;
+}
+
 export interface LoadPodOptions {
   readonly namespace: string;
+  /** Needed only if several pods run at once. */
+  readonly name?: string;
   /** The URL of the Service. */
   readonly service: string;
   /** Provides `mkv` and the client library. */
   readonly image: Image;
+  readonly access?: Access;
+}
+
+interface PodKey {
+  readonly namespace: string;
+  readonly name: string;
 }
 
 export class LoadPod {
-  readonly #namespace: string;
+  readonly #key: PodKey;
   /** The Node that runs the pod. Scenarios must not stop it. */
   readonly machine: string;
 
-  private constructor(namespace: string, machine: string) {
-    this.#namespace = namespace;
+  private constructor(key: PodKey, machine: string) {
+    this.#key = key;
     this.machine = machine;
   }
 
   /** Resolves once the checking clients have found the cluster. */
-  static async start({ namespace, service, image }: LoadPodOptions): Promise<LoadPod> {
-    await remove(namespace);
+  static async start(options: LoadPodOptions): Promise<LoadPod> {
+    const { namespace, name = 'load' } = options;
+    const metadata = { name, namespace };
+    await remove(metadata);
     const text = await readFile(SOURCE, 'utf8');
-    const metadata = { name: NAME, namespace };
     await apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { [PROGRAM]: text } });
-    await apply({ apiVersion: 'v1', kind: 'Pod', metadata, spec: specFor(service, image) });
+    await apply({ apiVersion: 'v1', kind: 'Pod', metadata, spec: specFor(name, options) });
     await until({ what: 'the load has begun', withinMs: START_MS, pollMs: POLL_MS }, async () => {
-      const log = await readText(`${pathIn(namespace)}/log?container=verify`);
+      const log = await readText(`${pathOf(metadata)}/log?container=verify`);
       if (!log.includes('Verifying cluster')) return `more than: ${log}`;
-      const markers = await readText(`${pathIn(namespace)}/log?container=markers`);
+      const markers = await readText(`${pathOf(metadata)}/log?container=markers`);
       return markers.includes('Writing markers') ? '' : `more than: ${markers}`;
     });
-    const { spec } = await look<Pod>(pathIn(namespace));
-    return new LoadPod(namespace, must(spec.nodeName, 'A pod that runs has a machine'));
+    const { spec } = await look<Pod>(pathOf(metadata));
+    return new LoadPod(metadata, must(spec.nodeName, 'A pod that runs has a machine'));
   }
 
   /** Stops one container gracefully, and resolves with the JSON report that it prints. */
   async finish<Report>(container: 'verify' | 'markers'): Promise<Report> {
     const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
-    const name = [NAME, '-n', this.#namespace, '-c', container];
+    const name = [this.#key.name, '-n', this.#key.namespace, '-c', container];
     await kubectl('exec', ...name, '--', ...stop);
     let report = '';
     await until({ what: `${container} ends`, withinMs: JUDGE_MS, pollMs: POLL_MS }, async () => {
-      const log = await readText(`${pathIn(this.#namespace)}/log?container=${container}`);
+      const log = await readText(`${pathOf(this.#key)}/log?container=${container}`);
       // Progress lines precede the report, but none of them starts with a brace.
       report = /^\{[\s\S]*\}$/m.exec(log)?.[0] ?? '';
       return report === '' ? `its report behind: ${log.slice(-LOG_TAIL)}` : '';
@@ -69,25 +87,31 @@ export class LoadPod {
   }
 
   async remove(): Promise<void> {
-    await remove(this.#namespace);
+    await remove(this.#key);
   }
 }
 
-function pathIn(namespace: string): string {
-  return `/api/v1/namespaces/${namespace}/pods/${NAME}`;
+function pathOf({ namespace, name }: PodKey): string {
+  return `/api/v1/namespaces/${namespace}/pods/${name}`;
 }
 
-async function remove(namespace: string): Promise<void> {
-  await kubectl('delete', 'pod', NAME, '-n', namespace, '--ignore-not-found', '--now');
+async function remove({ namespace, name }: PodKey): Promise<void> {
+  await kubectl('delete', 'pod', name, '-n', namespace, '--ignore-not-found', '--now');
 }
 
-function specFor(service: string, image: Image): object {
+function specFor(name: string, { service, image, access }: LoadPodOptions): object {
+  const env = [
+    { name: 'MKV_TLS_DIR', value: CREDENTIALS },
+    { name: 'MKV_TOKEN_FILE', value: `${CREDENTIALS}/token` },
+  ];
   const shared = {
     image: nameOf(image),
     imagePullPolicy: 'IfNotPresent',
     // `mkv verify` writes its evidence to the working directory.
     workingDir: '/evidence',
+    env: access === undefined ? [] : env,
     volumeMounts: [
+      { name: 'credentials', mountPath: CREDENTIALS },
       { name: 'evidence', mountPath: '/evidence' },
       { name: 'program', mountPath: '/program' },
       { name: 'temporary', mountPath: '/tmp' },
@@ -102,6 +126,7 @@ function specFor(service: string, image: Image): object {
   const verify = ['mkv', 'verify', '--endpoint', service, ...wish];
   const markers = ['node', `/program/${PROGRAM}`, LIBRARY, service, `marker/${Date.now()}/`];
   return {
+    serviceAccountName: access?.serviceAccount,
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: 5,
     securityContext: {
@@ -117,8 +142,17 @@ function specFor(service: string, image: Image): object {
     ],
     volumes: [
       { name: 'evidence', emptyDir: {} },
-      { name: 'program', configMap: { name: NAME } },
+      { name: 'program', configMap: { name } },
+      { name: 'credentials', ...(access === undefined ? { emptyDir: {} } : projected(access)) },
       { name: 'temporary', emptyDir: {} },
     ],
   };
+}
+
+function projected({ audience, trust }: Access): object {
+  const sources = [
+    { serviceAccountToken: { audience, expirationSeconds: 600, path: 'token' } },
+    { configMap: { name: trust, items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
+  ];
+  return { projected: { sources } };
 }

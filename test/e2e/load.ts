@@ -40,7 +40,7 @@ export async function underLoad(
   act: (surroundings: Surroundings) => Promise<void>,
 ): Promise<void> {
   const tell = (figure: string): void => context.diagnostic(figure);
-  try {
+  await withEvidence(context, async () => {
     await setUp();
     const service = `http://${NAME}:8080`;
     const load = await LoadPod.start({ namespace: NAMESPACE, service, image });
@@ -48,16 +48,32 @@ export async function underLoad(
     await act({ loadMachine: load.machine, tell });
     await untilWhole(HEAL_MS);
     tell(`duration until healthy: ${seconds(performance.now() - start)}`);
-    const markers = await judge(load, tell);
-    for (const client of noFailuresAt) {
-      const { failures, lastFailure } = markers[client];
-      assert.equal(failures, 0, `Operations failed at the ${client} client, last: ${lastFailure}`);
-    }
-    await load.remove();
+    await finishLoad(load, { context, noFailuresAt });
+  });
+}
+
+/** Saves diagnostics if `act` fails. */
+export async function withEvidence(context: TestContext, act: () => Promise<void>): Promise<void> {
+  try {
+    await act();
   } catch (error) {
     await saveEvidence(`${readSession().evidence}/${context.name.replaceAll(/\W+/g, '-')}`);
     throw error;
   }
+}
+
+/** Stops the load and checks its reports. Resolves with the number of acknowledged keys. */
+export async function finishLoad(
+  load: LoadPod,
+  { context, noFailuresAt = [] }: Pick<LoadOptions, 'context' | 'noFailuresAt'>,
+): Promise<number> {
+  const markers = await judge(load, (figure) => context.diagnostic(figure));
+  for (const client of noFailuresAt) {
+    const { failures, lastFailure } = markers[client];
+    assert.equal(failures, 0, `Operations failed at the ${client} client, last: ${lastFailure}`);
+  }
+  await load.remove();
+  return markers.http.acknowledged + markers.library.acknowledged;
 }
 
 async function judge(load: LoadPod, tell: Surroundings['tell']): Promise<MarkersReport> {

@@ -1,7 +1,10 @@
 // Runs in a pod beside `mkv verify`. Two clients keep writing new keys through the Service: an HTTP
 // client that never retries, and the client library with its defaults. After SIGTERM every
-// acknowledged key must still exist. The result is printed as one line of JSON.
+// acknowledged key must still exist. The result is printed as one line of JSON. Like `mkv`, both
+// clients use TLS and a token if MKV_TLS_DIR and MKV_TOKEN_FILE are set.
 
+import { readFileSync } from 'node:fs';
+import { setDefaultCACertificates } from 'node:tls';
 import type { connect } from '../../src/client/connect.ts';
 
 export interface WriterReport {
@@ -30,7 +33,15 @@ const READ_MS = 60_000;
 const LISTED_MAX = 10;
 
 const [libraryPath = '', service = '', prefix = ''] = process.argv.slice(2);
+const { MKV_TLS_DIR: tlsDirectory, MKV_TOKEN_FILE: tokenFile = '' } = process.env;
+const readToken = (): string => readFileSync(tokenFile, 'utf8');
+const readTrust = (): string => readFileSync(`${tlsDirectory}/ca.crt`, 'utf8');
+const options = {
+  endpoints: [service],
+  ...(tlsDirectory === undefined ? {} : { tls: { ca: readTrust }, token: readToken }),
+};
 const acknowledged = new Set<string>();
+let trusted = '';
 let isStopped = false;
 
 process.on('SIGTERM', () => {
@@ -39,7 +50,7 @@ process.on('SIGTERM', () => {
 
 const client: { readonly connect: typeof connect } = await import(libraryPath);
 let clusterId = await readClusterId();
-let kv = await client.connect({ endpoints: [service] });
+let kv = await client.connect(options);
 console.log('Writing markers');
 const [http, library] = await Promise.all([
   writeUntilStopped('http', (key) => call(`/v1/kv/${key}`, { method: 'PUT', body: VALUE })),
@@ -90,7 +101,7 @@ async function writeWithLibrary(key: string): Promise<void> {
     const current = await readClusterId().catch(() => clusterId);
     if (current !== clusterId) {
       await kv.close();
-      kv = await client.connect({ endpoints: [service] });
+      kv = await client.connect(options);
       clusterId = current;
     }
     throw error;
@@ -127,10 +138,19 @@ interface Page {
 
 async function call(path: string, init: RequestInit = {}): Promise<string> {
   const signal = AbortSignal.timeout(CALL_MS);
-  const response = await fetch(`${service}${path}`, { ...init, signal });
+  const response = await fetch(`${service}${path}`, { ...init, headers: authorize(), signal });
   const body = await response.text();
   if (!response.ok) throw new Error(`${response.status} ${body}`);
   return body;
+}
+
+/** Returns the headers of a request, and makes `fetch` trust the current authorities. */
+function authorize(): Record<string, string> {
+  if (tlsDirectory === undefined) return {};
+  const current = readTrust();
+  if (current !== trusted) setDefaultCACertificates([current]);
+  trusted = current;
+  return { authorization: `Bearer ${readToken()}` };
 }
 
 function describe(error: unknown): string {

@@ -16,12 +16,20 @@ export const RULE_FILE = join(CHART, 'files/alerts.yaml');
 export const SCRAPE_INTERVAL = '3s';
 const PROXY_MS = 30_000;
 
+export interface Scraping {
+  readonly jobs: readonly PodJob[];
+  /** A local port for each pod, in place of the proxy, which cannot pass a client certificate. */
+  readonly forwards?: ReadonlyMap<string, number>;
+  readonly undo: AsyncDisposableStack;
+}
+
 /** Starts Prometheus with the chart's alert rules. `undo` stops it. */
 export async function startPrometheus(
   program: Program,
-  { jobs, undo }: { readonly jobs: readonly PodJob[]; readonly undo: AsyncDisposableStack },
+  { jobs, forwards, undo }: Scraping,
 ): Promise<Prometheus> {
   const proxy = await startProxy(undo);
+  const route = forwards === undefined ? throughProxy(proxy) : throughForwards(forwards);
   const canDiscover = await hasKubernetesSd(program);
   const discovery = async (names: readonly string[]): Promise<object> => {
     if (!canDiscover) return { static_configs: await listTargets(names) };
@@ -34,7 +42,7 @@ export async function startPrometheus(
       scrape_timeout: SCRAPE_INTERVAL,
       ...config,
       ...(await discovery(namespaces)),
-      relabel_configs: [...config.relabel_configs, ...throughProxy(proxy)],
+      relabel_configs: [...config.relabel_configs, ...route],
     })),
   );
   const prometheus = await Prometheus.start(program, { scrapeConfigs, ruleFiles: [RULE_FILE] });
@@ -54,6 +62,15 @@ function throughProxy(proxy: string): readonly object[] {
     },
     { replacement: proxy, target_label: '__address__' },
   ];
+}
+
+function throughForwards(forwards: ReadonlyMap<string, number>): readonly object[] {
+  return [...forwards].map(([pod, port]) => ({
+    source_labels: ['__meta_kubernetes_pod_name'],
+    regex: pod,
+    replacement: `127.0.0.1:${port}`,
+    target_label: '__address__',
+  }));
 }
 
 /**

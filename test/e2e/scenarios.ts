@@ -4,7 +4,7 @@
 import { fileURLToPath } from 'node:url';
 
 export const SCENARIOS = {
-  install: 'the chart installs, and a new cluster becomes ready',
+  install: 'the chart installs, and a new cluster with TLS becomes ready',
   'from-release':
     'operator and nodes are upgraded from the previous release without a failed operation',
   monitoring: 'Prometheus discovers and scrapes every pod, and no alert fires',
@@ -21,6 +21,7 @@ export const SCENARIOS = {
   'prophet-scale':
     'from one Prophet member to three and back; the founder never starts a second cluster',
   recover: 'deploy/recover.sh restores a cluster that lost the majority of Prophet',
+  tls: 'TLS is turned on, renewed, given a new authority and turned off without a failed operation',
   uninstall: 'clusters outlive the operator and its chart',
 } as const;
 

@@ -1,0 +1,155 @@
+// Follows docs/operate/kubernetes-security.md on a running cluster. An application moves by
+// starting a pod with the new settings before it stops the old one, so there is always load.
+
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { type TestContext, test } from 'node:test';
+import { findProgram } from '../../deploy/programs.ts';
+import { until } from '../../process/until.ts';
+import {
+  allPods,
+  changeCluster,
+  createDatabase,
+  mkv,
+  NAME,
+  NAMESPACE,
+  readCluster,
+  untilWhole,
+} from '../database.ts';
+import { exists, kubectl } from '../kubernetes.ts';
+import { finishLoad, seconds, withEvidence } from '../load.ts';
+import { LoadPod } from '../load-pod.ts';
+import { getFrom } from '../port-forward.ts';
+import { incarnationsOf, rollOut } from '../rollout.ts';
+import { readSession } from '../session.ts';
+import {
+  AUDIENCE,
+  checkRejections,
+  checkScrapes,
+  definePodMonitors,
+  followGuide,
+  readSecret,
+  readTrust,
+  runChartTest,
+} from '../tls-checks.ts';
+
+const ACCESS = { serviceAccount: 'load', audience: AUDIENCE, trust: `${NAME}-trust` };
+const NETWORK_POLICY = `/apis/networking.k8s.io/v1/namespaces/${NAMESPACE}/networkpolicies/${NAME}-nodes`;
+const WAIT_MS = 300_000;
+const REFRESH_MS = 3_000;
+
+const prometheus = findProgram('prometheus');
+
+test('TLS is turned on, rotated and turned off', async (context) => {
+  await using undo = new AsyncDisposableStack();
+  await withEvidence(context, async () => {
+    let acknowledged = 0;
+    const finish = async (load: LoadPod): Promise<void> => {
+      acknowledged += await finishLoad(load, { context, noFailuresAt: ['http', 'library'] });
+    };
+    await definePodMonitors(undo);
+    // An earlier scenario's keys would hide lost ones in the final count.
+    await createDatabase();
+    const before = await startLoad('http');
+    await changeTls(context, { mode: 'Prefer', trustOverlap: '10s' });
+
+    await kubectl('create', 'serviceaccount', ACCESS.serviceAccount, '-n', NAMESPACE);
+    const prefixes = ['marker/', 'mkv-verify/'].flatMap((key) => ['--read', key, '--write', key]);
+    await mkv('user', 'add', '--service-account', `${NAMESPACE}/load`, '--monitor', ...prefixes);
+    const secure = await startLoad('https');
+    await finish(before);
+    await changeTls(context, { mode: 'Require', networkPolicy: { clients: [] } });
+
+    // The network of the local cluster does not enforce the policy.
+    assert.ok(await exists(NETWORK_POLICY));
+    await timed(context, 'access checks and renewal', async () => {
+      await Promise.all([followGuide().then(checkRejections), runChartTest(), renewCertificate()]);
+    });
+    await timed(context, 'new authority', replaceAuthority);
+    if (prometheus.skip) context.diagnostic(prometheus.skip);
+    else await timed(context, 'scrapes', () => checkScrapes(prometheus));
+
+    await changeTls(context, { mode: 'Prefer' });
+    const after = await startLoad('http');
+    await finish(secure);
+    await changeTls(context, null);
+    assert.ok(!(await exists(NETWORK_POLICY)));
+    await finish(after);
+    const keys = await mkv('scan', 'marker/', '--keys-only', '--limit=0');
+    assert.equal(keys.match(/^marker\//gm)?.length, acknowledged);
+  });
+});
+
+function startLoad(scheme: 'http' | 'https'): Promise<LoadPod> {
+  return LoadPod.start({
+    ...{ namespace: NAMESPACE, name: `load-${scheme}`, image: readSession().image },
+    service: `${scheme}://${NAME}:8080`,
+    ...(scheme === 'https' ? { access: ACCESS } : {}),
+  });
+}
+
+/** Patches `spec.tls`, or removes it, and waits for the rolling restart. */
+async function changeTls(
+  context: TestContext,
+  tls: { readonly mode: string; readonly [field: string]: unknown } | null,
+): Promise<void> {
+  const mode = tls?.mode ?? 'Off';
+  context.diagnostic(`${mode}: ${await rollOut(() => changeCluster({ tls }))}`);
+  await untilWhole(WAIT_MS);
+  assert.equal((await readCluster()).status?.tls?.mode ?? 'Off', mode);
+}
+
+async function renewCertificate(): Promise<void> {
+  const old = await issuedFingerprint();
+  await withoutRestart({ certificateDuration: '1000h' }, async () => {
+    const issued = await issuedFingerprint();
+    return issued === old ? 'a new certificate' : await findPodWithout(issued);
+  });
+}
+
+async function replaceAuthority(): Promise<void> {
+  const oldTrust = await readTrust();
+  const old = new X509Certificate(oldTrust).fingerprint256;
+  await withoutRestart({ authorityGeneration: 2 }, async () => {
+    const { rotation, authorities = [] } = (await readCluster()).status?.tls ?? {};
+    const isOldTrusted = authorities.some(({ fingerprint }) => fingerprint === old);
+    return rotation ?? (isOldTrusted ? 'the start of the rotation' : '');
+  });
+  assert.ok(!(await readTrust()).includes(oldTrust.trim()));
+  assert.equal(await findPodWithout(await issuedFingerprint()), '');
+  await assert.rejects(getFrom(`${NAME}-data-0`, { path: '/livez', ca: oldTrust }), /certificate/);
+}
+
+/** Patches `spec.tls`, waits until `problem` returns '', and asserts that no pod has restarted. */
+async function withoutRestart(tls: object, problem: () => Promise<string>): Promise<void> {
+  const before = incarnationsOf(await allPods());
+  await changeCluster({ tls });
+  await until({ what: JSON.stringify(tls), withinMs: WAIT_MS, pollMs: REFRESH_MS }, async () => {
+    // The kubelet updates mounted files about once a minute, and whenever their pod changes.
+    const annotation = `matrixkv.io/e2e-refresh=${Date.now()}`;
+    await kubectl('annotate', 'pods', '--all', '--overwrite', '-n', NAMESPACE, annotation);
+    return await problem();
+  });
+  assert.deepEqual(incarnationsOf(await allPods()), before);
+}
+
+async function issuedFingerprint(): Promise<string> {
+  const files = await readSecret(`${NAME}-node`);
+  return new X509Certificate(files['tls.crt'] ?? '').fingerprint256;
+}
+
+/** Returns a pod that presents another certificate, or ''. */
+async function findPodWithout(fingerprint: string): Promise<string> {
+  const ca = await readTrust();
+  for (const { metadata } of await allPods()) {
+    const response = await getFrom(metadata.name, { path: '/livez', ca });
+    if (response.fingerprint !== fingerprint) return metadata.name;
+  }
+  return '';
+}
+
+async function timed(context: TestContext, what: string, act: () => Promise<void>): Promise<void> {
+  const start = performance.now();
+  await act();
+  context.diagnostic(`${what}: ${seconds(performance.now() - start)}`);
+}

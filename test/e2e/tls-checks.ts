@@ -1,0 +1,156 @@
+// Checks of the shared cluster while it requires TLS and authentication.
+
+import assert from 'node:assert/strict';
+import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import { must } from '../../src/kernel/assert.ts';
+import type { Program } from '../deploy/programs.ts';
+import { template } from '../deploy/rendered-chart.ts';
+import { jobsOf, type PodMonitor, podMonitorJobs } from '../deploy/scrape-configs.ts';
+import { nameOf } from './chart.ts';
+import { run } from './command.ts';
+import { allPods, mkv, NAME, NAMESPACE, untilTrue } from './database.ts';
+import { apply, exists, kubectl, look, type Pod, readText } from './kubernetes.ts';
+import { startPrometheus } from './pod-prometheus.ts';
+import { forward, getFrom } from './port-forward.ts';
+import { readSession } from './session.ts';
+
+export const AUDIENCE = `matrixkv/${NAME}.${NAMESPACE}`;
+const GUIDE = new URL('../../docs/operate/kubernetes-security.md', import.meta.url);
+const CORE = `/api/v1/namespaces/${NAMESPACE}`;
+const POD_MONITORS = 'podmonitors.monitoring.coreos.com';
+const WAIT_MS = 90_000;
+
+type Files = Readonly<Record<string, string>>;
+
+export async function readTrust(): Promise<string> {
+  const { data } = await look<{ readonly data: Files }>(`${CORE}/configmaps/${NAME}-trust`);
+  return must(data['ca.crt'], 'The ConfigMap has ca.crt');
+}
+
+export async function readSecret(name: string): Promise<Files> {
+  const { data } = await look<{ readonly data: Files }>(`${CORE}/secrets/${name}`);
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
+}
+
+/** Runs the commands and the pod under "Give an application access", except for the image. */
+export async function followGuide(): Promise<void> {
+  const guide = await readFile(GUIDE, 'utf8');
+  const [, commands = '', manifest = ''] =
+    /^## Give an application access$.*?^```sh\n(.*?)^```.*?^```yaml\n(.*?)^```/ms.exec(guide) ?? [];
+  await run(['sh', '-ec', commands]);
+  const pod = parse(manifest);
+  pod.spec.containers[0].image = nameOf(readSession().image);
+  await apply(pod);
+  assert.equal(await logOfFinished(`${CORE}/pods/${pod.metadata.name}`), 'hello\n');
+}
+
+/** Needs the user and the key of `followGuide`, and deletes that user. */
+export async function checkRejections(): Promise<void> {
+  const tokenOf = async (account: string, audience = AUDIENCE): Promise<string> =>
+    (await kubectl('create', 'token', account, '-n', NAMESPACE, '--audience', audience)).trim();
+  const [path, ca, token] = ['/v1/kv/shop/greeting', await readTrust(), await tokenOf('shop')];
+  const cases = [
+    [{ path, ca, token }, /^200 hello$/],
+    [{ path }, /^400 .*accepts only TLS/s],
+    [{ path, ca }, /^401 .*UNAUTHENTICATED/s],
+    [{ path, ca, token: await tokenOf('shop', 'another') }, /^401 .*audience/s],
+    [{ path, ca, token: await tokenOf('default') }, /^40[13] .*serviceaccount:kv:default/s],
+    [{ path: '/v1/kv/marker/1', ca, token }, /^403 .*PERMISSION_DENIED/s],
+    [{ path: '/metrics', ca, token }, /^403 .*monitor/s],
+  ] as const;
+  for (const [request, expected] of cases) {
+    const { status, body } = await getFrom(`${NAME}-data-0`, request);
+    assert.match(`${status} ${body}`, expected);
+  }
+  await mkv('user', 'delete', '--service-account', `${NAMESPACE}/shop`);
+  const { status, body } = await getFrom(`${NAME}-data-0`, { path, ca, token });
+  assert.match(`${status} ${body}`, /^40[13] .*serviceaccount:kv:shop/s);
+}
+
+/** Runs the objects of `helm test` for the shared cluster, without upgrading the release. */
+export async function runChartTest(): Promise<void> {
+  const { repository, version } = readSession().image;
+  const values = `watchNamespaces={${NAMESPACE}},test.cluster=${NAME},image.repository=${repository},image.tag=${version}`;
+  const only = ['--show-only', 'templates/tests/install-check.yaml'];
+  const input = await template(...only, '--set', values);
+  await run(['kubectl', 'create', '-f', '-'], { input });
+  try {
+    const pod = '/api/v1/namespaces/matrixkv-system/pods/matrixkv-operator-test';
+    assert.match(await logOfFinished(pod), /ok: read the metrics/);
+  } finally {
+    await run(['kubectl', 'delete', '-f', '-'], { input });
+  }
+}
+
+/**
+ * The operator creates a PodMonitor only if its kind exists. Unless the Prometheus Operator is
+ * installed, this defines the kind without a schema until `undo` runs.
+ */
+export async function definePodMonitors(undo: AsyncDisposableStack): Promise<void> {
+  const apiVersion = 'apiextensions.k8s.io/v1';
+  if (await exists(`/apis/${apiVersion}/customresourcedefinitions/${POD_MONITORS}`)) return;
+  const openAPIV3Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+  await apply({
+    ...{ apiVersion, kind: 'CustomResourceDefinition', metadata: { name: POD_MONITORS } },
+    spec: {
+      ...{ group: 'monitoring.coreos.com', scope: 'Namespaced' },
+      names: { kind: 'PodMonitor', plural: 'podmonitors' },
+      versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }],
+    },
+  });
+  undo.defer(async () => {
+    await kubectl('delete', 'crd', POD_MONITORS);
+  });
+}
+
+/** The operator's PodMonitor scrapes every pod, and the chart's scrapes none of them. */
+export async function checkScrapes(program: Program): Promise<void> {
+  await using undo = new AsyncDisposableStack();
+  const { path: mounts } = undo.use(await mkdtempDisposable(join(tmpdir(), 'matrixkv-mounts-')));
+  const objects = {
+    [`${NAME}-trust`]: { 'ca.crt': await readTrust() },
+    [`${NAME}-monitor`]: await readSecret(`${NAME}-monitor`),
+  };
+  for (const [name, files] of Object.entries(objects)) {
+    await mkdir(join(mounts, name));
+    for (const [key, text] of Object.entries(files)) await writeFile(join(mounts, name, key), text);
+  }
+  const monitor = await look<PodMonitor>(
+    `/apis/monitoring.coreos.com/v1/namespaces/${NAMESPACE}/podmonitors/${NAME}-nodes`,
+  );
+  const jobs = [...jobsOf(monitor, mounts), ...(await podMonitorJobs())].map((job) => ({
+    namespaces: [NAMESPACE],
+    config: { ...job.config, scrape_interval: '3s' },
+  }));
+  const pods = (await allPods()).map(({ metadata }) => metadata.name).toSorted();
+  const forwards = new Map<string, number>();
+  for (const pod of pods) forwards.set(pod, await forward(pod, undo));
+  const prometheus = await startPrometheus(program, { jobs, forwards, undo });
+  await untilTrue('Prometheus scrapes every pod once', {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      const targets = await prometheus.query(`up{matrixkv_cluster="${NAME}"}`);
+      assert.deepEqual(
+        targets.map(({ metric, value: [, up] }) => `${metric['instance']} ${up}`).toSorted(),
+        pods.map((pod) => `${pod} 1`),
+      );
+      return '';
+    },
+  });
+}
+
+async function logOfFinished(path: string): Promise<string> {
+  await untilTrue(`${path} ends`, {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      const { phase } = (await look<Pod>(path)).status;
+      return phase === 'Succeeded' || phase === 'Failed'
+        ? ''
+        : `${phase}: ${await readText(`${path}/log`)}`;
+    },
+  });
+  return await readText(`${path}/log`);
+}
