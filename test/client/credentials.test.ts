@@ -59,8 +59,8 @@ test('a busy client replaces its token before it expires, and sends each token o
   assert.deepEqual({ sent, errors, calls }, { sent: tokens, errors: [], calls: 2 });
 });
 
-test('calls that an expired token fails share one reload, and are applied once', async () => {
-  const { cluster, createToken, connect } = await start(3);
+test('calls that are rejected for an expired token share one reload, and are applied once', async () => {
+  const { cluster, createToken, connect } = await start(1);
   let token = await createToken(5000);
   let calls = 0;
   const kv = connect(async () => {
@@ -74,7 +74,7 @@ test('calls that an expired token fails share one reload, and are applied once',
   const keys = Array.from({ length: 100 }, (_, index) => `key ${index}`);
   const results = await cluster.settle(kv.putMany(keys.map((key) => [key, 'value'])));
   assert.ok(results.every(({ applied, existed }) => applied && !existed));
-  assert.ok(calls >= 1 && calls <= 3, `${calls} calls`);
+  assert.equal(calls, 1);
 });
 
 test('no call fails when a restart turns authentication on after the token was replaced', async () => {
