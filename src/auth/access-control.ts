@@ -1,6 +1,7 @@
 // The authenticator for all protocols. It turns the bearer token of a request, or else the
 // certificate of its connection, into a Credential. One that is given and wrong is never skipped.
 
+import { isBearerToken, TOKEN_LENGTH_MAX } from '../kernel/bearer-token.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Logger, Observer } from '../kernel/observer.ts';
 import { AuditLog } from './audit-log.ts';
@@ -28,8 +29,6 @@ export interface ClientConnection {
 }
 
 const BEARER = /^bearer +(\S+)$/i;
-/** Several times the size of a Kubernetes token. */
-const TOKEN_LENGTH_MAX = 8000;
 /** A rejected service account token is verified again after this time, as the keys may change. */
 const REJECTION_KEPT_MS = 1000;
 
@@ -113,7 +112,7 @@ export class AccessControl {
     const isApiToken = token?.startsWith(TOKEN_PREFIX) === true;
     if (isApiToken && !isEncrypted) return { ...EXPOSED, hash: hashToken(token) };
     if (!this.isEnabled) return UNCHECKED;
-    if (token === undefined || token.length > TOKEN_LENGTH_MAX) return MALFORMED;
+    if (token === undefined || !isBearerToken(token)) return MALFORMED;
     if (isApiToken) return { type: 'token', hash: hashToken(token) };
     return this.#options.verifiers?.serviceAccounts?.verify(token) ?? NOT_AN_API_TOKEN;
   }
