@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Policy, tokenId } from '../../auth/policy.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Route } from './routes/route.ts';
 import { writeConsoleFiles } from './testing/console-files.ts';
+import { MemoryPolicy } from './testing/memory-policy.ts';
 import { routesOfServer, startTestServer } from './testing/memory-services.ts';
 
 /** What makes a route succeed, where it wants more than an id. */
@@ -14,6 +16,25 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'POST /v1/shards/{id}/leader': { body: '{"storeId":7}' },
   'POST /v1/shards/split': { body: '{"key":"m"}' },
   'POST /v1/prophet/members': { body: '{"name":"node7","address":"127.0.0.1:9087"}' },
+  'POST /v1/auth/roles/{name}/grant': { body: '{"permissions":[{"type":"monitor"}]}' },
+  'POST /v1/auth/roles/{name}/revoke': { body: '{"permissions":[{"type":"monitor"}]}' },
+  'POST /v1/auth/users/{name}/grant': { body: '{"roles":["7"]}' },
+  'POST /v1/auth/users/{name}/revoke': { body: '{"roles":["7"]}' },
+  'POST /v1/auth/tokens': { body: '{"user":"7"}' },
+};
+
+const TOKEN = {
+  hash: '7'.repeat(64),
+  user: '7',
+  description: '',
+  createdAt: 0,
+  expiresAt: 2 ** 50,
+};
+const POLICY: Policy = {
+  revision: 1,
+  roles: [{ name: '7', permissions: [{ type: 'monitor' }] }],
+  users: [{ name: '7', roles: ['7'] }],
+  tokens: [TOKEN],
 };
 
 /** A cache keeps what does not forbid it, and may guess for how long (RFC 9111, 4.2.2). */
@@ -24,13 +45,18 @@ function assertNotKept(answer: Response, name: string): void {
 
 test('no cache gives away an answer of the past, whatever the route and whether it succeeds', async () => {
   const consoleDirectory = await writeConsoleFiles();
-  const { fetch, kv, admin } = await startTestServer({ consoleDirectory });
+  const policyAdmin = new MemoryPolicy();
+  const { fetch, kv, admin } = await startTestServer({ consoleDirectory, policyAdmin });
   await fetch('/v1/kv/7', { method: 'PUT', body: 'v' });
   const routes = routesOfServer();
   const ask = async ({ method, path }: Route, isBroken: boolean): Promise<Response> => {
     const name = `${method} ${path}`;
     const { query = '', body } = isBroken ? { query: '?timeout=x' } : (WANTED[name] ?? {});
-    const url = path.replace('{file}', 'app.js').replace(/\{\w+\}/, '7') + query;
+    policyAdmin.policy = POLICY;
+    const known = path
+      .replace('{file}', 'app.js')
+      .replace('tokens/{id}', `tokens/${tokenId(TOKEN)}`);
+    const url = known.replace(/\{\w+\}/, '7') + query;
     const answer = await fetch(url, { method, ...(body === undefined ? {} : { body }) });
     assertNotKept(answer, name);
     return answer;
