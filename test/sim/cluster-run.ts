@@ -44,7 +44,12 @@ const MEMBER_CHANGES_MS = 40_000;
 /** Clients take most of a run's time, and Prophet's members do not serve them. */
 const MEMBER_CHANGES_CLIENTS = 3;
 const AUTH_CLIENTS = 2;
-const AUTH_ACTORS = [(context: ActorContext) => new AccessAdministrator(context), foreignPeer];
+
+/** What a run with `--auth` adds to the nodes' settings, and to its participants. */
+export const AUTH = {
+  settings: { auth: { maxAgeMs: POLICY_MAX_AGE_MS } },
+  actors: [(context: ActorContext) => new AccessAdministrator(context), foreignPeer],
+};
 
 /** The options that all runs share. */
 export const EVERY_RUN = {
@@ -112,7 +117,7 @@ function runDrawn(seed: number, drawn: DrawnRun, reduction: Reduction): Promise<
       return reducePlan({ ...plan, faults }, { reduction, nodes });
     },
     errands,
-    actors: reduction.auth === true ? AUTH_ACTORS : [],
+    actors: reduction.auth === true ? AUTH.actors : [],
     settings: JSON.stringify({
       ...settings,
       ...errands,
@@ -157,8 +162,7 @@ function withWipes(run: DrawnRun): DrawnRun {
 
 /** Omits the workload's applications, which have no token. */
 function withAuth(run: DrawnRun): DrawnRun {
-  const auth = { maxAgeMs: POLICY_MAX_AGE_MS };
-  const settings = { ...run.settings, auth, releases: USUAL_SETTINGS.releases };
+  const settings = { ...run.settings, ...AUTH.settings, releases: USUAL_SETTINGS.releases };
   return { ...run, settings, programs: false, clients: AUTH_CLIENTS };
 }
 

@@ -4,7 +4,7 @@
 import type { ProphetState } from '../../src/node/prophet/state/command-checks.ts';
 import type { Operation } from '../../src/verify/history.ts';
 import { STEADY } from './clients/load.ts';
-import { DAMAGE, EVERY_RUN, lossesOf } from './cluster-run.ts';
+import { AUTH, DAMAGE, EVERY_RUN, lossesOf } from './cluster-run.ts';
 import { findAllDamage } from './faults/disk-corruption.ts';
 import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';
 import type { Fault, PlannedFault } from './faults/faults.ts';
@@ -33,6 +33,8 @@ export interface Scene {
   readonly oneByOne?: boolean;
   /** See ClusterSettings. */
   readonly releases?: ClusterSettings['releases'];
+  /** Turns on authentication, and grants and revokes access. */
+  readonly auth?: boolean;
   readonly keys?: number;
   readonly clients?: number;
   /** Longest pause of a client between two calls. */
@@ -120,7 +122,9 @@ export function simulateScene(scene: Scene): Promise<SimulationReport> {
       zones: scene.zones ?? 0,
       oneByOne: scene.oneByOne ?? false,
       releases: scene.releases ?? 'current',
+      ...(scene.auth === true && AUTH.settings),
     }),
+    actors: scene.auth === true ? AUTH.actors : [],
     keys,
     scanPercent: scene.scanPercent ?? 0,
     load: { ...STEADY, batchPercent: scene.batchPercent ?? 0 },

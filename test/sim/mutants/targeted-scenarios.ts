@@ -281,14 +281,20 @@ const SCENARIOS = {
     fromMs: 1_500,
     gapMsMax: 4_000,
   },
+  /** Access is revoked while the stores serve their shards but cannot reach Prophet. */
+  revocations: {
+    scene: { nodes: SIX, rolesApart: true, auth: true, keys: 2, clients: 2, faultsMs: 14_000 },
+    strikes: [[{ type: 'partition', nodes: THREE, forMs: 20_000 }]],
+    fromMs: 5_000,
+    gapMsMax: 20_000,
+  },
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
-export type ScenarioName = keyof typeof SCENARIOS | 'member-changes' | 'auth';
+export type ScenarioName = keyof typeof SCENARIOS | 'member-changes';
 
 export const SCENARIO_NAMES = [
   ...Object.keys(SCENARIOS),
   'member-changes',
-  'auth',
 ] as readonly ScenarioName[];
 
 /** Runs the scenario with this seed, or a random run if none is named. Throws SimulationFailure. */
@@ -298,7 +304,6 @@ export function runTargetedScenario(
 ): Promise<SimulationReport> {
   if (name === undefined) return runCluster(seed);
   if (name === 'member-changes') return runMemberChanges(seed);
-  if (name === 'auth') return runCluster(seed, { auth: true });
   const scenario: TargetedScenario = SCENARIOS[name];
   return simulateScene({
     ...scenario.scene,
