@@ -47,6 +47,8 @@ interface Stage {
   readonly fake: FakeApiServer;
   readonly api: ApiServer;
   readonly events: EventInput[];
+  /** The requests to nodes. */
+  readonly urls: string[];
   readonly controllerWith: (answers: Answers, caches?: ObjectSource) => Controller;
 }
 
@@ -64,6 +66,7 @@ async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Pr
   };
   place(fake, named);
   const events: EventInput[] = [];
+  const urls: string[] = [];
   const controllerWith: Stage['controllerWith'] = (answers, caches = liveSource(api)) =>
     new Controller({
       ...{ clock, random: new SeededRandom(1), observer: NOOP_OBSERVER, kube: api, caches },
@@ -75,12 +78,13 @@ async function setUp(t: TestContext, cluster: MatrixKVCluster = clusterOf()): Pr
       },
       events: { record: (happening) => events.push(happening) },
       database: new DatabaseClient((url) => {
+        urls.push(url);
         const answer = answers[new URL(url).pathname];
         if (answer === undefined) return Promise.reject(new Error('nobody listens'));
         return Promise.resolve({ status: 200, text: JSON.stringify(answer) });
       }),
     });
-  return { fake, api, events, controllerWith };
+  return { fake, api, events, urls, controllerWith };
 }
 
 /** The server gives each object its uid. */
@@ -229,12 +233,89 @@ test('an option that the operator sets itself is refused in words, and nothing i
   assert.equal(writesIn(stage).length, 1);
 });
 
-test('the TLS options are rejected, because the probes would fail', async (t) => {
+test('the TLS options are rejected in config, because spec.tls sets them', async (t) => {
   const data = { replicas: 4, storage: { size: '1Gi' }, config: { 'tls-dir': '/tls' } };
   const stage = await setUp(t, clusterOf({ data }));
   const { status } = await stage.controllerWith({}).reconcile(KEY);
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   assert.match(ready?.message ?? '', /tls-dir cannot be set: set spec.tls instead/);
+});
+
+test('a cluster without TLS needs none of the permissions of TLS', async (t) => {
+  const stage = await setUp(t);
+  await stage.controllerWith({}).reconcile(KEY);
+  const pattern = /secrets|networkpolicies|monitoring|cert-manager|openid/;
+  assert.deepEqual(
+    stage.fake.requests.filter((line) => pattern.test(line)),
+    [],
+  );
+});
+
+test('a missing permission for Secrets is reported, and changes nothing', async (t) => {
+  const stage = await setUp(t, clusterOf({ tls: {} }));
+  stage.fake.fault({ on: /secrets/, times: 9, outcome: { status: 403, reason: 'Forbidden' } });
+  const { status, requeueAfterMs } = await stage.controllerWith({}).reconcile(KEY);
+  assert.match(status?.conditions?.[0]?.message ?? '', /may manage Secrets/);
+  assert.notEqual(requeueAfterMs, undefined);
+  assert.equal(writesIn(stage).length, 1);
+});
+
+/** Reconciles a new cluster with TLS until its StatefulSets exist. */
+async function setUpTls(t: TestContext, tls: object): Promise<Stage> {
+  const stage = await setUp(t, clusterOf({ tls }));
+  const controller = stage.controllerWith({});
+  for (let round = 0; round < 4; round++) await controller.reconcile(KEY);
+  assert.equal(stage.fake.objects.list(KINDS.statefulSet).length, 2);
+  return stage;
+}
+
+test('TLS lists no Secrets, and requests no kind whose CRD is missing', async (t) => {
+  const { fake } = await setUpTls(t, {});
+  const pattern = /GET \S+\/secrets(\?|$)|podmonitors|certificates/;
+  assert.deepEqual(
+    fake.requests.filter((line) => pattern.test(line)),
+    [],
+  );
+  assert.equal(fake.requests.filter((line) => line.endsWith('/jwks')).length, 1);
+});
+
+test('the last service account keys stay while the API server provides none', async (t) => {
+  const stage = await setUpTls(t, {});
+  stage.fake.documents.clear();
+  const trust = stage.fake.objects.get(KINDS.configMap, { ...KEY, name: 'demo-trust' });
+  const { status } = await stage.controllerWith({}).reconcile(KEY);
+  assert.equal(status?.conditions?.at(-1)?.reason, 'ServiceAccountKeysUnavailable');
+  assert.match(JSON.stringify(trust), /first/);
+  assert.deepEqual(stage.fake.objects.get(KINDS.configMap, { ...KEY, name: 'demo-trust' }), trust);
+});
+
+test('a pod that the cache lacks still keeps the TLS mode from changing', async (t) => {
+  const stage = await setUpTls(t, { mode: 'Prefer' });
+  for (const set of asStored(stage.fake.objects.list(KINDS.statefulSet))) place(stage.fake, set);
+  const stale = await frozenCache(stage, KINDS.pod);
+  const withoutTls = podOf(clusterOf(), 'demo-data-0');
+  place(stage.fake, withoutTls);
+  await changeSpec(stage, { tls: { mode: 'Require' } });
+  const isRequired = () =>
+    JSON.stringify(stage.fake.objects.list(KINDS.statefulSet)).includes('--auth');
+  await stage.controllerWith({}, stale).reconcile(KEY);
+  assert.equal(isRequired(), false);
+  stage.fake.objects.delete(KINDS.pod, { ...KEY, name: 'demo-data-0' }, undefined);
+  await stage.controllerWith({}, stale).reconcile(KEY);
+  assert.equal(isRequired(), true);
+});
+
+test('a pod with TLS is never dialed in plain text, even if ca.crt is lost', async (t) => {
+  const stage = await setUpTls(t, { mode: 'Prefer' });
+  const pod = podOf(clusterOf(), 'demo-data-0');
+  const labels = { ...pod.metadata.labels, 'matrixkv.io/tls': 'Prefer' };
+  place(stage.fake, { ...pod, metadata: { ...pod.metadata, labels } });
+  stage.fake.objects.delete(KINDS.configMap, { ...KEY, name: 'demo-trust' }, undefined);
+  const controller = stage.controllerWith(HEALTHY);
+  await controller.reconcile(KEY);
+  assert.deepEqual(stage.urls, []);
+  await controller.reconcile(KEY);
+  assert.deepEqual([...new Set(stage.urls.map((url) => new URL(url).protocol))], ['https:']);
 });
 
 test('a cluster that is gone or being deleted is left alone', async (t) => {

@@ -44,6 +44,11 @@ export class FakeApiServer {
   readonly watches: FakeWatches;
   /** Method and path of every request so far. */
   readonly requests: string[] = [];
+  /** By path. Like a real server, this one has no optional CRDs unless a test lists them here. */
+  readonly documents = new Map<string, object>([
+    ['/.well-known/openid-configuration', { issuer: 'https://issuer.test' }],
+    ['/openid/v1/jwks', { keys: [{ kty: 'EC', kid: 'first' }] }],
+  ]);
   /** The total number of connections opened. */
   connections = 0;
   readonly #server: Server;
@@ -105,6 +110,11 @@ export class FakeApiServer {
       throw new ApiError(401, 'Unauthorized', 'Unauthorized');
     }
     const url = new URL(request.url ?? '', this.url);
+    const document = this.documents.get(url.pathname);
+    if (document !== undefined) {
+      response.end(JSON.stringify(document));
+      return;
+    }
     const target = targetOf(url.pathname);
     if (url.searchParams.get('watch') === 'true') {
       this.watches.open({ ...target, query: url.searchParams }, response);

@@ -5,6 +5,7 @@ import type { Component } from '../cluster/custom-resource.ts';
 import { readSpec } from '../cluster/custom-resource.ts';
 import { clusterOf } from '../testing/test-world.ts';
 import { overlay, podTemplate } from './pod-template.ts';
+import { withTls } from './pod-tls.ts';
 
 function templateOf(
   component: Component,
@@ -36,6 +37,30 @@ test('options of the resource become flags, so that the node refuses a misspelt 
     data: { replicas: 3, storage: { size: '1Gi' }, config },
   });
   assert.match(JSON.stringify(spec), /"args":\["--ballast=0","--shard-capacity=64MiB"\]/);
+});
+
+test('the switch `unprotected` is passed without a value', () => {
+  const argsOf = (unprotected: string): unknown => {
+    const data = { storage: { size: '1Gi' }, config: { unprotected } };
+    return Object(templateOf('data', { data })).spec.containers[0].args;
+  };
+  assert.deepEqual([argsOf('true'), argsOf('false')], [['--unprotected'], []]);
+});
+
+test("TLS applies on top of the user's arguments and probes", () => {
+  const livenessProbe = { httpGet: null, exec: { command: ['true'] } };
+  const containers = [{ name: 'node', args: ['--ballast=0'], livenessProbe }];
+  const data = { storage: { size: '1Gi' }, template: { spec: { containers } } };
+  const tls = { cluster: clusterOf(), mode: 'Require', accountIssuer: undefined } as const;
+  const [node] = Object(withTls(templateOf('data', { data }), tls)).spec.containers;
+  assert.deepEqual(node.args, [
+    '--ballast=0',
+    '--tls=require',
+    '--tls-dir=/etc/matrixkv/tls',
+    '--auth',
+  ]);
+  assert.equal(node.readinessProbe.httpGet.scheme, 'HTTPS');
+  assert.equal(node.livenessProbe.httpGet, undefined);
 });
 
 test('pods request no user or group ID where the platform assigns them', () => {

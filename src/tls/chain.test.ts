@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { authoritiesIn, chainIn, signingAuthorityOf } from './chain.ts';
+import { DAY_MS, TestAuthority } from './testing/test-authority.ts';
+
+const URI = 'matrixkv://demo/node';
+// The names are equal, so only a signature tells the authorities apart.
+const [authority, other] = await Promise.all([TestAuthority.create(), TestAuthority.create()]);
+const good = await authority.issue(URI, { notAfter: Date.now() + 90 * DAY_MS });
+
+test('chainIn() finds the root that signed a certificate, and the earliest expiry', () => {
+  const [root] = authoritiesIn(authority.cert);
+  const chain = chainIn({ ...good, ca: other.cert + authority.cert });
+  assert.ok(typeof chain !== 'string');
+  assert.deepEqual([chain.authority, chain.uris, chain.notAfter], [root, [URI], root?.notAfter]);
+});
+
+test('chainIn() explains why files are unusable', async () => {
+  const { key } = await authority.issue(URI);
+  for (const change of [{ key }, { key: 'corrupt' }, { cert: good.cert.slice(0, 200) }]) {
+    assert.equal(chainIn({ ...good, ...change }), 'has no certificate with a matching key');
+  }
+  for (const ca of ['', other.cert, good.cert]) {
+    assert.match(String(chainIn({ ...good, ca })), /lacks the root authority/);
+  }
+});
+
+test('a certificate that is not a root is no authority', () => {
+  assert.deepEqual(authoritiesIn(good.cert), []);
+  assert.equal(signingAuthorityOf(good), undefined);
+  assert.equal(signingAuthorityOf({ cert: authority.cert, key: good.key }), undefined);
+});
