@@ -89,7 +89,7 @@ test('the operator manages a real node with TLS, and replaces its authority', as
   };
   fake.objects.put(running);
   await until({ what: 'the operator sees the store', ...WAIT }, async () =>
-    (await reconcile()).stores?.length === 1 ? '' : node.output(),
+    (await reconcile()).stores?.length === 1 ? '' : `the node's log is: ${node.output()}`,
   );
 
   const [old] = (await reconcile()).tls?.authorities ?? [];

@@ -5,6 +5,7 @@
 import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { TLS_MODES, type TlsMode } from '../cluster/tls-spec.ts';
 import type { ObjectMeta } from '../kube/objects.ts';
+import { failureOf } from './pod-failure.ts';
 import { leafOf, type TlsState } from './tls-state.ts';
 import { newestRevision, setOf, type World } from './world.ts';
 
@@ -56,11 +57,8 @@ export function enablingBlocker(world: World): TlsBlocker | undefined {
   const { spec, tls, pods, now } = world;
   if (spec.tls === undefined || tls === undefined || usesTls(world)) return undefined;
   const names = pods.map(({ metadata }) => metadata.name);
-  const old = names.find((name) => tls.reports.get(name)?.supportsAuth === false);
-  if (old !== undefined) {
-    const message = `pod ${old} runs a version that does not support spec.tls: raise spec.version`;
-    return { reason: 'ImageTooOld', message };
-  }
+  const tooOld = imageBlocker(world);
+  if (tooOld !== undefined) return tooOld;
   const isValid = (holder: 'node' | 'operator'): boolean =>
     (leafOf(tls, holder)?.notAfter ?? 0) > now;
   if (tls.trusted.length === 0 || !isValid('node') || !isValid('operator')) {
@@ -71,4 +69,19 @@ export function enablingBlocker(world: World): TlsBlocker | undefined {
   const silent = names.find((name) => !tls.reports.has(name));
   if (silent === undefined) return undefined;
   return { reason: 'WaitingForNodes', message: `TLS will be enabled once pod ${silent} responds` };
+}
+
+/**
+ * A running node tells whether it supports authentication. In a new cluster, or after a downgrade,
+ * the node rejects a flag, and a rollout stops at that pod.
+ */
+export function imageBlocker(world: World): TlsBlocker | undefined {
+  const old = world.pods.find(
+    (pod) =>
+      world.tls?.reports.get(pod.metadata.name)?.supportsAuth === false ||
+      /Unknown option '--(tls|auth)'/.test(failureOf(world, pod)?.text ?? ''),
+  );
+  if (old === undefined) return undefined;
+  const message = `pod ${old.metadata.name} has a version that does not support TLS with authentication: raise spec.version`;
+  return { reason: 'ImageTooOld', message };
 }

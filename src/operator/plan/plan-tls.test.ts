@@ -4,7 +4,7 @@ import { must } from '../../kernel/assert.ts';
 import { HOUR_MS } from '../cluster/spec-fields.ts';
 import { HOLDERS } from '../cluster/tls-spec.ts';
 import { modesInUse } from '../model/tls-mode.ts';
-import { conditionIn, setIn } from '../testing/test-world.ts';
+import { conditionIn, crashing, setIn } from '../testing/test-world.ts';
 import { DAY_MS, OLD_VERSION, PODS, TlsModel } from '../testing/tls-model.ts';
 import { plan } from './plan.ts';
 
@@ -86,6 +86,14 @@ test('an old image keeps running without TLS until it is upgraded', () => {
   model.spec = { tls: {} };
   assert.equal(modesOf(model).at(-1), 'Require');
   assert.equal(model.restarts, 3 * PODS.length);
+});
+
+test('a node that rejects the TLS flags is reported as too old', () => {
+  const { world } = new TlsModel({ tls: {} });
+  const message = "Unknown option '--tls': see --help for all options";
+  const node = { ...crashing('node'), lastState: { terminated: { exitCode: 2, message } } };
+  const pods = world.pods.map((pod) => ({ ...pod, status: { containerStatuses: [node] } }));
+  assert.equal(conditionIn({ ...world, pods }, 'TLSReady').reason, 'ImageTooOld');
 });
 
 test('a running cluster keeps its pods while its issuer is not ready', () => {

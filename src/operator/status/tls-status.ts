@@ -14,7 +14,14 @@ import {
   type TlsWorld,
   targetOf,
 } from '../model/rotation.ts';
-import { enablingBlocker, modeOf, modesInUse, nextMode, wantedMode } from '../model/tls-mode.ts';
+import {
+  enablingBlocker,
+  imageBlocker,
+  modeOf,
+  modesInUse,
+  nextMode,
+  wantedMode,
+} from '../model/tls-mode.ts';
 import { isExpiring, leafOf } from '../model/tls-state.ts';
 import type { World } from '../model/world.ts';
 import { type Finding, no, yes } from './finding.ts';
@@ -50,7 +57,7 @@ export function describeModeChange(world: World): Finding | undefined {
 /** The condition TLSReady. A replacement of the authority is normal operation. */
 export function describeTls(world: TlsWorld): Finding {
   const { cluster, tls, now } = world;
-  const blocker = enablingBlocker(world);
+  const blocker = imageBlocker(world) ?? enablingBlocker(world);
   if (blocker !== undefined) return no(blocker.reason, blocker.message);
   if (tls.issuerProblem !== '') return no('IssuerNotReady', tls.issuerProblem);
   for (const holder of HOLDERS) {
@@ -82,6 +89,9 @@ function describeRotation(world: TlsWorld): Finding | undefined {
     return no('RotationBlocked', message);
   }
   if (step === 'Trusting') {
+    if (distrusting.length > 0) {
+      return yes('TrustingAuthority', `${namePods(distrusting)} must load the new authority`);
+    }
     const at = formatTime(overlapEnd(world, trustedSince));
     const message = `clients must load ca.crt from ConfigMap ${trustName(world.cluster)} by ${at}, when nodes may start to present the new authority`;
     return yes('TrustingAuthority', message);
