@@ -42,9 +42,10 @@ export async function enableAndDisableTls(s: Scenario): Promise<void> {
   const before = await templatesOf(s);
 
   await s.changeSpec({ tls: { networkPolicy: { clients: [{ namespaceSelector: {} }] } } });
+  await untilRestarts(s, 4);
   await s.untilEqual(() => modesOf(s), ['Require', 'Require']);
   await s.untilReason('AllHealthy');
-  assert.equal(s.events.filter((reason) => reason === 'PodRestarted').length, 4);
+  assert.equal(restartsIn(s), 4);
   assert.deepEqual(await s.names(KINDS.secret), OWN_SECRETS);
   assert.deepEqual(await s.names(KINDS.networkPolicy), ['demo-nodes']);
   assert.deepEqual(await s.names(KINDS.podMonitor), ['demo-nodes']);
@@ -57,6 +58,7 @@ export async function enableAndDisableTls(s: Scenario): Promise<void> {
   }
 
   await s.changeSpec({ tls: null });
+  await untilRestarts(s, 8);
   await s.untilEqual(async () => (await s.cluster()).status?.tls, undefined);
   await s.untilReason('AllHealthy');
   assert.deepEqual(await templatesOf(s), before);
@@ -96,6 +98,17 @@ export async function replaceAuthorities(s: Scenario): Promise<void> {
 
   assert.deepEqual(await s.uids(KINDS.pod), pods);
   assert.ok(!s.events.includes('Failed'));
+}
+
+function restartsIn({ events }: Scenario): number {
+  return events.filter((reason) => reason === 'PodRestarted').length;
+}
+
+/** Each restart gets its own timeout, because a loaded machine needs many seconds for one. */
+async function untilRestarts(s: Scenario, total: number): Promise<void> {
+  for (let count = 1; count <= total; count++) {
+    await s.untilEqual(async () => restartsIn(s) >= count, true);
+  }
 }
 
 export function shrink(s: Scenario): void {

@@ -117,9 +117,9 @@ export class TlsModel {
     return apply.length + tls.length + actions.length === 0;
   }
 
-  /** Runs until the operator has nothing to do, except to wait. Returns the values that `watch` had. */
-  settle<T>(watch?: () => T): readonly T[] {
-    const seen: T[] = [];
+  /** Runs until the operator can only wait. Returns the values that `watch` had. */
+  settle(watch?: () => string | undefined): readonly string[] {
+    const seen: string[] = [];
     for (let round = 0, idle = 0; idle < 2; round++) {
       if (round === ROUNDS_MAX) throw new Error('The operator does not come to rest');
       idle = this.round() ? idle + 1 : 0;
