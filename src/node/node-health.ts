@@ -37,11 +37,7 @@ export interface NodeHealthOptions {
 interface AuthState extends Pick<Verifiers, 'serviceAccounts'> {
   /** Absent without `--auth`. */
   readonly policy?: PolicySource | undefined;
-  readonly isUnprotected?: boolean;
 }
-
-export const UNPROTECTED =
-  'anyone who can reach this node can read, write and administer the cluster: set --auth, or acknowledge this with --unprotected';
 
 /** The maximum number of corrupt replicas that a warning lists. */
 const CORRUPT_LISTED_MAX = 3;
@@ -157,12 +153,11 @@ function check(name: string, holds: boolean, problem: string): HealthCheck {
  * nodes would fail together, and the operator needs them to repair Prophet.
  */
 function authChecks(
-  { policy: source, serviceAccounts, isUnprotected }: AuthState,
+  { policy: source, serviceAccounts }: AuthState,
   { isData }: NodeHealthOptions['roles'],
 ): HealthCheck[] {
   const name = 'auth';
-  if (source === undefined)
-    return isUnprotected ? [{ name, problem: '', warning: UNPROTECTED }] : [];
+  if (source === undefined) return [];
   if (isData && source.policy === undefined) {
     return [{ name, problem: source.problem ?? 'the policy is not loaded yet' }];
   }

@@ -485,7 +485,7 @@ export class Node {
       roles: this.#config.roles,
       disk: () => this.#disk,
       tls: this.#ports.tlsHealth,
-      auth: { ...this.#config, policy: this.policyCache, ...this.#ports.verifiers },
+      auth: { policy: this.policyCache, ...this.#ports.verifiers },
       corrupt: () => this.#store.quarantined(),
       hasProphetLeader: () => (this.#store.replica(PROPHET_SHARD)?.leader ?? NO_ID) !== NO_ID,
     });

@@ -12,7 +12,6 @@ import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
 import { build, type Node } from './node.ts';
 import type { NodeConfig } from './node-config.ts';
-import { UNPROTECTED } from './node-health.ts';
 import type { NodeObserver } from './observer.ts';
 import { type NodeSecurity, openSecurity, type SecurityPorts } from './security/node-security.ts';
 import type { NodeTls } from './security/node-tls.ts';
@@ -24,6 +23,9 @@ import type { MetricsText } from './server/routes/health-routes.ts';
 import { storeLimitsFor } from './store/space/limits.ts';
 import { NodeTransport } from './transport/node-transport.ts';
 import { TcpWire } from './transport/tcp-wire.ts';
+
+const UNPROTECTED =
+  'anyone who can reach this node can read, write and administer the cluster: set --auth, or acknowledge this with --unprotected';
 
 /** The process that the node runs in. */
 export interface Host {

@@ -115,7 +115,7 @@ test('mkv local --auth prints commands that work as soon as it is ready', async 
   await untilConfirmed();
   const { out } = await runMkv(['whoami'], { environment: { MKV_TOKEN: token } });
   assert.match(out, /^User: +me\nMethod: +token\n.*\nPermissions: .*read \(all keys\).*\nExpires/);
-  await untilStatusShows(/^Security: +TLS require, authentication on$/m);
+  await untilStatusShows(/^Access: +TLS require, authentication on$/m);
   assert.match((await cluster.local('status')).output, /node2 +ready/);
 });
 

@@ -29,9 +29,13 @@ test('a node that listens beyond loopback without --auth starts, is ready, and w
   await nodes.untilReady([0], 60_000);
   const remedy = /set --auth, or acknowledge this with --unprotected/;
   await eventually('the warning is logged', () => remedy.test(node.output()));
-  const health = await (await fetch(`${nodes.url(0)}/v1/health`)).text();
-  assert.match(health, /"auth":{"enabled":false}.*"name":"auth","ok":true/);
-  assert.match(health, remedy);
+  const get = async (path: string): Promise<string> => (await fetch(nodes.url(0) + path)).text();
+  assert.match(await get('/v1/auth/status'), /"isUnprotected":true/);
+  // Existing probes may compare the body.
+  await eventually(
+    'the probe has no warning',
+    async () => (await get('/readyz')) === 'readyz ok\n',
+  );
 });
 
 test('a node loads service account keys at SIGHUP, and audits at every log level', async (t) => {

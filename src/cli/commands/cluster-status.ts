@@ -165,7 +165,7 @@ export function formatStatus(status: ClusterStatus): string {
     ['Version', describeClusterVersion(cluster)],
   ];
   if (security !== undefined) {
-    rows.push(['Security', `TLS ${security.tls}, authentication ${security.authentication}`]);
+    rows.push(['Access', `TLS ${security.tls}, authentication ${security.authentication}`]);
     for (const warning of security.warnings) rows.push(['', `warning: ${warning}`]);
   }
   if (tlsWarning !== undefined) rows.push(['TLS', `warning: ${tlsWarning}`]);

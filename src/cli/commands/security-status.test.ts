@@ -25,7 +25,7 @@ test('the warnings name the nodes that are unprotected, differ, lag or do not re
     tls: 'mixed',
     authentication: 'mixed',
     warnings: [
-      'anyone who can reach n2 can read and write all keys: use --tls require and --auth',
+      'anyone who can reach n2 can read and write all keys: use --tls require and --auth, or acknowledge this with --unprotected',
       '--tls differs: require (n0, n1), prefer (n2)',
       '--auth differs: on (n0, n1), off (n2)',
       'the latest change of users or roles has not reached n1',

@@ -30,7 +30,7 @@ export function summarizeSecurity(status: JsonObject): SecurityStatus {
   const warnings: string[] = [];
   if (unprotected.length > 0) {
     warnings.push(
-      `anyone who can reach ${listNames(unprotected)} can read and write all keys: use --tls require and --auth`,
+      `anyone who can reach ${listNames(unprotected)} can read and write all keys: use --tls require and --auth, or acknowledge this with --unprotected`,
     );
   }
   if (tls.size > 1) warnings.push(`--tls differs: ${describeGroups(tls)}`);

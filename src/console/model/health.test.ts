@@ -68,7 +68,7 @@ test('securityWarnings() keeps the auth check of a node that has authentication'
     { name: 'node2', authEnabled: false, isUnprotected: true },
   ];
   const checks = [{ name: 'auth', warning: 'the policy is stale' }];
-  const [cluster = '', ...own] = securityWarnings(nodes, { auth: { enabled: true }, checks });
+  const [cluster = '', ...own] = securityWarnings(nodes, { checks });
   assert.match(cluster, /^node2 is running without authentication/);
   assert.deepEqual(own, ["This node's auth check warns: the policy is stale"]);
 });

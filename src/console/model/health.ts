@@ -73,10 +73,10 @@ export function securityWarnings(
         (fact) =>
           `${fact}: anyone on the network can read, write and administer. ${remedy}. If the network itself restricts access, set --unprotected.`,
       );
-  // The check of an unprotected node would repeat the warning above.
-  const names = cluster.length > 0 && !health.auth?.enabled ? ['tls'] : ['tls', 'auth'];
   const own = health.checks.flatMap(({ name, warning }) =>
-    warning && names.includes(name) ? [`This node's ${name} check warns: ${warning}`] : [],
+    warning && ['tls', 'auth'].includes(name)
+      ? [`This node's ${name} check warns: ${warning}`]
+      : [],
   );
   return [...cluster, ...own];
 }

@@ -123,6 +123,5 @@ export interface AuthStatus {
 }
 
 export interface NodeHealth {
-  readonly auth?: { readonly enabled: boolean };
   readonly checks: readonly { readonly name: string; readonly warning?: string }[];
 }
