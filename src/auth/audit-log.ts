@@ -15,8 +15,10 @@ export interface AuditLogOptions {
 
 const WINDOW_MS = 1000;
 const DENIALS_PER_WINDOW_MAX = 10;
+/** The header is bounded, because the search would otherwise take quadratic time. */
+const JWT = /eyJ[\w-]{1,1024}\.eyJ[\w-]+\.[\w-]*/;
 /** A user may paste a token where a name or a token id belongs. */
-const SECRET = new RegExp(`${TOKEN_PREFIX}[0-9a-f]{32,}|eyJ[\\w-]+\\.eyJ[\\w-]+\\.[\\w-]*`, 'g');
+const SECRET = new RegExp(`${TOKEN_PREFIX}[0-9a-f]{32,}|${JWT.source}`, 'g');
 
 export class AuditLog {
   readonly #options: AuditLogOptions;
@@ -73,5 +75,10 @@ class LineLimit {
 }
 
 function toLine(fields: Fields): Fields {
-  return JSON.parse(JSON.stringify({ audit: true, ...fields }).replace(SECRET, '[redacted]'));
+  return JSON.parse(JSON.stringify({ audit: true, ...fields }, redact));
+}
+
+/** Runs on each value, because a match in the JSON text could start inside an escape. */
+function redact(_name: string, value: unknown): unknown {
+  return typeof value === 'string' ? value.replace(SECRET, '[redacted]') : value;
 }
