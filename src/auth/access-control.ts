@@ -29,6 +29,8 @@ export interface ClientConnection {
 }
 
 const BEARER = /^bearer +(\S+)$/i;
+/** A stream can send a token of any size, which the connection must not keep. */
+const AUTHORIZATION_LENGTH_MAX = 'Bearer '.length + TOKEN_LENGTH_MAX;
 /** A rejected service account token is verified again after this time, as the keys may change. */
 const REJECTION_KEPT_MS = 1000;
 
@@ -79,6 +81,9 @@ export class AccessControl {
     return {
       credentialOf: (authorization) => {
         if (authorization === undefined) return withoutToken;
+        if (authorization.length > AUTHORIZATION_LENGTH_MAX) {
+          return new Credential(this.isEnabled ? MALFORMED : UNCHECKED, host);
+        }
         const isCached = last?.authorization === authorization && !isStale(last, clock);
         if (last !== undefined && isCached) return last.credential;
         const claim = this.#claimOf(authorization, { isEncrypted });
