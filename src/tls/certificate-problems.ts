@@ -15,6 +15,9 @@ const UNKNOWN_AUTHORITY: readonly string[] = [
   'CERT_SIGNATURE_FAILURE',
 ];
 
+/** Anyone can present a certificate, and its issuer's name can have 100 KB. */
+const ISSUER_LENGTH_MAX = 256;
+
 /** Why the other end's certificate is not trusted, or undefined if it is. */
 export function verificationProblem(socket: TLSSocket, wallMs: number): string | undefined {
   // On a client, some Node releases return the result of getPeerX509Certificate() only once.
@@ -26,7 +29,7 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
   // Node's types declare an Error, but the value is OpenSSL's code.
   const code = String(socket.authorizationError);
   if (hasUnknownAuthority(socket)) {
-    const issuer = JSON.stringify(certificate.issuer);
+    const issuer = describeIssuer(certificate);
     return `Certificate is signed by ${issuer}, which is not a trusted authority: add that authority to ca.crt, or use a certificate from one that is listed there`;
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return hostProblem(certificate);
@@ -51,6 +54,12 @@ export function dateProblem(certificate: X509Certificate, wallMs: number): strin
   }
   if (wallMs >= notBefore) return undefined;
   return `Certificate is not valid before ${formatTime(notBefore)}: check the clocks of both machines`;
+}
+
+/** Despite its type, the issuer is undefined if its name is empty. */
+function describeIssuer({ issuer = '' }: X509Certificate): string {
+  const isLong = issuer.length > ISSUER_LENGTH_MAX;
+  return JSON.stringify(isLong ? `${issuer.slice(0, ISSUER_LENGTH_MAX)}...` : issuer);
 }
 
 function hostProblem(certificate: X509Certificate): string {
