@@ -1,7 +1,13 @@
 // The public gRPC API: adds the KV service, the standard health service and server reflection to
 // the grpc-js servers of the client port and the peer port.
 
-import type { handleUnaryCall, Metadata, ServerListener, ServiceDefinition } from '@grpc/grpc-js';
+import type {
+  handleServerStreamingCall,
+  handleUnaryCall,
+  Metadata,
+  ServerListener,
+  ServiceDefinition,
+} from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import { HealthImplementation, service as healthService } from 'grpc-health-check';
@@ -52,6 +58,8 @@ export interface KvServiceOptions {
 /** The intake of each unary call. Its metadata is the one object that guard and handler share. */
 type Intakes = WeakMap<Metadata, { readonly intake: UnaryIntake; readonly credential: Credential }>;
 
+type HealthWatch = handleServerStreamingCall<{ readonly service: string }, object>;
+
 export interface KvServiceHandle {
   /**
    * Reports NOT_SERVING, sends GOAWAY, and waits up to `closeGraceMs` for the calls in flight. The
@@ -62,6 +70,8 @@ export interface KvServiceHandle {
 
 /** The health service polls, because the node does not notify it of changes. */
 const HEALTH_INTERVAL_MS = 1000;
+/** The empty name means the whole server. */
+const HEALTH_NAMES: readonly string[] = ['', KV.typeName];
 
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
   const { clock, limits } = options;
@@ -80,16 +90,13 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   const guard = unaryGuard({ authorizer, rpcs, streams, intakes, limits, meters });
   server.addService(kvServiceOfBytes(), Object.fromEntries(handlers), guard);
   addReflection(server, reflectionGuard(authorizer));
-  const health = new HealthImplementation();
-  health.addToServer(server);
+  const health = addHealth(server);
   let reported: boolean | undefined;
   const report = (isServing: boolean): void => {
     // `setStatus` notifies watchers on every call, but they expect only changes.
     if (isServing === reported) return;
     reported = isServing;
-    // The empty name means the whole server.
-    for (const name of ['', KV.typeName])
-      health.setStatus(name, isServing ? 'SERVING' : 'NOT_SERVING');
+    for (const name of HEALTH_NAMES) health.setStatus(name, isServing ? 'SERVING' : 'NOT_SERVING');
   };
   report(options.admin.health().isReady);
   const timer = every(clock, HEALTH_INTERVAL_MS, () => report(options.admin.health().isReady));
@@ -105,6 +112,23 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
       grace.cancel();
     },
   };
+}
+
+/** The library keeps every name that was ever watched, so it gets only the known ones. */
+function addHealth(server: ServiceHost): HealthImplementation {
+  const health = new HealthImplementation();
+  health.addToServer({
+    addService: (service, handlers) => {
+      // Watch is a server stream, which the library's untyped map of handlers does not express.
+      const watchKnown = must(handlers['watch'], 'The health service has no Watch') as HealthWatch;
+      const watch: HealthWatch = (call) => {
+        if (HEALTH_NAMES.includes(call.request.service)) watchKnown(call);
+        else call.write({ status: 'SERVICE_UNKNOWN' });
+      };
+      server.addService(service, { ...handlers, watch });
+    },
+  });
+  return health;
 }
 
 function rpcsOf(kv: GrpcKv): Record<keyof typeof KV.methods, Rpc> {
