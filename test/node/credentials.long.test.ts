@@ -6,10 +6,14 @@ import { rm, writeFile } from 'node:fs/promises';
 import { Agent } from 'node:https';
 import { after, test } from 'node:test';
 import { connect } from 'node:tls';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { service as healthService } from 'grpc-health-check';
 import { SignJWT, UnsecuredJWT } from 'jose';
 import { tokenId } from '../../src/auth/policy.ts';
 import { hashToken } from '../../src/auth/token-secret.ts';
 import { dialOperations } from '../../src/client/grpc-dial.ts';
+import { must } from '../../src/kernel/assert.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { encodeScanToken } from '../../src/node/server/routes/scan-routes.ts';
 import { DAY_MS, TestAuthority, writeTlsDirectory } from '../../src/tls/testing/test-authority.ts';
@@ -356,6 +360,40 @@ test('a caller without permissions holds nothing of the shared memory budget', a
   await eventually('the memory is released', () => admission.anonymous.requestBytes === 0);
 });
 
+test('a stream does not keep an oversized token in memory', async () => {
+  const node = await startAuthNode();
+  const present = async (): Promise<void> => {
+    const stream = openStream(node.clientAddress, { protocol: 'native' });
+    const [result] = await stream.send(authenticate('x'.repeat(1_000_000)));
+    assert.match(result ?? '', /^UNAUTHENTICATED: The credentials are malformed/);
+  };
+  const bytes = await retainedBytesOf(present, 10);
+  assert.ok(bytes < 500_000, `Each stream retains ${bytes} bytes`);
+});
+
+test('the health service forgets the name that a closed watch has asked for', async () => {
+  const node = await startAuthNode();
+  const { path, requestSerialize } = must(healthService['Watch'], 'The service has Watch');
+  const { open } = grpcCaller(node.clientAddress, {});
+  let count = 0;
+  const watch = async (): Promise<void> => {
+    count += 1;
+    const stream = open(path);
+    stream.end(requestSerialize({ service: String(count).padEnd(8000, 'x') }));
+    await once(stream, 'data');
+    stream.cancel();
+  };
+  const bytes = await retainedBytesOf(watch, 300);
+  assert.ok(bytes < 6000, `Each watch retains ${bytes} bytes`);
+});
+
+test('the rejection of a certificate shortens the name of its issuer', async () => {
+  const node = await startAuthNode();
+  const files = await (await TestAuthority.create('x'.repeat(40_000))).issue(ALICE);
+  const shortened = /^UNAUTHENTICATED: .* signed by "CN=x{253}\.\.\.", which is not a trusted/;
+  await assertAll(connectAll(node, { files }), shortened);
+});
+
 test('whoami describes the caller, and the probes show details only to a monitor', async () => {
   const node = await startAuthNode();
   const token = await node.addUser('alice', onPrefix('read', 'shop/'), { type: 'monitor' });
@@ -422,6 +460,30 @@ test('the audit log records changes, superusers and a limited number of denials'
     [...Array(10).fill('missing'), 15],
   );
 });
+
+test('the audit log records a prefix whose JSON escape resembles the start of a JWT', async () => {
+  const node = await startAuthNode();
+  const token = await node.addUser('root', { type: 'admin' });
+  const permissions = [{ type: 'read', prefix: '\u001eyJa.eyJb.c' }];
+  const call = { token, method: 'POST', body: JSON.stringify({ permissions }) };
+  assert.equal(await resultOf(node, '/v1/auth/roles/r/grant', call), 'OK');
+  assert.partialDeepStrictEqual(node.auditLines, [{ details: { permissions } }]);
+  await node.https(`/v1/auth/tokens/${await node.signer.sign()}`, { token, method: 'DELETE' });
+  assert.equal(node.auditLines.at(-1)?.['path'], '/v1/auth/tokens/[redacted]');
+});
+
+/** The average growth of the heap per run. An equal number of runs warms up the code first. */
+async function retainedBytesOf(run: () => Promise<void>, runs: number): Promise<number> {
+  setFlagsFromString('--expose-gc');
+  const collectGarbage: () => void = runInNewContext('gc');
+  const heapAfterRuns = async (): Promise<number> => {
+    for (let done = 0; done < runs; done += 1) await run();
+    collectGarbage();
+    return process.memoryUsage().heapUsed;
+  };
+  const before = await heapAfterRuns();
+  return ((await heapAfterRuns()) - before) / runs;
+}
 
 /** The opening of a native stream, and the header of a message of this size. */
 function unfinishedStream(bytes: number): Buffer {
