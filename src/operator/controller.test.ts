@@ -289,6 +289,15 @@ test('the last service account keys stay while the API server provides none', as
   assert.deepEqual(stage.fake.objects.get(KINDS.configMap, { ...KEY, name: 'demo-trust' }), trust);
 });
 
+test('a resource that an older CRD has pruned keeps its TLS', async (t) => {
+  const stage = await setUpTls(t, {});
+  const sets = stage.fake.objects.list(KINDS.statefulSet);
+  stage.fake.objects.put({ ...clusterOf(), metadata: { ...KEY } });
+  const { status } = await stage.controllerWith({}).reconcile(KEY);
+  assert.deepEqual(stage.fake.objects.list(KINDS.statefulSet), sets);
+  assert.match(status?.conditions?.[0]?.message ?? '', /spec.tls is missing/);
+});
+
 test('a pod that the cache lacks still keeps the TLS mode from changing', async (t) => {
   const stage = await setUpTls(t, { mode: 'Prefer' });
   for (const set of asStored(stage.fake.objects.list(KINDS.statefulSet))) place(stage.fake, set);

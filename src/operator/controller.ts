@@ -2,11 +2,12 @@
 // controller is level-triggered: a watch event only requests a reconcile, and the next reconcile
 // finds any unfinished work. The work queue runs at most one reconcile per cluster at a time.
 
-import { type ClusterStatus, type MatrixKVCluster, readSpec } from './cluster/custom-resource.ts';
+import { type ClusterStatus, readSpec } from './cluster/custom-resource.ts';
 import { Executor, type ExecutorOptions } from './execute/executor.ts';
 import { ObjectWriter } from './execute/object-writer.ts';
 import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
+import { checkLostTlsSpec } from './model/tls-mode.ts';
 import { clusterIdOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';
 import {
@@ -90,7 +91,7 @@ export class Controller {
     }
     if (!isLive && mayClearDeletionFlag(objects)) return this.#reconcile(key, { isLive: true });
     const { cluster } = objects;
-    const specError = describeInvalid(cluster);
+    const specError = describeInvalid(objects);
     if (specError !== '') return this.#reconcileInvalid(objects, specError);
     const world = await this.#observe(objects).catch(keepForbidden);
     if (world instanceof TlsForbiddenError) {
@@ -165,9 +166,10 @@ function keepForbidden(error: unknown): TlsForbiddenError {
 }
 
 /** Returns why a spec that passed schema validation is invalid, or '' if it is valid. */
-function describeInvalid(cluster: MatrixKVCluster): string {
+function describeInvalid(objects: ClusterObjects): string {
   try {
-    return checkReservedOptions(readSpec(cluster));
+    const spec = readSpec(objects.cluster);
+    return checkReservedOptions(spec) || checkLostTlsSpec({ ...objects, spec });
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }

@@ -2,7 +2,7 @@
 
 import type { KubeObject, OwnerReference } from '../kube/objects.ts';
 import type { MatrixKVCluster } from './custom-resource.ts';
-import { instanceLabels, parseClaimName, selectorOf } from './names.ts';
+import { claimName, instanceLabels, parseClaimName, selectorOf } from './names.ts';
 
 /**
  * For the kinds that the operator creates. An object with the cluster's labels and no controller
@@ -24,6 +24,19 @@ export function isOwnClaim(claim: KubeObject, cluster: MatrixKVCluster): boolean
     parseClaimName(cluster, claim.metadata.name) !== undefined &&
     otherClusterOf(claim, cluster) === undefined
   );
+}
+
+/**
+ * For a pod with the cluster's labels. Any pod may have those, such as that of a user's Job, and a
+ * deleted cluster's pods may still run.
+ */
+export function isOwnPod(
+  pod: KubeObject,
+  { cluster, owned }: { readonly cluster: MatrixKVCluster; readonly owned: readonly KubeObject[] },
+): boolean {
+  if (parseClaimName(cluster, claimName(pod.metadata.name)) === undefined) return false;
+  const owner = controllerOf(pod);
+  return owner === undefined || owned.some(({ metadata }) => metadata.uid === owner.uid);
 }
 
 export function otherClusterOf(

@@ -21,7 +21,7 @@ import {
 import type { NodeReport } from '../database/database-view.ts';
 import { modeOf } from './tls-mode.ts';
 import { includesAuthority, leafOf, type TlsState } from './tls-state.ts';
-import type { World } from './world.ts';
+import { ownPods, type World } from './world.ts';
 
 export type TlsWorld = World & { readonly tls: TlsState };
 
@@ -90,15 +90,12 @@ function hasOverlapPassed(world: TlsWorld, since: string): boolean {
 }
 
 /** A pod that does not respond may have old files. One that is not scheduled has none. */
-function podsWithout(
-  { pods, tls }: TlsWorld,
-  holds: (report: NodeReport) => boolean,
-): readonly string[] {
-  return pods
+function podsWithout(world: TlsWorld, holds: (report: NodeReport) => boolean): readonly string[] {
+  return ownPods(world)
     .filter((pod) => modeOf(pod) !== 'Off' && pod.spec?.nodeName !== undefined)
     .map(({ metadata }) => metadata.name)
     .filter((name) => {
-      const report = tls.reports.get(name);
+      const report = world.tls.reports.get(name);
       return report === undefined || !holds(report);
     });
 }

@@ -7,7 +7,7 @@ import { TLS_MODES, type TlsMode } from '../cluster/tls-spec.ts';
 import type { ObjectMeta } from '../kube/objects.ts';
 import { failureOf } from './pod-failure.ts';
 import { leafOf, type TlsState } from './tls-state.ts';
-import { newestRevision, setOf, type World } from './world.ts';
+import { isReady, newestRevision, ownPods, setOf, type World } from './world.ts';
 
 export interface TlsBlocker {
   readonly reason: 'ImageTooOld' | 'IssuerNotReady' | 'IssuingCertificates' | 'WaitingForNodes';
@@ -23,7 +23,7 @@ export function modeOf(pod: { readonly metadata?: Pick<ObjectMeta, 'labels'> }):
 /** The modes of all pods, and of the templates from which a pod may be created at any time. */
 export function modesInUse(objects: Objects): readonly TlsMode[] {
   const templates = COMPONENTS.flatMap((of) => setOf(objects, of)?.spec?.template ?? []);
-  const modes = [...templates, ...objects.pods].map(modeOf);
+  const modes = [...templates, ...ownPods(objects)].map(modeOf);
   return TLS_MODES.filter((mode) => modes.includes(mode));
 }
 
@@ -45,6 +45,10 @@ export function nextMode(world: World): TlsMode {
   const inUse = modesInUse(world);
   if (inUse.every((mode) => mode === wanted)) return wanted;
   if (enablingBlocker(world) !== undefined) return 'Off';
+  // An older operator may have written a template without TLS. Prefer would turn authentication
+  // off everywhere, which is justified only if a node with Off serves and must stay connected.
+  const isOffServing = ownPods(world).some((pod) => modeOf(pod) === 'Off' && isReady(pod));
+  if (wanted === 'Require' && inUse.includes('Require') && !isOffServing) return 'Require';
   if (wanted === 'Prefer' || inUse.includes(wanted === 'Off' ? 'Require' : 'Off')) return 'Prefer';
   // Until a StatefulSet has observed its template, it may create a pod from the previous one.
   const sets = COMPONENTS.flatMap((component) => setOf(world, component) ?? []);
@@ -52,11 +56,23 @@ export function nextMode(world: World): TlsMode {
   return isSettled || inUse.includes(wanted) ? wanted : 'Prefer';
 }
 
+/**
+ * `status.tls` outlasts a removal of `spec.tls`. If both are missing, an older CRD has pruned them
+ * or the resource was recreated, and nobody has asked to turn authentication off. Returns an error
+ * message for the user, or ''.
+ */
+export function checkLostTlsSpec(world: Objects & Pick<World, 'spec'>): string {
+  const isLost = world.spec.tls === undefined && world.cluster.status?.tls === undefined;
+  return isLost && modesInUse(world).includes('Require')
+    ? 'spec.tls is missing, but the pods require TLS: upgrade the CRD if it lacks the field, and restore spec.tls. To turn TLS off, remove it again afterwards'
+    : '';
+}
+
 /** Why the first pod cannot get TLS yet. It would not start, and so would cost a replica. */
 export function enablingBlocker(world: World): TlsBlocker | undefined {
-  const { spec, tls, pods, now } = world;
+  const { spec, tls, now } = world;
   if (spec.tls === undefined || tls === undefined || usesTls(world)) return undefined;
-  const names = pods.map(({ metadata }) => metadata.name);
+  const names = ownPods(world).map(({ metadata }) => metadata.name);
   const tooOld = imageBlocker(world);
   if (tooOld !== undefined) return tooOld;
   const isValid = (holder: 'node' | 'operator'): boolean =>
@@ -76,7 +92,7 @@ export function enablingBlocker(world: World): TlsBlocker | undefined {
  * the node rejects a flag, and a rollout stops at that pod.
  */
 export function imageBlocker(world: World): TlsBlocker | undefined {
-  const old = world.pods.find(
+  const old = ownPods(world).find(
     (pod) =>
       world.tls?.reports.get(pod.metadata.name)?.supportsAuth === false ||
       /Unknown option '--(tls|auth)'/.test(failureOf(world, pod)?.text ?? ''),

@@ -4,6 +4,7 @@
 import { parseTime } from '../../kernel/clock.ts';
 import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { claimName, LABELS, ordinalOf, setName } from '../cluster/names.ts';
+import { isOwnPod } from '../cluster/ownership.ts';
 import type { NoView } from '../database/database-client.ts';
 import { type DatabaseView, type StoreView, storeOf } from '../database/database-view.ts';
 import type {
@@ -82,6 +83,13 @@ export function podsOf(world: World, component: Component): readonly Pod[] {
   return world.pods
     .filter((pod) => pod.metadata.labels?.[LABELS.component] === component)
     .sort((a, b) => ordinalOf(a.metadata.name) - ordinalOf(b.metadata.name));
+}
+
+/** The pods that run the cluster's nodes, ready ones first. */
+export function ownPods(world: Pick<World, 'cluster' | 'owned' | 'pods'>): readonly Pod[] {
+  return world.pods
+    .filter((pod) => isOwnPod(pod, world))
+    .sort((a, b) => Number(isReady(b)) - Number(isReady(a)));
 }
 
 export function podNamed({ pods }: World, name: string): Pod | undefined {

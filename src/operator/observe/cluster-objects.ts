@@ -3,10 +3,9 @@
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { LABELS, selectorOf } from '../cluster/names.ts';
-import { controllerOf, hasLabels, isOwnClaim, isOwnObject } from '../cluster/ownership.ts';
+import { hasLabels, isOwnClaim, isOwnObject } from '../cluster/ownership.ts';
 import { KINDS, type Kind, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import type { ClusterNode, KubeObject, Pod, VolumeClaim } from '../kube/objects.ts';
-import { isReady } from '../model/world.ts';
 
 export interface ClusterObjects {
   readonly cluster: MatrixKVCluster;
@@ -87,13 +86,4 @@ export async function readObjects(
     nodes: nodes && new Map(nodes.map((node): [string, ClusterNode] => [node.metadata.name, node])),
     owned: owned.flat().filter((object) => isOwnObject(object, cluster)),
   };
-}
-
-/** The cluster's pods, ready ones first. A deleted cluster's pods may still run. */
-export function ownPods({ pods, owned }: ClusterObjects): readonly Pod[] {
-  const isOwn = (pod: Pod): boolean => {
-    const owner = controllerOf(pod);
-    return owner === undefined || owned.some(({ metadata }) => metadata.uid === owner.uid);
-  };
-  return pods.filter(isOwn).sort((a, b) => Number(isReady(b)) - Number(isReady(a)));
 }

@@ -21,11 +21,11 @@ import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import type { Certificate, ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
 import { modeOf, usesTls } from '../model/tls-mode.ts';
 import type { Leaf, Leaves, TlsState } from '../model/tls-state.ts';
-import { clusterIdOf, conditionOf } from '../model/world.ts';
+import { clusterIdOf, conditionOf, ownPods } from '../model/world.ts';
 import type { AccountKeys, TlsOptions } from '../objects/tls-objects.ts';
 import { ApiDiscovery } from './api-discovery.ts';
 import { keyPairIn, leafIn, ownAuthoritiesIn } from './certificates.ts';
-import { type ClusterObjects, ownPods } from './cluster-objects.ts';
+import type { ClusterObjects } from './cluster-objects.ts';
 import { readTlsObjects, type TlsObjects } from './tls-objects.ts';
 
 export interface TlsObserverOptions {

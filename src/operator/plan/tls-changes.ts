@@ -9,7 +9,7 @@ import { KINDS } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import type { TlsAction } from '../model/actions.ts';
 import { authoritiesToTrust, type TlsWorld } from '../model/rotation.ts';
-import { activeTlsOf, nextMode } from '../model/tls-mode.ts';
+import { activeTlsOf, modesInUse, nextMode } from '../model/tls-mode.ts';
 import { includesAuthority } from '../model/tls-state.ts';
 import type { World } from '../model/world.ts';
 import { certificate, networkPolicy, podMonitor, trustConfigMap } from '../objects/tls-objects.ts';
@@ -33,14 +33,24 @@ export function desiredTlsObjects(world: World): readonly KubeObject[] {
       objects.push(certificate(cluster, { tls: spec, holder, profile }));
     }
   }
-  // With Prefer the cluster must still serve every client that it served without TLS.
-  if (spec.networkPolicy.isEnabled && nextMode(world) === 'Require') {
+  if (spec.networkPolicy.isEnabled && needsNetworkPolicy(world)) {
     objects.push(networkPolicy(cluster, { tls: spec, options }));
   }
   if (options.podMonitors !== undefined && tls.hasPodMonitors) {
     objects.push(podMonitor(cluster, options.podMonitors));
   }
   return objects;
+}
+
+/**
+ * With Prefer the cluster must still serve every client that it served without TLS. Policies add
+ * up, so ours also waits for the last pod to authenticate: until then it would open a cluster that
+ * only the user's own policy protects.
+ */
+function needsNetworkPolicy(world: World): boolean {
+  if (nextMode(world) !== 'Require') return false;
+  const exists = world.owned.some(({ kind }) => kind === KINDS.networkPolicy.kind);
+  return exists || modesInUse(world).every((mode) => mode === 'Require');
 }
 
 export function tlsActions(world: World): readonly TlsAction[] {

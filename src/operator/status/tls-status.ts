@@ -23,18 +23,18 @@ import {
   wantedMode,
 } from '../model/tls-mode.ts';
 import { isExpiring, leafOf } from '../model/tls-state.ts';
-import type { World } from '../model/world.ts';
+import { ownPods, type World } from '../model/world.ts';
 import { type Finding, no, yes } from './finding.ts';
 
 /** The kubelet updates a mounted file within about 90 s, and a node reloads it within 30 s. */
 const RELOAD_MS_MAX = 10 * MINUTE_MS;
 
 export function tlsStatusOf(world: TlsWorld): TlsStatus {
-  const { cluster, pods, tls } = world;
+  const { cluster, tls } = world;
   const expiries = HOLDERS.flatMap((holder) => leafOf(tls, holder)?.notAfter ?? []);
   const rotation = rotationStepOf(world);
   return {
-    mode: TLS_MODES.find((mode) => pods.map(modeOf).includes(mode)) ?? nextMode(world),
+    mode: TLS_MODES.find((mode) => ownPods(world).map(modeOf).includes(mode)) ?? nextMode(world),
     audience: audienceOf(cluster),
     ...(expiries.length === 0 ? {} : { expiresAt: formatTime(Math.min(...expiries)) }),
     ...(rotation === undefined ? {} : { rotation }),
@@ -49,7 +49,9 @@ export function describeModeChange(world: World): Finding | undefined {
   const wanted = wantedMode(world);
   if (modesInUse(world).every((mode) => mode === wanted)) return undefined;
   const next = nextMode(world);
-  const behind = world.pods.filter((pod) => modeOf(pod) !== next).map((pod) => pod.metadata.name);
+  const behind = ownPods(world)
+    .filter((pod) => modeOf(pod) !== next)
+    .map((pod) => pod.metadata.name);
   const wait = behind.length === 0 ? '' : `: ${namePods(behind)} must restart with ${next}`;
   return yes('ChangingTLSMode', `the TLS mode is changing to ${wanted}${wait}`);
 }
