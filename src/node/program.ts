@@ -7,6 +7,7 @@ import type { Metrics } from '../kernel/observer.ts';
 import { formatHostPort, formatSize } from '../kernel/quantity.ts';
 import { SystemRandom } from '../kernel/random.ts';
 import { readVersion } from '../telemetry/version.ts';
+import { ANONYMOUS_LIMITS, AnonymousConnections } from '../wire/tcp/anonymous-connections.ts';
 import { anyAddressOf } from './config/any-address.ts';
 import type { Config } from './config/config.ts';
 import { openDataDirectory } from './data-directory.ts';
@@ -73,6 +74,7 @@ export async function runNode(
   const wire = new TcpWire({
     clock,
     security: tls,
+    anonymous: config.auth && new AnonymousConnections(clock, ANONYMOUS_LIMITS),
     addServices: (server) => {
       grpc = node && addKvService(server, { ...node, clock, observer, limits });
     },

@@ -35,6 +35,7 @@ import {
   Operations,
 } from '../../src/wire/gen/matrixkv/v1/operations_pb.ts';
 import { type Link, type LinkEvents, NOOP_EVENTS } from '../../src/wire/streams/link.ts';
+import { ANONYMOUS_LIMITS } from '../../src/wire/tcp/anonymous-connections.ts';
 import { connectTls } from '../../src/wire/tcp/connector.ts';
 import { dialTcp, toStreamMethod } from '../../src/wire/tcp/tcp-streams.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
@@ -86,7 +87,7 @@ export async function createSigner(kid: string, alg = 'ES256') {
 }
 
 /** With `isAuth: false`, the node runs with `--tls prefer` and without `--auth`. */
-export async function startAuthNode({ isAuth = true } = {}) {
+export async function startAuthNode({ isAuth = true, anonymousLimits = ANONYMOUS_LIMITS } = {}) {
   const directory = await mkdtemp(join(root, 'node-'));
   const keysFile = join(directory, 'keys.json');
   const signer = await createSigner('first');
@@ -117,7 +118,7 @@ export async function startAuthNode({ isAuth = true } = {}) {
     policy: isAuth ? policy : undefined,
   });
   const node = await startMemoryNode({
-    ...{ tls: security.tls, policy, access },
+    ...{ tls: security.tls, policy, access, anonymousLimits },
     onPeerStream: (link) => ({ ...NOOP_EVENTS, onFrame: () => link.end() }),
   });
   after(() => node.close());

@@ -20,6 +20,7 @@ export function authenticate(token: string): StreamRequest {
 export class OperationStream {
   /** The hints that came with responses. */
   readonly places: Place[] = [];
+  isClosed = false;
   readonly #link: Link<OperateRequestInit>;
   readonly #waiting = new Map<number, PromiseWithResolvers<Result>>();
   #lastId = 0;
@@ -32,6 +33,7 @@ export class OperationStream {
         for (const { id, result } of answers) this.#waiting.get(id)?.resolve(result);
       },
       onClose: (error) => {
+        this.isClosed = true;
         for (const { reject } of this.#waiting.values()) reject(error);
       },
     });

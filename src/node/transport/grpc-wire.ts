@@ -45,6 +45,7 @@ import {
 } from '../../wire/grpc/grpc-streams.ts';
 import { toUnauthenticatedStatus } from '../../wire/protobuf/status.ts';
 import type { Intake, Link, LinkEvents } from '../../wire/streams/link.ts';
+import type { AnonymousConnections } from '../../wire/tcp/anonymous-connections.ts';
 import { closeServer, listenOn } from './listen.ts';
 import { OpenLinks } from './open-links.ts';
 import type { PeerSecurity } from './peer-security.ts';
@@ -62,6 +63,8 @@ export interface GrpcWireOptions {
   /** Registers further services on both ports: the public API. */
   readonly addServices?: (host: ServiceHost) => void;
   readonly security?: PeerSecurity | undefined;
+  /** Set with `--auth`. */
+  readonly anonymous?: AnonymousConnections | undefined;
 }
 
 export class GrpcWire implements Wire {
@@ -84,8 +87,8 @@ export class GrpcWire implements Wire {
 
   /** Starts the servers, after which connections can be passed in. */
   serve(acceptor: Acceptor): void {
-    const forNodes = new GrpcHost(SERVER_OPTIONS);
-    const forUsers = new GrpcHost(USER_OPTIONS);
+    const forNodes = new GrpcHost(SERVER_OPTIONS, this.#options.anonymous);
+    const forUsers = new GrpcHost(USER_OPTIONS, this.#options.anonymous);
     this.#servers = [forNodes, forUsers];
     this.#forNodes = forNodes;
     this.#forUsers = forUsers;
@@ -154,7 +157,7 @@ function addPeer(
     ) => acceptUpload({ call, respond }, (link) => acceptor.onSnapshot(link)),
   };
   // Only the message limit of the server applies to peers.
-  const guard: CallGuard = ({ call, stream }) => {
+  const guard: CallGuard = ({ call, stream, markAuthorized }) => {
     if (security === undefined) return undefined;
     // A destroyed stream has no session.
     const socket = stream.session?.socket;
@@ -162,7 +165,10 @@ function addPeer(
       socket === undefined
         ? new MatrixError('UNAVAILABLE', 'The stream was reset')
         : security.peerRejection(socket);
-    if (error === undefined) return undefined;
+    if (error === undefined) {
+      markAuthorized();
+      return undefined;
+    }
     // The handler starts, and messages are read, only if the metadata is passed on.
     const status = { ...toServiceError(error), ...toUnauthenticatedStatus(error) };
     return { onReceiveMetadata: () => call.sendStatus(status) };
@@ -180,7 +186,8 @@ function addOperations(host: ServiceHost, acceptor: Acceptor): void {
     },
   });
   const operate = (call: ServerDuplexStream<Uint8Array, OperateResponseInit>): void => {
-    const { stream, headers } = must(calls.get(call.metadata), 'A call bypassed its guard');
+    const opened = must(calls.get(call.metadata), 'A call bypassed its guard');
+    const { stream, headers, markAuthorized } = opened;
     let intake: Intake | undefined;
     acceptDuplex(call, (link) => {
       const events = acceptor.onOperations({
@@ -189,6 +196,7 @@ function addOperations(host: ServiceHost, acceptor: Acceptor): void {
         // A destroyed stream has no session.
         socket: stream.session?.socket ?? {},
         authorization: headers.authorization,
+        markAuthorized,
         abort: () => resetStream(stream),
       });
       intake = events.intake;

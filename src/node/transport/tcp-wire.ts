@@ -21,6 +21,7 @@ import {
 import { ENCODED_OPERATE_REQUEST } from '../../wire/protobuf/operation-slices.ts';
 import type { Link, LinkEvents } from '../../wire/streams/link.ts';
 import { failedLink } from '../../wire/streams/one-close.ts';
+import type { AnonymousConnections } from '../../wire/tcp/anonymous-connections.ts';
 import type { Connector } from '../../wire/tcp/connector.ts';
 import { detectProtocol, type Protocol } from '../../wire/tcp/first-bytes.ts';
 import type { FrameSocket } from '../../wire/tcp/frame-socket.ts';
@@ -65,6 +66,7 @@ export interface TcpWireOptions extends GrpcWireOptions {
 export class TcpWire implements Wire {
   readonly #clock: Clock;
   readonly #security: PeerSecurity | undefined;
+  readonly #anonymous: AnonymousConnections | undefined;
   readonly #grpc: GrpcWire;
   readonly #server: Server;
   readonly #dialled = new OpenLinks();
@@ -80,12 +82,14 @@ export class TcpWire implements Wire {
   constructor(options: TcpWireOptions) {
     this.#clock = options.clock;
     this.#security = options.security;
+    this.#anonymous = options.anonymous;
     this.#grpc = new GrpcWire(options);
     this.#server = createServer({ noDelay: true }, (connection) => this.#take(connection));
   }
 
   async listen(address: string, acceptor: Acceptor): Promise<string> {
-    const operate = served(OPERATE, (link) => acceptor.onOperations(link));
+    const onAuthorized = (socket: Socket): void => this.#anonymous?.remove(socket);
+    const operate = served({ ...OPERATE, onAuthorized }, (link) => acceptor.onOperations(link));
     this.#forUsers = new Map([operate]);
     this.#forNodes = new Map([
       served(EXCHANGE, (link) => acceptor.onExchange(link)),
@@ -155,8 +159,12 @@ export class TcpWire implements Wire {
     for (const [path, serve] of this.#forNodes) {
       streams.set(path, (frames: FrameSocket) => {
         const error = this.#security?.peerRejection(connection);
-        if (error === undefined) serve(frames);
-        else rejectStream(frames, error);
+        if (error !== undefined) {
+          rejectStream(frames, error);
+          return;
+        }
+        this.#anonymous?.remove(connection);
+        serve(frames);
       });
     }
     return streams;
@@ -165,6 +173,7 @@ export class TcpWire implements Wire {
   #serve(connection: Socket, streams: ServedStreams): void {
     this.#accepted.add(connection);
     connection.once('close', () => this.#accepted.delete(connection));
+    this.#anonymous?.add(connection);
     acceptTcp(connection, { clock: this.#clock, streams });
   }
 }

@@ -1,7 +1,7 @@
 // A grpc-js server for connections that were accepted elsewhere. It adds wide flow-control windows,
 // the deadline clamp, and an interceptor that lets each service bound the memory of its requests.
 
-import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
+import type { Http2Session, Http2Stream, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import type {
   ChannelOptions,
@@ -13,6 +13,7 @@ import type {
 } from '@grpc/grpc-js';
 import { Server, ServerCredentials, ServerInterceptingCall } from '@grpc/grpc-js';
 import { must } from '../../kernel/assert.ts';
+import type { AnonymousConnections } from '../tcp/anonymous-connections.ts';
 import { limitMessages } from './grpc-intake.ts';
 import { clampTimeout } from './grpc-timeout.ts';
 import { http2ServersOf, skipClosedStreams } from './server-internals.ts';
@@ -25,6 +26,8 @@ export interface NewCall {
   readonly call: ServerInterceptingCallInterface;
   readonly stream: ServerHttp2Stream;
   readonly headers: IncomingHttpHeaders;
+  /** Exempts the connection from the limits for anonymous ones. */
+  readonly markAuthorized: () => void;
 }
 
 /** Runs as the first interceptor of a call. The listener that it returns sees the call's events. */
@@ -49,12 +52,17 @@ export class GrpcHost implements ServiceHost {
   readonly #server: Server;
   readonly #injector: ConnectionInjector;
   readonly #sockets = new Set<Socket>();
+  readonly #socketBySession = new WeakMap<Http2Session, Socket>();
+  readonly #anonymous: AnonymousConnections | undefined;
+  /** Set while Node creates the session of a new connection. A session hides its real socket. */
+  #accepting: Socket | undefined;
   /** By method path. */
   readonly #guards = new Map<string, CallGuard>();
   /** Set while grpc-js handles a new stream. It creates the call and its interceptors at once. */
-  #opening: Omit<NewCall, 'path' | 'call'> | undefined;
+  #opening: Pick<NewCall, 'stream' | 'headers'> | undefined;
 
-  constructor(options: ChannelOptions) {
+  constructor(options: ChannelOptions, anonymous?: AnonymousConnections) {
+    this.#anonymous = anonymous;
     this.#server = new Server({
       ...options,
       interceptors: [({ path }, call) => this.#intercept(path, call)],
@@ -67,8 +75,13 @@ export class GrpcHost implements ServiceHost {
         clampTimeout(headers);
         this.#opening = { stream, headers };
       });
-      http2.on('stream', () => {
+      http2.on('session', (session) => {
+        this.#socketBySession.set(session, must(this.#accepting, 'A session has no connection'));
+      });
+      http2.on('stream', (stream, _headers, _flags, rawHeaders) => {
         this.#opening = undefined;
+        const socket = this.#socketOf(stream);
+        if (socket !== undefined) anonymous?.addStream(socket, { stream, rawHeaders });
       });
     }
   }
@@ -85,7 +98,10 @@ export class GrpcHost implements ServiceHost {
   accept(connection: Socket): void {
     this.#sockets.add(connection);
     connection.once('close', () => this.#sockets.delete(connection));
+    this.#anonymous?.add(connection);
+    this.#accepting = connection;
     this.#injector.injectConnection(connection);
+    this.#accepting = undefined;
   }
 
   drain(graceMs: number): void {
@@ -104,8 +120,15 @@ export class GrpcHost implements ServiceHost {
 
   #intercept(path: string, call: ServerInterceptingCallInterface): ServerInterceptingCall {
     const opening = must(this.#opening, 'grpc-js created a call without a new stream');
-    const listener = this.#guards.get(path)?.({ path, call, ...opening });
+    const socket = this.#socketOf(opening.stream);
+    const markAuthorized = (): void => socket && this.#anonymous?.remove(socket);
+    const listener = this.#guards.get(path)?.({ path, call, markAuthorized, ...opening });
     return new ServerInterceptingCall(call, { start: (next) => next(listener) });
+  }
+
+  /** A destroyed stream has no session. */
+  #socketOf({ session }: Http2Stream): Socket | undefined {
+    return session && this.#socketBySession.get(session);
   }
 }
 

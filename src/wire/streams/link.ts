@@ -26,6 +26,8 @@ export interface ClientLink<Sent> extends Link<Sent> {
   readonly socket: { readonly remoteAddress?: string | undefined; readonly encrypted?: boolean };
   /** From the metadata of a gRPC stream. */
   readonly authorization?: string | undefined;
+  /** Exempts the connection from the limits for anonymous ones. */
+  markAuthorized?(): void;
 }
 
 /** The receiving side of one end of a stream. Link methods never call these synchronously. */

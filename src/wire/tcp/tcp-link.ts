@@ -27,6 +27,8 @@ export interface TcpLinkOptions<Sent, Received> {
   readonly side: 'dialled' | 'accepted';
   /** Receives this link and returns its event handlers. */
   readonly accept: (link: ClientLink<Sent>) => LinkEvents<Received>;
+  /** Called by `markAuthorized`. */
+  readonly onAuthorized?: ((socket: Socket) => void) | undefined;
 }
 
 const END = smallFrame(FRAME_KINDS.end, EMPTY);
@@ -86,6 +88,10 @@ export class TcpLink<Sent, Received> implements ClientLink<Sent>, FrameSocketEve
 
   abort(): void {
     this.#frames.destroy();
+  }
+
+  markAuthorized(): void {
+    this.#options.onAuthorized?.(this.socket);
   }
 
   pause(): void {

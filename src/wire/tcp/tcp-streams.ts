@@ -102,15 +102,18 @@ export function served<Received, Sent>(
     path,
     request,
     response,
+    onAuthorized,
   }: Omit<StreamMethod<Received, Sent>, 'request'> & {
     readonly request: Pick<MessageCodec<never, Received>, 'decode'>;
+    readonly onAuthorized?: (socket: Socket) => void;
   },
   accept: (link: ClientLink<Sent>) => LinkEvents<Received>,
 ): readonly [string, (frames: FrameSocket) => void] {
   return [
     path,
     (frames) => {
-      new TcpLink({ frames, sent: response, received: request, side: 'accepted', accept });
+      const codecs = { sent: response, received: request };
+      new TcpLink({ frames, ...codecs, side: 'accepted', accept, onAuthorized });
     },
   ];
 }

@@ -33,6 +33,7 @@ export class CallAuthorizer {
     const credential = this.#connectionOf(stream.session)?.credentialOf(headers.authorization);
     if (credential === undefined) return NEVER_STARTS;
     const decide = (): ServerListener | undefined => {
+      if (credential.hasPermissions) call.markAuthorized();
       const error = denialOf(call, { credential, requirement: rule.requirement });
       if (error === undefined) return rule.admit(credential);
       rule.onDenied?.(error);

@@ -84,6 +84,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #credential: Credential;
   #lastId = 0;
   #hasGreeted = false;
+  #hasShownPermissions = false;
   /** The two reasons to pause the feed: unsent responses, and a token that is being verified. */
   #isBacklogged = false;
   #isVerifying = false;
@@ -94,6 +95,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     this.#link = link;
     this.#connection = options.access.connect(link.socket);
     this.#credential = this.#connection.credentialOf(link.authorization);
+    this.#checkPermissions();
     this.#places = authorizedPlaces(options.places, options.access);
     this.#meters = options.requests.of(link.isGrpc === true ? 'grpc' : 'native');
     this.#feed = new OperationFeed({
@@ -112,7 +114,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     // first.
     this.#responses.hold();
     this.intake = new StreamIntake({
-      account: () => this.#account.select(this.#credential.hasPermissions),
+      account: () => this.#account.select(this.#checkPermissions()),
       limits: options.limits,
       reject: (id, error) => {
         this.#meters.unknown.rejected(error.code);
@@ -183,6 +185,16 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     });
   }
 
+  /** Whether the caller has permissions now. The link learns of the first time. */
+  #checkPermissions(): boolean {
+    const { hasPermissions } = this.#credential;
+    if (hasPermissions && !this.#hasShownPermissions) {
+      this.#hasShownPermissions = true;
+      this.#link.markAuthorized?.();
+    }
+    return hasPermissions;
+  }
+
   #resumeFeed(): void {
     if (!this.#isBacklogged && !this.#isVerifying) this.#feed.resume();
   }
@@ -230,7 +242,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       ticket?.release();
     };
     try {
-      const { hasPermissions } = this.#credential;
+      const hasPermissions = this.#checkPermissions();
       const account = this.#account.select(hasPermissions);
       // A ping needs no credentials. The services check all other operations in full.
       if (!hasPermissions && request.case !== undefined) {

@@ -2,6 +2,7 @@
 // the grpc-js servers of the client port and the peer port.
 
 import type {
+  handleBidiStreamingCall,
   handleServerStreamingCall,
   handleUnaryCall,
   Metadata,
@@ -59,6 +60,8 @@ export interface KvServiceOptions {
 type Intakes = WeakMap<Metadata, { readonly intake: UnaryIntake; readonly credential: Credential }>;
 
 type HealthWatch = handleServerStreamingCall<{ readonly service: string }, object>;
+
+type ReflectionHandler = handleBidiStreamingCall<object, object>;
 
 export interface KvServiceHandle {
   /**
@@ -286,6 +289,22 @@ function addReflection(server: ServiceHost, guard: CallGuard): void {
   } as const;
   const fileDescriptorProtos = [...kv, ...health];
   new ReflectionService({ files: { ...described, fileDescriptorProtos } }).addToServer({
-    addService: (service, handlers) => server.addService(service, handlers, guard),
+    addService: (service, handlers) => {
+      // The only method is a bidirectional stream, which the untyped map does not express.
+      const reflect = must(handlers['ServerReflectionInfo'], 'Reflection has no handler');
+      const paced = withBackpressure(reflect as ReflectionHandler);
+      server.addService(service, { ServerReflectionInfo: paced }, guard);
+    },
   });
+}
+
+/** The library would queue responses without limit for a client that does not read them. */
+function withBackpressure(reflect: ReflectionHandler): ReflectionHandler {
+  return (call) => {
+    reflect(call);
+    call.on('data', () => {
+      if (call.writableNeedDrain) call.pause();
+    });
+    call.on('drain', () => call.resume());
+  };
 }

@@ -7,6 +7,11 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { type Metrics, NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../wire/streams/link.ts';
+import {
+  ANONYMOUS_LIMITS,
+  AnonymousConnections,
+  type AnonymousLimits,
+} from '../../../wire/tcp/anonymous-connections.ts';
 import type { ProtocolDetector } from '../../../wire/tcp/first-bytes.ts';
 import type { KvService } from '../../routing/services.ts';
 import type { PeerSecurity } from '../../transport/peer-security.ts';
@@ -41,6 +46,8 @@ export interface MemoryNodeOptions {
   readonly admin?: MemoryAdmin;
   /** Defaults to no `--auth`. */
   readonly access?: AccessControl;
+  /** They apply only with `--auth`. */
+  readonly anonymousLimits?: AnonymousLimits;
   readonly policy?: MemoryPolicy;
   /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
@@ -56,6 +63,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     metrics = NOOP_OBSERVER.metrics,
     admin = new MemoryAdmin(),
     access = openAccess(),
+    anonymousLimits = ANONYMOUS_LIMITS,
     before = (kv) => kv,
     onPeerStream = () => NOOP_EVENTS,
   } = changes;
@@ -73,6 +81,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   const wire = new TcpWire({
     clock,
     security: changes.tls,
+    anonymous: access.isEnabled ? new AnonymousConnections(clock, anonymousLimits) : undefined,
     addServices: (server) => {
       const handle = addKvService(server, services);
       closers.push(() => handle.close());
