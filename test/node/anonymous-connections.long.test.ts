@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from 'node:http2';
 import { after, test } from 'node:test';
+import { status } from '@grpc/grpc-js';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
@@ -100,6 +101,15 @@ test('a reflection client that does not read is paused, and its unread requests 
     await new Promise((resolve) => session.ping(resolve));
   }
   await untilClosed(session);
+});
+
+test('a stream of operations must not be compressed with --auth', async () => {
+  for (const isAuth of [true, false]) {
+    const session = dial((await startAuthNode({ isAuth })).peerAddress);
+    const stream = call(session, OPERATE, { 'grpc-encoding': 'gzip' }).end(EMPTY_MESSAGE);
+    const [headers] = await once(stream, 'response');
+    assert.equal(headers['grpc-status'], isAuth ? String(status.UNIMPLEMENTED) : undefined);
+  }
 });
 
 test('streams are not limited for users, for peers, or without --auth', async () => {

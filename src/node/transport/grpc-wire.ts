@@ -101,7 +101,10 @@ export class GrpcWire implements Wire {
         for (const server of this.#servers) server.drain(graceMs);
       },
     };
-    addOperations(everywhere, acceptor);
+    addOperations(everywhere, {
+      acceptor,
+      allowsCompression: this.#options.anonymous === undefined,
+    });
     this.#options.addServices?.(everywhere);
   }
 
@@ -176,11 +179,25 @@ function addPeer(
   host.addService(toServiceDefinition(Peer), handlers, guard);
 }
 
-function addOperations(host: ServiceHost, acceptor: Acceptor): void {
+function addOperations(
+  host: ServiceHost,
+  {
+    acceptor,
+    allowsCompression,
+  }: { readonly acceptor: Acceptor; readonly allowsCompression: boolean },
+): void {
   // A handler cannot reach the stream of its call, but it shares the metadata with the guard.
   const calls = new WeakMap<Metadata, NewCall>();
   const guard: CallGuard = (opened) => ({
     onReceiveMetadata: (metadata, next) => {
+      const { 'grpc-encoding': encoding = 'identity' } = opened.headers;
+      // grpc-js would inflate megabytes, uncounted, before the token in a message can be read.
+      if (!allowsCompression && encoding !== 'identity') {
+        const text =
+          'A stream of operations cannot be compressed with --auth: turn compression off';
+        opened.call.sendStatus(toServiceError(new MatrixError('UNSUPPORTED', text)));
+        return;
+      }
       calls.set(metadata, opened);
       next(metadata);
     },
