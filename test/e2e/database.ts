@@ -82,12 +82,13 @@ const CONFIG = {
 export interface Variant {
   readonly image?: Image;
   readonly prophetPods?: number;
+  readonly dataPods?: number;
   readonly whenDeleted?: 'Retain' | 'Delete';
 }
 
 function manifest(variant: Variant = {}): object {
   const { image = readSession().image, prophetPods = PROPHET_PODS } = variant;
-  const { whenDeleted = 'Retain' } = variant;
+  const { dataPods: replicas = DATA_PODS, whenDeleted = 'Retain' } = variant;
   const { repository, version } = image;
   const resources = { requests: { cpu: '50m', memory: '128Mi' } };
   const storage = { size: '1Gi' };
@@ -100,7 +101,7 @@ function manifest(variant: Variant = {}): object {
       version,
       image: { repository },
       prophet: { replicas: prophetPods, ...each },
-      data: { replicas: DATA_PODS, ...each },
+      data: { replicas, ...each },
       failover: { downAfter: `${DOWN_AFTER_MS / 1_000}s`, replaceAfter: '60s' },
       persistentVolumeClaimRetentionPolicy: { whenDeleted },
     },

@@ -48,8 +48,8 @@ test('TLS is turned on, rotated and turned off', async (context) => {
       acknowledged += await finishLoad(load, { context, noFailuresAt: ['http', 'library'] });
     };
     await definePodMonitors(undo);
-    // An earlier scenario's keys would hide lost ones in the final count.
-    await createDatabase();
+    // Every pod restarts four times. The final count also needs a cluster without earlier keys.
+    await createDatabase({ prophetPods: 1, dataPods: 3 });
     const before = await startLoad('http');
     await changeTls(context, { mode: 'Prefer', trustOverlap: '10s' });
 
