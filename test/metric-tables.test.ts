@@ -5,6 +5,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { METRICS } from '../src/node/metrics.ts';
 import {
+  CERTIFICATE_EXPIRY,
   CLUSTER_CONDITION,
   DROPPED_LOG_LINES,
   LOOP_DELAY,
@@ -12,11 +13,12 @@ import {
 } from '../src/operator/metrics.ts';
 
 const PROGRAMS = [
-  { name: 'node', table: METRICS, usedByConstant: [] },
+  { name: 'node', modules: '{node,auth}', table: METRICS, usedByConstant: [] },
   {
     name: 'operator',
+    modules: 'operator',
     table: OPERATOR_METRICS,
-    usedByConstant: [CLUSTER_CONDITION, DROPPED_LOG_LINES, LOOP_DELAY],
+    usedByConstant: [CERTIFICATE_EXPIRY, CLUSTER_CONDITION, DROPPED_LOG_LINES, LOOP_DELAY],
   },
 ];
 const TYPE_BY_METHOD: Readonly<Record<string, string>> = {
@@ -25,14 +27,16 @@ const TYPE_BY_METHOD: Readonly<Record<string, string>> = {
   gauge: 'gauge',
 };
 
-for (const { name: program, table, usedByConstant } of PROGRAMS) {
-  const source = globSync(`src/${program}/**/*.ts`)
+for (const { name: program, modules, table, usedByConstant } of PROGRAMS) {
+  const source = globSync(`src/${modules}/**/*.ts`)
     .filter((path) => !/\.test\.ts$|\/testing\/|\/metrics(?:\/|\.ts$)/.test(path))
     .map((path) => readFileSync(path, 'utf8'))
     .join('\n');
 
   test(`the ${program}'s table lists exactly the metrics that its code records`, () => {
-    const used = [...source.matchAll(/'(matrixkv_\w+)'/g)].map(([, name]) => name);
+    const used = [...source.matchAll(/(?<!targetLabel: )'(matrixkv_\w+)'/g)].map(
+      ([, name]) => name,
+    );
     assert.deepEqual(new Set([...used, ...usedByConstant]), new Set(Object.keys(table)));
   });
 
@@ -70,6 +74,7 @@ test('only labels that the program or the number of clusters bounds omit their v
       'type',
       'certificate',
       'transport',
+      'source',
     ]),
   );
 });
