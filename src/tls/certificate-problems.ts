@@ -30,7 +30,7 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
   const code = String(socket.authorizationError);
   if (hasUnknownAuthority(socket)) {
     const issuer = describeIssuer(certificate);
-    return `Certificate is signed by ${issuer}, which is not a trusted authority: add that authority to ca.crt, or use a certificate from one that is listed there`;
+    return `Certificate is signed by ${issuer}, which is not a trusted authority: use a certificate from an authority in ca.crt. Add an authority there only if it is new, and never one that was replaced`;
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return hostProblem(certificate);
   const problem = dateProblem(certificate, wallMs);

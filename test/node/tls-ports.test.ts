@@ -62,7 +62,7 @@ const IMPOSTORS: readonly (readonly [TestCredentials, RegExp])[] = [
   [await authority.issue(`spiffe://x, URI:${URI}`), /has no matrixkv:\/\/ URI/],
   [await authority.issue(URI, { notAfter: Date.now() - 1000 }), /Certificate expired at/],
   [await authority.issue(URI, { notBefore: Date.now() + DAY_MS / 2 }), /is not valid before/],
-  [{ ...(await other.issue(URI)), ca }, /signed by "CN=other", which is not a trusted authority/],
+  [{ ...(await other.issue(URI)), ca }, /"CN=other", which is not a trusted authority: use a cert/],
 ];
 
 /** Ends each peer stream at its first frame. */

@@ -71,7 +71,7 @@ test('a renewal needs --force, and keeps the key unless --new-key is given', asy
 test('a renewal by a new authority needs it in ca.crt, and keeps both there', async () => {
   await node('n2');
   const renew = () => node('n2', '--force', '--authority', join(root, 'b'));
-  assertRejected(await renew(), /does not list this authority/);
+  assertRejected(await renew(), /does not list the authority in [^:]*: pass the current authority/);
   await appendFile(join(root, 'n2/ca.crt'), await read('b/ca.crt'));
   assert.equal((await renew()).code, 0);
   assert.equal(await read('n2/ca.crt'), (await read('a/ca.crt')) + (await read('b/ca.crt')));

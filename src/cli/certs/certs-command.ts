@@ -211,7 +211,8 @@ async function hasTrustedFile(directory: string, authority: Authority): Promise<
   if (trusted === undefined) return false;
   if (certificatesIn(trusted).some(({ raw }) => raw.equals(authority.certificate.raw))) return true;
   throw usage(
-    `${join(directory, 'ca.crt')} does not list this authority, so the other nodes would reject the certificate: ` +
+    `${join(directory, 'ca.crt')} does not list the authority in ${authority.directory}, so the nodes would reject the certificate: ` +
+      'pass the current authority with --authority. Only if this one is new, and never if it was replaced, ' +
       `first append ${join(authority.directory, 'ca.crt')} to the ca.crt of every node and client`,
   );
 }
