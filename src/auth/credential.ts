@@ -53,7 +53,10 @@ const UNTRUSTED: Readonly<Record<Proof['method'], Denial>> = {
 const EXPIRED: Readonly<Record<Caller['method'], readonly [subject: string, remedy: string]>> = {
   token: ['API token', 'create one with `mkv token create`'],
   'service-account': ['service account token', 'read the token file again for each request'],
-  certificate: ['client certificate', 'connect with a new certificate'],
+  certificate: [
+    'client certificate',
+    'renew it, for example with `mkv certs admin --force` or `mkv certs user NAME --force`',
+  ],
 };
 const CODES: Readonly<Record<Denial['reason'], ErrorCode>> = {
   missing: 'UNAUTHENTICATED',

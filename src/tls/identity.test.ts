@@ -40,6 +40,6 @@ test('only exactly one node URI of this cluster identifies a node', async () => 
     const certificate = await certificateFor(uris, { commonName: 'matrixkv://demo/node' });
     const check = checkNodeIdentity(certificate, 'demo');
     assert.ok(check.type === 'rejected', uris.join());
-    assert.match(check.reason, /but a node of cluster demo needs exactly one/);
+    assert.match(check.reason, /but a node of cluster demo needs exactly one matrixkv:\/\/ URI/);
   }
 });

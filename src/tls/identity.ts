@@ -60,7 +60,7 @@ export function checkNodeIdentity(
   if (groups?.['cluster'] === cluster) {
     return { type: 'node', identity: { cluster, name: groups['name'] } };
   }
-  const expected = `a node of cluster ${cluster} needs exactly one, such as ${nodeUri({ cluster })}`;
+  const expected = `a node of cluster ${cluster} needs exactly one ${SCHEME} URI, such as ${nodeUri({ cluster })}`;
   return { type: 'rejected', reason: `Certificate ${describeUris(uris)}, but ${expected}` };
 }
 
@@ -83,7 +83,7 @@ export function checkClientIdentity(
     if (name !== undefined) return { type: 'client', identity: { type: 'user', name } };
   }
   const example = clientUri(clusterId, { type: 'user', name: 'NAME' });
-  const expected = `a client of this cluster needs exactly one, such as ${example}: see \`mkv certs user\``;
+  const expected = `a client of this cluster needs exactly one ${SCHEME} URI, such as ${example}: see \`mkv certs user\``;
   return { type: 'rejected', reason: `Certificate ${describeUris(uris)}, but ${expected}` };
 }
 

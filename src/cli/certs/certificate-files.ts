@@ -18,7 +18,14 @@ export async function readOptionalPem(
   try {
     return await readPem(path);
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    if (code === 'ENOENT') return undefined;
+    if (code === 'ENOTDIR') {
+      throw new CliError(
+        'failed',
+        `${directory} is not a directory: pass the directory, not a file in it`,
+      );
+    }
     throw new CliError('failed', `Cannot read ${path}: ${CliError.from(error).message}`);
   }
 }

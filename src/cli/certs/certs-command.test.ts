@@ -103,6 +103,8 @@ test('bad input is rejected with a remedy', async () => {
 test('--tls-dir needs a ca.crt, and TLS excludes http:// endpoints', async () => {
   const status = (...flags: string[]) => runMkv(['status', ...flags], { environment: {} });
   assertRejected(await status('--tls-dir', root, '-e', '127.0.0.1:1'), /ca.crt does not exist/);
+  const file = await status('--tls-dir', join(root, 'a/ca.crt'), '-e', '127.0.0.1:1');
+  assert.match(file.notes, /ca.crt is not a directory: pass the directory/);
   const plain = /http:\/\/127.0.0.1:1 is plain text/;
   assertRejected(await status('--tls-dir', join(root, 'a'), '-e', 'http://127.0.0.1:1'), plain);
   const mixed = await status('-e', 'https://127.0.0.1:2,http://127.0.0.1:1');
