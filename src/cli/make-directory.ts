@@ -4,18 +4,19 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** `mode` applies only to the last directory, and only if it is new. */
-export async function makeDirectory(path: string, mode?: number): Promise<void> {
+/** Returns whether the directory is new. `mode` applies only then, and not to its parents. */
+export async function makeDirectory(path: string, mode?: number): Promise<boolean> {
   try {
     await mkdir(path, { mode });
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined;
-    if (code === 'EEXIST') return;
+    if (code === 'EEXIST') return false;
     const parent = dirname(path);
     if (code !== 'ENOENT' || parent === path || (await isThere(parent))) throw error;
     await makeDirectory(parent);
     await mkdir(path, { mode });
   }
+  return true;
 }
 
 async function isThere(path: string): Promise<boolean> {

@@ -1,6 +1,6 @@
 // Reads and writes the files of the directory of an authority, a node or a client.
 
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { readPem } from '../../tls/directory.ts';
 import { certificatesIn } from '../../tls/pem.ts';
@@ -54,7 +54,9 @@ export async function writePems(
     return { path, temporary: `${path}.new`, pem, mode: name.endsWith('.key') ? 0o600 : 0o644 };
   });
   try {
-    await makeDirectory(resolve(directory), 0o700);
+    const isNew = await makeDirectory(resolve(directory), 0o700);
+    // The default directories are in the current one, which is often a Git working tree.
+    if (isNew) await writeFile(join(directory, '.gitignore'), '*.key\n');
     for (const { temporary, pem, mode } of staged) {
       // A leftover file would keep its own mode.
       await rm(temporary, { force: true });

@@ -1,6 +1,15 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { appendFile, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import {
+  appendFile,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -35,7 +44,12 @@ await authority('b', '--days', '10');
 
 test('a node directory has the identity, the hosts and a private key, but no ca.key', async () => {
   assert.equal((await node('n0', '--host', '10.0.0.1,[::FFFF:1.2.3.4],*.kv.test')).code, 0);
-  assert.deepEqual((await readdir(join(root, 'n0'))).sort(), ['ca.crt', 'tls.crt', 'tls.key']);
+  assert.deepEqual((await readdir(join(root, 'n0'))).sort(), [
+    '.gitignore',
+    'ca.crt',
+    'tls.crt',
+    'tls.key',
+  ]);
   for (const key of ['n0/tls.key', 'a/ca.key']) {
     assert.equal((await stat(join(root, key))).mode & 0o777, 0o600);
   }
@@ -45,6 +59,13 @@ test('a node directory has the identity, the hosts and a private key, but no ca.
   assert.ok(certificate.checkHost('localhost') && certificate.checkHost('x.kv.test'));
   const identity = { cluster: 'demo', name: 'n0' };
   assert.deepEqual(checkNodeIdentity(certificate, 'demo'), { type: 'node', identity });
+});
+
+test('only a new directory gets a .gitignore for its key', async () => {
+  assert.equal(await read('a/.gitignore'), '*.key\n');
+  await mkdir(join(root, 'existing'));
+  await authority('existing');
+  assert.deepEqual((await readdir(join(root, 'existing'))).sort(), ['ca.crt', 'ca.key']);
 });
 
 test('a shared certificate names no node, and no certificate outlives its authority', async () => {
