@@ -97,12 +97,19 @@ export class AccessControl {
     };
   }
 
-  /** Logs the id of an API token that has arrived in plain text at a port that requires TLS. */
-  auditExposure({ remoteAddress: address }: ClientSocket, authorization: string): void {
+  /**
+   * Logs the id of an API token that has arrived in plain text at a port that requires TLS, and
+   * returns the advice for its sender. Ignores other credentials.
+   */
+  auditExposure(
+    { remoteAddress: address }: ClientSocket,
+    authorization: string,
+  ): string | undefined {
     const token = tokenIn(authorization);
-    if (token?.startsWith(TOKEN_PREFIX) !== true) return;
+    if (token?.startsWith(TOKEN_PREFIX) !== true) return undefined;
     const id = tokenId({ hash: hashToken(token) });
     this.#audit.denied({ method: 'token', tokenId: id, address, result: 'UNSUPPORTED' }, EXPOSED);
+    return EXPOSED.text;
   }
 
   close(): void {

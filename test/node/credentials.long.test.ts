@@ -321,8 +321,14 @@ test('an API token in plain text is rejected, and its id is logged as exposed', 
   const stream = new OperationStream((events) => dialOperations(target, events));
   for (const result of await stream.send(authenticate(token), PUT)) assert.match(result, exposed);
   stream.close();
-  assert.equal((await get(strict, `Bearer ${token}`)).status, 400);
-  await grpcCaller(strict.clientAddress, { token }, true).call(PUT_RPC, PUT_MESSAGE);
+  const rejection = await get(strict, `Bearer ${token}`);
+  assert.equal(rejection.status, 400);
+  assert.match(await rejection.text(), exposed);
+  assert.match(
+    await grpcCaller(strict.clientAddress, { token }, true).call(PUT_RPC, PUT_MESSAGE),
+    exposed,
+  );
+  assert.doesNotMatch(await (await get(strict, 'Basic cHJveHk6')).text(), exposed);
   await eventually('both requests are logged', () => strict.auditLines.length === 2);
   for (const line of [...open.auditLines, ...strict.auditLines]) {
     assert.equal(line['message'], 'API token was exposed in plain text');

@@ -18,11 +18,14 @@ import {
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { SystemClock } from '../../src/kernel/clock.ts';
 import type { MatrixError } from '../../src/kernel/errors.ts';
+import { NO_ID } from '../../src/kernel/ids.ts';
 import { type Fields, NOOP_OBSERVER } from '../../src/kernel/observer.ts';
+import { SeededRandom } from '../../src/kernel/random.ts';
 import { NodeTls } from '../../src/node/security/node-tls.ts';
 import { startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
 import { ManualClock } from '../../src/node/server/testing/memory-services.ts';
 import { GrpcWire } from '../../src/node/transport/grpc-wire.ts';
+import { NodeTransport } from '../../src/node/transport/node-transport.ts';
 import { TcpWire } from '../../src/node/transport/tcp-wire.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
 import { CredentialStore } from '../../src/tls/credential-store.ts';
@@ -42,7 +45,7 @@ import { makeDirectory, removeDirectory } from '../process/temporary-directory.t
 import { until } from '../process/until.ts';
 
 const URI = 'matrixkv://demo/node';
-const TLS_REQUIRED = /This port accepts only TLS: use https:\/\//;
+const TLS_REQUIRED = /This port accepts only TLS: use https:\/\/.*--tls-dir for mkv/;
 const system = new SystemClock();
 const [authority, other] = await Promise.all([
   TestAuthority.create(),
@@ -231,6 +234,23 @@ test('require rejects plain text in the protocol of the caller, and prefer serve
   assert.equal(await exchange(new GrpcWire(), lenient.peerAddress), 'served');
   assert.equal((await fetch(`http://${lenient.clientAddress}/livez`)).status, 200);
   assert.match(lenient.tls.health().warning ?? '', /not encrypted/);
+});
+
+test('a node without TLS names the peer that requires it, and the flag', async () => {
+  const { peerAddress } = await startNode('require');
+  const transport = new NodeTransport({
+    ...{ wire: new TcpWire({ clock: system }), clock: system, random: new SeededRandom(1) },
+    ...{ observer: NOOP_OBSERVER, clusterId: 'demo', listenAddress: '127.0.0.1:0', address: 'n1' },
+  });
+  after(() => transport.close());
+  const request = { case: 'cluster', value: {} } as const;
+  await assert.rejects(
+    transport.call(peerAddress, { request }, { toStoreId: NO_ID, deadline: system.now() + 60_000 }),
+    {
+      code: 'UNSUPPORTED',
+      text: `The node at ${peerAddress} accepts only TLS: start this node with --tls-dir`,
+    },
+  );
 });
 
 test('the peer service rejects every certificate but that of a node of the cluster', async () => {

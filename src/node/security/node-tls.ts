@@ -9,6 +9,7 @@ import { type Clock, formatTime, parseTime } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { formatHostPort } from '../../kernel/quantity.ts';
+import { TLS_REQUIRED } from '../../kernel/tls-required.ts';
 import { verificationProblem } from '../../tls/certificate-problems.ts';
 import type { CredentialStore } from '../../tls/credential-store.ts';
 import type { Credentials } from '../../tls/credentials.ts';
@@ -24,7 +25,7 @@ import type { TlsHealth } from '../routing/services.ts';
 import type { PeerSecurity } from '../transport/peer-security.ts';
 import { checkClientCertificate } from './client-certificate.ts';
 import { PeerConnections } from './peer-connections.ts';
-import { rejectPlaintext, TLS_REQUIRED } from './plaintext-rejection.ts';
+import { rejectPlaintext } from './plaintext-rejection.ts';
 import { type TlsFailure, TlsFailures } from './tls-failures.ts';
 import { TlsHandshakes } from './tls-handshakes.ts';
 
@@ -33,8 +34,13 @@ export interface NodeTlsOptions {
   readonly clusterId: string;
   /** Set with `--auth`. Otherwise a browser would prompt its user for a certificate in vain. */
   readonly authenticatesClients?: boolean;
-  /** Receives the `authorization` header of a plain-text request that `require` has rejected. */
-  readonly onPlaintextCredentials?: ((socket: ClientSocket, header: string) => void) | undefined;
+  /**
+   * Receives the `authorization` header of a plain-text request that `require` rejects. Its result
+   * is added to the response.
+   */
+  readonly onPlaintextCredentials?:
+    | ((socket: ClientSocket, header: string) => string | undefined)
+    | undefined;
   readonly store: CredentialStore;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -172,7 +178,7 @@ export class NodeTls implements PeerSecurity {
           this.#failures.report(socket.remoteAddress, { reason: 'plaintext', text: TLS_REQUIRED });
           // Until then the port keeps the connection as undecided, and closes it at shutdown.
           socket.once('close', () => decide('none', socket));
-          const onAuthorization = (header: string): void =>
+          const onAuthorization = (header: string): string | undefined =>
             this.#options.onPlaintextCredentials?.(socket, header);
           rejectPlaintext(socket, { clock, protocol, onAuthorization });
         }

@@ -27,7 +27,7 @@ import type { Peer } from './handshake.ts';
 import { HeartbeatColumns } from './heartbeat-columns.ts';
 import type { CallOptions, Envelope } from './transport.ts';
 import type { TransportContext } from './transport-context.ts';
-import { countDropped, rejectionIn } from './transport-context.ts';
+import { countDropped, rejectionIn, withNodeRemedy } from './transport-context.ts';
 import type { Lane } from './wire-port.ts';
 
 type Phase =
@@ -223,7 +223,7 @@ export class PeerLane {
       },
       onEnd: () => linkOf().end(),
       onClose: (error) => {
-        if (isCurrent()) this.#handleLoss(error);
+        if (isCurrent()) this.#handleLoss(error && withNodeRemedy(error, this.#address));
       },
     };
   }

@@ -1,9 +1,10 @@
 // The state shared by the parts of a transport, and the reporting of drops and rejected handshakes.
 
 import type { Clock } from '../../kernel/clock.ts';
-import type { ErrorCode, MatrixError } from '../../kernel/errors.ts';
+import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import type { Random } from '../../kernel/random.ts';
+import { TLS_REQUIRED_PREFIX } from '../../kernel/tls-required.ts';
 import type { Handshake } from './handshake.ts';
 import type { TransportLimits } from './limits.ts';
 import type { Wire } from './wire-port.ts';
@@ -32,6 +33,13 @@ const REJECTION_CODES: readonly ErrorCode[] = ['STORE_MISMATCH', 'LEFT_BEHIND', 
 export function rejectionIn(error: MatrixError | undefined): MatrixError | undefined {
   const isRejection = error !== undefined && REJECTION_CODES.includes(error.code);
   return isRejection ? error : undefined;
+}
+
+/** A port that requires TLS cannot tell a node from a client, and gives the remedy for a client. */
+export function withNodeRemedy(error: MatrixError, address: string): MatrixError {
+  if (error.code !== 'UNSUPPORTED' || !error.text.startsWith(TLS_REQUIRED_PREFIX)) return error;
+  const text = `The node at ${address} accepts only TLS: start this node with --tls-dir`;
+  return new MatrixError(error.code, text, { cause: error });
 }
 
 const LOG_INTERVAL_MS = 60_000;
