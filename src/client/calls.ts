@@ -213,8 +213,20 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     }
     // Every connected node has failed this call. Wait for a new connection, or try them again.
     const leftMs = Math.max(0, this.request.deadline - clock.now());
-    const hasNews = await nodes.change(Math.min(delayMs, leftMs));
+    const hasNews = await this.#unlessLoadFails(nodes.change(Math.min(delayMs, leftMs)));
     if (!hasNews) this.#tried = NO_NODES;
+  }
+
+  /** No node can be dialed before the first credentials are loaded, so waiting would not help. */
+  async #unlessLoadFails(change: Promise<boolean>): Promise<boolean> {
+    const { credentials } = this.#context;
+    if (credentials === undefined || credentials.current !== undefined) return change;
+    try {
+      await Promise.race([credentials.reload(), change]);
+    } catch (cause) {
+      throw new MatrixError('UNAUTHENTICATED', MatrixError.from(cause).text, { cause });
+    }
+    return change;
   }
 
   timeout(options: MatrixErrorOptions): MatrixError {

@@ -11,6 +11,9 @@ interface CredentialOptions {
   readonly tls?: boolean | { readonly cert?: unknown; readonly key?: unknown } | undefined;
 }
 
+/** Matches neither an API token nor a JWT. */
+const PATH = /[/\\]|\.token$/;
+
 /** Returns undefined if there are no credentials. Throws INVALID_ARGUMENT for invalid values. */
 export function toCredentialLoader(
   options: CredentialOptions,
@@ -49,6 +52,9 @@ function loaderOf<Name extends string, Value>(
 function toToken(value: unknown): string {
   // A token that was read from a file often ends with a newline.
   const token = textOf(value).trim();
+  if (PATH.test(token)) {
+    throw invalid('The token looks like a path: pass the content of the file, not its path');
+  }
   if (isBearerToken(token)) return token;
   throw invalid(
     token === ''

@@ -1,7 +1,7 @@
 // The client's token and certificate. Both expire, so the application may supply them through
 // functions. Those are called again for each new connection, periodically while the client is in
 // use, and when a node rejects their result. Only the first connection and rejected calls wait for
-// them, and if they fail, the previous credentials stay in use.
+// them, and if they fail, the previous credentials stay in use. Without any, the calls fail.
 
 import type { Clock } from '../kernel/clock.ts';
 import type { KeyPair } from '../tls/pem.ts';

@@ -127,10 +127,30 @@ test('a function that fails or hangs matters only once the token is rejected', a
   load = hang;
   await assert.rejects(cluster.settle(kv.put('a', 'c')), { ...REJECTED, text: /has not returned/ });
   await assert.rejects(cluster.settle(connect(hang).ready()), { text: /has not returned/ });
-  await assert.rejects(cluster.settle(connect(fail).ready()), { text: /function failed: gone/ });
   const second = await createToken();
   load = async () => second;
   assert.equal((await cluster.settle(kv.get('a')))?.text, 'b');
+});
+
+test('calls fail at once until the function has returned a valid token', async () => {
+  const { cluster, createToken, connect } = await start(1);
+  const token = await createToken();
+  let load = async (): Promise<string> => token;
+  const kv = connect(() => load());
+  for (const [broken, text] of [
+    [() => Promise.reject(new Error('gone')), /^The token function failed: gone/],
+    [async () => 'two words', /^The token must be one word/],
+  ] as const) {
+    load = broken;
+    const startedAt = cluster.scheduler.now();
+    const calls = [kv.get('a'), kv.put('a', 'b')];
+    await cluster.settle(
+      Promise.all(calls.map((call) => assert.rejects(call, { ...REJECTED, text }))),
+    );
+    assert.ok(cluster.scheduler.now() - startedAt < 100);
+  }
+  load = async () => token;
+  assert.equal(await cluster.settle(kv.get('a')), undefined);
 });
 
 test('a write whose response was lost before a revocation has an unknown outcome', async () => {

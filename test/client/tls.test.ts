@@ -133,6 +133,8 @@ test('connect() rejects options that would not encrypt as intended', async () =>
     [{ token: () => 'secret', tls: false }, /never sent in plain text/],
     [{ tls, token: '\n' }, /token is empty/],
     [{ tls, token: 'Bearer secret' }, /^(?!.*secret).*one word/],
+    [{ tls, token: '/var/run/matrixkv/token' }, /not its path/],
+    [{ tls, token: 'app.token' }, /not its path/],
     [{ tls: { cert: valid.cert } }, /needs both/],
     [{ tls: { cert: 'tls.crt', key: 'tls.key' } }, /not its path/],
     [{ tls: { cert: authority.cert, key: valid.key } }, /tls.key does not match/],
