@@ -55,11 +55,11 @@ test('a change that names something missing is rejected as a whole', () => {
   const cases: readonly (readonly [PolicyChange, RegExp])[] = [
     [{ type: 'revoke-permissions', role: { name: 'shop', permissions } }, /permission write ""/],
     [{ type: 'revoke-permissions', role: { name: 'shopp', permissions } }, /Role shopp does not/],
-    [{ type: 'delete-role', name: 'Shop' }, /Role Shop does not exist/],
+    [{ type: 'delete-role', name: 'Shop' }, /Role Shop does not exist: see `mkv role list`/],
     [{ type: 'grant-roles', user: { name: 'new', roles: ['ops', 'x'] } }, /Role x does not/],
     [{ type: 'revoke-roles', user: { name: 'app', roles: ['shop', 'ops'] } }, /the role ops/],
     [{ type: 'revoke-roles', user: { name: 'bob', roles: ['shop'] } }, /User bob does not/],
-    [{ type: 'delete-user', name: 'bob' }, /User bob does not exist/],
+    [{ type: 'delete-user', name: 'bob' }, /User bob does not exist: see `mkv user list`/],
     [{ type: 'create-token', token: sampleToken('x', { user: 'bob' }) }, /User bob does not/],
     [{ type: 'delete-token', id: tokenId(sampleToken('two')) }, /Token \w{16} does not exist/],
   ];

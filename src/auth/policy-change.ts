@@ -135,14 +135,14 @@ function deleteToken(policy: Policy, id: string): Policy {
 
 function requireRole({ roles }: Policy, name: string): Role {
   const role = roles.find((other) => other.name === name);
-  if (role === undefined) throw notFound(`Role ${name} does not exist`);
+  if (role === undefined) throw notFound(`Role ${name} does not exist: see \`mkv role list\``);
   return role;
 }
 
 /** Throws NOT_FOUND. */
 export function requireUser({ users }: Policy, name: string): User {
   const user = users.find((other) => other.name === name);
-  if (user === undefined) throw notFound(`User ${name} does not exist`);
+  if (user === undefined) throw notFound(`User ${name} does not exist: see \`mkv user list\``);
   return user;
 }
 

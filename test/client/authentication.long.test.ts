@@ -170,12 +170,16 @@ test('mkv verify authenticates to every node, and stops if it may not write', as
 });
 
 test('direct permissions reach only their user, and end with it', async () => {
-  await succeed("role grant staff --read '' --monitor");
+  assert.match(await succeed("role grant staff --read ''"), /^OK, created role staff with read/);
+  assert.match(await succeed('role grant staff --monitor'), /monitor to the existing role staff/);
   await assertFails('user add staff --read a/', { code: 2, message: /would also grant read/ });
   await assertFails('user add bob --read a/ --role typo', { code: 1, message: /no role typo/ });
   await assertFails('user grant bob --read a/', { code: 1, message: /no user bob/ });
   assert.doesNotMatch(await succeed('role list'), /bob/);
   await succeed('user add bob --read a/ --write a/ --role staff');
+  assert.match(await succeed('user add bob --read a/'), /to the existing user bob/);
+  const mistyped = /not granted read "a": the user has the role staff, read "a\/", write "a\/"/;
+  await assertFails('user revoke bob --read a', { code: 1, message: mistyped });
   await assertFails('user add staff --admin', { code: 2, message: /user bob has too/ });
   assert.match((await mkv('user revoke bob --read a/')).notes, /staff still grants read \(all/);
   await assertFails('user revoke bob --read a/', { code: 1, message: /bob/ });
@@ -187,7 +191,7 @@ test('direct permissions reach only their user, and end with it', async () => {
   await succeed('role delete staff');
   assert.doesNotMatch(await succeed('role list'), /bob|staff/);
   const added = await succeed('user add --service-account shop/app --read shop/');
-  assert.equal(added, 'OK, user system:serviceaccount:shop:app has read "shop/"\n');
+  assert.equal(added, 'OK, created user system:serviceaccount:shop:app with read "shop/"\n');
 });
 
 test('curl works with a token and with a certificate', { skip: curl.skip }, async () => {

@@ -82,10 +82,15 @@ async function runChange(
     throw new CliError('usage', 'Specify --read, --write, --monitor or --admin');
   }
   const api = await authApiOf(options, context);
-  const response = await api.changeRole(action, { name, permissions });
   const named = describePermissions(permissions);
-  const text =
-    action === 'grant' ? `role ${name} has ${named}` : `revoked ${named} from role ${name}`;
+  let text = `revoked ${named} from role ${name}`;
+  if (action === 'grant') {
+    const exists = (await api.roles()).some((role) => role.name === name);
+    text = exists
+      ? `granted ${named} to the existing role ${name}`
+      : `created role ${name} with ${named}`;
+  }
+  const response = await api.changeRole(action, { name, permissions });
   reportChange(terminal, { ...options, response, text });
   const warning = action === 'grant' ? wildcardWarning(options) : undefined;
   if (warning !== undefined) terminal.note(warning);

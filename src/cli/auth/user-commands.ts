@@ -2,11 +2,11 @@
 // user's own role, which has the same name.
 
 import type { Command } from 'commander';
-import type { Permission, Role, User } from '../../auth/policy.ts';
+import type { Permission, Policy, Role, User } from '../../auth/policy.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
-import { type AuthApi, authApiOf } from './auth-api.ts';
+import { authApiOf } from './auth-api.ts';
 import { reportChange } from './change-report.ts';
 import {
   addPermissionOptions,
@@ -112,14 +112,14 @@ async function runAdd(
   const { terminal } = context;
   const { name, roles, permissions } = change;
   const api = await authApiOf(options, context);
+  const users = await api.users();
   if (permissions.length > 0) {
-    await checkDirectGrant(api, change);
+    checkDirectGrant(change, { users, roles: await api.roles() });
     await api.changeRole('grant', { name, permissions });
   }
   const all = permissions.length > 0 ? append(name, roles) : roles;
   const response = await api.changeUser('grant', { name, roles: all });
-  const granted = describeChange(change);
-  const text = granted === '' ? `user ${name} exists` : `user ${name} has ${granted}`;
+  const text = describeGrant(change, { isNew: !users.some((user) => user.name === name) });
   reportChange(terminal, { ...options, response, text });
   const warning = wildcardWarning(options);
   if (warning !== undefined) terminal.note(warning);
@@ -135,9 +135,8 @@ async function runGrant(
 }
 
 /** Nothing is changed if the grant would fail halfway, or give anyone more than it names. */
-async function checkDirectGrant(api: AuthApi, change: Change): Promise<void> {
+function checkDirectGrant(change: Change, { users, roles }: Pick<Policy, 'users' | 'roles'>): void {
   const { name, permissions } = change;
-  const [users, roles] = await Promise.all([api.users(), api.roles()]);
   const unknown = change.roles.find((role) => role !== name && !findRole(roles, role));
   if (unknown !== undefined) {
     throw new CliError('notFound', `There is no role ${unknown}: \`mkv role list\` lists them`);
@@ -164,17 +163,8 @@ async function runRevoke(
   const api = await authApiOf(options, context);
   const [users, roles] = await Promise.all([api.users(), api.roles()]);
   const user = findUser(users, name);
-  const lacking = change.roles.find((role) => !user.roles.includes(role));
-  if (lacking !== undefined) {
-    throw new CliError('notFound', `User ${name} does not have the role ${lacking}`);
-  }
-  if (permissions.length > 0) {
-    rejectSharedRole(users, name);
-    if (!user.roles.includes(name)) {
-      const text = `User ${name} has no direct permissions: revoke a role with --role, or use \`mkv role revoke\``;
-      throw new CliError('notFound', text);
-    }
-  }
+  if (permissions.length > 0) rejectSharedRole(users, name);
+  checkGranted(change, { user, roles });
   const direct = permissions.length > 0 ? await api.changeRole('revoke', change) : undefined;
   const response =
     direct !== undefined && change.roles.length === 0
@@ -190,10 +180,35 @@ async function runRevoke(
   }
 }
 
+/** A revocation must name each role and direct permission exactly as it was granted. */
+function checkGranted(
+  change: Change,
+  { user, roles }: { readonly user: User; readonly roles: readonly Role[] },
+): void {
+  const { name } = user;
+  const direct = user.roles.includes(name) ? (findRole(roles, name)?.permissions ?? []) : [];
+  const lacking = describeChange({
+    name,
+    roles: change.roles.filter((role) => !user.roles.includes(role)),
+    permissions: change.permissions.filter((one) => !direct.some((other) => isSame(one, other))),
+  });
+  if (lacking === '') return;
+  const others = user.roles.filter((role) => role !== name);
+  const granted = describeChange({ name, roles: others, permissions: direct }) || 'nothing';
+  throw new CliError(
+    'notFound',
+    `User ${name} was not granted ${lacking}: the user has ${granted}`,
+  );
+}
+
+function isSame(a: Permission, b: Permission): boolean {
+  return covers(a, b) && covers(b, a);
+}
+
 /** The permissions of the role that outlast the revocation and cover a revoked one. */
 function stillGranted(role: Role, { name, permissions }: Change): readonly Permission[] {
   const isRevoked = (one: Permission): boolean =>
-    role.name === name && permissions.some((other) => covers(one, other) && covers(other, one));
+    role.name === name && permissions.some((other) => isSame(one, other));
   return role.permissions.filter(
     (one) => !isRevoked(one) && permissions.some((revoked) => covers(one, revoked)),
   );
@@ -234,6 +249,16 @@ function rejectSharedRole(users: readonly User[], name: string): void {
     'usage',
     `The direct permissions of ${name} belong to the role ${name}, which user ${other} has too: change it with \`mkv role\`, or use another role`,
   );
+}
+
+/** Says whether the user is new, so that a mistyped name shows. */
+function describeGrant(change: Change, { isNew }: { readonly isNew: boolean }): string {
+  const { name } = change;
+  const granted = describeChange(change);
+  if (granted === '') return isNew ? `created user ${name}` : `user ${name} already exists`;
+  return isNew
+    ? `created user ${name} with ${granted}`
+    : `granted ${granted} to the existing user ${name}`;
 }
 
 function describeChange({ roles, permissions }: Change): string {
