@@ -1552,6 +1552,9 @@ components:
                 type: boolean
                 description: A port listens beyond loopback with neither --auth nor --unprotected.
               revision: { type: integer, description: The revision that the node uses. Absent if it has no policy. }
+              tlsWarning:
+                type: string
+                description: The warning of the node's `tls` health check, such as a certificate that expires soon.
         unreachable: { type: array, items: { type: string } }
     Draining:
       type: object

@@ -60,4 +60,6 @@ export interface NodeAuthStatus {
   readonly isUnprotected: boolean;
   /** The revision of the node's copy. Undefined without `--auth`, and before the first load. */
   readonly revision: number | undefined;
+  /** The warning of the node's `tls` health check. */
+  readonly tlsWarning?: string;
 }

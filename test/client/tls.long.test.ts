@@ -101,12 +101,19 @@ test('a leader whose certificate lacks its advertised address is reached through
   assert.equal((await kv.get('hop'))?.text, '19');
 });
 
-test('mkv status shows the TLS warning of the node that responds', async () => {
+test('mkv status shows the TLS warning of a node once, whichever node responds', async () => {
   await writeFile(join(authority, 'node0/tls.crt'), 'corrupt');
   await reloadNode0();
-  await until({ what: 'node0 warns', withinMs: 60_000 }, async () => {
-    const { out } = await secure('status', '-e', `localhost:${cluster.port}`);
-    return /^TLS: +warning: .*cannot be reloaded/m.test(out) ? '' : `the warning: ${out}`;
-  });
-  assert.doesNotMatch((await secure('status', '-e', address(1))).out, /warning/);
+  for (const endpoint of [`localhost:${cluster.port}`, address(1)]) {
+    await until(
+      { what: `${endpoint} reports the warning of node0`, withinMs: 60_000 },
+      async () => {
+        const { out } = await secure('status', '-e', endpoint);
+        const isNamed = /^TLS: +warning: node0: .*cannot be reloaded/m.test(out);
+        return isNamed && out.match(/cannot be reloaded/g)?.length === 1
+          ? ''
+          : `the warning: ${out}`;
+      },
+    );
+  }
 });

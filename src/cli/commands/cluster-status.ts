@@ -168,7 +168,11 @@ export function formatStatus(status: ClusterStatus): string {
     rows.push(['Access', `TLS ${security.tls}, authentication ${security.authentication}`]);
     for (const warning of security.warnings) rows.push(['', `warning: ${warning}`]);
   }
-  if (tlsWarning !== undefined) rows.push(['TLS', `warning: ${tlsWarning}`]);
+  // The warnings of all nodes include that of the node that responded.
+  const tlsWarnings = security?.tlsWarnings ?? (tlsWarning === undefined ? [] : [tlsWarning]);
+  for (const [index, warning] of tlsWarnings.entries()) {
+    rows.push([index === 0 ? 'TLS' : '', `warning: ${warning}`]);
+  }
   return formatTable(
     [],
     rows.map(([name, text]) => [name === '' ? ' ' : `${name}:`, text]),

@@ -12,8 +12,8 @@ function summarize(nodes: readonly object[], unreachable: readonly string[] = []
 
 test('nodes that agree cause no warning, even next to an older release', () => {
   const [on, off] = [
-    { tls: 'require', authentication: 'on', warnings: [] },
-    { tls: 'off', authentication: 'off', warnings: [] },
+    { tls: 'require', authentication: 'on', warnings: [], tlsWarnings: [] },
+    { tls: 'off', authentication: 'off', warnings: [], tlsWarnings: [] },
   ];
   assert.deepEqual(summarize([PROTECTED, PROTECTED]), on);
   assert.deepEqual(summarize([PLAIN, { ...PLAIN, tlsMode: 'unknown' }], ['n2']), off);
@@ -27,9 +27,21 @@ test('the warnings name the nodes that are unprotected, differ, lag or do not re
     warnings: [
       'anyone who can reach n2 can read and write all keys: use --tls require and --auth, or acknowledge this with --unprotected',
       '--tls differs: require (n0, n1), prefer (n2)',
-      '--auth differs: on (n0, n1), off (n2)',
+      '--auth differs: on (n0, n1), off (n2). Anyone can read and write all keys through n2: start every node with --tls require and --auth',
       'the latest change of users or roles has not reached n1',
       'the settings of n3 are unknown',
     ],
+    tlsWarnings: [],
   });
+});
+
+test('each TLS warning is listed once, with the nodes that report it', () => {
+  const warns = (tlsWarning: string) => ({ ...PROTECTED, tlsWarning });
+  const { tlsWarnings } = summarize([
+    warns('expires'),
+    PROTECTED,
+    warns('corrupt'),
+    warns('expires'),
+  ]);
+  assert.deepEqual(tlsWarnings, ['n0, n3: expires', 'n2: corrupt']);
 });

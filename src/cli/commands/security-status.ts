@@ -14,6 +14,8 @@ export interface SecurityStatus {
   readonly authentication: string;
   /** They do not make the cluster unhealthy. */
   readonly warnings: readonly string[];
+  /** Each starts with the names of the nodes that report it. */
+  readonly tlsWarnings: readonly string[];
 }
 
 const NAMES_MAX = 4;
@@ -34,7 +36,12 @@ export function summarizeSecurity(status: JsonObject): SecurityStatus {
     );
   }
   if (tls.size > 1) warnings.push(`--tls differs: ${describeGroups(tls)}`);
-  if (auth.size > 1) warnings.push(`--auth differs: ${describeGroups(auth)}`);
+  if (auth.size > 1) {
+    const open = listNames(auth.get('off') ?? []);
+    warnings.push(
+      `--auth differs: ${describeGroups(auth)}. Anyone can read and write all keys through ${open}: start every node with --tls require and --auth`,
+    );
+  }
   if (outdated.length > 0) {
     warnings.push(`the latest change of users or roles has not reached ${listNames(outdated)}`);
   }
@@ -42,7 +49,15 @@ export function summarizeSecurity(status: JsonObject): SecurityStatus {
   if (unreachable.length > 0 && auth.has('on')) {
     warnings.push(`the settings of ${listNames(unreachable)} are unknown`);
   }
-  return { tls: commonValue(tls), authentication: commonValue(auth), warnings };
+  const tlsWarnings = describeTlsWarnings(nodes);
+  return { tls: commonValue(tls), authentication: commonValue(auth), warnings, tlsWarnings };
+}
+
+/** Nodes that share a certificate report the same text, which is shown once. */
+function describeTlsWarnings(nodes: readonly JsonObject[]): readonly string[] {
+  const warning = nodes.filter(({ tlsWarning }) => tlsWarning !== undefined);
+  const groups = groupNames(warning, (node) => stringIn(node, 'tlsWarning'));
+  return [...groups].map(([text, names]) => `${listNames(names)}: ${text}`);
 }
 
 type Groups = ReadonlyMap<string, readonly string[]>;

@@ -8,6 +8,7 @@ import { PROPHET_SHARD } from '../../kernel/ids.ts';
 import type { MemberAddress } from '../../kernel/membership.ts';
 import type { PeerResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { collect, type FanOutOptions } from '../routing/fan-out.ts';
+import type { TlsHealth } from '../routing/services.ts';
 import type { PolicyCache } from './policy-cache.ts';
 
 export interface AuthReportsOptions extends FanOutOptions {
@@ -16,6 +17,8 @@ export interface AuthReportsOptions extends FanOutOptions {
   readonly cache: PolicyCache | undefined;
   readonly tlsMode: NodeAuthStatus['tlsMode'];
   readonly isUnprotected: boolean;
+  /** Absent with `--tls off`. */
+  readonly tlsHealth?: (() => TlsHealth) | undefined;
 }
 
 export interface AuthQuery {
@@ -44,7 +47,8 @@ export class AuthReports {
       await Promise.race([cache.catchUp(minRevision), timeout]).finally(() => settled.abort());
     }
     const revision = cache?.policy?.revision;
-    return { name, authEnabled: cache !== undefined, tlsMode, isUnprotected, revision };
+    const warning = warningField(this.#options.tlsHealth?.().warning);
+    return { name, authEnabled: cache !== undefined, tlsMode, isUnprotected, revision, ...warning };
   }
 
   /** The reports of this node and the given ones, sorted by name. */
@@ -90,7 +94,11 @@ function readReport(
 ): NodeAuthStatus | undefined {
   // Another node may have taken over the address.
   if (response.case !== 'authStatus' || response.value.name !== name) return undefined;
-  const { authEnabled, isUnprotected, revision } = response.value;
+  const { authEnabled, isUnprotected, revision, tlsWarning } = response.value;
   const tlsMode = TLS_MODES.find((mode) => mode === response.value.tlsMode) ?? 'unknown';
-  return { name, authEnabled, tlsMode, isUnprotected, revision };
+  return { name, authEnabled, tlsMode, isUnprotected, revision, ...warningField(tlsWarning) };
+}
+
+function warningField(tlsWarning = ''): Pick<NodeAuthStatus, 'tlsWarning'> {
+  return tlsWarning === '' ? {} : { tlsWarning };
 }
