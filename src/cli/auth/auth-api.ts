@@ -16,7 +16,7 @@ export async function authApiOf(options: GlobalOptions, context: CommandContext)
 }
 
 /** Every change resolves with the node's response, which has `revision` and `pendingNodes`. */
-export class AuthApi {
+class AuthApi {
   readonly #caller: HttpCaller;
 
   constructor(caller: HttpCaller) {
