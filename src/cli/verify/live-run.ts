@@ -47,8 +47,8 @@ export async function verifyLive(request: LiveRequest, ports: LivePorts): Promis
   let history: HistoryOutput | undefined;
   try {
     kv = await nodes.connect();
-    await checkPermissions(kv, prefixOf(runId));
     if (request.historyPath !== undefined) history = await HistoryOutput.open(request.historyPath);
+    await checkPermissions(kv, prefixOf(runId));
     const outcome = await new LiveRun({ request, ports, nodes, kv, runId, history }).run();
     await history?.close();
     return { ...outcome, historyFailure: history?.failure };
