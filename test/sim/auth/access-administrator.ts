@@ -7,10 +7,13 @@ import type {
   PolicyContext,
   PolicyService,
 } from '../../../src/auth/policy-service.ts';
+import { hashToken } from '../../../src/auth/token-secret.ts';
 import { must } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { sleep } from '../../../src/kernel/clock.ts';
+import { AUTH_VERSION } from '../../../src/kernel/cluster-version.ts';
 import { between } from '../../../src/kernel/random.ts';
+import type { AdminService } from '../../../src/node/routing/services.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { type Acknowledgement, Grant, STALE_MS_MAX } from './grant.ts';
@@ -26,7 +29,8 @@ const AFTERMATH_MS = 2_000;
 /** Longer than any error of a wall clock. */
 const TOKEN_TTL_MS = 365 * 86_400_000;
 
-type Call<Result> = (service: PolicyService, context: PolicyContext) => Promise<Result>;
+type Services = { readonly policy: PolicyService; readonly admin: AdminService };
+type Call<Result> = (services: Services, context: PolicyContext) => Promise<Result>;
 
 export class AccessAdministrator implements Actor {
   readonly #context: ActorContext;
@@ -52,6 +56,7 @@ export class AccessAdministrator implements Actor {
   }
 
   async #run(): Promise<void> {
+    await this.#untilVersionIsRaised();
     for (let number = 1; !this.#isLeaving; number += 1) await this.#serve(`user-${number}`);
     await Promise.all(this.#holders);
     this.#isDone = true;
@@ -70,41 +75,86 @@ export class AccessAdministrator implements Actor {
     ];
     await this.#change({ type: 'grant-permissions', role });
     await this.#change({ type: 'grant-roles', user });
-    const { secret, record, pendingNodes } = await this.#repeat((service, context) =>
-      service.createToken({ user: name, description: '', ttlMs: TOKEN_TTL_MS }, context),
-    );
-    const grant = new Grant(name, { atMs: scheduler.now(), pendingNodes });
+    let token = '';
+    const granted = await this.#acknowledged(async () => {
+      const { secret, pendingNodes } = await this.#repeat(({ policy }, context) =>
+        policy.createToken({ user: name, description: '', ttlMs: TOKEN_TTL_MS }, context),
+      );
+      token = secret;
+      return pendingNodes;
+    });
+    const grant = new Grant(name, granted);
     let endMs = Number.POSITIVE_INFINITY;
     const isOver = (): boolean => scheduler.now() > endMs;
     for (const { name: node } of world.targets()) {
-      const holder = holdToken({ ...this.#context, node, token: secret, grant, isOver });
+      const holder = holdToken({ ...this.#context, node, token, grant, isOver });
       this.#holders.push(holder.catch((error: unknown) => scheduler.fail(error)));
     }
     await sleep(clock, between(random, 1, ACCESS_MS_MAX));
     grant.revoking();
     const revocation = this.#pick<PolicyChange>([
-      { type: 'delete-token', id: tokenId(record) },
+      { type: 'delete-token', id: tokenId({ hash: hashToken(token) }) },
       { type: 'delete-user', name },
       { type: 'delete-role', name },
       { type: 'revoke-roles', user },
       { type: 'revoke-permissions', role },
     ]);
-    grant.revoked(await this.#change(revocation));
+    grant.revoked(await this.#acknowledged(() => this.#change(revocation)));
     endMs = scheduler.now() + STALE_MS_MAX + AFTERMATH_MS;
   }
 
-  async #change(change: PolicyChange): Promise<Acknowledgement> {
-    const { scheduler, world } = this.#context;
-    const everyNode = world.targets().map(({ name }) => name);
-    const { pendingNodes } = await this.#repeat((service, context) =>
-      service.change(change, context).catch((error: unknown) => {
+  /** Resolves with the nodes that have not confirmed the change. */
+  async #change(change: PolicyChange): Promise<readonly string[]> {
+    const { scheduler } = this.#context;
+    const { pendingNodes } = await this.#repeat(({ policy }, context) =>
+      policy.change(change, context).catch((error: unknown) => {
         if (!isRejection(error) || error.code !== 'NOT_FOUND') throw error;
         // An earlier attempt has revoked it, but no node has confirmed that.
-        return { pendingNodes: everyNode };
+        return { pendingNodes: this.#allNodes() };
       }),
     );
-    scheduler.record(`administrator: ${change.type}, pending on [${pendingNodes.join(' ')}]`);
-    return { atMs: scheduler.now(), pendingNodes };
+    scheduler.record(
+      `access administrator: ${change.type}, pending on [${pendingNodes.join(' ')}]`,
+    );
+    return pendingNodes;
+  }
+
+  /**
+   * Makes a change. The cluster cannot ask a node that it does not list, such as a removed store or
+   * member that is still running, so such a node counts as pending too.
+   */
+  async #acknowledged(change: () => Promise<readonly string[]>): Promise<Acknowledgement> {
+    const before = await this.#listedNodes();
+    const pending = await change();
+    const atMs = this.#context.scheduler.now();
+    const after = await this.#listedNodes();
+    const isConfirmed = (node: string): boolean =>
+      !pending.includes(node) && before.includes(node) && after.includes(node);
+    return { atMs, pendingNodes: this.#allNodes().filter((node) => !isConfirmed(node)) };
+  }
+
+  #listedNodes(): Promise<readonly string[]> {
+    return this.#repeat(async ({ admin }, context) => {
+      const [{ prophet }, stores] = await Promise.all([
+        admin.cluster(context),
+        admin.stores(context),
+      ]);
+      const present = stores.filter(({ state }) => state !== 'removed');
+      return [...prophet.members, ...present].map(({ name }) => name);
+    });
+  }
+
+  #allNodes(): readonly string[] {
+    return this.#context.world.targets().map(({ name }) => name);
+  }
+
+  /** A Prophet member that has lost its disk blocks the cluster version until it is replaced. */
+  async #untilVersionIsRaised(): Promise<void> {
+    while (!this.#isLeaving) {
+      const cluster = await this.#attempt(({ admin }, context) => admin.cluster(context));
+      if ((cluster?.clusterVersion ?? 0) >= AUTH_VERSION) return;
+      await sleep(this.#context.clock, RETRY_MS);
+    }
   }
 
   async #repeat<Result>(call: Call<Result>): Promise<Result> {
@@ -116,12 +166,14 @@ export class AccessAdministrator implements Actor {
   }
 
   async #attempt<Result>(call: Call<Result>): Promise<Result | undefined> {
-    const { clock, world } = this.#context;
+    const { clock, scheduler, world } = this.#context;
     const endpoint = this.#pick(world.targets()).endpoint();
-    if (endpoint?.policy === undefined) return undefined;
+    if (endpoint?.policy === undefined || endpoint.admin === undefined) return undefined;
+    const { policy, admin } = endpoint;
     const deadline = endpoint.clock.now() + CALL_MS;
-    const response = call(endpoint.policy, { deadline }).catch((error: unknown) => {
+    const response = call({ policy, admin }, { deadline }).catch((error: unknown) => {
       if (!isRejection(error)) throw error;
+      scheduler.record(`access administrator: ${error.text}`);
       return undefined;
     });
     return Promise.race([response, sleep(clock, CALL_MS + PATIENCE_MS).then(() => undefined)]);
