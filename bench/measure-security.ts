@@ -51,11 +51,12 @@ async function startCluster(mode: 'plain' | 'tls' | 'auth'): Promise<Cluster> {
   const endpoints = nodes.urls().map((url) => (mode === 'plain' ? url : toHttps(url)));
   const client = await connect({
     endpoints,
+    timeoutMs: START_MS,
     ...(mode !== 'plain' && { tls: { ca: authority.cert } }),
     ...(mode === 'auth' && { token: await createToken(toHttps(nodes.url(0))) }),
   });
   cleanup.defer(() => client.close());
-  await client.put('bench/ready', VALUE, { timeoutMs: START_MS });
+  await client.put('bench/ready', VALUE);
   return { client, pids: started.map(({ pid }) => pid) };
 }
 
@@ -118,7 +119,11 @@ function formatRatios(costs: readonly number[], baseline: readonly number[]): st
   return `${median(ratios).toFixed(2)} (${low?.toFixed(2)} to ${high?.toFixed(2)})`;
 }
 
-const clusters = await Promise.all((['plain', 'tls', 'auth'] as const).map(startCluster));
+const clusters = [
+  await startCluster('plain'),
+  await startCluster('tls'),
+  await startCluster('auth'),
+];
 console.log('CPU time per operation as a multiple of plain text: median (quartiles)');
 for (const load of LOADS) {
   const [plain = [], tls = [], auth = []] = await measure(clusters, load);
