@@ -17,12 +17,17 @@ export class CredentialStore {
   readonly #options: CredentialStoreOptions;
   readonly #reloader: Reloader;
   #current: Credentials;
-  #problem: string | undefined;
 
   private constructor(options: CredentialStoreOptions, current: Credentials) {
     this.#options = options;
     this.#current = current;
-    this.#reloader = new Reloader(options.clock, () => this.#load());
+    const { directory, clock, log } = options;
+    this.#reloader = new Reloader({
+      clock,
+      load: () => this.#load(),
+      onProblem: (reason) =>
+        log.warn({ directory, reason }, 'Cannot reload the TLS files; keeping the previous ones'),
+    });
   }
 
   /** Rejects with INVALID_ARGUMENT unless the directory holds a valid set. */
@@ -45,7 +50,7 @@ export class CredentialStore {
 
   /** Why the files on disk are not in use, or undefined if they are. */
   get problem(): string | undefined {
-    return this.#problem;
+    return this.#reloader.problem;
   }
 
   /** Never rejects. */
@@ -59,23 +64,14 @@ export class CredentialStore {
 
   async #load(): Promise<void> {
     const { directory, clock, log } = this.#options;
-    try {
-      const files = await readTlsFiles(directory);
-      const { cert, key, ca } = this.#current.files;
-      if (files.cert !== cert || files.key !== key || files.ca !== ca) {
-        const wallMs = clock.wallNow();
-        this.#current = await checkCredentials(files, { ...this.#options, wallMs });
-        const { notAfter, authorities } = this.#current;
-        const fields = { notAfter: formatTime(notAfter), authorities: authorities.length };
-        log.info(fields, 'TLS files were reloaded');
-      }
-      this.#problem = undefined;
-    } catch (error) {
-      const reason = MatrixError.from(error).text;
-      if (reason !== this.#problem) {
-        log.warn({ directory, reason }, 'Cannot reload the TLS files; keeping the previous ones');
-      }
-      this.#problem = reason;
+    const files = await readTlsFiles(directory);
+    const { cert, key, ca } = this.#current.files;
+    if (files.cert !== cert || files.key !== key || files.ca !== ca) {
+      const wallMs = clock.wallNow();
+      this.#current = await checkCredentials(files, { ...this.#options, wallMs });
+      const { notAfter, authorities } = this.#current;
+      const fields = { notAfter: formatTime(notAfter), authorities: authorities.length };
+      log.info(fields, 'TLS files were reloaded');
     }
   }
 }

@@ -2,22 +2,35 @@
 // ConfigMap by swapping a symbolic link, which a file watcher misses.
 
 import { type Clock, every, type Timer } from '../kernel/clock.ts';
+import { MatrixError } from '../kernel/errors.ts';
+
+export interface ReloaderOptions {
+  readonly clock: Clock;
+  readonly load: () => Promise<void>;
+  /** Called when a load fails for another reason than the previous one. */
+  readonly onProblem: (reason: string) => void;
+}
 
 const RELOAD_INTERVAL_MS = 30_000;
 
 export class Reloader {
-  readonly #load: () => Promise<void>;
+  readonly #options: ReloaderOptions;
   readonly #timer: Timer;
   #running: Promise<void> = Promise.resolve();
   #queued: Promise<void> | undefined;
+  #problem: string | undefined;
 
-  /** `load` must not reject. */
-  constructor(clock: Clock, load: () => Promise<void>) {
-    this.#load = load;
-    this.#timer = every(clock, RELOAD_INTERVAL_MS, () => void this.reload());
+  constructor(options: ReloaderOptions) {
+    this.#options = options;
+    this.#timer = every(options.clock, RELOAD_INTERVAL_MS, () => void this.reload());
   }
 
-  /** Reloads run one at a time, and at most one waits. */
+  /** Why the last load failed, or undefined if it succeeded. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** Reloads run one at a time, and at most one waits. Never rejects. */
   reload(): Promise<void> {
     this.#queued ??= this.#running.then(() => {
       this.#queued = undefined;
@@ -29,5 +42,16 @@ export class Reloader {
 
   close(): void {
     this.#timer.cancel();
+  }
+
+  async #load(): Promise<void> {
+    try {
+      await this.#options.load();
+      this.#problem = undefined;
+    } catch (error) {
+      const reason = MatrixError.from(error).text;
+      if (reason !== this.#problem) this.#options.onProblem(reason);
+      this.#problem = reason;
+    }
   }
 }

@@ -3,7 +3,6 @@
 
 import { calculateJwkThumbprint, createLocalJWKSet, type JWK, type JWTVerifyGetKey } from 'jose';
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
 import type { Logger } from '../../kernel/observer.ts';
 import { readPem } from '../../tls/directory.ts';
 import { Reloader } from '../../tls/reloader.ts';
@@ -32,12 +31,20 @@ export class ServiceAccountKeys {
   readonly #reloader: Reloader;
   #text = '';
   #keys: readonly SigningKey[] = [];
-  #problem: string | undefined;
 
   /** It has no keys until the first `reload`. */
   constructor(options: ServiceAccountKeysOptions) {
     this.#options = options;
-    this.#reloader = new Reloader(options.clock, () => this.#load());
+    const { keysFile, clock, log } = options;
+    this.#reloader = new Reloader({
+      clock,
+      load: () => this.#load(),
+      onProblem: (reason) =>
+        log.warn(
+          { file: keysFile, reason },
+          'Cannot load the service account keys; keeping the previous ones',
+        ),
+    });
   }
 
   /** The array is replaced when the file changes. */
@@ -47,7 +54,7 @@ export class ServiceAccountKeys {
 
   /** Why the file on disk is not in use, or undefined if it is. */
   get problem(): string | undefined {
-    return this.#problem;
+    return this.#reloader.problem;
   }
 
   /** Never rejects. */
@@ -60,22 +67,12 @@ export class ServiceAccountKeys {
   }
 
   async #load(): Promise<void> {
-    const { keysFile, log } = this.#options;
-    try {
-      const text = await this.#read();
-      if (text !== this.#text) {
-        this.#keys = await Promise.all(keysIn(text).map(toSigningKey));
-        this.#text = text;
-        log.info({ keys: this.#keys.length }, 'Service account keys were loaded');
-      }
-      this.#problem = undefined;
-    } catch (error) {
-      const reason = MatrixError.from(error).text;
-      if (reason !== this.#problem) {
-        const message = 'Cannot load the service account keys; keeping the previous ones';
-        log.warn({ file: keysFile, reason }, message);
-      }
-      this.#problem = reason;
+    const { log } = this.#options;
+    const text = await this.#read();
+    if (text !== this.#text) {
+      this.#keys = await Promise.all(keysIn(text).map(toSigningKey));
+      this.#text = text;
+      log.info({ keys: this.#keys.length }, 'Service account keys were loaded');
     }
   }
 
