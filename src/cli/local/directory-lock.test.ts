@@ -5,6 +5,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { afterEach, beforeEach, test } from 'node:test';
 import { lockDirectory } from './directory-lock.ts';
 
@@ -69,6 +70,17 @@ test('of many processes that try at the same instant one gets the lock, also aft
   const lock = await lockDirectory(directory);
   await lock.release();
   assert.deepEqual(await readdir(directory), []);
+});
+
+test('a contender that has only begun to lock the file does not keep others from the lock', async () => {
+  // SQLite takes a shared lock on the way to every other lock.
+  const contender = new DatabaseSync(join(directory, 'supervisor.lock'));
+  try {
+    contender.exec('BEGIN; SELECT * FROM sqlite_master');
+    await (await lockDirectory(directory)).release();
+  } finally {
+    contender.close();
+  }
 });
 
 test('lockDirectory() refuses a second time within the process, until it is given back', async () => {

@@ -73,8 +73,9 @@ function lockFile(directory: string, sqlite: Sqlite): DatabaseSync {
   let database: DatabaseSync | undefined;
   try {
     database = new sqlite.DatabaseSync(path, { timeout: 0 });
-    // The journal stays in memory, so that there is no second file.
-    database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
+    // The journal stays in memory, so that there is no second file. IMMEDIATE admits exactly one
+    // contender, whereas EXCLUSIVE also fails on the shared locks of those that lose.
+    database.exec('PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE');
     return database;
   } catch (error) {
     database?.close();
