@@ -270,7 +270,7 @@ export class Replica {
   // ---- the turn --------------------------------------------------------------------------------
 
   hasWork(): boolean {
-    if (this.#isInstalling || this.#isClosed || this.#applier.isRemoved) return false;
+    if (this.#isInstalling || this.#isClosed || this.isRemoved) return false;
     const canRead = this.#reads.hasQueued && !this.#readsWait;
     const hasOwn = this.#proposals.areQueued || this.#log.isDue || this.#flushes.isDue;
     return canRead || hasOwn || this.#raft.hasReady();
@@ -366,7 +366,7 @@ export class Replica {
       this.#applier.apply(ready.committed, turn);
       const now = this.#clock.now();
       this.#observer.metrics.observe('matrixkv_raft_apply_seconds', (now - startedAt) / 1000);
-      if (this.#applier.isRemoved) return;
+      if (this.isRemoved) return;
       this.#flushes.applied(now);
     }
     this.#flushIfDue(turn);
@@ -456,6 +456,10 @@ export class Replica {
 
   get isInstalling(): boolean {
     return this.#isInstalling;
+  }
+
+  get isRemoved(): boolean {
+    return this.#applier.isRemoved;
   }
 
   get isLeader(): boolean {

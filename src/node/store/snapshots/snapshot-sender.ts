@@ -62,6 +62,9 @@ export class SnapshotSender {
 
   /** Must be called between turns, when the engine holds the state as of `flushed`. */
   send(replica: Replica, to: ReplicaId): void {
+    // The turn that wanted the snapshot may have removed the replica. A removal flushes nothing, so
+    // its metadata is then newer than `flushed`.
+    if (replica.isRemoved) return;
     const receiver = replicaById(replica.meta, to);
     const key = `${replica.shardId}/${to}`;
     if (receiver === undefined || this.#sending.has(key) || this.#isTooEarly(replica.shardId, to)) {
