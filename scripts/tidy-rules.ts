@@ -29,6 +29,8 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   wire: ['kernel', 'retry', 'tls'],
   tls: ['kernel'],
   auth: ['kernel', 'collections'],
+  'backup/api': ['kernel', 'auth/policy.ts'],
+  backup: ['kernel', 'auth', 'backup/api', 'retry'],
   telemetry: ['kernel'],
   'node/transport': ['kernel', 'collections', 'retry', 'wire', 'node/raft', 'node/shard'],
   'node/cluster': [
@@ -96,6 +98,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'node/disk': ['kernel'],
   'node/server': [
     'kernel',
+    'backup/api',
     'auth',
     'wire',
     'node/routing',
@@ -125,6 +128,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   node: [
     'kernel',
+    'backup/api',
     'auth',
     'node/auth',
     'telemetry',
@@ -148,7 +152,17 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/metrics',
   ],
   client: ['kernel', 'collections', 'retry', 'tls', 'wire'],
-  cli: ['auth', 'client', 'kernel', 'telemetry/standard-streams.ts', 'tls', 'verify', 'wire'],
+  cli: [
+    'auth',
+    'backup',
+    'backup/api',
+    'client',
+    'kernel',
+    'telemetry/standard-streams.ts',
+    'tls',
+    'verify',
+    'wire',
+  ],
   recover: [
     'kernel',
     'cli/exit-codes.ts',

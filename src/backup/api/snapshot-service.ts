@@ -1,0 +1,72 @@
+// The interface through which a backup reads the cluster. Any node serves any call, and keeps no
+// state for it: the stores hold the snapshot. Failures are MatrixErrors.
+
+import type { Policy } from '../../auth/policy.ts';
+import type { KeyRange } from '../../kernel/bytes.ts';
+import type { ShardId, StoreId } from '../../kernel/ids.ts';
+import type { CallOptions } from './call-options.ts';
+
+export interface SnapshotService {
+  /** Makes one attempt. It fails with UNAVAILABLE, and keeps nothing, if a shard did not pause. */
+  create(request: SnapshotRequest, options: CallOptions): Promise<ClusterSnapshot>;
+  /** Fails with NOT_FOUND if that store has lost the snapshot. Another store may still have it. */
+  read(request: PageRequest, options: CallOptions): Promise<SnapshotPage>;
+  /** Extends the lease on every reachable store, and frees the shards that have been read. */
+  renew(id: string, doneShardIds: readonly ShardId[], options: CallOptions): Promise<void>;
+  /** Idempotent. An unreachable store frees its part when the lease expires. */
+  release(id: string, options: CallOptions): Promise<void>;
+}
+
+/** A store frees a snapshot that has not been renewed for this long. */
+export const SNAPSHOT_LEASE_MS = 60_000;
+
+export interface SnapshotRequest {
+  /** Pauses no writes. Each shard is then consistent in itself, but from its own moment. */
+  readonly isPerShard: boolean;
+  /** The longest time for which a shard pauses its writes. */
+  readonly pauseMaxMs: number;
+}
+
+/** The state of all shards at one moment between the request and its response. */
+export interface ClusterSnapshot {
+  readonly id: string;
+  readonly clusterId: string;
+  /** Milliseconds since 1970, on the serving node's clock. */
+  readonly takenAt: number;
+  /** An upper bound on how long any shard paused its writes. */
+  readonly pauseMs: number;
+  /** In key order. They cover all keys, without gaps or overlaps. */
+  readonly shards: readonly SnapshotShard[];
+  /** Read just before the pause. */
+  readonly policy: Policy;
+}
+
+export interface SnapshotShard extends KeyRange {
+  readonly shardId: ShardId;
+  /** The highest version that the shard had assigned. */
+  readonly lastVersion: number;
+  /** An estimate, for progress reports. */
+  readonly sizeBytes: number;
+  /** The stores that can serve this state, best first. Never empty. */
+  readonly storeIds: readonly StoreId[];
+  /**
+   * Opaque. Two shards that share a tag have the same range and content, even if they belong to
+   * snapshots of different clusters with the same id.
+   */
+  readonly tags: readonly string[];
+}
+
+export interface PageRequest {
+  readonly id: string;
+  readonly shardId: ShardId;
+  readonly storeId: StoreId;
+  /** Inclusive. */
+  readonly start: Uint8Array;
+}
+
+export interface SnapshotPage {
+  /** In key order, as `encodeEntries` writes them. Empty only if the shard has no more keys. */
+  readonly entries: Uint8Array;
+  /** If true, the next page starts after the last key of this one. */
+  readonly hasMore: boolean;
+}
