@@ -25,6 +25,8 @@ const terminal: Terminal = {
   neverBlock: () => output.neverBlock(),
   readInput,
   isInteractive: process.stdout.isTTY === true,
+  progressStream:
+    process.stderr.isTTY && process.env['TERM'] !== 'dumb' ? process.stderr : undefined,
   strong: (text) => styleText('bold', text, { stream: process.stdout }),
 };
 

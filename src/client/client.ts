@@ -283,6 +283,12 @@ export class Client implements AsyncDisposable {
     return settleWrites(keys.map((key) => this.delete(key, options)));
   }
 
+  /** @internal The first keys of the shards that the user may access, in order. May be stale. */
+  async shardStarts(options: CallOptions = {}): Promise<readonly Uint8Array[]> {
+    const places = await this.#calls.send(placesRequest(toKeyRange({}), 0), options);
+    return places.map(({ start }) => start);
+  }
+
   /** Rejects new calls, waits for calls in flight, and closes the connections. Idempotent. */
   close(): Promise<void> {
     return this.#calls.close();

@@ -3,6 +3,7 @@
 
 import { MatrixError } from '../kernel/errors.ts';
 import type { BatchResult, KeyWrite } from '../kernel/kv-types.ts';
+import { sendSplitting } from '../kernel/split-batch.ts';
 import type { Item } from './item.ts';
 
 export async function settleAll<Value>(
@@ -31,39 +32,24 @@ export interface PageDeletion {
   readonly deleteTogether: (writes: readonly KeyWrite[]) => Promise<BatchResult>;
 }
 
-/**
- * Deletes the keys of each page and returns how many existed. Keys in the same shard are deleted in
- * one batch. Only the nodes know the shard boundaries, so a rejected batch is split in half and
- * retried. That finds a boundary in a few steps, and a single key is always accepted.
- */
+/** Deletes the keys of each page and returns how many existed. */
 export async function deletePages({ pages, deleteTogether }: PageDeletion): Promise<number> {
   let deleted = 0;
   const remove = async (writes: readonly KeyWrite[]): Promise<void> => {
-    try {
-      const { results } = await deleteTogether(writes);
-      deleted += results.filter(({ existed }) => existed).length;
-    } catch (error) {
-      if (writes.length === 1 || !isTooMuch(error)) throw error;
-      const middle = Math.ceil(writes.length / 2);
-      await remove(writes.slice(0, middle));
-      await remove(writes.slice(middle));
-    }
+    const { results } = await deleteTogether(writes);
+    deleted += results.filter(({ existed }) => existed).length;
   };
   try {
-    for await (const page of pages) await remove(page.map(({ key }) => ({ type: 'delete', key })));
+    for await (const page of pages) {
+      await sendSplitting<KeyWrite>(
+        page.map(({ key }) => ({ type: 'delete', key })),
+        remove,
+      );
+    }
   } catch (error) {
     throw deleted > 0 ? inPart(MatrixError.from(error)) : error;
   }
   return deleted;
-}
-
-/**
- * Whether the batch spans shards or is too large. After a lost attempt, the same rejection arrives
- * as OUTCOME_UNKNOWN, but it still proves that no attempt deleted anything (ADR 0020).
- */
-function isTooMuch(error: unknown): boolean {
-  if (!(error instanceof MatrixError) || error.retry !== 'no') return false;
-  return ['INVALID_ARGUMENT', 'TOO_LARGE', 'OUTCOME_UNKNOWN'].includes(error.code);
 }
 
 /** Wraps the failure of one write when others may have been applied. */

@@ -20,6 +20,8 @@ export interface Terminal extends Output {
   readInput(): Promise<Uint8Array>;
   /** Whether standard output is a terminal. */
   readonly isInteractive: boolean;
+  /** Standard error, if it is a terminal that can redraw a line. */
+  readonly progressStream?: NodeJS.WritableStream | undefined;
   /** Makes the text bold if the terminal supports it. */
   strong(text: string): string;
 }

@@ -1,0 +1,226 @@
+// Writes a stream of entries through the client library, in bounded memory. The stream is cut into
+// windows. A window is sorted, so that its batches mostly lie in one shard each, and the batches
+// are written concurrently while the next window is read.
+//
+// Invariant: a window starts only after the previous one is completely written, and holds each key
+// once. The result therefore equals that of writing the entries one by one.
+
+import type { Entry } from '../../backup/api/entries.ts';
+import type { Client, Write } from '../../client/connect.ts';
+import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
+import { compareBytes, equalBytes } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { sendSplitting } from '../../kernel/split-batch.ts';
+
+export interface BulkWriterOptions<Item extends Entry> {
+  /** Keeps the keys that exist, including those that an earlier entry has written. */
+  readonly onlyAbsent?: boolean;
+  /** Called after each window. */
+  readonly onProgress?: (state: BulkState<Item>) => void;
+  /** Tests pass a smaller value. */
+  readonly windowEntriesMax?: number;
+}
+
+export interface BulkState<Item extends Entry> {
+  /** Entries that are known to be written, including those that a later entry has replaced. */
+  readonly written: number;
+  /** Entries that were not written because their key exists. */
+  readonly kept: number;
+  /** The size of the keys and values up to `doneThrough`. */
+  readonly bytes: number;
+  /** This entry and all before it are written or kept. */
+  readonly doneThrough: Item | undefined;
+  /** No entry after this one was sent. After a failure, those since `doneThrough` are in doubt. */
+  readonly sentThrough: Item | undefined;
+  /** The entry that the cluster rejected as invalid or too large. */
+  readonly rejected: Item | undefined;
+}
+
+const WINDOW_ENTRIES_MAX = 32_768;
+const WINDOW_BYTES_MAX = 8 * 2 ** 20;
+const BATCH_BYTES_MAX = 256 * 2 ** 10;
+const BATCHES_IN_FLIGHT_MAX = 16;
+/** The default of `--value-bytes-max`. */
+const USUAL_VALUE_BYTES_MAX = 2 ** 20;
+/** Shard boundaries only save retries, so they are not worth a long wait. */
+const BOUNDARIES_TIMEOUT_MS = 1_000;
+const ABSENT = { type: 'absent' } as const;
+
+export class BulkWriter<Item extends Entry = Entry> {
+  readonly #kv: Client;
+  readonly #options: BulkWriterOptions<Item>;
+  readonly #state: { -readonly [Name in keyof BulkState<Item>]: BulkState<Item>[Name] } = {
+    written: 0,
+    kept: 0,
+    bytes: 0,
+    doneThrough: undefined,
+    sentThrough: undefined,
+    rejected: undefined,
+  };
+  /** The first keys of the shards, in order. */
+  #boundaries: readonly Uint8Array[] = [];
+  #areBoundariesStale = true;
+
+  constructor(kv: Client, options: BulkWriterOptions<Item> = {}) {
+    this.#kv = kv;
+    this.#options = options;
+  }
+
+  /** Also valid after `write` has failed. */
+  get state(): BulkState<Item> {
+    return { ...this.#state };
+  }
+
+  /**
+   * Settles only when no batch is in flight. If `pages` throws or `signal` is aborted, the entries
+   * that were read until then are written first. A batch with an unknown outcome is not sent again,
+   * because the first copy could still be applied after a later entry for the same key.
+   */
+  async write(
+    pages: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>,
+    signal?: AbortSignal,
+  ): Promise<BulkState<Item>> {
+    const entriesMax = this.#options.windowEntriesMax ?? WINDOW_ENTRIES_MAX;
+    let writing: Promise<void> = Promise.resolve();
+    try {
+      for await (const window of windowsOf(pages, { entriesMax, signal })) {
+        await writing;
+        writing = this.#writeWindow(window);
+        // The failure is thrown where `writing` is awaited.
+        writing.catch(() => {});
+      }
+    } finally {
+      await writing;
+    }
+    return this.state;
+  }
+
+  async #writeWindow(window: readonly Item[]): Promise<void> {
+    if (this.#areBoundariesStale) await this.#refreshBoundaries();
+    const { onlyAbsent = false, onProgress } = this.#options;
+    const distinct = sortDistinct(window, onlyAbsent ? 'first' : 'last');
+    const batches = batchesOf(distinct, this.#boundaries);
+    const errors: MatrixError[] = [];
+    const work = async (): Promise<void> => {
+      for (const batch of batches) await sendSplitting(batch, (part) => this.#writeBatch(part));
+    };
+    this.#state.sentThrough = window.at(-1);
+    // A worker that fails closes the shared generator, which stops the others.
+    await Promise.all(
+      Array.from({ length: BATCHES_IN_FLIGHT_MAX }, () =>
+        work().catch((error: unknown) => errors.push(MatrixError.from(error))),
+      ),
+    );
+    const failure = errors.find(({ outcome }) => outcome === 'unknown') ?? errors[0];
+    if (failure !== undefined) throw failure;
+    this.#state[onlyAbsent ? 'kept' : 'written'] += window.length - distinct.length;
+    this.#state.bytes += window.reduce((sum, entry) => sum + sizeOf(entry), 0);
+    this.#state.doneThrough = window.at(-1);
+    onProgress?.(this.state);
+  }
+
+  async #writeBatch(batch: readonly Item[]): Promise<void> {
+    const onlyIf = this.#options.onlyAbsent === true ? ABSENT : undefined;
+    const toWrite = ({ key, value }: Item): Write => ({ type: 'put', key, value, onlyIf });
+    let rest = batch;
+    try {
+      // One existing key fails the whole batch, but the result names all that exist.
+      while (rest.length > 0) {
+        const { applied, results } = await this.#kv.batch(rest.map(toWrite));
+        if (applied) break;
+        rest = rest.filter((_, index) => results[index]?.existed !== true);
+      }
+    } catch (error) {
+      this.#areBoundariesStale = true;
+      const { code } = MatrixError.from(error);
+      const isInvalid = code === 'INVALID_ARGUMENT' || code === 'TOO_LARGE';
+      if (isInvalid && batch.length === 1) this.#state.rejected ??= batch[0];
+      throw error;
+    }
+    this.#state.written += rest.length;
+    this.#state.kept += batch.length - rest.length;
+  }
+
+  async #refreshBoundaries(): Promise<void> {
+    this.#areBoundariesStale = false;
+    try {
+      this.#boundaries = await this.#kv.shardStarts({ timeoutMs: BOUNDARIES_TIMEOUT_MS });
+    } catch {
+      // Writes work without Prophet's leader, and they report any problem that concerns them.
+    }
+  }
+}
+
+/** Yields the incomplete last window also if `pages` throws. */
+async function* windowsOf<Item extends Entry>(
+  pages: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>,
+  { entriesMax, signal }: { readonly entriesMax: number; readonly signal: AbortSignal | undefined },
+): AsyncGenerator<readonly Item[]> {
+  let window: Item[] = [];
+  let bytes = 0;
+  const take = (): readonly Item[] => {
+    const taken = window;
+    window = [];
+    bytes = 0;
+    return taken;
+  };
+  try {
+    for await (const page of pages) {
+      for (const entry of page) {
+        // The cluster may well reject such a value. Alone, it leaves no other entry in doubt.
+        const isAlone = entry.value.length > USUAL_VALUE_BYTES_MAX;
+        if (isAlone && window.length > 0) yield take();
+        window.push(entry);
+        bytes += sizeOf(entry);
+        if (isAlone || window.length >= entriesMax || bytes >= WINDOW_BYTES_MAX) yield take();
+      }
+      signal?.throwIfAborted();
+    }
+  } catch (error) {
+    if (window.length > 0) yield take();
+    throw error;
+  }
+  if (window.length > 0) yield take();
+}
+
+function sortDistinct<Item extends Entry>(
+  entries: readonly Item[],
+  winner: 'first' | 'last',
+): readonly Item[] {
+  // The sort is stable, so entries with the same key stay in their order.
+  const sorted = entries.toSorted((a, b) => compareBytes(a.key, b.key));
+  return sorted.filter(({ key }, index) => {
+    const rival = sorted[winner === 'first' ? index - 1 : index + 1];
+    return rival === undefined || !equalBytes(rival.key, key);
+  });
+}
+
+function* batchesOf<Item extends Entry>(
+  sorted: readonly Item[],
+  boundaries: readonly Uint8Array[],
+): Generator<readonly Item[]> {
+  let batch: Item[] = [];
+  let bytes = 0;
+  let passed = 0;
+  for (const entry of sorted) {
+    const passedBefore = passed;
+    while (isAtOrAfter(entry.key, boundaries[passed])) passed += 1;
+    const isFull = batch.length === BATCH_WRITES_MAX || bytes + sizeOf(entry) > BATCH_BYTES_MAX;
+    if (batch.length > 0 && (isFull || passed > passedBefore)) {
+      yield batch;
+      batch = [];
+      bytes = 0;
+    }
+    batch.push(entry);
+    bytes += sizeOf(entry);
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function isAtOrAfter(key: Uint8Array, boundary: Uint8Array | undefined): boolean {
+  return boundary !== undefined && compareBytes(key, boundary) >= 0;
+}
+
+function sizeOf({ key, value }: Entry): number {
+  return key.length + value.length;
+}
