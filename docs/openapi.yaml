@@ -45,6 +45,8 @@ tags:
   - name: cluster
   - name: auth
     description: Roles, users and API tokens. They can be managed while the nodes run without --auth.
+  - name: restore
+    description: The calls of `mkv restore`. Any node serves them, and each may be repeated.
   - name: health
   - name: console
   - name: ancestor
@@ -638,6 +640,194 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/restore:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [restore]
+      operationId: restoreStatus
+      x-permission: monitor
+      summary: Reports whether the cluster is empty, in use, being restored or restored
+      description: |
+        `empty`: no write was ever applied. `finishing`: all data is loaded, but only some shards are open.
+      responses:
+        '200':
+          description: The state of the restore.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [state]
+                unevaluatedProperties: false
+                properties:
+                  state: { enum: [empty, in-use, restoring, finishing, restored] }
+                  backupId: { type: string }
+                  awaited: { const: true, description: The node runs with --await-restore. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/restore/begin:
+    parameters:
+      - $ref: '#/components/parameters/backupId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [restore]
+      operationId: beginRestore
+      x-permission: admin
+      summary: Closes a new cluster to clients
+      description: |
+        Responds with 412 if the cluster has ever applied a write, has begun another restore, or is below cluster version 4.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [versionFloor]
+              unevaluatedProperties: false
+              properties:
+                versionFloor: { type: integer, minimum: 0, description: All restored versions are higher. }
+      responses:
+        '204': { description: The step is complete. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/restore/split:
+    parameters:
+      - $ref: '#/components/parameters/backupId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [restore]
+      operationId: splitForRestore
+      x-permission: admin
+      summary: Makes a shard start at each key
+      description: |
+        The keys must ascend.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [keys]
+              unevaluatedProperties: false
+              properties:
+                keys:
+                  type: array
+                  maxItems: 64
+                  items:
+                    type: object
+                    required: [key]
+                    properties:
+                      key: { type: string }
+                      encoding: { $ref: '#/components/schemas/Encoding' }
+      responses:
+        '204': { description: The step is complete. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/restore/load:
+    parameters:
+      - $ref: '#/components/parameters/backupId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [restore]
+      operationId: loadEntries
+      x-permission: admin
+      summary: Stores keys and values
+      description: |
+        Each key and each value follows its length in four big-endian bytes. The keys must ascend, and may span shards.
+        The body has at most 1 MiB, unless it holds only one entry.
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {}
+      responses:
+        '204': { description: The step is complete. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/restore/count:
+    parameters:
+      - $ref: '#/components/parameters/backupId'
+      - { name: start, in: query, schema: { type: string } }
+      - { name: end, in: query, schema: { type: string } }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [restore]
+      operationId: countRestored
+      x-permission: admin
+      summary: Counts the restored keys
+      description: |
+        If the response has `next`, repeat the request with its decoded bytes as `start`, and add the counts.
+      responses:
+        '200':
+          description: The number of keys.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [count]
+                unevaluatedProperties: false
+                properties:
+                  count: { type: integer, minimum: 0 }
+                  next: { type: string, contentEncoding: base64 }
+                  encoding: { const: base64 }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/restore/policy:
+    parameters:
+      - $ref: '#/components/parameters/backupId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [restore]
+      operationId: loadPolicy
+      x-permission: admin
+      summary: Adds the roles, users and unexpired tokens of a backup
+      description: |
+        The body is the policy as a backup stores it. The change is atomic, and removes nothing.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [revision, roles, users, tokens]
+              unevaluatedProperties: false
+              properties:
+                revision: { type: integer }
+                roles: { type: array, items: { type: object } }
+                users: { type: array, items: { type: object } }
+                tokens: { type: array, items: { type: object } }
+      responses:
+        '204': { description: The step is complete. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/restore/finish:
+    parameters:
+      - $ref: '#/components/parameters/backupId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [restore]
+      operationId: finishRestore
+      x-permission: admin
+      summary: Opens the restored cluster to clients
+      description: |
+        From then on, no shard accepts entries.
+      responses:
+        '204': { description: The step is complete. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/auth/whoami:
     parameters:
       - $ref: '#/components/parameters/timeout'
@@ -1190,6 +1380,12 @@ components:
       type: mutualTLS
       description: A certificate from `mkv certs`. It applies to requests without an Authorization header.
   parameters:
+    backupId:
+      name: backupId
+      in: query
+      required: true
+      description: Identifies the backup, so that only the same backup can resume a restore.
+      schema: { type: string, pattern: '^[!-~]{1,128}$' }
     timeout:
       name: timeout
       in: query

@@ -51,9 +51,9 @@ function importsOf({ path, text }: SourceFile): readonly Import[] {
   });
 }
 
-/** Each subfolder of `node` is a module of its own. */
+/** Each subfolder of `node` is a module of its own, and so is `backup/api`. */
 function moduleOf(path: string): string | undefined {
-  const depth = path.startsWith('node/') ? 2 : 1;
+  const depth = path.startsWith('node/') || path.startsWith('backup/api/') ? 2 : 1;
   const name = posix.dirname(path).split('/').slice(0, depth).join('/');
   return name in ALLOWED_IMPORTS ? name : undefined;
 }

@@ -13,7 +13,13 @@ import {
   type User,
 } from './policy.ts';
 import { checkChange, checkCounts, fitsSizeLimit, policyIsFull } from './policy-limits.ts';
+import { mergePolicy } from './policy-merge.ts';
 import type { PolicyChange } from './policy-service.ts';
+
+interface TimedChange {
+  readonly change: PolicyChange;
+  readonly wallMs: number;
+}
 
 /** An expired token stays listed for this long, so that its owner can see why it fails. */
 const EXPIRED_KEPT_MS = 7 * 24 * 3_600_000;
@@ -25,12 +31,9 @@ const EXPIRED_KEPT_MS = 7 * 24 * 3_600_000;
  * Throws INVALID_ARGUMENT, NOT_FOUND, or PRECONDITION_FAILED at a limit. A revocation or deletion
  * never exceeds a limit.
  */
-export function applyChange(
-  policy: Policy,
-  { change, wallMs }: { readonly change: PolicyChange; readonly wallMs: number },
-): Policy {
+export function applyChange(policy: Policy, { change, wallMs }: TimedChange): Policy {
   checkChange(change);
-  const changed = execute(policy, change);
+  const changed = execute(policy, { change, wallMs });
   if (changed === policy) return policy;
   for (const expiredBy of [wallMs - EXPIRED_KEPT_MS, wallMs]) {
     const tokens = changed.tokens.filter(({ expiresAt }) => expiresAt > expiredBy);
@@ -40,7 +43,7 @@ export function applyChange(
   throw policyIsFull();
 }
 
-function execute(policy: Policy, change: PolicyChange): Policy {
+function execute(policy: Policy, { change, wallMs }: TimedChange): Policy {
   switch (change.type) {
     case 'grant-permissions':
       return grantPermissions(policy, change.role);
@@ -58,6 +61,8 @@ function execute(policy: Policy, change: PolicyChange): Policy {
       return createToken(policy, change.token);
     case 'delete-token':
       return deleteToken(policy, change.id);
+    case 'merge':
+      return mergePolicy(policy, { added: change, wallMs });
     default:
       return unreachable(change);
   }

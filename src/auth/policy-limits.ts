@@ -48,6 +48,12 @@ export function checkChange(change: PolicyChange): void {
       // The message omits the value, because it may be the secret.
       if (/^[0-9a-f]{16}$/.test(change.id)) return;
       throw invalid('Token id must be 16 hexadecimal digits, as shown in the list of tokens');
+    case 'merge':
+      if (!fitsSizeLimit(change)) throw policyIsFull();
+      change.roles.forEach(checkRole);
+      change.users.forEach(checkUser);
+      change.tokens.forEach(checkToken);
+      return;
     default:
       unreachable(change);
   }
@@ -70,7 +76,7 @@ export function checkCounts(item: Role | User): void {
   }
 }
 
-export function fitsSizeLimit({ roles, users, tokens }: Policy): boolean {
+export function fitsSizeLimit({ roles, users, tokens }: Omit<Policy, 'revision'>): boolean {
   let bytes = RECORD_BYTES * (roles.length + users.length + tokens.length);
   for (const { name, permissions } of roles) {
     bytes += name.length + ITEM_BYTES * permissions.length;

@@ -25,7 +25,9 @@ export type PolicyChange =
   | { readonly type: 'grant-roles' | 'revoke-roles'; readonly user: User }
   | { readonly type: 'delete-role' | 'delete-user'; readonly name: string }
   | { readonly type: 'create-token'; readonly token: TokenRecord }
-  | { readonly type: 'delete-token'; readonly id: string };
+  | { readonly type: 'delete-token'; readonly id: string }
+  /** Adds the items of a backup's policy. Needs cluster version 4. */
+  | ({ readonly type: 'merge' } & Omit<Policy, 'revision'>);
 
 export interface ChangeResult {
   /** A revision that includes the change. */

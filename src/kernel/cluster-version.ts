@@ -10,8 +10,11 @@ export const MEMBERSHIP_VERSION = 2;
 /** Prophet stores the access policy. */
 export const AUTH_VERSION = 3;
 
+/** Shards know the commands of a restore, and Prophet merges policies. */
+export const RESTORE_VERSION = 4;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 3;
+export const SUPPORTED_CLUSTER_VERSION = 4;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

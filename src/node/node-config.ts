@@ -13,6 +13,8 @@ export interface NodeConfig {
   readonly prophetMembers: readonly MemberAddress[];
   /** The cluster already exists, so this node never founds one, even with an empty disk. */
   readonly isJoining?: boolean;
+  /** Clients are rejected until a restore has filled the cluster. */
+  readonly awaitsRestore?: boolean;
   readonly maxReplicas: number;
   readonly bootstrapExpect: number;
   readonly shardCapacityBytes: number;

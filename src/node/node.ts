@@ -4,6 +4,7 @@
 
 import { AccessControl, type AccessControlOptions } from '../auth/access-control.ts';
 import type { PolicyService } from '../auth/policy-service.ts';
+import type { RestoreService } from '../backup/api/restore-service.ts';
 import { type Clock, sleep } from '../kernel/clock.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
 import { DEFAULT_DISK_THRESHOLDS, type DiskLevel, type DiskSpace } from '../kernel/disk-level.ts';
@@ -35,6 +36,7 @@ import { createCallHandler } from './peers/peer-handlers.ts';
 import type { VersionReport } from './prophet/members/local-member.ts';
 import { ProphetMachine } from './prophet/state/prophet-machine.ts';
 import { ProphetRole } from './prophet-role.ts';
+import { RestoreCoordinator } from './restore/restore-coordinator.ts';
 import { Admin } from './routing/admin.ts';
 import { type LocalReports, localReports } from './routing/cluster-reports.ts';
 import { Router } from './routing/router.ts';
@@ -101,6 +103,7 @@ export class Node {
   readonly kv: KvService & PlaceService;
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
+  readonly restore: RestoreService;
   /** This node's copy of the access policy. Undefined without `--auth`. */
   readonly policyCache: PolicyCache | undefined;
   /** Authenticates clients. The servers check permissions, and the services above do not. */
@@ -177,6 +180,8 @@ export class Node {
     const limits = { requestsInFlight: config.requestsMax };
     const router = new Router({ ...shared, random: ports.random, limits });
     this.kv = router;
+    const { policyAdmin } = this;
+    this.restore = new RestoreCoordinator({ ...shared, router, policyAdmin, config });
     this.access = new AccessControl({ ...ports, policy: this.policyCache });
     this.admission = new Admission(serverLimits(config), ports);
     this.requests = new RequestMetrics(observer.metrics);
@@ -416,6 +421,7 @@ export class Node {
       timing: { ...TIMING, quietTicks: this.#config.quietTicks ?? TIMING.quietTicks },
       shardCapacityBytes: this.#config.shardCapacityBytes,
       limits: this.#config.replicaLimits ?? {},
+      awaitsRestore: this.#config.awaitsRestore,
       space: this.#disk.account,
       ...(prophetMachine && { prophetMachine }),
       listener: {

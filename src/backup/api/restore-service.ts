@@ -38,8 +38,11 @@ export interface BeginRestore {
   readonly versionFloor: number;
 }
 
-export type RestoreStatus =
-  /** `empty`: no write was ever applied. `in-use`: one was, and no restore came before it. */
+export type RestoreStatus = {
+  /** Set if the serving node runs with `--await-restore`. */
+  readonly awaited?: true;
+} /** `empty`: no write was ever applied. `in-use`: one was, and no restore came before it. */ & (
   | { readonly state: 'empty' | 'in-use' }
   /** `finishing`: all data is loaded, but only some shards are open. */
-  | { readonly state: 'restoring' | 'finishing' | 'restored'; readonly backupId: string };
+  | { readonly state: 'restoring' | 'finishing' | 'restored'; readonly backupId: string }
+);

@@ -13,7 +13,9 @@ export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   /** Path and query, encoded. */
   readonly path: string;
-  readonly body?: string;
+  readonly body?: string | Uint8Array;
+  /** Aborts the call, which then fails with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
   /** The request may be retried even if an earlier attempt may have taken effect. */
   readonly isIdempotent?: boolean;
 }
@@ -49,7 +51,7 @@ export async function attempt(
       headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
       ...(request.body !== undefined && { body: request.body }),
       ...security,
-      signal: controller.signal,
+      signal: AbortSignal.any([controller.signal, ...(request.signal ? [request.signal] : [])]),
       onProgress: () => {
         clearTimeout(timer);
         timer = setTimeout(
@@ -59,6 +61,7 @@ export async function attempt(
       },
     });
   } catch (error) {
+    request.signal?.throwIfAborted();
     return translateFailure(error, { endpoint, isRead, timeoutMs });
   } finally {
     clearTimeout(timer);

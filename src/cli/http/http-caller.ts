@@ -24,6 +24,10 @@ export class HttpCaller {
     this.#timeoutMs = options.timeoutMs;
   }
 
+  get lastResponder(): string | undefined {
+    return this.#lastResponder;
+  }
+
   /** Throws a MatrixError: the node's own error, UNAVAILABLE, TIMEOUT or OUTCOME_UNKNOWN. */
   async call(request: ApiRequest): Promise<HttpResponse> {
     const deadline = performance.now() + this.#timeoutMs;

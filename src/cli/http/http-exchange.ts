@@ -29,7 +29,7 @@ export interface HttpResponse {
 export interface HttpRequest extends Security {
   readonly method: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
+  readonly body?: string | Uint8Array;
   /** An aborted exchange fails with the signal's reason. */
   readonly signal: AbortSignal;
   /** Called whenever a part of the body has arrived. */
@@ -49,7 +49,8 @@ export async function exchange(address: string, request: HttpRequest): Promise<H
   if ((ca ?? keyPair ?? token) !== undefined) return await exchangeDirectly(url, request);
   let response: Response;
   try {
-    response = await fetch(url, request);
+    // The type of `fetch` excludes views of a SharedArrayBuffer, which no caller passes.
+    response = await fetch(url, request as RequestInit);
   } catch (error) {
     if (request.signal.aborted) throw request.signal.reason;
     const cause = innermost(error);

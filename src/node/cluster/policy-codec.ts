@@ -43,6 +43,8 @@ function toChange(change: PolicyChange): wire.ChangePolicyRequestInit['change'] 
       return { case: 'createToken', value: change.token };
     case 'delete-token':
       return { case: 'deleteToken', value: { name: change.id } };
+    case 'merge':
+      return { case: 'merge', value: { ...change, users: change.users.map(toUser) } };
     default:
       return unreachable(change);
   }
@@ -66,6 +68,10 @@ function fromChange(change: wire.ChangePolicyRequest['change']): PolicyChange {
       return { type: 'create-token', token: change.value };
     case 'deleteToken':
       return { type: 'delete-token', id: change.value.name };
+    case 'merge': {
+      const { roles, users, tokens } = fromPolicy(change.value, 0);
+      return { type: 'merge', roles, users, tokens };
+    }
     case undefined:
       throw new MatrixError('INVALID_ARGUMENT', 'Unknown policy change');
   }

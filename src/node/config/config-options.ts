@@ -101,6 +101,11 @@ export const OPTIONS = {
     isSwitch: true,
     help: 'join an existing cluster; never bootstrap a new one, even with an empty data directory',
   },
+  'await-restore': {
+    default: 'false',
+    isSwitch: true,
+    help: 'in a new cluster, reject reads and writes until `mkv restore` has finished; set it on all nodes; no effect afterwards',
+  },
   'max-replicas': { value: 'N', default: '3', help: 'replication factor: replicas per shard' },
   'bootstrap-expect': {
     value: 'N',

@@ -37,6 +37,8 @@ export interface Config extends SecurityConfig {
   /** Sorted by name, so that every node derives the same replica ids. */
   readonly prophetMembers: readonly ProphetMember[];
   readonly isJoining: boolean;
+  /** Clients are rejected until a restore has filled the cluster. */
+  readonly awaitsRestore?: boolean;
   readonly maxReplicas: number;
   /** The number of stores that must register before the first shard is created. */
   readonly bootstrapExpect: number;
@@ -103,6 +105,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     ...readSecurity(source, { clusterId, ...addresses }),
     prophetMembers,
     isJoining,
+    ...(source.isSet('await-restore') && { awaitsRestore: true }),
     maxReplicas,
     bootstrapExpect:
       source.text('bootstrap-expect') === undefined

@@ -27,6 +27,7 @@ import type { AuthReports } from '../auth/auth-reports.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import { handleProphetCall, type ProphetService } from '../cluster/prophet-calls.ts';
 import { handleReplicaHash } from '../maintenance/hash-calls.ts';
+import { handleRestoreCall } from '../restore/restore-call.ts';
 import {
   handleEventsCall,
   handleStatsCall,
@@ -143,7 +144,8 @@ async function execute(
       return { result: { case: 'scan', value: await (budget?.run(read, call) ?? read()) } };
     }
     case 'count': {
-      const value = await store.count({ ...address, range: operation.value }, deadline);
+      const { backupId } = request;
+      const value = await store.count({ ...address, range: operation.value, backupId }, deadline);
       return { result: { case: 'count', value } };
     }
     case 'put': {
@@ -168,6 +170,10 @@ async function execute(
       const command = { type: 'batch', generation, session, writes } as const;
       const value = await store.writeBatch({ shardId, command }, deadline);
       return { result: { case: 'batch', value } };
+    }
+    case 'restore': {
+      const value = await handleRestoreCall(operation.value, { store, address, deadline });
+      return { result: { case: 'restore', value } };
     }
     case 'split': {
       const key = checkedKey(operation.value.key);

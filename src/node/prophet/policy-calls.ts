@@ -2,7 +2,7 @@
 
 import { checkChange } from '../../auth/policy-limits.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import { AUTH_VERSION } from '../../kernel/cluster-version.ts';
+import { AUTH_VERSION, RESTORE_VERSION } from '../../kernel/cluster-version.ts';
 import { type MemberAddress, resolveMembers } from '../../kernel/membership.ts';
 import type { Leadership } from './leadership.ts';
 import type { LocalMember } from './members/local-member.ts';
@@ -40,7 +40,7 @@ export class PolicyCalls {
 
   async prepare(deadline: number): Promise<protocol.PreparePolicyChangeResponse> {
     const { clock, machine } = this.#options;
-    await this.#requireVersion(deadline);
+    await this.#requireVersion(AUTH_VERSION, deadline);
     return { revision: machine.state.policy.revision, wallMs: Math.floor(clock.wallNow()) };
   }
 
@@ -50,19 +50,20 @@ export class PolicyCalls {
   ): Promise<protocol.ChangePolicyResponse> {
     // Keeps an oversized change out of the log.
     checkChange(request.change);
-    await this.#requireVersion(deadline);
+    const version = request.change.type === 'merge' ? RESTORE_VERSION : AUTH_VERSION;
+    await this.#requireVersion(version, deadline);
     const revision = await this.#options.propose({ type: 'change-policy', ...request }, deadline);
     return { revision, nodes: this.#nodes() };
   }
 
   /** Raises the version if every node supports it, and otherwise names those that do not. */
-  async #requireVersion(deadline: number): Promise<void> {
+  async #requireVersion(version: number, deadline: number): Promise<void> {
     const { machine, local, leadUpToDate } = this.#options;
     const { members } = await leadUpToDate(deadline);
-    if (machine.state.clusterVersion >= AUTH_VERSION) return;
-    if (local.versions().supportedVersion < AUTH_VERSION) {
+    if (machine.state.clusterVersion >= version) return;
+    if (local.versions().supportedVersion < version) {
       const reason = `${local.name} runs an older release`;
-      throw rejected(`Cluster version ${AUTH_VERSION} is not available yet: ${reason}`);
+      throw rejected(`Cluster version ${version} is not available yet: ${reason}`);
     }
     await members.upgrade.raise(deadline);
   }

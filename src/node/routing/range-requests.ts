@@ -22,6 +22,8 @@ export interface RangeContext<Result> {
   readonly clock: Clock;
   readonly limits: RoutingLimits;
   readonly budget?: ReadBudget | undefined;
+  /** Set for a count by the restore of this backup. */
+  readonly backupId?: string;
   /** Finds the shard that holds the key. */
   readonly find: (key: Uint8Array) => Promise<ShardMeta>;
   /** Sends the call to the leader of its shard. */
@@ -79,7 +81,7 @@ export async function countRange(
   for (let part = 1; rest !== undefined; part += 1) {
     const found: Part<DirectedRange, CountResult> | MatrixError = await readFirstPart(rest, {
       find: context.find,
-      send: (key, clipped) => context.send(countCall(key, clipped)),
+      send: (key, clipped) => context.send(countCall(key, clipped, context.backupId)),
     });
     if (found instanceof MatrixError) {
       // Return the count so far as a valid partial result. The next call hits the error.

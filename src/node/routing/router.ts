@@ -113,7 +113,7 @@ export class Router implements KvService, PlaceService {
   }
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
-    const read = () => this.#admit(() => scanRange(request, this.#rangeContext(context)));
+    const read = () => this.#admit(() => scanRange(request, this.rangeContext(context)));
     return context.budget?.run(read, context) ?? read();
   }
 
@@ -130,14 +130,15 @@ export class Router implements KvService, PlaceService {
   }
 
   count(range: KeyRange, context: CallContext): Promise<CountResult> {
-    return this.#admit(() => countRange(range, this.#rangeContext(context)));
+    return this.#admit(() => countRange(range, this.rangeContext(context)));
   }
 
   split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
     return this.#admit(() => this.#attempts(splitCall(key), context).run());
   }
 
-  #rangeContext<Result>(context: CallContext): RangeContext<Result> {
+  /** For operations that span shards. It bypasses the limit on requests in flight. */
+  rangeContext<Result>(context: CallContext): RangeContext<Result> {
     const { clock, limits, finder } = this.#context;
     return {
       clock,

@@ -119,14 +119,19 @@ export function scanCall(
 }
 
 /** `key` selects the shard, and the range must be within that shard. */
-export function countCall(key: Uint8Array, range: KeyRange): ShardCall<CountResult> {
+export function countCall(
+  key: Uint8Array,
+  range: KeyRange,
+  backupId?: string,
+): ShardCall<CountResult> {
   return {
     key,
     isWrite: false,
-    runLocally: (store, address, deadline) => store.count({ ...address, range }, deadline),
+    runLocally: (store, address, deadline) =>
+      store.count({ ...address, range, backupId }, deadline),
     toRequest: (address) => ({
       case: 'shard',
-      value: { ...address, operation: { case: 'count', value: range } },
+      value: { ...address, backupId, operation: { case: 'count', value: range } },
     }),
     read: (result) => (result.case === 'count' ? fromCountResponse(result.value) : undefined),
   };

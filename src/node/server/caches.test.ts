@@ -20,6 +20,15 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'POST /v1/auth/roles/{name}/revoke': { body: '{"permissions":[{"type":"monitor"}]}' },
   'POST /v1/auth/users/{name}/grant': { body: '{"roles":["7"]}' },
   'POST /v1/auth/users/{name}/revoke': { body: '{"roles":["7"]}' },
+  'GET /v1/restore/count': { query: '?backupId=7' },
+  'POST /v1/restore/begin': { query: '?backupId=7', body: '{"versionFloor":7}' },
+  'POST /v1/restore/split': { query: '?backupId=7', body: '{"keys":[]}' },
+  'POST /v1/restore/load': { query: '?backupId=7' },
+  'POST /v1/restore/policy': {
+    query: '?backupId=7',
+    body: '{"revision":0,"roles":[],"users":[],"tokens":[]}',
+  },
+  'POST /v1/restore/finish': { query: '?backupId=7' },
   'POST /v1/auth/tokens': { body: '{"user":"7"}' },
 };
 

@@ -15,6 +15,9 @@ const SCAN_LIMIT_MAX = 1000;
 /** The highest configurable value limit, because a value is replicated as one Raft entry. */
 const VALUE_BYTES_CEILING = 8 * MIB;
 
+/** The largest entry that any cluster's backup can hold: a key, a value and their lengths. */
+export const ENTRY_BYTES_CEILING = KEY_BYTES_MAX + VALUE_BYTES_CEILING + 8;
+
 /** One byte of text takes at most six in JSON: a control character is written as \u00XX. */
 export const JSON_BYTES_PER_BYTE = 6;
 const JSON_FRAME_BYTES = 1024;

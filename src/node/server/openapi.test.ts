@@ -137,6 +137,17 @@ function aboutA(method: string, path: string, body?: string): Call {
   };
 }
 
+function restoreStep(step: string, body?: string): Call {
+  const path = `/v1/restore/${step}`;
+  return {
+    method: 'POST',
+    path,
+    url: `${path}?backupId=a`,
+    init: { body: body ?? null },
+    status: 204,
+  };
+}
+
 const CALLS: readonly Call[] = [
   { ...PUT, init: { body: 'one' }, status: 201 },
   { ...PUT, init: { body: 'two' }, status: 200 },
@@ -206,6 +217,14 @@ const CALLS: readonly Call[] = [
   aboutA('POST', `${USER}/revoke`, '{"roles":["a"]}'),
   aboutA('DELETE', ROLE),
   aboutA('DELETE', USER),
+  { method: 'GET', path: '/v1/restore', status: 200 },
+  { method: 'GET', path: '/v1/restore/count', url: '/v1/restore/count?backupId=a', status: 200 },
+  { method: 'GET', path: '/v1/restore/count', status: 400 },
+  restoreStep('begin', '{"versionFloor":1}'),
+  restoreStep('split', '{"keys":[{"key":"m"}]}'),
+  restoreStep('load'),
+  restoreStep('policy', '{"revision":0,"roles":[],"users":[],"tokens":[]}'),
+  restoreStep('finish'),
   { method: 'GET', path: '/v1/health', status: 200 },
   { method: 'GET', path: '/livez', status: 200 },
   { method: 'GET', path: '/readyz', url: '/readyz?verbose', status: 200 },

@@ -16,6 +16,8 @@ import type {
 } from '../../kernel/kv-types.ts';
 import type { ConfChange } from '../shard/conf-change.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
+import type { RestoreChange } from '../shard/kv/restore-commands.ts';
+import type { ShardPhase } from '../shard/kv/restore-state.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** A local replica's routing information for its shard. */
@@ -104,6 +106,30 @@ export interface ShardCount {
   readonly shardId: ShardId;
   readonly generation: number;
   readonly range: KeyRange;
+  /** Set by the restore of this backup, which counts keys that clients cannot read yet. */
+  readonly backupId?: string | undefined;
+}
+
+export type RestoreCall =
+  | Exclude<RestoreChange, { readonly action: 'finish' }>
+  /** If `end` is set, only a shard that ends there finishes. */
+  | { readonly action: 'finish'; readonly backupId: string; readonly end?: Uint8Array | undefined }
+  | { readonly action: 'split'; readonly backupId: string; readonly keys: readonly Uint8Array[] }
+  | { readonly action: 'inspect' };
+
+export interface ShardRestore {
+  readonly shardId: ShardId;
+  readonly generation: number;
+  /** Any key in the shard. */
+  readonly key: Uint8Array;
+  readonly call: RestoreCall;
+}
+
+export interface RestoreOutcome {
+  /** The shard's phase after the call. */
+  readonly state: ShardPhase;
+  /** The call covered the keys below this one. Except after a split, it is the shard's end. */
+  readonly end: Uint8Array;
 }
 
 export interface ShardSplit {
@@ -140,6 +166,8 @@ export interface LocalStore {
   count(request: ShardCount, deadline: number): Promise<CountResult>;
   /** Splits the shard at the key, unless it starts there. Resolves once the split is applied. */
   split(request: ShardSplit, deadline: number): Promise<SplitOutcome>;
+  /** Runs a step of a restore if the shard's phase accepts it. Ignores keys beyond the shard. */
+  restore(request: ShardRestore, deadline: number): Promise<RestoreOutcome>;
 
   /** The initialised user shards with a local replica, in key order. */
   shards(): readonly LocalShard[];

@@ -68,6 +68,8 @@ export interface StoreOptions {
   readonly limits?: Partial<StoreLimits>;
   /** If omitted, disk space is treated as unlimited. */
   readonly space?: SpaceAccount;
+  /** Rejects clients of shards that were never written. */
+  readonly awaitsRestore?: boolean | undefined;
   readonly prophetMachine?: StateMachine;
   readonly listener: StoreListener;
   /** Passes an envelope to the transport, which resolves the store's address. */
@@ -148,7 +150,8 @@ export class Store implements LocalStore {
     this.#appends = new AppendAdmission({ ...context, space });
     this.#splitter = splitter;
     this.#admission = admission;
-    this.#requests = new Requests({ ...context, limits, admission, splitter, loop });
+    const awaitsRestore = options.awaitsRestore === true;
+    this.#requests = new Requests({ ...context, awaitsRestore, limits, admission, splitter, loop });
 
     // Snapshots, consistency checks and space management.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
@@ -217,6 +220,7 @@ export class Store implements LocalStore {
   readonly scan: LocalStore['scan'] = (...args) => this.#requests.scan(...args);
   readonly count: LocalStore['count'] = (...args) => this.#requests.count(...args);
   readonly split: LocalStore['split'] = (...args) => this.#requests.split(...args);
+  readonly restore: LocalStore['restore'] = (...args) => this.#requests.restore(...args);
   readonly write: LocalStore['write'] = (...args) => this.#requests.write(...args);
   readonly writeBatch: LocalStore['writeBatch'] = (...args) => this.#requests.writeBatch(...args);
 

@@ -57,6 +57,7 @@ const CHANGE_TYPES: readonly PolicyChange['type'][] = [
   'delete-user',
   'create-token',
   'delete-token',
+  'merge',
 ];
 
 export function writeChangeRequest(writer: ByteWriter, request: ChangePolicyRequest): ByteWriter {
@@ -76,6 +77,10 @@ export function writeChangeRequest(writer: ByteWriter, request: ChangePolicyRequ
       return writeToken(writer, change.token);
     case 'delete-token':
       return writer.text(change.id);
+    case 'merge':
+      change.roles.reduce(writeRole, writer.u32(change.roles.length));
+      change.users.reduce(writeUser, writer.u32(change.users.length));
+      return change.tokens.reduce(writeToken, writer.u32(change.tokens.length));
     default:
       return unreachable(change);
   }
@@ -106,6 +111,11 @@ function readChange(reader: ByteReader): PolicyChange {
       return { type, token: readToken(reader) };
     case 'delete-token':
       return { type, id: reader.text() };
+    case 'merge': {
+      const roles = readList(reader, readRole);
+      const users = readList(reader, readUser);
+      return { type, roles, users, tokens: readList(reader, readToken) };
+    }
     default:
       return unreachable(type);
   }

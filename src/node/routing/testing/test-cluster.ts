@@ -257,6 +257,10 @@ export class TestStore implements LocalStore {
     return this.#befall(deadline, () => this.#apply(group, command));
   }
 
+  restore(): Promise<never> {
+    return Promise.reject(new MatrixError('UNSUPPORTED', 'This store predates restores'));
+  }
+
   split(): Promise<never> {
     return Promise.reject(new MatrixError('UNSUPPORTED', 'This store predates manual splits'));
   }

@@ -7,6 +7,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
+import { EMPTY_RESTORE } from '../testing/empty-restore.ts';
 import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
 import { openAccess } from '../testing/open-access.ts';
@@ -298,6 +299,7 @@ test('an occupied port is one clear sentence', async () => {
   const second = startHttpServer({
     host: '127.0.0.1',
     port: server.port,
+    restore: EMPTY_RESTORE,
     access: openAccess(),
     kv,
     admin,

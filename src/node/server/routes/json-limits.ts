@@ -10,6 +10,7 @@ export interface JsonLimits {
    * item past this limit, so the caller must reject such a list.
    */
   readonly listItemsMax?: number;
+  readonly elementsMax?: number;
 }
 
 /** List items and object fields at any depth. The largest valid batch has about 6,000. */
@@ -27,7 +28,7 @@ const FIELD_DEPTH = 2;
 
 /** Returns the text to parse. Throws INVALID_ARGUMENT at the first element past the limit. */
 export function limitJson(text: string, limits: JsonLimits): string {
-  const { listItemsMax = Number.POSITIVE_INFINITY } = limits;
+  const { listItemsMax = Number.POSITIVE_INFINITY, elementsMax = ELEMENTS_MAX } = limits;
   let elements = 0;
   let depth = 0;
   let isListField = false;
@@ -56,8 +57,8 @@ export function limitJson(text: string, limits: JsonLimits): string {
         if (items > listItemsMax) return `${text.slice(0, at)}]}`;
         break;
     }
-    if (elements > ELEMENTS_MAX) {
-      throw new MatrixError('INVALID_ARGUMENT', `Body has more than ${ELEMENTS_MAX} JSON elements`);
+    if (elements > elementsMax) {
+      throw new MatrixError('INVALID_ARGUMENT', `Body has more than ${elementsMax} JSON elements`);
     }
   }
   return text;

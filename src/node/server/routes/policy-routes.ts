@@ -186,6 +186,8 @@ function auditDetails(change: PolicyChange): JsonObject {
       return { targetToken: tokenId(change.token) };
     case 'delete-token':
       return { targetToken: change.id };
+    case 'merge':
+      return {};
   }
 }
 

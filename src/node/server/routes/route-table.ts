@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import type { PolicyService } from '../../../auth/policy-service.ts';
+import type { RestoreService } from '../../../backup/api/restore-service.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { AdminService, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -16,6 +17,7 @@ import { kvRoutes } from './kv-routes.ts';
 import { memberRoutes } from './member-routes.ts';
 import type { GivenNames } from './origin-check.ts';
 import { policyRoutes } from './policy-routes.ts';
+import { restoreRoutes } from './restore-routes.ts';
 import type { Route, RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
@@ -27,6 +29,7 @@ export interface RouteOptions extends GivenNames {
   readonly kv: KvService;
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
+  readonly restore: RestoreService;
   readonly limits: ServerLimits;
   readonly metricsText: () => Promise<MetricsText>;
   /** The built web console. Defaults to `dist/console`. */
@@ -45,6 +48,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...activityRoutes(admin),
     WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
+    ...restoreRoutes(options.restore),
     ...healthRoutes(options),
     ...consoleRoutes(options.consoleDirectory),
   ];

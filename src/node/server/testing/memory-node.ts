@@ -23,6 +23,7 @@ import { addKvService } from '../grpc/grpc-server.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
+import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
 import { openAccess } from './open-access.ts';
@@ -103,6 +104,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     ...{ ...services, host: '127.0.0.1', port: 0, clock: changes.httpClock ?? clock },
     policyAdmin: changes.policy ?? new MemoryPolicy(),
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
+    restore: EMPTY_RESTORE,
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });

@@ -50,6 +50,7 @@ import { startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import type { Route } from '../routes/route.ts';
 import { allRoutes } from '../routes/route-table.ts';
+import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { openAccess } from './open-access.ts';
 
@@ -408,6 +409,7 @@ export async function startTestServer(
     port: 0,
     kv,
     admin,
+    restore: EMPTY_RESTORE,
     access: openAccess(),
     policyAdmin: new MemoryPolicy(clock),
     clock,
@@ -425,6 +427,7 @@ export async function startTestServer(
 export function routesOfServer(): readonly Route[] {
   return allRoutes({
     kv: new MemoryKv(new SystemClock()),
+    restore: EMPTY_RESTORE,
     admin: new MemoryAdmin(),
     policyAdmin: new MemoryPolicy(),
     limits: DEFAULT_SERVER_LIMITS,

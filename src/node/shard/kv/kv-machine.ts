@@ -6,6 +6,7 @@
 // the range check uses only the first key. The other keys are checked after the session, so that
 // the retry of an applied batch still gets its result after a split has separated its keys.
 
+import type { Entry } from '../../../backup/api/entries.ts';
 import { onlyResult } from '../../../kernel/batches.ts';
 import { ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, rangeContains, view } from '../../../kernel/bytes.ts';
@@ -17,15 +18,19 @@ import { dataKey, machineStateKey, sessionRange } from '../../storage/keys.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
 import { stateRangesOf } from '../model/state-ranges.ts';
-import {
-  type BatchCommand,
-  type Command,
-  decodeCommand,
-  type WriteCommand,
-  writesOf,
-} from './commands.ts';
+import { type BatchCommand, decodeCommand, type WriteCommand, writesOf } from './commands.ts';
 import { type FastPut, readFastPut } from './fast-put.ts';
+import { decodeLoad } from './loaded-entries.ts';
 import { decodeValue } from './record.ts';
+import { decodeRestoreCommand, isRestoreCommand } from './restore-commands.ts';
+import {
+  accepts,
+  isRestoring,
+  type RestoreState,
+  readRestoreState,
+  type ShardPhase,
+  writeRestoreState,
+} from './restore-state.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions.ts';
 import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
@@ -47,6 +52,10 @@ interface FoundKey {
 }
 
 const RECORD_VERSION = 1;
+/** Adds the restore state. Other shards keep version 1, because older releases hash the record. */
+const RESTORED_RECORD_VERSION = 2;
+const UNWRITTEN: ShardPhase = { phase: 'unwritten' };
+const WRITTEN: ShardPhase = { phase: 'written' };
 const SESSION_REJECTIONS: Readonly<Record<string, CommandResult>> = {
   stale: { type: 'stale-duplicate' },
   full: { type: 'session-full' },
@@ -63,6 +72,7 @@ export class KvMachine implements StateMachine {
   #sizeBytes = 0;
   #keys = 0;
   #deletedBytes = 0;
+  #restore: RestoreState | undefined;
   #isDirty = false;
 
   /**
@@ -78,6 +88,10 @@ export class KvMachine implements StateMachine {
 
   get counters(): KvCounters {
     return { lastVersion: this.#lastVersion, sizeBytes: this.#sizeBytes, keys: this.#keys };
+  }
+
+  get phase(): ShardPhase {
+    return this.#restore ?? (this.#lastVersion === 0 ? UNWRITTEN : WRITTEN);
   }
 
   /** An upper bound on the key and value bytes that a flush would write. */
@@ -111,12 +125,15 @@ export class KvMachine implements StateMachine {
     this.#lastVersion = state?.lastVersion ?? 0;
     this.#sizeBytes = state?.sizeBytes ?? 0;
     this.#keys = state?.keys ?? 0;
+    this.#restore = state?.restore;
     this.#isDirty = false;
     const sessions = await reader.list(sessionRange(this.#shardId));
     this.#sessions.load(sessions, state?.floor ?? this.#sessions.floor);
   }
 
   apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
+    if (isRestoreCommand(bytes)) return encodeResult({ type: this.#applyRestore(bytes, batch) });
+    if (isRestoring(this.#restore)) return encodeResult({ type: 'restoring' });
     const put = readFastPut(view(bytes));
     return (put && this.#applyPut(put, batch)) ?? this.#applyAny(bytes, batch);
   }
@@ -139,7 +156,7 @@ export class KvMachine implements StateMachine {
   }
 
   #applyAny(bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
-    const command = decodeOrUndefined(bytes);
+    const command = decodeOrUndefined(bytes, decodeCommand);
     if (command === undefined || command.type === 'split') {
       return encodeResult({ type: 'bad-command' });
     }
@@ -149,6 +166,48 @@ export class KvMachine implements StateMachine {
     this.#sessions.record(command.session, result, batch);
     this.#isDirty = true;
     return result;
+  }
+
+  #applyRestore(
+    bytes: Uint8Array,
+    batch: ApplyBatch,
+  ): 'restore-done' | 'epoch-not-match' | 'bad-command' {
+    const command = decodeOrUndefined(bytes, decodeRestoreCommand);
+    if (command === undefined) return 'bad-command';
+    if (command.generation !== this.#meta().epoch.generation) return 'epoch-not-match';
+    if (!accepts(this.phase, command)) return 'restore-done';
+    const { backupId } = command;
+    switch (command.action) {
+      case 'begin':
+        this.#restore = { phase: 'begun', backupId };
+        this.raiseVersion(command.versionFloor);
+        break;
+      case 'load': {
+        const entries = decodeOrUndefined(command.entries, decodeLoad);
+        if (entries === undefined || !this.#load(entries, batch)) return 'bad-command';
+        this.#restore = { phase: 'loading', backupId };
+        break;
+      }
+      case 'finish':
+        this.#restore = { phase: 'finished', backupId };
+        break;
+      case 'abort':
+        this.#restore = undefined;
+        // The shard now counts as written, so that a late `begin` cannot close it again.
+        this.raiseVersion(1);
+    }
+    this.#isDirty = true;
+    return 'restore-done';
+  }
+
+  /** Stores ascending entries under one version. Returns false if one is outside the shard. */
+  #load(entries: readonly Entry[], batch: ApplyBatch): boolean {
+    const isInside = (entry?: Entry): boolean =>
+      entry !== undefined && rangeContains(this.#meta(), entry.key);
+    if (!isInside(entries[0]) || !isInside(entries.at(-1))) return false;
+    this.#lastVersion += 1;
+    for (const { key, value } of entries) this.#put(key, value, this.#metadataOf(key, batch));
+    return true;
   }
 
   flush(batch: ApplyBatch): void {
@@ -168,7 +227,7 @@ export class KvMachine implements StateMachine {
     return stateRangesOf(this.#meta());
   }
 
-  /** Writes the counters and a copy of the sessions for a shard that is split off this one. */
+  /** Writes the counters, the restore state and the sessions for a shard that is split off. */
   splitOff(shardId: ShardId, counters: KvCounters, batch: ApplyBatch): void {
     this.#sessions.copyTo(shardId, batch);
     this.#writeState(shardId, counters, batch);
@@ -181,7 +240,7 @@ export class KvMachine implements StateMachine {
     this.#isDirty = true;
   }
 
-  /** Skips the versions that lost writes may have used, after a recovery (ADR 0017). */
+  /** Skips the versions that lost writes may have used, in a recovery (ADR 0017) or restore. */
   raiseVersion(to: number): void {
     this.#lastVersion = Math.max(this.#lastVersion, to);
     this.#isDirty = true;
@@ -261,7 +320,9 @@ export class KvMachine implements StateMachine {
     const key = machineStateKey(shardId);
     const writer = new ByteWriter().u64(counters.lastVersion).u64(counters.sizeBytes);
     writer.u64(counters.keys).bytes(this.#sessions.floor);
-    batch.put(key, checksummedRecord(RECORD_VERSION, key, writer.finish()));
+    if (this.#restore !== undefined) writeRestoreState(writer, this.#restore);
+    const version = this.#restore === undefined ? RECORD_VERSION : RESTORED_RECORD_VERSION;
+    batch.put(key, checksummedRecord(version, key, writer.finish()));
   }
 }
 
@@ -295,9 +356,12 @@ function readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undef
   return { version, valueBytes: value.length };
 }
 
-function decodeOrUndefined(bytes: Uint8Array): Command | undefined {
+function decodeOrUndefined<Value>(
+  bytes: Uint8Array,
+  decode: (bytes: Uint8Array) => Value,
+): Value | undefined {
   try {
-    return decodeCommand(bytes);
+    return decode(bytes);
   } catch (error) {
     if (error instanceof DecodeError) return undefined;
     throw error;
@@ -307,11 +371,12 @@ function decodeOrUndefined(bytes: Uint8Array): Command | undefined {
 function decodeMachineState(
   key: Uint8Array,
   record: Uint8Array,
-): KvCounters & { readonly floor: Uint8Array } {
-  return readRecord(key, record, (reader) => ({
+): KvCounters & { readonly floor: Uint8Array; readonly restore: RestoreState | undefined } {
+  return readRecord(key, record, (reader, version) => ({
     lastVersion: reader.u64(),
     sizeBytes: reader.u64(),
     keys: reader.u64(),
     floor: reader.bytes(),
+    restore: version === RESTORED_RECORD_VERSION ? readRestoreState(reader) : undefined,
   }));
 }

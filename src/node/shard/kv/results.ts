@@ -20,7 +20,11 @@ export type CommandResult =
   | { readonly type: 'split-done' }
   | ({ readonly type: 'batch-written' } & BatchResult)
   /** The keys of the batch span shards. This is permanent, because shards never merge. */
-  | { readonly type: 'keys-apart' };
+  | { readonly type: 'keys-apart' }
+  /** A client's write reached a shard that is being restored. */
+  | { readonly type: 'restoring' }
+  /** The shard executed a restore command, or ignored it because of its phase. */
+  | { readonly type: 'restore-done' };
 
 const KINDS = [
   'written',
@@ -32,6 +36,8 @@ const KINDS = [
   'split-done',
   'batch-written',
   'keys-apart',
+  'restoring',
+  'restore-done',
 ] as const;
 
 /** The size of `written`, by far the most common result: a kind, two flags and a version. */

@@ -45,8 +45,10 @@ import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { EngineSnapshot, WriteOperation } from '../../storage/engine.ts';
 import { dataKey, dataRange } from '../../storage/keys.ts';
 import type {
+  RestoreOutcome,
   ShardCount,
   ShardGet,
+  ShardRestore,
   ShardScan,
   ShardSplit,
   ShardWrite,
@@ -57,6 +59,7 @@ import type { StoreContext } from '../store-context.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
 import { countKeys } from './key-count.ts';
+import { closedError, RestoreRequests } from './restore-requests.ts';
 import type { WriteAdmission } from './write-admission.ts';
 
 export interface RequestsOptions
@@ -68,6 +71,7 @@ export interface RequestsOptions
   readonly limits: Pick<LogLimits, 'messageBytesMax'>;
   readonly admission: WriteAdmission;
   readonly splitter: Pick<Splitter, 'splitAt'>;
+  readonly awaitsRestore: boolean;
 }
 
 interface Address {
@@ -77,6 +81,8 @@ interface Address {
   readonly range: KeyRange;
   /** True for a reverse scan. */
   readonly isReverse?: boolean;
+  /** Set if the restore of this backup reads, and not a client. */
+  readonly backupId?: string | undefined;
 }
 
 /** A command is large if at most this many fit in a message: 1 KiB or more. */
@@ -85,11 +91,13 @@ const LARGE_PER_MESSAGE = 1024;
 export class Requests {
   readonly #options: RequestsOptions;
   readonly #pages: ItemPages;
+  readonly #restores: RestoreRequests;
   readonly #proposals: Readonly<Record<'applied' | 'refused' | 'unknown', Series>>;
 
   constructor(options: RequestsOptions) {
     this.#options = options;
     this.#pages = new ItemPages(options.engine);
+    this.#restores = new RestoreRequests(options);
     const series = (result: string): Series =>
       options.observer.metrics.series('matrixkv_shard_proposals_total', { result });
     this.#proposals = {
@@ -137,6 +145,17 @@ export class Requests {
     throw new MatrixError('EPOCH_NOT_MATCH', `Shard ${shardId} changed before it could be split`);
   }
 
+  restore(request: ShardRestore, deadline: number): Promise<RestoreOutcome> {
+    const address = { ...request, range: pointRange(request.key) };
+    return this.#restores.execute(
+      { ...request, deadline },
+      {
+        leader: () => this.#leaderAt(address),
+        upToDate: () => this.#whenReadable(address, { deadline, ignoresRestore: true }, () => {}),
+      },
+    );
+  }
+
   /** `read` returns undefined for a result that is a rejection. */
   #execute<Result>(
     { shardId, command }: ShardWrite<WriteCommand | BatchCommand>,
@@ -148,6 +167,12 @@ export class Requests {
     const address = { shardId, generation: command.generation, range: pointRange(key) };
     return new Promise<Result>((resolve, reject) => {
       const replica = this.#leaderAt(address);
+      if (this.#restores.isClosed(replica)) {
+        // Only a read proves it, because a new leader may not have applied the end of the restore.
+        const retry = () => this.#execute({ shardId, command }, deadline, read);
+        resolve(this.#whenReadable(address, { deadline }, () => {}).then(retry));
+        return;
+      }
       this.#options.admission.check(replica, command);
       this.#propose(replica, command, {
         deadline,
@@ -275,7 +300,11 @@ export class Requests {
   /** Calls `read` in the turn in which the read index is confirmed and applied. */
   #whenReadable<Result>(
     address: Address,
-    options: { readonly deadline: number; readonly wantsEngine?: boolean },
+    options: {
+      readonly deadline: number;
+      readonly wantsEngine?: boolean;
+      readonly ignoresRestore?: boolean;
+    },
     read: (replica: Replica) => Result | Promise<Result>,
   ): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
@@ -283,6 +312,7 @@ export class Requests {
       const go = (): void =>
         settleInTurn({ resolve, reject }, () => {
           this.#checkAddress(address);
+          if (options.ignoresRestore !== true) this.#restores.checkOpen(replica, address.backupId);
           return read(replica);
         });
       replica.read({ ...options, resolve: go, reject });
@@ -332,6 +362,8 @@ export class Requests {
         const text = 'The session has expired on this shard';
         return new MatrixError('SESSION_EXPIRED', text, { hint: { sessionFloor: result.floor } });
       }
+      case 'restoring':
+        return closedError('loading');
       case 'session-full':
         return new MatrixError('OVERLOADED', 'The session has too many unacknowledged writes');
       case 'stale-duplicate': {

@@ -70,12 +70,17 @@ export class WriteAdmission {
       if (this.#isOutOfSpace) throw this.#exhausted(replica);
       return;
     }
+    this.checkNewData(replica, bytesOf(writes) + writes.length * WRITE_OVERHEAD_BYTES);
+  }
+
+  /** Like `check`, for this many bytes of new data. */
+  checkNewData(replica: Replica, bytes: number): void {
     this.#checkDisks(replica);
     const tooLarge = this.#options.splitter.rejection(replica);
     if (tooLarge !== undefined) throw this.#counted(tooLarge, 'shard-too-large');
     const { space } = this.#options;
     if (space.check('write') !== 'free') throw this.#reserved(replica);
-    space.charge(bytesOf(writes) + writes.length * WRITE_OVERHEAD_BYTES);
+    space.charge(bytes);
   }
 
   #checkDisks(replica: Replica): void {

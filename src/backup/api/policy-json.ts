@@ -1,0 +1,67 @@
+// The JSON form in which a backup carries the access policy. Unlike the lists of the HTTP API, it
+// has the hashes of the tokens. Prefixes are always in base64.
+
+import type { Permission, Policy, TokenRecord } from '../../auth/policy.ts';
+import { view } from '../../kernel/bytes.ts';
+import {
+  type JsonObject,
+  numberIn,
+  objectsIn,
+  stringIn,
+  stringsIn,
+} from '../../kernel/json-reader.ts';
+
+export function policyToJson({ revision, roles, users, tokens }: Policy): JsonObject {
+  return {
+    revision,
+    roles: roles.map(({ name, permissions }) => {
+      return { name, permissions: permissions.map(permissionToJson) };
+    }),
+    users,
+    tokens,
+  };
+}
+
+/** Checks only the form. Throws an Error that names the invalid field. */
+export function readPolicyJson(json: JsonObject): Policy {
+  return {
+    revision: numberIn(json, 'revision'),
+    roles: objectsIn(json, 'roles').map((role) => ({
+      name: stringIn(role, 'name'),
+      permissions: objectsIn(role, 'permissions').map(readPermission),
+    })),
+    users: objectsIn(json, 'users').map((user) => ({
+      name: stringIn(user, 'name'),
+      roles: stringsIn(user, 'roles'),
+    })),
+    tokens: objectsIn(json, 'tokens').map(readToken),
+  };
+}
+
+function permissionToJson(permission: Permission): JsonObject {
+  const { type } = permission;
+  return 'prefix' in permission
+    ? { type, prefix: view(permission.prefix).toString('base64') }
+    : { type };
+}
+
+function readPermission(json: JsonObject): Permission {
+  const type = stringIn(json, 'type');
+  if (type === 'monitor' || type === 'admin') return { type };
+  if (type !== 'read' && type !== 'write') throw new Error('"type" is not a known permission');
+  const text = stringIn(json, 'prefix');
+  const prefix = Buffer.from(text, 'base64');
+  // Node skips invalid characters, and a shorter prefix would grant more keys.
+  if (prefix.toString('base64') !== text) throw new Error('"prefix" is not base64');
+  return { type, prefix: Uint8Array.from(prefix) };
+}
+
+function readToken(json: JsonObject): TokenRecord {
+  return {
+    hash: stringIn(json, 'hash'),
+    user: stringIn(json, 'user'),
+    description: stringIn(json, 'description'),
+    createdAt: numberIn(json, 'createdAt'),
+    expiresAt: numberIn(json, 'expiresAt'),
+  };
+}

@@ -1,0 +1,87 @@
+// `RestoreService` over the HTTP API. Every call is idempotent, so it moves on to the next node
+// after any failure that a retry can cure.
+
+import type { CallOptions } from '../../backup/api/call-options.ts';
+import { policyToJson } from '../../backup/api/policy-json.ts';
+import type { RestoreService, RestoreStatus } from '../../backup/api/restore-service.ts';
+import { toHex, view } from '../../kernel/bytes.ts';
+import type { Clock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { type JsonObject, numberIn, parseObject, stringIn } from '../../kernel/json-reader.ts';
+import type { CountResult } from '../../kernel/kv-types.ts';
+import type { Target } from '../http/endpoints.ts';
+import type { ApiRequest } from '../http/http-attempt.ts';
+import { HttpCaller } from '../http/http-caller.ts';
+
+/** The deadlines of the calls refer to `clock`. */
+export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): RestoreService {
+  let endpoints = target.endpoints;
+  const call = async (request: ApiRequest, { deadline, signal }: CallOptions): Promise<string> => {
+    const caller = new HttpCaller({
+      ...target,
+      endpoints,
+      timeoutMs: Math.ceil(deadline - clock.now()),
+    });
+    const { body } = await caller.call({ ...request, signal });
+    // The next call starts where this one succeeded, so that a hanging node delays only one.
+    endpoints = [...new Set([caller.lastResponder ?? [], endpoints].flat())];
+    return view(body).toString('utf8');
+  };
+  const post = async (path: string, body: string | Uint8Array, options: CallOptions) => {
+    await call({ method: 'POST', path, body, isIdempotent: true }, options);
+  };
+  return {
+    status: async (options) =>
+      decode(await call({ method: 'GET', path: '/v1/restore' }, options), readStatus),
+    begin: ({ backupId, versionFloor }, options) =>
+      post(pathOf('begin', backupId), JSON.stringify({ versionFloor }), options),
+    split: (backupId, keys, options) => {
+      const items = keys.map((key) => ({ key: view(key).toString('base64'), encoding: 'base64' }));
+      return post(pathOf('split', backupId), JSON.stringify({ keys: items }), options);
+    },
+    load: (backupId, entries, options) => post(pathOf('load', backupId), entries, options),
+    count: async (backupId, { start, end }, options) => {
+      const path = `${pathOf('count', backupId)}&start=${escaped(start)}&end=${escaped(end)}`;
+      return decode(await call({ method: 'GET', path }, options), readCount);
+    },
+    loadPolicy: (backupId, policy, options) =>
+      post(pathOf('policy', backupId), JSON.stringify(policyToJson(policy)), options),
+    finish: (backupId, options) => post(pathOf('finish', backupId), '', options),
+  };
+}
+
+function pathOf(step: string, backupId: string): string {
+  return `/v1/restore/${step}?backupId=${encodeURIComponent(backupId)}`;
+}
+
+function escaped(bytes: Uint8Array): string {
+  return toHex(bytes).replace(/../g, '%$&');
+}
+
+function readStatus(json: JsonObject): RestoreStatus {
+  const state = stringIn(json, 'state');
+  const awaited = json['awaited'] === true && { awaited: true as const };
+  if (state === 'empty' || state === 'in-use') return { state, ...awaited };
+  if (state === 'restoring' || state === 'finishing' || state === 'restored') {
+    return { state, backupId: stringIn(json, 'backupId'), ...awaited };
+  }
+  throw new Error(`"state" is ${JSON.stringify(state)}`);
+}
+
+function readCount(json: JsonObject): CountResult {
+  const count = numberIn(json, 'count');
+  return 'next' in json
+    ? { count, next: Buffer.from(stringIn(json, 'next'), 'base64') }
+    : { count };
+}
+
+function decode<Value>(text: string, read: (json: JsonObject) => Value): Value {
+  try {
+    return read(parseObject(text));
+  } catch (error) {
+    const reason = MatrixError.from(error).text;
+    throw new MatrixError('INTERNAL', `The node's response is invalid: ${reason}`, {
+      cause: error,
+    });
+  }
+}

@@ -1,0 +1,144 @@
+// `/v1/restore`: the calls through which `mkv restore` fills a new cluster. All are idempotent.
+
+import type { Policy } from '../../../auth/policy.ts';
+import { POLICY_LIMITS } from '../../../auth/policy-limits.ts';
+import { readPolicyJson } from '../../../backup/api/policy-json.ts';
+import { type RestoreService, SPLIT_KEYS_MAX } from '../../../backup/api/restore-service.ts';
+import { EMPTY } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import { numberIn } from '../../../kernel/json-reader.ts';
+import { checkBound, ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { bytesFromJson, bytesToJson } from './byte-text.ts';
+import { allowFields, objectsField, parseJsonObject } from './json-body.ts';
+import { emptyResponse, jsonResponse, type Route, type RouteRequest } from './route.ts';
+
+/** The JSON of a permission takes at most four times the bytes that it counts in the policy. */
+const POLICY_BODY_BYTES_MAX = 4 * POLICY_LIMITS.bytesMax;
+/** A permission counts at least 16 bytes, and has three elements. */
+const POLICY_ELEMENTS_MAX = POLICY_LIMITS.bytesMax / 4;
+
+interface Step extends Pick<Route, 'path' | 'summary' | 'bodyBytesMax'> {
+  run(backupId: string, request: RouteRequest): Promise<void>;
+}
+
+export function restoreRoutes(service: RestoreService): Route[] {
+  const read = { method: 'GET', kind: 'read', bodyBytesMax: 0 } as const;
+  return [
+    {
+      ...read,
+      path: '/v1/restore',
+      permission: 'monitor',
+      summary: 'Whether the cluster is empty, in use, being restored or restored',
+      query: [],
+      handle: async ({ context }) => jsonResponse(await service.status(context)),
+    },
+    {
+      ...read,
+      path: '/v1/restore/count',
+      permission: 'admin',
+      summary: 'Counts the restored keys: ?backupId=&start=&end=',
+      query: ['backupId', 'start', 'end'],
+      handle: async (request) => {
+        const range = { start: boundOf(request, 'start'), end: boundOf(request, 'end') };
+        const { count, next } = await service.count(backupIdOf(request), range, request.context);
+        return jsonResponse({ count, ...(next && bytesToJson({ next }, 'base64')) });
+      },
+    },
+    ...stepsOf(service).map(stepRoute),
+  ];
+}
+
+function stepsOf(service: RestoreService): readonly Step[] {
+  return [
+    {
+      path: '/v1/restore/begin',
+      summary: 'Closes a new cluster to clients: ?backupId= {"versionFloor":1000}',
+      bodyBytesMax: 1024,
+      run: (backupId, { body, context, audit }) => {
+        const json = parseJsonObject(body);
+        allowFields(json, ['versionFloor']);
+        const versionFloor = validated(() => numberIn(json, 'versionFloor'));
+        audit({ versionFloor });
+        return service.begin({ backupId, versionFloor }, context);
+      },
+    },
+    {
+      path: '/v1/restore/split',
+      summary: 'Splits the shards of a restore: ?backupId= {"keys":[{"key":"m"}]}',
+      bodyBytesMax: SPLIT_KEYS_MAX * KEY_BODY_BYTES_MAX,
+      run: (backupId, { body, context }) => service.split(backupId, readSplitKeys(body), context),
+    },
+    {
+      path: '/v1/restore/load',
+      summary: 'Stores the keys and values in the body: ?backupId=',
+      // Above this cluster's limit, so that the error can name the key and the remedy.
+      bodyBytesMax: ENTRY_BYTES_CEILING,
+      run: (backupId, { body, context }) => service.load(backupId, body, context),
+    },
+    {
+      path: '/v1/restore/policy',
+      summary: 'Adds the roles, users and tokens of a backup: ?backupId=',
+      bodyBytesMax: POLICY_BODY_BYTES_MAX,
+      run: (backupId, { body, context, audit }) => {
+        const policy = readPolicy(body);
+        const { roles, users, tokens } = policy;
+        audit({ roleCount: roles.length, userCount: users.length, tokenCount: tokens.length });
+        return service.loadPolicy(backupId, policy, context);
+      },
+    },
+    {
+      path: '/v1/restore/finish',
+      summary: 'Opens the restored cluster to clients: ?backupId=',
+      bodyBytesMax: 0,
+      run: (backupId, { context }) => service.finish(backupId, context),
+    },
+  ];
+}
+
+function stepRoute({ run, ...step }: Step): Route {
+  return {
+    ...step,
+    ...{ method: 'POST', permission: 'admin', kind: 'write', query: ['backupId'] },
+    handle: async (request) => {
+      const backupId = backupIdOf(request);
+      await run(backupId, request);
+      request.audit({ backupId });
+      return emptyResponse(204);
+    },
+  };
+}
+
+function backupIdOf({ query }: RouteRequest): string {
+  const backupId = query.text('backupId');
+  if (backupId !== undefined) return backupId;
+  throw new MatrixError('INVALID_ARGUMENT', 'Parameter backupId is missing');
+}
+
+function boundOf({ query }: RouteRequest, name: string): Uint8Array {
+  const bound = query.bytes(name) ?? EMPTY;
+  checkBound(bound);
+  return bound;
+}
+
+function readSplitKeys(body: Uint8Array): readonly Uint8Array[] {
+  const json = parseJsonObject(body, { listItemsMax: SPLIT_KEYS_MAX });
+  allowFields(json, ['keys']);
+  return objectsField(json, 'keys').map((item) => {
+    allowFields(item, ['key', 'encoding']);
+    return bytesFromJson(item, ['key']).key;
+  });
+}
+
+function readPolicy(body: Uint8Array): Policy {
+  const json = parseJsonObject(body, { elementsMax: POLICY_ELEMENTS_MAX });
+  return validated(() => readPolicyJson(json));
+}
+
+function validated<Value>(read: () => Value): Value {
+  try {
+    return read();
+  } catch (error) {
+    const text = `Body is invalid: ${MatrixError.from(error).text}`;
+    throw new MatrixError('INVALID_ARGUMENT', text, { cause: error });
+  }
+}

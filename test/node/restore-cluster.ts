@@ -1,0 +1,80 @@
+// A cluster in simulated time, with the calls of a restore in the form that tests need.
+
+import assert from 'node:assert/strict';
+import type { CallOptions } from '../../src/backup/api/call-options.ts';
+import { encodeEntries } from '../../src/backup/api/entries.ts';
+import type { RestoreStatus } from '../../src/backup/api/restore-service.ts';
+import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
+import type { Node } from '../../src/node/node.ts';
+import type { ShardView } from '../../src/node/routing/services.ts';
+import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
+
+export const BACKUP = 'backup-1';
+export const FLOOR = 2 ** 47;
+
+export type NodeCall<Result> = (node: Node, options: CallOptions) => Promise<Result>;
+
+/** Each key has the value `value of KEY`. */
+export function entriesOf(...keys: readonly string[]): Uint8Array {
+  return encodeEntries(keys.map((key) => ({ key: utf8(key), value: utf8(`value of ${key}`) })));
+}
+
+export class RestoreCluster {
+  readonly nodes: NodeCluster;
+
+  private constructor(nodes: NodeCluster) {
+    this.nodes = nodes;
+  }
+
+  static async start(nodes = 3, options: NodeClusterOptions = {}): Promise<RestoreCluster> {
+    return new RestoreCluster(await NodeCluster.start(nodes, options));
+  }
+
+  /** Starts a call without advancing the time. */
+  send<Result>(call: NodeCall<Result>, name = 'n1'): Promise<Result> {
+    const { node, clock } = this.nodes.member(name);
+    return call(node, { deadline: clock.now() + 30_000 });
+  }
+
+  call<Result>(call: NodeCall<Result>, name = 'n1'): Promise<Result> {
+    return this.nodes.settle(this.send(call, name));
+  }
+
+  status(name = 'n1'): Promise<RestoreStatus> {
+    return this.call(({ restore }, options) => restore.status(options), name);
+  }
+
+  begin(backupId = BACKUP, versionFloor = FLOOR): Promise<void> {
+    return this.call(({ restore }, options) => restore.begin({ backupId, versionFloor }, options));
+  }
+
+  split(...keys: readonly string[]): Promise<void> {
+    return this.call(({ restore }, options) => restore.split(BACKUP, keys.map(utf8), options));
+  }
+
+  load(entries: Uint8Array, name = 'n1'): Promise<void> {
+    return this.call(({ restore }, options) => restore.load(BACKUP, entries, options), name);
+  }
+
+  finish(backupId = BACKUP): Promise<void> {
+    return this.call(({ restore }, options) => restore.finish(backupId, options));
+  }
+
+  async count(name = 'n1'): Promise<number> {
+    const all = { start: EMPTY, end: EMPTY };
+    const result = await this.call(({ restore }, at) => restore.count(BACKUP, all, at), name);
+    assert.equal(result.next, undefined);
+    return result.count;
+  }
+
+  /** Splits as an administrator does, outside a restore. */
+  async splitManually(...keys: readonly string[]): Promise<void> {
+    for (const key of keys) await this.call(({ admin }, at) => admin.split(utf8(key), at));
+  }
+
+  /** The replicas of one node, in key order, once they have applied everything. */
+  async shards(name = 'n1'): Promise<readonly ShardView[]> {
+    await this.nodes.run(300);
+    return this.call(({ admin }, options) => admin.shards({ isLocal: true }, options), name);
+  }
+}
