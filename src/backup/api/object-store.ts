@@ -6,9 +6,9 @@ export interface ObjectStore {
   readonly location: string;
   /** Atomic and durable: a reader sees the whole object or none of it. Replaces an existing one. */
   put(name: string, bytes: Uint8Array, signal?: AbortSignal): Promise<void>;
-  /** Undefined if the object does not exist. Fails before it reads more than `bytesMax`. */
+  /** Undefined if the object does not exist. Fails with TOO_LARGE if it exceeds `bytesMax`. */
   get(name: string, bytesMax: number, signal?: AbortSignal): Promise<Uint8Array | undefined>;
-  /** The objects under a prefix that ends in `/`, in any order. */
+  /** The objects under a prefix that ends in `/`, in any order. It sees all finished writes. */
   list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject>;
   /** Idempotent. */
   delete(name: string, signal?: AbortSignal): Promise<void>;

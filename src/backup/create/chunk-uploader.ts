@@ -1,0 +1,74 @@
+// Puts chunks into the storage, unless they are there already. A stored chunk is reused unread only
+// if an earlier backup verified it and its size is unchanged. Any other one is downloaded and
+// checked, and replaced if it is corrupt.
+
+import { EMPTY } from '../../kernel/bytes.ts';
+import { asResult, BackupError } from '../backup-error.ts';
+import { type BackupContext, notify } from '../context.ts';
+import { type Chunk, chunkIdFor, type ExpectedChunk, encodeChunk } from '../format/chunk.ts';
+import type { ChunkContent } from '../format/chunker.ts';
+import { chunkObject } from '../format/object-names.ts';
+import { readChunk } from '../location/chunks.ts';
+import { writeObject } from '../location/objects.ts';
+
+export interface UploadCounts {
+  uploadedBytes: number;
+  uploadedChunks: number;
+  /** Uploads that replaced a corrupt chunk. */
+  repairedChunks: number;
+}
+
+export class ChunkUploader {
+  readonly counts: UploadCounts = { uploadedBytes: 0, uploadedChunks: 0, repairedChunks: 0 };
+  /** The size of each stored chunk, by id. */
+  readonly #stored: Map<string, number>;
+  readonly #trusted = new Set<string>();
+
+  constructor(stored: Map<string, number>) {
+    this.#stored = stored;
+  }
+
+  /** Takes the chunks of an earlier backup. */
+  trust(chunks: readonly Chunk[]): void {
+    for (const { id, storedBytes } of chunks) {
+      if (this.#stored.get(id) === storedBytes) this.#trusted.add(id);
+    }
+  }
+
+  isTrusted({ id, storedBytes }: Chunk): boolean {
+    return this.#trusted.has(id) && this.#stored.get(id) === storedBytes;
+  }
+
+  async store(context: BackupContext, chunk: ChunkContent): Promise<Omit<Chunk, 'end'>> {
+    const { content, firstKey, keys } = chunk;
+    const id = chunkIdFor(content, context.key);
+    const described = { id, start: firstKey, keys, sizeBytes: content.length };
+    const storedBytes =
+      (await this.#reusableSize(context, { ...described, end: EMPTY })) ??
+      (await this.#upload(context, { id, content }));
+    this.#stored.set(id, storedBytes);
+    this.#trusted.add(id);
+    return { ...described, storedBytes };
+  }
+
+  async #reusableSize(context: BackupContext, chunk: ExpectedChunk): Promise<number | undefined> {
+    const size = this.#stored.get(chunk.id);
+    if (size === undefined || this.#trusted.has(chunk.id)) return size;
+    const result = await readChunk(context, chunk).catch(asResult);
+    if (!(result instanceof BackupError)) return result.storedBytes;
+    notify(context, `${result.text}. Replacing it`);
+    this.counts.repairedChunks += 1;
+    return undefined;
+  }
+
+  async #upload(
+    context: BackupContext,
+    { id, content }: { readonly id: string; readonly content: Uint8Array },
+  ): Promise<number> {
+    const bytes = encodeChunk(content, { id, key: context.key, random: context.random });
+    await writeObject(context, { object: chunkObject(id), bytes });
+    this.counts.uploadedBytes += bytes.length;
+    this.counts.uploadedChunks += 1;
+    return bytes.length;
+  }
+}

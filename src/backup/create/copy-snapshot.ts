@@ -1,0 +1,114 @@
+// Copies the shards of one snapshot into chunks. Memory is bounded by the chunks in flight: each
+// of SHARDS_MAX readers fills one, and uploads UPLOADS_PER_SHARD_MAX others.
+
+import { DecodeError } from '../../kernel/byte-codec.ts';
+import { equalBytes } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { SnapshotShard } from '../api/snapshot-service.ts';
+import { type Advance, startPhase } from '../context.ts';
+import type { Chunk } from '../format/chunk.ts';
+import { type ChunkContent, Chunker } from '../format/chunker.ts';
+import { type BackupShard, withEnds } from '../format/manifest-body.ts';
+import { sizeOf } from '../location/chunks.ts';
+import { forEachConcurrently, runTasks } from '../tasks/task-group.ts';
+import type { ChunkUploader } from './chunk-uploader.ts';
+import type { RateLimiter } from './rate-limiter.ts';
+import { ShardReader } from './shard-reader.ts';
+import type { SnapshotContext, SnapshotLease } from './snapshot-lease.ts';
+
+const SHARDS_MAX = 4;
+const UPLOADS_PER_SHARD_MAX = 2;
+
+export interface Copy extends SnapshotContext {
+  readonly lease: SnapshotLease;
+  /** The shards of the cluster's newest backup. */
+  readonly previous: readonly BackupShard[];
+  readonly uploader: ChunkUploader;
+  readonly limiter: RateLimiter;
+  readonly chunkBytes: number;
+  readonly onRead: (bytes: number) => void;
+}
+
+export interface CopiedShards {
+  readonly shards: readonly BackupShard[];
+  readonly skippedShards: number;
+}
+
+export async function copySnapshot(copy: Copy): Promise<CopiedShards> {
+  const { lease, uploader } = copy;
+  const { snapshot } = lease;
+  const previousByTag = new Map(
+    copy.previous.flatMap((shard) => shard.tags.map((tag) => [tag, shard] as const)),
+  );
+  const advance = startPhase(copy, { phase: 'backup', totalBytes: sizeOf(snapshot.shards) });
+  const shards: BackupShard[] = [];
+  let skippedShards = 0;
+  const tasks = { items: snapshot.shards.entries(), tasksMax: SHARDS_MAX, signal: copy.signal };
+  await forEachConcurrently(tasks, async ([index, shard], signal) => {
+    let chunks = unchangedShard(shard, previousByTag)?.chunks;
+    if (chunks?.every((chunk) => uploader.isTrusted(chunk)) === true) {
+      skippedShards += 1;
+      for (const chunk of chunks) advance(chunk);
+    } else {
+      chunks = await copyShard({ ...copy, signal }, { shard, advance });
+    }
+    lease.markDone(shard.shardId);
+    const { start, end, lastVersion, tags } = shard;
+    shards[index] = { start, end, lastVersion, tags, chunks };
+  });
+  return { shards, skippedShards };
+}
+
+function unchangedShard(
+  shard: SnapshotShard,
+  previousByTag: ReadonlyMap<string, BackupShard>,
+): BackupShard | undefined {
+  const previous = shard.tags.map((tag) => previousByTag.get(tag)).find(Boolean);
+  if (previous === undefined) return undefined;
+  const isSameRange =
+    equalBytes(previous.start, shard.start) && equalBytes(previous.end, shard.end);
+  return isSameRange ? previous : undefined;
+}
+
+async function copyShard(
+  copy: Copy,
+  { shard, advance }: { readonly shard: SnapshotShard; readonly advance: Advance },
+): Promise<readonly Chunk[]> {
+  const chunks: Omit<Chunk, 'end'>[] = [];
+  const limits = { tasksMax: UPLOADS_PER_SHARD_MAX, signal: copy.signal };
+  await runTasks(limits, async ({ start, signal }) => {
+    const context = { ...copy, signal };
+    let count = 0;
+    for await (const content of readChunks(context, shard)) {
+      const index = count;
+      count += 1;
+      await start(async () => {
+        const chunk = await copy.uploader.store(context, content);
+        chunks[index] = chunk;
+        advance(chunk);
+      });
+    }
+  });
+  return withEnds(chunks, shard);
+}
+
+async function* readChunks(copy: Copy, shard: SnapshotShard): AsyncIterable<ChunkContent> {
+  const { lease, limiter, chunkBytes, key, signal } = copy;
+  const reader = new ShardReader(copy, { snapshotId: lease.snapshot.id, shard });
+  const chunker = new Chunker({ range: shard, chunkBytes, seed: key?.boundarySeed ?? 0 });
+  try {
+    for (let hasMore = true; hasMore; ) {
+      const page = await reader.read(chunker.nextKey);
+      hasMore = page.hasMore;
+      if (hasMore && page.entries.length === 0) throw new DecodeError('it is empty');
+      copy.onRead(page.entries.length);
+      yield* chunker.add(page.entries);
+      await limiter.pay(page.entries.length, signal);
+    }
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    const text = `The cluster sent an invalid page of shard ${shard.shardId}: ${error.message}`;
+    throw new MatrixError('INTERNAL', text, { cause: error });
+  }
+  yield* chunker.flush();
+}

@@ -1,0 +1,108 @@
+// The part of a manifest that reveals keys: the shards, their chunks and the access policy.
+
+import type { Policy } from '../../auth/policy.ts';
+import {
+  compareBytes,
+  EMPTY,
+  equalBytes,
+  isEmptyRange,
+  type KeyRange,
+  view,
+} from '../../kernel/bytes.ts';
+import {
+  type JsonObject,
+  numberIn,
+  objectIn,
+  objectsIn,
+  stringIn,
+  stringsIn,
+} from '../../kernel/json-reader.ts';
+import { policyToJson, readPolicyJson } from '../api/policy-json.ts';
+import { CHUNK_BYTES_MAX, type Chunk } from './chunk.ts';
+import { isChunkId } from './object-names.ts';
+
+export interface ManifestBody {
+  /** In key order. They cover all keys, without gaps or overlaps. */
+  readonly shards: readonly BackupShard[];
+  readonly policy: Policy;
+}
+
+export interface BackupShard extends KeyRange {
+  readonly lastVersion: number;
+  /** See SnapshotShard. */
+  readonly tags: readonly string[];
+  readonly chunks: readonly Chunk[];
+}
+
+export function bodyToJson({ shards, policy }: ManifestBody): JsonObject {
+  return {
+    shards: shards.map(({ start, end, lastVersion, tags, chunks }) => ({
+      start: base64(start),
+      end: base64(end),
+      lastVersion,
+      tags,
+      chunks: chunks.map(({ id, start, keys, sizeBytes, storedBytes }) => {
+        return { id, firstKey: base64(start), keys, sizeBytes, storedBytes };
+      }),
+    })),
+    policy: policyToJson(policy),
+  };
+}
+
+/** Throws an Error that says what is invalid. */
+export function readBody(json: JsonObject): ManifestBody {
+  const shards = objectsIn(json, 'shards').map(readShard);
+  if (shards.length === 0) throw new Error('it has no shards');
+  for (const [index, shard] of shards.entries()) {
+    const isLast = index === shards.length - 1;
+    const isAdjacent = equalBytes(shard.start, shards[index - 1]?.end ?? EMPTY);
+    if (!isAdjacent || isEmptyRange(shard) || isLast !== (shard.end.length === 0)) {
+      throw new Error(`its ranges have a gap or an overlap at shard ${index + 1}`);
+    }
+  }
+  return { shards, policy: readPolicyJson(objectIn(json, 'policy')) };
+}
+
+/** Gives each chunk the range up to the next one. */
+export function withEnds(chunks: readonly Omit<Chunk, 'end'>[], shard: KeyRange): Chunk[] {
+  return chunks.map((chunk, index) => ({ ...chunk, end: chunks[index + 1]?.start ?? shard.end }));
+}
+
+export function base64(bytes: Uint8Array): string {
+  return view(bytes).toString('base64');
+}
+
+export function bytesIn(json: JsonObject, name: string): Uint8Array {
+  const text = stringIn(json, name);
+  const bytes = Buffer.from(text, 'base64');
+  if (base64(bytes) !== text) throw new Error(`"${name}" is not base64`);
+  return bytes;
+}
+
+function readShard(json: JsonObject): BackupShard {
+  const range = { start: bytesIn(json, 'start'), end: bytesIn(json, 'end') };
+  const chunks = withEnds(objectsIn(json, 'chunks').map(readChunk), range);
+  for (const [index, chunk] of chunks.entries()) {
+    const isBeforeRange = compareBytes(chunk.start, range.start) < 0;
+    if (isBeforeRange || isEmptyRange(chunk) || (index > 0 && chunk.start.length === 0)) {
+      throw new Error(`chunk ${chunk.id} is out of order, or outside its shard`);
+    }
+  }
+  const lastVersion = numberIn(json, 'lastVersion');
+  return { ...range, lastVersion, tags: stringsIn(json, 'tags'), chunks };
+}
+
+function readChunk(json: JsonObject): Omit<Chunk, 'end'> {
+  const id = stringIn(json, 'id');
+  if (!isChunkId(id)) {
+    // The text goes to a terminal.
+    throw new Error(`"${id.slice(0, 80).replaceAll(/[^ -~]/g, '?')}" is not a chunk id`);
+  }
+  const keys = numberIn(json, 'keys');
+  const sizeBytes = numberIn(json, 'sizeBytes');
+  if (keys === 0 || sizeBytes < keys || sizeBytes > CHUNK_BYTES_MAX) {
+    throw new Error(`chunk ${id} cannot have ${keys} keys in ${sizeBytes} bytes`);
+  }
+  const storedBytes = numberIn(json, 'storedBytes');
+  return { id, start: bytesIn(json, 'firstKey'), keys, sizeBytes, storedBytes };
+}

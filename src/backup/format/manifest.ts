@@ -1,0 +1,218 @@
+// The manifest of a backup: a JSON object in three lines, so that hashing and authentication cover
+// stored bytes and need no canonical JSON. docs/internals/backup-format.md is the specification.
+//
+//   {"id":"<SHA-256 of the next two lines>",
+//   "header":{<readable without the key>},
+//   "body":<an object, or the base64 of its encryption>}
+
+import { createHash } from 'node:crypto';
+import { concatBytes, utf8, view } from '../../kernel/bytes.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import {
+  booleanIn,
+  type JsonObject,
+  numberIn,
+  objectIn,
+  parseObject,
+  stringIn,
+} from '../../kernel/json-reader.ts';
+import { formatSize } from '../../kernel/quantity.ts';
+import type { Random } from '../../kernel/random.ts';
+import { BackupError, corruptObject } from '../backup-error.ts';
+import type { BackupKey } from './backup-key.ts';
+import type { Chunk } from './chunk.ts';
+import { base64, bodyToJson, bytesIn, type ManifestBody, readBody } from './manifest-body.ts';
+import { manifestObject } from './object-names.ts';
+
+const FORMAT = 1;
+export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
+const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
+const HEADER_LINE_BYTES_MAX = 64 * 1024;
+/** The end of the year 9999. */
+const TAKEN_AT_MAX = 253_402_300_799_999;
+
+export interface BackupSummary extends Origin, Totals {
+  /** The hash of the manifest. */
+  readonly backupId: string;
+  /** Undefined unless the backup is encrypted. */
+  readonly keyId: string | undefined;
+}
+
+interface Origin {
+  readonly name: string;
+  readonly clusterId: string;
+  /** Milliseconds since 1970. */
+  readonly takenAt: number;
+  readonly isPerShard: boolean;
+}
+
+interface Totals {
+  readonly shards: number;
+  readonly chunks: number;
+  readonly keys: number;
+  /** Keys and values, plus eight bytes per entry. */
+  readonly sizeBytes: number;
+  /** The size of all its chunks in the storage, including those that other backups share. */
+  readonly storedBytes: number;
+}
+
+export interface Manifest extends ManifestBody {
+  readonly summary: BackupSummary;
+}
+
+export function chunksOf({ shards }: ManifestBody): Chunk[] {
+  return shards.flatMap(({ chunks }) => chunks);
+}
+
+export function encodeManifest(
+  backup: Origin & ManifestBody,
+  { key, random }: { readonly key: BackupKey | undefined; readonly random: Random },
+): Uint8Array {
+  const { name, clusterId, takenAt, isPerShard } = backup;
+  const origin = { name, clusterId, takenAt, isPerShard };
+  const header = { format: FORMAT, ...origin, keyId: key?.id, ...totalsOf(backup) };
+  const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
+  const json = JSON.stringify(bodyToJson(backup));
+  const encrypted = key?.manifests.encrypt(utf8(json), { associatedData: headerLine, random });
+  const bodyLine = utf8(`"body":${encrypted === undefined ? json : `"${base64(encrypted)}"`}}\n`);
+  const id = createHash('sha256').update(headerLine).update(bodyLine).digest('hex');
+  const bytes = concatBytes(utf8(idLine(id)), headerLine, bodyLine);
+  if (bytes.length <= MANIFEST_BYTES_MAX) return bytes;
+  const text = `The manifest would take ${formatSize(bytes.length)}, but the limit is ${formatSize(MANIFEST_BYTES_MAX)}`;
+  throw new MatrixError('TOO_LARGE', text);
+}
+
+/** Checks the hash, but cannot authenticate the header. Throws BackupError. */
+export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
+  const object = manifestObject(name);
+  return reportingCorruption(object, () => {
+    const headerLine = linesOf(bytes).headerLine.toString('utf8');
+    const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
+    const format = numberIn(header, 'format');
+    if (format > FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only format ${FORMAT}: use a newer mkv`;
+      throw new BackupError(text, { reason: 'newer-format', object });
+    }
+    const backupId = createHash('sha256').update(bytes.subarray(ID_LINE_BYTES)).digest('hex');
+    if (view(bytes).toString('latin1', 0, ID_LINE_BYTES) !== idLine(backupId)) {
+      throw new Error('its content does not match its hash');
+    }
+    if (format !== FORMAT) throw new Error(`format ${format} does not exist`);
+    // Otherwise a renamed old backup could pass for the newest.
+    if (stringIn(header, 'name') !== name) throw new Error('it was written under another name');
+    return { name, backupId, ...readHeader(header) };
+  });
+}
+
+/** Throws BackupError. */
+export function decodeManifest(
+  bytes: Uint8Array,
+  { name, key }: { readonly name: string; readonly key: BackupKey | undefined },
+): Manifest {
+  const summary = decodeSummary(bytes, name);
+  const mismatch = keyMismatch(summary, key);
+  if (mismatch !== undefined) throw mismatch;
+  return reportingCorruption(manifestObject(name), () => {
+    const { headerLine, bodyLine } = linesOf(bytes);
+    const outer = jsonIn(`{${bodyLine.toString('utf8')}`);
+    const body = readBody(
+      key === undefined ? objectIn(outer, 'body') : decryptBody(outer, { key, headerLine }),
+    );
+    const totals = totalsOf(body);
+    for (const field of ['shards', 'chunks', 'keys', 'sizeBytes', 'storedBytes'] as const) {
+      if (summary[field] === totals[field]) continue;
+      throw new Error(`"${field}" is ${summary[field]}, but the body has ${totals[field]}`);
+    }
+    return { summary, ...body };
+  });
+}
+
+/** Why the key cannot read the backup, or undefined if it can. */
+export function keyMismatch(
+  { name, keyId }: BackupSummary,
+  key: BackupKey | undefined,
+): BackupError | undefined {
+  if (keyId === key?.id) return undefined;
+  const object = manifestObject(name);
+  if (key === undefined) {
+    const text = `Backup ${name} is encrypted: pass its key with --key-file`;
+    return new BackupError(text, { reason: 'key-required', object });
+  }
+  if (keyId === undefined) {
+    // Anyone who can write to the storage can forge an unencrypted backup.
+    const text = `Backup ${name} is not encrypted, so the key cannot authenticate it: omit --key-file if you expect that`;
+    return new BackupError(text, { reason: 'not-encrypted', object });
+  }
+  const text = `Backup ${name} is encrypted with another key: it needs the key with id ${keyId}, not ${key.id}`;
+  return new BackupError(text, { reason: 'wrong-key', object });
+}
+
+function idLine(id: string): string {
+  return `{"id":"${id}",\n`;
+}
+
+function linesOf(bytes: Uint8Array): { readonly headerLine: Buffer; readonly bodyLine: Buffer } {
+  const rest = view(bytes).subarray(ID_LINE_BYTES);
+  const length = rest.subarray(0, HEADER_LINE_BYTES_MAX).indexOf('\n') + 1;
+  return { headerLine: rest.subarray(0, length), bodyLine: rest.subarray(length) };
+}
+
+function readHeader(header: JsonObject): Omit<BackupSummary, 'name' | 'backupId'> {
+  const clusterId = stringIn(header, 'clusterId');
+  if (!/^[ -~]{1,128}$/.test(clusterId)) throw new Error('"clusterId" is not a cluster id');
+  const keyId = header['keyId'] === undefined ? undefined : stringIn(header, 'keyId');
+  if (keyId !== undefined && !/^[0-9a-f]{16}$/.test(keyId)) throw new Error('"keyId" is invalid');
+  const takenAt = numberIn(header, 'takenAt');
+  if (takenAt > TAKEN_AT_MAX) throw new Error('"takenAt" is not a time');
+  return {
+    clusterId,
+    takenAt,
+    isPerShard: booleanIn(header, 'isPerShard'),
+    keyId,
+    shards: numberIn(header, 'shards'),
+    chunks: numberIn(header, 'chunks'),
+    keys: numberIn(header, 'keys'),
+    sizeBytes: numberIn(header, 'sizeBytes'),
+    storedBytes: numberIn(header, 'storedBytes'),
+  };
+}
+
+function decryptBody(
+  outer: JsonObject,
+  { key, headerLine }: { readonly key: BackupKey; readonly headerLine: Uint8Array },
+): JsonObject {
+  const json = key.manifests.decrypt(bytesIn(outer, 'body'), { associatedData: headerLine });
+  if (json === undefined) throw new Error('its authentication tag is wrong');
+  return jsonIn(view(json).toString('utf8'));
+}
+
+function totalsOf(body: ManifestBody): Totals {
+  const chunks = chunksOf(body);
+  const sum = (field: 'keys' | 'sizeBytes' | 'storedBytes'): number =>
+    chunks.reduce((total, chunk) => total + chunk[field], 0);
+  return {
+    shards: body.shards.length,
+    chunks: chunks.length,
+    keys: sum('keys'),
+    sizeBytes: sum('sizeBytes'),
+    storedBytes: sum('storedBytes'),
+  };
+}
+
+/** The parser's own message would quote the text. */
+function jsonIn(text: string): JsonObject {
+  try {
+    return parseObject(text);
+  } catch (cause) {
+    throw new Error('it is not valid JSON', { cause });
+  }
+}
+
+function reportingCorruption<Result>(object: string, read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof BackupError || !(error instanceof Error)) throw error;
+    throw corruptObject(object, error.message);
+  }
+}

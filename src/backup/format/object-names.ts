@@ -1,0 +1,69 @@
+// The names of the objects in a location. Anything with another name is not ours.
+
+import { assert } from '../../kernel/assert.ts';
+import { toHex } from '../../kernel/bytes.ts';
+import { formatTime } from '../../kernel/clock.ts';
+import { generateBytes, type Random } from '../../kernel/random.ts';
+
+export const MANIFESTS = 'backups/';
+export const CHUNKS = 'chunks/';
+export const LOCKS = 'locks/';
+
+export type LockKind = 'create' | 'prune';
+
+const BACKUP_NAME = /^\d{8}T\d{6}\.\d{3}Z-[0-9a-f]{8}$/;
+const DIGEST = /^[0-9a-f]{64}$/;
+const LOCK = /^locks\/(create|prune)-[0-9a-f]{16}$/;
+const TEMPORARY_SUFFIX = /\.tmp-[0-9a-f]{16}$/;
+
+/** Names sort by time. The random part separates backups of the same millisecond. */
+export function newBackupName(takenAt: number, random: Random): string {
+  return `${formatTime(takenAt).replaceAll(/[-:]/g, '')}-${toHex(generateBytes(random, 4))}`;
+}
+
+export function isBackupName(text: string): boolean {
+  return BACKUP_NAME.test(text);
+}
+
+export function isChunkId(text: string): boolean {
+  return DIGEST.test(text);
+}
+
+export function manifestObject(name: string): string {
+  assert(isBackupName(name), () => `${JSON.stringify(name)} is not a backup name`);
+  return `${MANIFESTS}${name}.json`;
+}
+
+export function chunkObject(id: string): string {
+  assert(isChunkId(id), () => `${JSON.stringify(id)} is not a chunk id`);
+  return `${CHUNKS}${id.slice(0, 2)}/${id}`;
+}
+
+export function newLockObject(kind: LockKind, random: Random): string {
+  return `${LOCKS}${kind}-${toHex(generateBytes(random, 8))}`;
+}
+
+/** Where a store without atomic writes prepares the object. */
+export function newTemporaryObject(object: string, random: Random): string {
+  return `${object}.tmp-${toHex(generateBytes(random, 8))}`;
+}
+
+export function backupNameOf(object: string): string | undefined {
+  const name = object.slice(MANIFESTS.length, -'.json'.length);
+  return isBackupName(name) && manifestObject(name) === object ? name : undefined;
+}
+
+export function chunkIdOf(object: string): string | undefined {
+  const id = object.slice(-64);
+  return isChunkId(id) && chunkObject(id) === object ? id : undefined;
+}
+
+export function lockKindOf(object: string): string | undefined {
+  return LOCK.exec(object)?.[1];
+}
+
+export function isTemporaryObject(object: string): boolean {
+  const target = object.replace(TEMPORARY_SUFFIX, '');
+  if (target === object) return false;
+  return (backupNameOf(target) ?? chunkIdOf(target) ?? lockKindOf(target)) !== undefined;
+}

@@ -1,0 +1,27 @@
+// Lists the backups of a location. It needs no key, because it reads only the manifests' headers.
+
+import { asResult, BackupError } from './backup-error.ts';
+import type { BackupSummary } from './format/manifest.ts';
+import { listBackupNames, readSummary, type UnreadableBackup } from './location/manifests.ts';
+import type { Storage } from './location/objects.ts';
+import { cancellable } from './tasks/cancellation.ts';
+
+export interface BackupList {
+  /** Oldest first. */
+  readonly backups: readonly BackupSummary[];
+  readonly unreadable: readonly UnreadableBackup[];
+}
+
+export function listBackups(storage: Storage): Promise<BackupList> {
+  return cancellable(storage.signal, async () => {
+    const backups: BackupSummary[] = [];
+    const unreadable: UnreadableBackup[] = [];
+    for (const name of await listBackupNames(storage)) {
+      const result = await readSummary(storage, name).catch(asResult);
+      if (!(result instanceof BackupError)) backups.push(result);
+      // A missing manifest was pruned after the listing.
+      else if (result.reason !== 'missing') unreadable.push({ name, error: result });
+    }
+    return { backups, unreadable };
+  });
+}

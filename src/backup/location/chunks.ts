@@ -1,0 +1,67 @@
+// Finds, reads and verifies the chunks of a location.
+
+import { BackupError, missingObject } from '../backup-error.ts';
+import { type BackupContext, startPhase } from '../context.ts';
+import {
+  type Chunk,
+  decodeChunk,
+  type ExpectedChunk,
+  STORED_CHUNK_BYTES_MAX,
+} from '../format/chunk.ts';
+import { CHUNKS, chunkIdOf, chunkObject } from '../format/object-names.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
+import { readObject, type Storage } from './objects.ts';
+
+const DOWNLOADS_MAX = 4;
+
+/** The size of each stored chunk, by id. */
+export async function listChunks({ store, signal }: Storage): Promise<Map<string, number>> {
+  const sizes = new Map<string, number>();
+  for await (const { name, sizeBytes } of store.list(CHUNKS, signal)) {
+    const id = chunkIdOf(name);
+    if (id !== undefined) sizes.set(id, sizeBytes);
+  }
+  return sizes;
+}
+
+/** Returns the verified entries. Throws BackupError. */
+export async function readChunk(
+  context: BackupContext,
+  chunk: ExpectedChunk,
+): Promise<{ readonly content: Uint8Array; readonly storedBytes: number }> {
+  const object = chunkObject(chunk.id);
+  const stored = await readObject(context, { object, bytesMax: STORED_CHUNK_BYTES_MAX });
+  return { content: decodeChunk(stored, { chunk, key: context.key }), storedBytes: stored.length };
+}
+
+/** Finds missing and truncated chunks with one listing. Throws BackupError. */
+export async function checkPresent(
+  context: BackupContext,
+  chunks: readonly Chunk[],
+): Promise<void> {
+  const sizes = await listChunks(context);
+  const [first, ...others] = chunks.filter(({ id }) => !sizes.has(id));
+  if (first !== undefined) {
+    const error = missingObject(chunkObject(first.id));
+    if (others.length === 0) throw error;
+    throw new BackupError(`${error.text}, and so are ${others.length} more of its backup`, error);
+  }
+  for (const chunk of chunks) {
+    // Another version of zstd may have written the same content in another size.
+    if (sizes.get(chunk.id) !== chunk.storedBytes) await readChunk(context, chunk);
+  }
+}
+
+/** Throws BackupError at the first chunk that fails. */
+export function verifyChunks(context: BackupContext, chunks: readonly Chunk[]): Promise<void> {
+  const advance = startPhase(context, { phase: 'verify', totalBytes: sizeOf(chunks) });
+  const tasks = { items: chunks, tasksMax: DOWNLOADS_MAX, signal: context.signal };
+  return forEachConcurrently(tasks, async (chunk, signal) => {
+    await readChunk({ ...context, signal }, chunk);
+    advance(chunk);
+  });
+}
+
+export function sizeOf(items: readonly { readonly sizeBytes: number }[]): number {
+  return items.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+}

@@ -1,0 +1,63 @@
+// Finds and reads the manifests of a location.
+
+import { MatrixError } from '../../kernel/errors.ts';
+import { BackupError } from '../backup-error.ts';
+import type { BackupContext } from '../context.ts';
+import {
+  type BackupSummary,
+  decodeManifest,
+  decodeSummary,
+  MANIFEST_BYTES_MAX,
+  type Manifest,
+} from '../format/manifest.ts';
+import { backupNameOf, isBackupName, MANIFESTS, manifestObject } from '../format/object-names.ts';
+import { requireZstd } from '../format/zstd.ts';
+import { readObject, type Storage } from './objects.ts';
+
+export interface BackupChoice extends BackupContext {
+  /** By default the newest backup. */
+  readonly name?: string | undefined;
+}
+
+export interface UnreadableBackup {
+  readonly name: string;
+  readonly error: BackupError;
+}
+
+/** Oldest first. */
+export async function listBackupNames({ store, signal }: Storage): Promise<string[]> {
+  const names: string[] = [];
+  for await (const object of store.list(MANIFESTS, signal)) {
+    const name = backupNameOf(object.name);
+    if (name !== undefined) names.push(name);
+  }
+  return names.sort();
+}
+
+export async function readSummary(storage: Storage, name: string): Promise<BackupSummary> {
+  return decodeSummary(await readBytes(storage, name), name);
+}
+
+export async function readManifest(context: BackupContext, name: string): Promise<Manifest> {
+  return decodeManifest(await readBytes(context, name), { name, key: context.key });
+}
+
+/** An unreadable newest backup is an error, because an older one would lose data silently. */
+export async function openBackup(choice: BackupChoice): Promise<Manifest> {
+  requireZstd();
+  const { location } = choice.store;
+  const name = choice.name ?? (await listBackupNames(choice)).at(-1);
+  if (name === undefined) throw new MatrixError('NOT_FOUND', `${location} has no backups`);
+  if (!isBackupName(name)) {
+    const text = `${JSON.stringify(name)} is not a backup name: see \`mkv backup list\``;
+    throw new MatrixError('INVALID_ARGUMENT', text);
+  }
+  return readManifest(choice, name).catch((error: unknown) => {
+    if (!(error instanceof BackupError) || error.reason !== 'missing') throw error;
+    throw new BackupError(`${location} has no backup ${name}: see \`mkv backup list\``, error);
+  });
+}
+
+function readBytes(storage: Storage, name: string): Promise<Uint8Array> {
+  return readObject(storage, { object: manifestObject(name), bytesMax: MANIFEST_BYTES_MAX });
+}

@@ -1,0 +1,182 @@
+// Deletes old backups. Manifests go first, so that an interrupted prune leaves only unused chunks.
+
+import { MatrixError } from '../kernel/errors.ts';
+import type { StoredObject } from './api/object-store.ts';
+import { asResult, BackupError } from './backup-error.ts';
+import { type BackupContext, notify } from './context.ts';
+import { type BackupSummary, chunksOf } from './format/manifest.ts';
+import {
+  CHUNKS,
+  chunkIdOf,
+  isTemporaryObject,
+  LOCKS,
+  MANIFESTS,
+  manifestObject,
+} from './format/object-names.ts';
+import { listChunks, sizeOf } from './location/chunks.ts';
+import { isExpiredLock, LocationLock, type LockSurvey } from './location/lock.ts';
+import { listBackupNames, readManifest, type UnreadableBackup } from './location/manifests.ts';
+import { cancellable } from './tasks/cancellation.ts';
+import { forEachConcurrently } from './tasks/task-group.ts';
+
+const GRACE_MS = 24 * 3_600_000;
+/** No write of a single object takes this long. */
+const TEMPORARY_FILE_AGE_MS = 3_600_000;
+const DELETES_MAX = 8;
+
+export interface PruneOptions extends BackupContext {
+  /** The number of backups to keep of each cluster. */
+  readonly keep: number;
+  /** Writes nothing, not even a lock. */
+  readonly isDryRun?: boolean;
+  /** A backup to keep even if others have later times, which a wrong clock can cause. */
+  readonly protectedName?: string | undefined;
+  /** How long the chunks of an interrupted backup stay for the next attempt. */
+  readonly graceMs?: number;
+}
+
+export interface PruneResult {
+  /** Oldest first, like `deleted`. */
+  readonly kept: readonly BackupSummary[];
+  readonly deleted: readonly BackupSummary[];
+  /** These are kept too. */
+  readonly unreadable: readonly UnreadableBackup[];
+  readonly deletedChunks: number;
+  readonly freedBytes: number;
+  /** Why no chunk was deleted, as a message. A later prune deletes them. */
+  readonly chunksKeptBecause: string | undefined;
+}
+
+interface Selection extends Pick<PruneResult, 'kept' | 'deleted' | 'unreadable'> {
+  readonly chunksOfKept: ReadonlySet<string>;
+  readonly chunksOfDeleted: ReadonlySet<string>;
+}
+
+export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
+  return cancellable(options.signal, async () => {
+    const { keep, clock } = options;
+    if (!Number.isSafeInteger(keep) || keep < 1) {
+      throw new MatrixError('INVALID_ARGUMENT', `Cannot keep ${keep} backups: keep at least 1`);
+    }
+    if (!(await isLocation(options))) {
+      const nothing = { kept: [], deleted: [], unreadable: [], deletedChunks: 0, freedBytes: 0 };
+      return { ...nothing, chunksKeptBecause: undefined };
+    }
+    if (options.isDryRun === true) {
+      return prune(options, { now: clock.wallNow(), conflict: undefined, lock: undefined });
+    }
+    const lock = new LocationLock(options, 'prune');
+    try {
+      const survey = await lock.acquire();
+      // The backup need not wait for a prune that deletes no chunk.
+      if (survey.conflict !== undefined) await lock.release();
+      return await prune(options, { ...survey, lock });
+    } finally {
+      await lock.release();
+    }
+  });
+}
+
+/** Manifests are listed after the locks, so a backup shows up in at least one of the two. */
+async function prune(
+  options: PruneOptions,
+  { now, conflict, lock }: LockSurvey & { readonly lock: LocationLock | undefined },
+): Promise<PruneResult> {
+  const { store, signal } = options;
+  const selection = await select(options);
+  const { kept, deleted, unreadable } = selection;
+  const chunksKeptBecause = reasonToKeepChunks(unreadable, conflict);
+  const garbage =
+    chunksKeptBecause === undefined ? await findGarbage(options, { selection, now }) : [];
+  if (lock !== undefined) {
+    for (const { name } of deleted) await store.delete(manifestObject(name), signal);
+    const tasks = { items: garbage, tasksMax: DELETES_MAX, signal };
+    await forEachConcurrently(tasks, async ({ name }, signal) => {
+      if (!lock.isHeld) {
+        const text = `Stopped deleting chunks, because the lock in ${store.location} was not refreshed in time: prune again`;
+        throw new MatrixError('UNAVAILABLE', text);
+      }
+      await store.delete(name, signal);
+    });
+  }
+  const deletedChunks = garbage.filter(({ name }) => chunkIdOf(name) !== undefined).length;
+  const freedBytes = sizeOf(garbage);
+  return { kept, deleted, unreadable, deletedChunks, freedBytes, chunksKeptBecause };
+}
+
+/** A mistyped location must not be created by the lock. */
+async function isLocation({ store, signal }: BackupContext): Promise<boolean> {
+  for (const prefix of [MANIFESTS, CHUNKS]) {
+    for await (const _ of store.list(prefix, signal)) return true;
+  }
+  return false;
+}
+
+async function select(options: PruneOptions): Promise<Selection> {
+  const names = await listBackupNames(options);
+  const stored = await listChunks(options);
+  const kept: BackupSummary[] = [];
+  const deleted: BackupSummary[] = [];
+  const unreadable: UnreadableBackup[] = [];
+  const chunksOfKept = new Set<string>();
+  const chunksOfDeleted = new Set<string>();
+  const counts = new Map<string, number>();
+  for (const name of names.toReversed()) {
+    const manifest = await readManifest(options, name).catch(asResult);
+    if (manifest instanceof BackupError) {
+      if (manifest.reason !== 'missing') unreadable.unshift({ name, error: manifest });
+      continue;
+    }
+    const { summary } = manifest;
+    const chunks = chunksOf(manifest);
+    const count = counts.get(summary.clusterId) ?? 0;
+    const isKept = count < options.keep || name === options.protectedName;
+    (isKept ? kept : deleted).unshift(summary);
+    for (const { id } of chunks) (isKept ? chunksOfKept : chunksOfDeleted).add(id);
+    if (chunks.every(({ id, storedBytes }) => stored.get(id) === storedBytes)) {
+      counts.set(summary.clusterId, count + 1);
+    } else if (isKept) {
+      // A broken backup must not displace the last good one.
+      notify(options, `Backup ${name} does not count, because chunks are missing or changed size`);
+    }
+  }
+  const keyError = unreadable.find(({ error }) => error.code === 'INVALID_ARGUMENT')?.error;
+  if (kept.length === 0 && keyError !== undefined) throw keyError;
+  return { kept, deleted, unreadable, chunksOfKept, chunksOfDeleted };
+}
+
+function reasonToKeepChunks(
+  [unreadable]: readonly UnreadableBackup[],
+  conflict: string | undefined,
+): string | undefined {
+  if (unreadable !== undefined) {
+    const { text, object } = unreadable.error;
+    return `No chunk is deleted while a manifest is unreadable. ${text}. Delete ${object} if you do not need that backup`;
+  }
+  if (conflict === undefined) return undefined;
+  return `No chunk is deleted while a backup is running (${conflict}). The next prune deletes them`;
+}
+
+async function findGarbage(
+  { store, signal, graceMs = GRACE_MS }: PruneOptions,
+  { selection, now }: { readonly selection: Selection; readonly now: number },
+): Promise<StoredObject[]> {
+  const isGarbage = (object: StoredObject): boolean => {
+    const ageMs = now - object.modifiedAt;
+    const id = chunkIdOf(object.name);
+    if (id !== undefined) {
+      if (selection.chunksOfKept.has(id)) return false;
+      return selection.chunksOfDeleted.has(id) || ageMs >= graceMs;
+    }
+    if (isTemporaryObject(object.name)) return ageMs >= TEMPORARY_FILE_AGE_MS;
+    // Its holder may be alive and about to rewrite it, so an expired lock stays for a while too.
+    return isExpiredLock(object, now - TEMPORARY_FILE_AGE_MS);
+  };
+  const garbage: StoredObject[] = [];
+  for (const prefix of [CHUNKS, MANIFESTS, LOCKS]) {
+    for await (const object of store.list(prefix, signal)) {
+      if (isGarbage(object)) garbage.push(object);
+    }
+  }
+  return garbage;
+}

@@ -1,0 +1,137 @@
+// Restores a backup into a cluster that was never written. Every step may be repeated, so running
+// an interrupted restore again resumes it.
+
+import { MatrixError } from '../../kernel/errors.ts';
+import { type RestoreService, type RestoreStatus, SPLIT_KEYS_MAX } from '../api/restore-service.ts';
+import { withAdvice } from '../backup-error.ts';
+import type { BackupContext } from '../context.ts';
+import { type BackupSummary, chunksOf } from '../format/manifest.ts';
+import { listBackups } from '../list-backups.ts';
+import { checkPresent } from '../location/chunks.ts';
+import { openBackup } from '../location/manifests.ts';
+import { cancellable } from '../tasks/cancellation.ts';
+import { callWithRetries } from '../tasks/retried-call.ts';
+import { compareCounts, type Load, type LoadCounts, loadChunks } from './load-chunks.ts';
+import { chooseVersionFloor } from './version-floor.ts';
+
+/** `begin`, `split` and `finish` take a Raft round for each shard. */
+const ALL_SHARDS_TIMEOUT_MS = 120_000;
+
+export interface RestoreOptions extends BackupContext {
+  /** By default the backup that the cluster has begun to restore, or else the newest. */
+  readonly name?: string | undefined;
+  readonly restore: RestoreService;
+  /** All new versions are above this number. It is required if the clock is wrong. */
+  readonly versionsAbove?: number | undefined;
+  /** Leaves out the backup's roles, users and tokens. */
+  readonly skipUsers?: boolean;
+  /** Succeeds if this backup's restore is already complete. */
+  readonly skipIfRestored?: boolean;
+}
+
+export interface RestoreResult extends LoadCounts {
+  readonly backup: BackupSummary;
+  readonly outcome: 'restored' | 'resumed' | 'already-restored';
+}
+
+type Restore = RestoreOptions & Load;
+
+export function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
+  return cancellable(options.signal, async () => {
+    const { restore } = options;
+    const status = await callWithRetries(options, {
+      action: 'read the state of the cluster',
+      call: (call) => restore.status(call),
+    });
+    const begun = await nameOfBegun(options, status);
+    const manifest = await openBackup({ ...options, name: options.name ?? begun });
+    const backup = manifest.summary;
+    const job = { ...options, manifest };
+    const rejection = rejectionOf(job, { status, begun });
+    if (rejection !== undefined) throw new MatrixError('PRECONDITION_FAILED', rejection);
+    let counts = { loadedChunks: 0, skippedChunks: backup.chunks };
+    if (status.state === 'restored') return { backup, outcome: 'already-restored', ...counts };
+    const isResumed = status.state !== 'empty';
+    if (status.state !== 'finishing') counts = await fill(job, { isResumed });
+    await callWithRetries(job, {
+      action: 'open the cluster to clients',
+      timeoutMs: ALL_SHARDS_TIMEOUT_MS,
+      call: (call) => restore.finish(backup.backupId, call),
+    });
+    return { backup, outcome: isResumed ? 'resumed' : 'restored', ...counts };
+  });
+}
+
+/** The backup whose restore the cluster has begun or finished, if the location has it. */
+async function nameOfBegun(
+  options: RestoreOptions,
+  status: RestoreStatus,
+): Promise<string | undefined> {
+  if (!('backupId' in status)) return undefined;
+  const { backups } = await listBackups(options);
+  return backups.find(({ backupId }) => backupId === status.backupId)?.name;
+}
+
+function rejectionOf(
+  job: Restore,
+  { status, begun }: { readonly status: RestoreStatus; readonly begun: string | undefined },
+): string | undefined {
+  const { name, backupId } = job.manifest.summary;
+  const advice = 'Restore into a new cluster, or copy keys into this one with --prefix';
+  if (!('backupId' in status)) {
+    return status.state === 'empty'
+      ? undefined
+      : `The cluster has already been written to. ${advice}`;
+  }
+  if (status.backupId === backupId) {
+    if (status.state !== 'restored' || job.skipIfRestored === true) return undefined;
+    return `The cluster has already been restored from backup ${name}, and may have changed since. ${advice}`;
+  }
+  const source = `another backup (${begun ?? `id ${status.backupId}, not in ${job.store.location}`})`;
+  if (status.state === 'restored') return `The cluster was restored from ${source}. ${advice}`;
+  const resume = begun === undefined ? 'Resume that restore' : `Resume it with --backup ${begun}`;
+  return `The cluster has an unfinished restore of ${source}. ${resume}, or restore into a new cluster`;
+}
+
+async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Promise<LoadCounts> {
+  const { restore, manifest, clock, versionsAbove } = job;
+  const { backupId } = manifest.summary;
+  const versionFloor = chooseVersionFloor(manifest, { now: clock.wallNow(), versionsAbove });
+  const resumeAdvice = `The restore is incomplete, and the cluster stays closed to clients. Replace the object with an intact copy and run the restore again, which resumes it. To restore another backup, check it with \`mkv backup verify\` and use a new cluster`;
+  // A resumed restore does not need the chunks that it has already loaded.
+  if (!attempt.isResumed) {
+    await checkPresent(job, chunksOf(manifest)).catch(
+      withAdvice('The cluster is unchanged. Choose another backup with --backup'),
+    );
+  }
+  await callWithRetries(job, {
+    action: 'begin the restore',
+    timeoutMs: ALL_SHARDS_TIMEOUT_MS,
+    call: (call) => restore.begin({ backupId, versionFloor }, call),
+  });
+  await splitShards(job);
+  const counts = await loadChunks(job, attempt).catch(withAdvice(resumeAdvice));
+  await compareCounts(job);
+  const { policy } = manifest;
+  if (job.skipUsers !== true && policy.roles.length + policy.users.length > 0) {
+    await callWithRetries(job, {
+      action: 'restore the users and roles',
+      call: (call) => restore.loadPolicy(backupId, policy, call),
+    });
+  }
+  return counts;
+}
+
+/** Empty shards split without moving data, and then take the load in parallel. */
+async function splitShards(job: Restore): Promise<void> {
+  const { restore, manifest } = job;
+  const starts = manifest.shards.slice(1).map(({ start }) => start);
+  for (let at = 0; at < starts.length; at += SPLIT_KEYS_MAX) {
+    const keys = starts.slice(at, at + SPLIT_KEYS_MAX);
+    await callWithRetries(job, {
+      action: 'split the shards',
+      timeoutMs: ALL_SHARDS_TIMEOUT_MS,
+      call: (call) => restore.split(manifest.summary.backupId, keys, call),
+    });
+  }
+}

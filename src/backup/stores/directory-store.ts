@@ -1,0 +1,184 @@
+// Keeps objects as files under a directory. A write goes to a temporary file, which is synced and
+// renamed, and then the directory is synced.
+
+import { constants } from 'node:fs';
+import { chmod, mkdir, open, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
+import type { Random } from '../../kernel/random.ts';
+import type { ObjectStore, StoredObject } from '../api/object-store.ts';
+import { newTemporaryObject } from '../format/object-names.ts';
+import { throwIfCancelled } from '../tasks/cancellation.ts';
+
+/** Setgid and group-writable, as Kubernetes makes a volume for a pod with `fsGroup`. */
+const SHARED_BITS = 0o2020;
+
+const PROBLEMS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+  ENOSPC: ['DISK_FULL', 'the disk is full'],
+  EDQUOT: ['DISK_FULL', 'the disk quota is used up'],
+  EROFS: ['PERMISSION_DENIED', 'the file system is read-only'],
+  EACCES: ['PERMISSION_DENIED', 'permission denied'],
+  EPERM: ['PERMISSION_DENIED', 'permission denied'],
+  ENOTDIR: ['INVALID_ARGUMENT', 'a part of the path is not a directory'],
+};
+
+export class DirectoryStore implements ObjectStore {
+  readonly location: string;
+  readonly #random: Random;
+  /** The directories that are known to be durable, and whether each is shared with its group. */
+  readonly #directories = new Map<string, Promise<boolean>>();
+
+  /** The first write creates the directory. */
+  constructor({ path, random }: { readonly path: string; readonly random: Random }) {
+    this.location = resolve(path);
+    this.#random = random;
+  }
+
+  async put(name: string, bytes: Uint8Array, signal?: AbortSignal): Promise<void> {
+    throwIfCancelled(signal);
+    const path = this.#pathOf(name);
+    const temporary = this.#pathOf(newTemporaryObject(name, this.#random));
+    try {
+      const isShared = await this.#prepare(dirname(path));
+      const file = await open(temporary, 'wx', 0o600);
+      try {
+        if (isShared) await file.chmod(0o660).catch(ignoring('EPERM', 'ENOTSUP'));
+        await file.writeFile(bytes);
+        await file.sync();
+      } finally {
+        await file.close();
+      }
+      await rename(temporary, path);
+      await syncDirectory(dirname(path));
+    } catch (error) {
+      await rm(temporary, { force: true }).catch(() => {
+        // A prune deletes it later.
+      });
+      throw translate(error, `write ${path}`);
+    }
+  }
+
+  async get(name: string, bytesMax: number, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+    throwIfCancelled(signal);
+    const path = this.#pathOf(name);
+    try {
+      // Without O_NONBLOCK, opening a named pipe would hang.
+      const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
+      try {
+        const stats = await file.stat();
+        if (!stats.isFile()) return undefined;
+        if (stats.size > bytesMax) {
+          throw new MatrixError('TOO_LARGE', `${path} has more than ${bytesMax} bytes`);
+        }
+        const bytes = Buffer.allocUnsafe(stats.size);
+        let length = 0;
+        while (length < bytes.length) {
+          const { bytesRead } = await file.read(bytes, length, bytes.length - length, length);
+          if (bytesRead === 0) break;
+          length += bytesRead;
+        }
+        return bytes.subarray(0, length);
+      } finally {
+        await file.close();
+      }
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT') return undefined;
+      throw translate(error, `read ${path}`);
+    }
+  }
+
+  async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
+    const directory = this.#pathOf(prefix.slice(0, -1));
+    try {
+      const entries = await readdir(directory, { withFileTypes: true }).catch(ignoring('ENOENT'));
+      for (const entry of entries ?? []) {
+        throwIfCancelled(signal);
+        const name = `${prefix}${entry.name}`;
+        if (entry.isDirectory()) {
+          if (isObjectName(name)) yield* this.list(`${name}/`, signal);
+          continue;
+        }
+        // The file may have been deleted or renamed since the directory was read.
+        const stats = await stat(join(directory, entry.name)).catch(ignoring('ENOENT'));
+        if (stats?.isFile()) yield { name, sizeBytes: stats.size, modifiedAt: stats.mtimeMs };
+      }
+    } catch (error) {
+      throw translate(error, `list ${directory}`);
+    }
+  }
+
+  async delete(name: string, signal?: AbortSignal): Promise<void> {
+    throwIfCancelled(signal);
+    const path = this.#pathOf(name);
+    try {
+      await unlink(path);
+      // Otherwise a crash could bring back a manifest whose chunks are gone.
+      await syncDirectory(dirname(path));
+    } catch (error) {
+      if (codeOf(error) !== 'ENOENT') throw translate(error, `delete ${path}`);
+    }
+  }
+
+  close(): void {}
+
+  #pathOf(name: string): string {
+    if (isObjectName(name)) return join(this.location, name);
+    throw new MatrixError('INVALID_ARGUMENT', `${JSON.stringify(name)} is not an object name`);
+  }
+
+  /** Concurrent writes share one promise, so that none returns before its directory is durable. */
+  #prepare(directory: string): Promise<boolean> {
+    let prepared = this.#directories.get(directory);
+    if (prepared === undefined) {
+      prepared = this.#create(directory).catch((error: unknown) => {
+        this.#directories.delete(directory);
+        throw error;
+      });
+      this.#directories.set(directory, prepared);
+    }
+    return prepared;
+  }
+
+  async #create(directory: string): Promise<boolean> {
+    const stats = await stat(directory).catch(ignoring('ENOENT'));
+    if (stats !== undefined) return (stats.mode & SHARED_BITS) === SHARED_BITS;
+    const parent = dirname(directory);
+    const isShared = await this.#prepare(parent);
+    await mkdir(directory, 0o700).catch(ignoring('EEXIST'));
+    // Another user may have created it just now, and some network file systems have fixed modes.
+    if (isShared) await chmod(directory, 0o2770).catch(ignoring('EPERM', 'ENOTSUP'));
+    await syncDirectory(parent);
+    return isShared;
+  }
+}
+
+function isObjectName(name: string): boolean {
+  return name.split('/').every((part) => !/^\.{0,2}$|[\\\0]/.test(part));
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r');
+  try {
+    // Windows and some network file systems cannot sync a directory.
+    await directory.sync().catch(ignoring('EINVAL', 'ENOTSUP', 'EPERM'));
+  } finally {
+    await directory.close();
+  }
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : '';
+}
+
+function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (codes.includes(codeOf(error))) return undefined;
+    throw error;
+  };
+}
+
+function translate(error: unknown, action: string): MatrixError {
+  if (error instanceof MatrixError) return error;
+  const [code, problem] = PROBLEMS[codeOf(error)] ?? ['UNAVAILABLE', MatrixError.from(error).text];
+  return new MatrixError(code, `Cannot ${action}: ${problem}`, { cause: error });
+}

@@ -1,0 +1,22 @@
+// Checks everything that a restore would read, without a cluster.
+
+import { withAdvice } from './backup-error.ts';
+import { type BackupSummary, chunksOf } from './format/manifest.ts';
+import { checkPresent, verifyChunks } from './location/chunks.ts';
+import { type BackupChoice, openBackup } from './location/manifests.ts';
+import { cancellable } from './tasks/cancellation.ts';
+
+const REPAIR_ADVICE =
+  'Run `mkv backup create --full`: it makes an intact backup, and replaces the chunk if the cluster still has the same data';
+
+/** Throws BackupError at the first missing or corrupt object. */
+export function verifyBackup(options: BackupChoice): Promise<BackupSummary> {
+  return cancellable(options.signal, async () => {
+    const manifest = await openBackup(options);
+    const chunks = chunksOf(manifest);
+    await checkPresent(options, chunks)
+      .then(() => verifyChunks(options, chunks))
+      .catch(withAdvice(`Backup ${manifest.summary.name} cannot be restored. ${REPAIR_ADVICE}`));
+    return manifest.summary;
+  });
+}
