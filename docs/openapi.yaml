@@ -43,6 +43,8 @@ security:
 tags:
   - name: keys
   - name: cluster
+  - name: snapshots
+    description: The calls of `mkv backup create`. Any node serves them, because the stores hold the snapshot.
   - name: auth
     description: Roles, users and API tokens. They can be managed while the nodes run without --auth.
   - name: restore
@@ -561,6 +563,132 @@ paths:
         member is up.
       responses:
         '202': { $ref: '#/components/responses/MemberChange' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/snapshots:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [snapshots]
+      operationId: createSnapshot
+      x-permission: admin
+      summary: Takes a snapshot of all shards at one moment
+      description: |
+        Writes wait while the snapshot is taken. The request makes one attempt, and responds with 503 if a shard has no leader or
+        changes during the pause. A store keeps at most 8 snapshots, each for 60 s after it was last renewed, and none across a restart.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              unevaluatedProperties: false
+              properties:
+                perShard: { type: boolean, default: false, description: Pauses no writes. Each shard is from its own moment. }
+                pauseMaxMs: { type: integer, minimum: 1, maximum: 30000, default: 5000, description: The longest pause of writes. }
+      responses:
+        '201':
+          description: The snapshot.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id, clusterId, takenAt, pauseMs, shards, policy]
+                unevaluatedProperties: false
+                properties:
+                  id: { type: string }
+                  clusterId: { type: string }
+                  takenAt: { type: integer, description: Milliseconds since 1970. }
+                  pauseMs: { $ref: '#/components/schemas/Count' }
+                  policy: { type: object, description: 'The roles, users and token hashes.' }
+                  shards:
+                    type: array
+                    description: In key order, without gaps or overlaps.
+                    items:
+                      type: object
+                      required: [shardId, start, end, lastVersion, sizeBytes, storeIds, tags]
+                      unevaluatedProperties: false
+                      properties:
+                        shardId: { $ref: '#/components/schemas/Id' }
+                        start: { type: string, contentEncoding: base64 }
+                        end: { type: string, contentEncoding: base64, description: Empty for the last shard. }
+                        lastVersion: { $ref: '#/components/schemas/Count' }
+                        sizeBytes: { $ref: '#/components/schemas/Count' }
+                        storeIds:
+                          type: array
+                          description: The stores that can serve the shard, best first.
+                          items: { $ref: '#/components/schemas/Id' }
+                        tags:
+                          type: array
+                          description: Shards of two snapshots that share a tag have the same range and content.
+                          items: { type: string }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/snapshots/{id}:
+    parameters:
+      - $ref: '#/components/parameters/snapshotId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    delete:
+      tags: [snapshots]
+      operationId: releaseSnapshot
+      x-permission: admin
+      summary: Releases a snapshot
+      responses:
+        '204': { description: No reachable store has the snapshot any more. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/snapshots/{id}/renew:
+    parameters:
+      - $ref: '#/components/parameters/snapshotId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [snapshots]
+      operationId: renewSnapshot
+      x-permission: admin
+      summary: Extends the lease of a snapshot to 60 s from now
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              unevaluatedProperties: false
+              properties:
+                doneShardIds:
+                  type: array
+                  maxItems: 50000
+                  description: The shards to free, which cannot be read again.
+                  items: { $ref: '#/components/schemas/Id' }
+      responses:
+        '204': { description: Every reachable store that has the snapshot has extended its lease. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/snapshots/{id}/shards/{shard}:
+    parameters:
+      - $ref: '#/components/parameters/snapshotId'
+      - { name: shard, in: path, required: true, schema: { $ref: '#/components/schemas/Id' } }
+      - { name: store, in: query, required: true, schema: { $ref: '#/components/schemas/Id' } }
+      - { name: start, in: query, description: 'A key in the shard, inclusive.', schema: { type: string } }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [snapshots]
+      operationId: readSnapshot
+      x-permission: admin
+      summary: Reads one page of a shard, of about 1 MiB
+      description: Responds with 404 if the store has lost the snapshot. Another store may still have it.
+      responses:
+        '200':
+          description: |
+            One byte that is 1 if more keys follow, the size of the entries, and the entries in key order. An entry is a key and
+            a value, each after its size. Sizes have four big-endian bytes.
+          content:
+            application/octet-stream: {}
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
@@ -1425,6 +1553,7 @@ components:
       in: path
       required: true
       schema: { $ref: '#/components/schemas/Id' }
+    snapshotId: { name: id, in: path, required: true, schema: { type: string, pattern: '^[0-9a-f]{32}$' } }
     policyName:
       name: name
       in: path

@@ -19,6 +19,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'node/store': [
     'kernel',
+    'backup/api',
     'collections',
     'node/raft',
     'node/storage',
@@ -94,7 +95,17 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/routing',
     'node/server/limits.ts',
   ],
+  'node/backup': [
+    'kernel',
+    'backup/api',
+    'wire',
+    'node/auth/read-policy.ts',
+    'node/cluster',
+    'node/store/backup/participant.ts',
+    'node/transport/transport.ts',
+  ],
   'node/peers': [
+    'node/backup',
     'node/restore',
     'node/auth',
     'kernel',
@@ -143,6 +154,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'backup/api',
     'auth',
     'node/auth',
+    'node/backup',
     'telemetry',
     'tls',
     'wire',

@@ -4,6 +4,7 @@
 
 import type { MetricTable } from '../telemetry/metric-table.ts';
 import { AUTH_METRICS } from './metrics/auth.ts';
+import { BACKUP_METRICS } from './metrics/backup.ts';
 import { POLICY_METRICS } from './metrics/policy.ts';
 import { PROCESS_METRICS } from './metrics/process.ts';
 import { PROPHET_METRICS } from './metrics/prophet.ts';
@@ -20,6 +21,7 @@ export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Store: STORE_METRICS,
   Storage: STORAGE_METRICS,
   Prophet: PROPHET_METRICS,
+  Backups: BACKUP_METRICS,
   TLS: TLS_METRICS,
   'Access policy': POLICY_METRICS,
   Authentication: AUTH_METRICS,

@@ -5,6 +5,7 @@
 import { AccessControl, type AccessControlOptions } from '../auth/access-control.ts';
 import type { PolicyService } from '../auth/policy-service.ts';
 import type { RestoreService } from '../backup/api/restore-service.ts';
+import type { SnapshotService } from '../backup/api/snapshot-service.ts';
 import { type Clock, sleep } from '../kernel/clock.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../kernel/cluster-version.ts';
 import { DEFAULT_DISK_THRESHOLDS, type DiskLevel, type DiskSpace } from '../kernel/disk-level.ts';
@@ -16,6 +17,7 @@ import { fork, type Random } from '../kernel/random.ts';
 import { AuthReports } from './auth/auth-reports.ts';
 import { PolicyAdmin } from './auth/policy-admin.ts';
 import { PolicyCache } from './auth/policy-cache.ts';
+import { SnapshotCoordinator } from './backup/snapshot-coordinator.ts';
 import { AddressBook } from './cluster/address-book.ts';
 import { AddressRefresh } from './cluster/address-refresh.ts';
 import type { ProphetService } from './cluster/prophet-calls.ts';
@@ -104,6 +106,7 @@ export class Node {
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
+  readonly snapshots: SnapshotService;
   /** This node's copy of the access policy. Undefined without `--auth`. */
   readonly policyCache: PolicyCache | undefined;
   /** Authenticates clients. The servers check permissions, and the services above do not. */
@@ -160,10 +163,8 @@ export class Node {
     // Prophet: the local member, the client for its leader, and the store's heartbeats.
     this.#prophet = machine && this.#buildProphet(machine);
     const local = this.#prophet && { name: config.name, prophet: this.#prophet.service };
-    const prophet = createProphetClient({
-      ...{ clock, random, transport, addressBook },
-      ...(local && { local }),
-    });
+    const forClient = { clock, random, transport, addressBook };
+    const prophet = createProphetClient({ ...forClient, ...(local && { local }) });
     this.#client = prophet;
     this.#link = this.#buildLink(prophet);
 
@@ -194,6 +195,7 @@ export class Node {
       version: config.version,
       health: () => this.#health.report(),
     });
+    this.snapshots = new SnapshotCoordinator({ ...forPolicy, ...config, store: this.#store });
 
     // Background maintenance of addresses and replicas.
     this.#addresses = new AddressRefresh(shared);
@@ -417,6 +419,7 @@ export class Node {
       engine,
       clock,
       random: fork(random),
+      idRandom: random,
       observer,
       timing: { ...TIMING, quietTicks: this.#config.quietTicks ?? TIMING.quietTicks },
       shardCapacityBytes: this.#config.shardCapacityBytes,
@@ -503,6 +506,7 @@ export class Node {
       prophet: () => this.#prophet?.service,
       addressBook: this.#addressBook,
       hashes: this.#store.hashes,
+      backups: this.#store.backups,
       reports: this.#reports,
       authReports: this.#authReports,
       onFatal: (error) => this.#fatal(error),

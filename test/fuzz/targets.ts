@@ -12,12 +12,14 @@ import { LOG_FILES } from './targets/log-files.ts';
 import { MESSAGES } from './targets/messages.ts';
 import { NONSENSE } from './targets/nonsense.ts';
 import { PEERS } from './targets/peers.ts';
+import { SNAPSHOTS } from './targets/snapshots.ts';
 import { TEXTS } from './targets/texts.ts';
 
 export const TARGETS: readonly Target[] = [
   ...LOG_ENTRIES,
   ...LOG_FILES,
   ...DISK_RECORDS,
+  ...SNAPSHOTS,
   ...TEXTS,
   ...FILES,
   ...MESSAGES,

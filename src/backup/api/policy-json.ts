@@ -2,7 +2,6 @@
 // has the hashes of the tokens. Prefixes are always in base64.
 
 import type { Permission, Policy, TokenRecord } from '../../auth/policy.ts';
-import { view } from '../../kernel/bytes.ts';
 import {
   type JsonObject,
   numberIn,
@@ -10,6 +9,7 @@ import {
   stringIn,
   stringsIn,
 } from '../../kernel/json-reader.ts';
+import { base64In, toBase64 } from './base64.ts';
 
 export function policyToJson({ revision, roles, users, tokens }: Policy): JsonObject {
   return {
@@ -40,20 +40,14 @@ export function readPolicyJson(json: JsonObject): Policy {
 
 function permissionToJson(permission: Permission): JsonObject {
   const { type } = permission;
-  return 'prefix' in permission
-    ? { type, prefix: view(permission.prefix).toString('base64') }
-    : { type };
+  return 'prefix' in permission ? { type, prefix: toBase64(permission.prefix) } : { type };
 }
 
 function readPermission(json: JsonObject): Permission {
   const type = stringIn(json, 'type');
   if (type === 'monitor' || type === 'admin') return { type };
   if (type !== 'read' && type !== 'write') throw new Error('"type" is not a known permission');
-  const text = stringIn(json, 'prefix');
-  const prefix = Buffer.from(text, 'base64');
-  // Node skips invalid characters, and a shorter prefix would grant more keys.
-  if (prefix.toString('base64') !== text) throw new Error('"prefix" is not base64');
-  return { type, prefix: Uint8Array.from(prefix) };
+  return { type, prefix: base64In(json, 'prefix') };
 }
 
 function readToken(json: JsonObject): TokenRecord {

@@ -20,6 +20,9 @@ export interface SnapshotService {
 /** A store frees a snapshot that has not been renewed for this long. */
 export const SNAPSHOT_LEASE_MS = 60_000;
 
+/** The highest `pauseMaxMs`. */
+export const PAUSE_MS_MAX = 30_000;
+
 export interface SnapshotRequest {
   /** Pauses no writes. Each shard is then consistent in itself, but from its own moment. */
   readonly isPerShard: boolean;

@@ -1,5 +1,6 @@
 // The nodes that a command contacts. Any node serves any request, so a list only provides failover.
 
+import { MatrixError } from '../../kernel/errors.ts';
 import type { KeyPair } from '../../tls/pem.ts';
 import type { Current } from '../credentials.ts';
 import { CliError } from '../exit-codes.ts';
@@ -44,6 +45,15 @@ export function parseEndpoints(text: string, requiresTls = false): readonly stri
 
 export function isHttps(endpoint: string): boolean {
   return /^https:\/\//i.test(endpoint);
+}
+
+export function unreachableError(
+  endpoints: readonly string[],
+  failures: readonly { readonly error: MatrixError }[],
+): MatrixError {
+  const reasons = [...new Set(failures.map(({ error }) => error.text))];
+  const text = `No node is reachable at ${endpoints.slice(0, 4).join(', ')} (${reasons.join(', ')})`;
+  return new MatrixError('UNAVAILABLE', `${text}${unreachableRemedy(text)}`);
 }
 
 /** The advice that follows "No node is reachable". A TLS failure already includes its own. */

@@ -33,6 +33,8 @@ export interface Failure {
   readonly error: MatrixError;
   readonly isSent: boolean;
   readonly mayRetry: boolean;
+  /** The error is a node's own, and not that of a proxy or the connection. */
+  readonly isFromNode?: boolean;
 }
 
 export async function attempt(
@@ -69,7 +71,8 @@ export async function attempt(
   if (response.status < 300) return response;
   const error = errorOf(response, { endpoint, isRead });
   const isHarmless = error.outcome === 'not-applied';
-  return { error, isSent: true, mayRetry: error.retry !== 'no' && isHarmless };
+  const isFromNode = parseBody(response.body)['code'] === error.code;
+  return { error, isSent: true, mayRetry: error.retry !== 'no' && isHarmless, isFromNode };
 }
 
 function translateFailure(

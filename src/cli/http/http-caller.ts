@@ -2,8 +2,8 @@
 // retried only if it is idempotent or certainly had no effect: the node reported that, or the
 // connection was never established.
 
-import { MatrixError } from '../../kernel/errors.ts';
-import { type Security, type Target, unreachableRemedy } from './endpoints.ts';
+import type { MatrixError } from '../../kernel/errors.ts';
+import { type Security, type Target, unreachableError } from './endpoints.ts';
 import { type ApiRequest, attempt, type Failure } from './http-attempt.ts';
 import { exchange, type HttpResponse } from './http-exchange.ts';
 
@@ -53,7 +53,7 @@ export class HttpCaller {
         if (performance.now() >= deadline) break;
       }
       const last = failures.findLast(({ isSent }) => isSent);
-      if (last === undefined) throw uncertain ?? this.#unreachableError(failures);
+      if (last === undefined) throw uncertain ?? unreachableError(this.#endpoints, failures);
       if (isRetryFutile(failures) || performance.now() + ROUND_PAUSE_MS >= deadline) {
         throw uncertain ?? last.error;
       }
@@ -74,13 +74,6 @@ export class HttpCaller {
       ...this.#security,
       signal,
     });
-  }
-
-  #unreachableError(failures: readonly Failure[]): MatrixError {
-    const reasons = [...new Set(failures.map(({ error }) => error.text))];
-    const tried = this.#endpoints.slice(0, 4).join(', ');
-    const text = `No node is reachable at ${tried} (${reasons.join(', ')})`;
-    return new MatrixError('UNAVAILABLE', `${text}${unreachableRemedy(text)}`);
   }
 }
 

@@ -24,6 +24,7 @@ import {
 import type { PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import { KEY_BYTES_CEILING, toShard } from '../../wire/protobuf/shard-codec.ts';
 import type { AuthReports } from '../auth/auth-reports.ts';
+import { handleBackupCall } from '../backup/backup-calls.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import { handleProphetCall, type ProphetService } from '../cluster/prophet-calls.ts';
 import { handleReplicaHash } from '../maintenance/hash-calls.ts';
@@ -34,6 +35,7 @@ import {
   type LocalReports,
 } from '../routing/cluster-reports.ts';
 import { transferLocally } from '../routing/leader-transfer.ts';
+import type { SnapshotParticipant } from '../store/backup/participant.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { LocalStore } from '../store/local-store.ts';
 import type { IncomingCall, TransportHandlers } from '../transport/transport.ts';
@@ -45,6 +47,8 @@ export interface PeerHandlersOptions {
   readonly addressBook: AddressBook;
   /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
+  /** Absent in tests that take no cluster snapshots. */
+  readonly backups?: SnapshotParticipant;
   /** Absent in tests that need neither events nor request statistics. */
   readonly reports?: LocalReports;
   /** Absent in tests that need no access policy. */
@@ -83,6 +87,10 @@ async function dispatch(
       return transferLeader(request.value, requireStore(options));
     case 'replicaHash':
       return handleReplicaHash(request.value, options.hashes);
+    case 'backup': {
+      const value = await handleBackupCall(request.value, { ...call, store: options.backups });
+      return { case: 'backup', value };
+    }
     case 'events':
       return handleEventsCall(request.value, options.reports);
     case 'stats':

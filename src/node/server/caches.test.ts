@@ -10,6 +10,7 @@ import { routesOfServer, startTestServer } from './testing/memory-services.ts';
 /** What makes a route succeed, where it wants more than an id. */
 const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?: string }>> = {
   'GET /get': { query: '?key=7' },
+  'GET /v1/snapshots/{id}/shards/{shard}': { query: '?store=7' },
   'POST /set': { body: '{"key":"7","value":"v"}' },
   'POST /delete': { body: '{"key":"8"}' },
   'POST /v1/batch': { body: '{"writes":[{"type":"put","key":"7","value":"v"}]}' },
@@ -64,6 +65,7 @@ test('no cache gives away an answer of the past, whatever the route and whether 
     policyAdmin.policy = POLICY;
     const known = path
       .replace('{file}', 'app.js')
+      .replace('snapshots/{id}', `snapshots/${'7'.repeat(32)}`)
       .replace('tokens/{id}', `tokens/${tokenId(TOKEN)}`);
     const url = known.replace(/\{\w+\}/, '7') + query;
     const answer = await fetch(url, { method, ...(body === undefined ? {} : { body }) });

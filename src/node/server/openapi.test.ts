@@ -120,6 +120,8 @@ const PUT = { method: 'PUT', ...KEY };
 const BATCH = { method: 'POST', path: '/v1/batch' };
 const DRAIN = '/v1/stores/{id}/drain';
 const LEADER = '/v1/shards/{id}/leader';
+const SNAPSHOT = '/v1/snapshots/{id}';
+const SNAPSHOT_URL = `/v1/snapshots/${'0'.repeat(32)}`;
 const MEMBERS = '/v1/prophet/members';
 const ROLE = '/v1/auth/roles/{name}';
 const USER = '/v1/auth/users/{name}';
@@ -227,6 +229,15 @@ const CALLS: readonly Call[] = [
   restoreStep('finish'),
   { method: 'GET', path: '/v1/health', status: 200 },
   { method: 'GET', path: '/livez', status: 200 },
+  { method: 'POST', path: '/v1/snapshots', init: { body: '{"perShard":true}' }, status: 201 },
+  {
+    method: 'GET',
+    path: `${SNAPSHOT}/shards/{shard}`,
+    url: `${SNAPSHOT_URL}/shards/1?store=1`,
+    status: 200,
+  },
+  { method: 'POST', path: `${SNAPSHOT}/renew`, url: `${SNAPSHOT_URL}/renew`, status: 204 },
+  { method: 'DELETE', path: SNAPSHOT, url: SNAPSHOT_URL, status: 204 },
   { method: 'GET', path: '/readyz', url: '/readyz?verbose', status: 200 },
   { method: 'GET', path: '/metrics', status: 200 },
   { method: 'GET', path: '/v1/openapi.yaml', status: 200 },

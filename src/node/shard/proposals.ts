@@ -38,6 +38,8 @@ export interface ProposalsOptions {
   readonly metrics: Metrics;
   /** Builds the NOT_LEADER error. */
   readonly notLeader: () => MatrixError;
+  /** While true, proposals stay in the queue, within its bounds and their deadlines. */
+  readonly isPaused?: (() => boolean) | undefined;
 }
 
 interface Writer {
@@ -79,8 +81,9 @@ export class Proposals {
     return this.#queuedBytes;
   }
 
+  /** True if the next turn has something to propose. */
   get areQueued(): boolean {
-    return this.#queue.length > 0;
+    return this.#queue.length > 0 && this.#options.isPaused?.() !== true;
   }
 
   /** Queues a command for the next turn. */
@@ -102,8 +105,8 @@ export class Proposals {
 
   /** Proposes one turn's worth of the queue in as few entries as possible, or rejects it. */
   proposeQueued(): void {
+    if (!this.areQueued) return;
     const queue = this.#takeForTurn();
-    if (queue.length === 0) return;
     const { raft, limits } = this.#options;
     const entries = splitIntoEntries(queue, limits.messageBytesMax / ENTRIES_PER_MESSAGE);
     const result = raft.propose(entries.map(dataOf));

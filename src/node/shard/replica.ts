@@ -56,6 +56,8 @@ export interface ReplicaOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
+  /** True while a leader must not propose commands, for a cluster snapshot. */
+  readonly isPaused?: ((shardId: ShardId) => boolean) | undefined;
 }
 
 /** The amount of unflushed state that triggers a flush. */
@@ -115,7 +117,7 @@ export class Replica {
       { id: options.replicaId, random: options.random, ...options.timing, limits: options.limits },
       { ...log, conf: confStateOf(meta.replicas), applied: log.applied.index },
     );
-    const { shardId, limits, clock } = options;
+    const { shardId, limits, clock, isPaused } = options;
     const { metrics } = options.observer;
     this.#log = new LogCompactor({ shardId, limits, raft: this.#raft });
     const notLeader = (): MatrixError => this.notLeader();
@@ -126,6 +128,8 @@ export class Replica {
       clock,
       metrics,
       notLeader,
+      // A former leader rejects its queue, so that the writers find its successor.
+      isPaused: () => isPaused?.(shardId) === true && this.isLeader,
     });
     this.#applier = new Applier({
       replicaId: options.replicaId,
@@ -486,6 +490,16 @@ export class Replica {
   /** The last entry whose state is in the engine. */
   get flushed(): EntryId {
     return this.#flushed;
+  }
+
+  /** True if the engine has all of the applied state. */
+  get isFlushed(): boolean {
+    return this.#flushed.index === this.#applier.applied.index;
+  }
+
+  /** True if the log has entries, committed or not, that no finished turn has applied. */
+  get hasUnapplied(): boolean {
+    return this.#raft.unapplied().length > 0;
   }
 
   /** When this replica last became leader, or was created. Follower downtime counts from here. */

@@ -23,6 +23,8 @@ import type { Engine, WriteOperation } from '../storage/engine.ts';
 import { dataRange, logRange } from '../storage/keys.ts';
 import { cachedEngine } from '../storage/record-cache.ts';
 import type { Envelope } from '../transport/transport.ts';
+import { StoreParticipant } from './backup/store-participant.ts';
+import { WritePause } from './backup/write-pause.ts';
 import { openReplicas } from './boot.ts';
 import { describeShard } from './describe-shard.ts';
 import { HashChecks, type ReplicaHashes } from './hashes/hash-checks.ts';
@@ -60,6 +62,8 @@ export interface StoreOptions {
   readonly engine: Engine;
   readonly clock: Clock;
   readonly random: Random;
+  /** For ids that must never repeat. Defaults to `random`. */
+  readonly idRandom?: Random;
   readonly observer: Observer;
   readonly timing: ReplicaTiming & { readonly tickMs: number };
   /** The size of keys and values at which a shard is split. */
@@ -84,6 +88,8 @@ const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
 const EARLY_ELECTION_TICKS = 6;
 
 export class Store implements LocalStore {
+  /** This store's part in cluster snapshots. */
+  readonly backups: StoreParticipant;
   readonly #options: StoreOptions;
   readonly #context: StoreContext;
   readonly #host = new ReplicaHost();
@@ -130,7 +136,8 @@ export class Store implements LocalStore {
     this.#loop = loop;
 
     // Replica lifecycle.
-    const factory = new ReplicaFactory({ ...options, engine, limits });
+    const pause = new WritePause(context);
+    const factory = new ReplicaFactory({ ...options, engine, limits, pause });
     const quarantine = new Quarantine(context);
     const garbage = new GarbageCollector({ ...context, quarantine });
     // Bypass the cache, which would hide corruption on disk.
@@ -158,6 +165,8 @@ export class Store implements LocalStore {
     this.#incoming = new SnapshotAdmission({ ...context, admission, space });
     this.#receiver = new SnapshotReceiver({ ...context, lifecycle, admission: this.#incoming });
     this.#hashes = new HashChecks(context);
+    const { random, idRandom = random } = options;
+    this.backups = new StoreParticipant({ ...context, pause, awaitsRestore, random: idRandom });
     this.#reclaimer = new SpaceReclaimer({ ...context, space });
     this.#logs = new LogBudget({ ...context, limits, loop });
   }
@@ -209,6 +218,7 @@ export class Store implements LocalStore {
     this.#reclaimer.stop();
     this.#sender.stop();
     this.#receiver.stop();
+    this.backups.stop();
     const error = new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
     for (const replica of this.#host.all()) replica.close(error);
     await Promise.all([this.#hashes.stop(), this.#loop.stop()]);
@@ -322,6 +332,7 @@ export class Store implements LocalStore {
   hold(): void {
     this.#admission.outOfSpace(true);
     this.#loop.hold();
+    this.backups.releaseAll();
   }
 
   resume(): void {

@@ -10,6 +10,7 @@ import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { EMPTY_RESTORE } from '../testing/empty-restore.ts';
 import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
+import { MemorySnapshots } from '../testing/memory-snapshots.ts';
 import { openAccess } from '../testing/open-access.ts';
 import { startHttpServer } from './http-server.ts';
 
@@ -303,6 +304,7 @@ test('an occupied port is one clear sentence', async () => {
     access: openAccess(),
     kv,
     admin,
+    snapshots: new MemorySnapshots(),
     policyAdmin: new MemoryPolicy(),
     clock: new SystemClock(),
     observer: NOOP_OBSERVER,

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import type { PolicyService } from '../../../auth/policy-service.ts';
 import type { RestoreService } from '../../../backup/api/restore-service.ts';
+import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { AdminService, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
@@ -21,6 +22,7 @@ import { restoreRoutes } from './restore-routes.ts';
 import type { Route, RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
+import { snapshotRoutes } from './snapshot-routes.ts';
 import { WHOAMI_ROUTE } from './whoami-route.ts';
 
 const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
@@ -28,6 +30,7 @@ const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
 export interface RouteOptions extends GivenNames {
   readonly kv: KvService;
   readonly admin: AdminService;
+  readonly snapshots: SnapshotService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
   readonly limits: ServerLimits;
@@ -46,6 +49,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),
+    ...snapshotRoutes(options.snapshots),
     WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
     ...restoreRoutes(options.restore),

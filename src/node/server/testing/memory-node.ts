@@ -26,6 +26,7 @@ import { RequestMetrics } from '../request-metrics.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
+import { MemorySnapshots } from './memory-snapshots.ts';
 import { openAccess } from './open-access.ts';
 
 export interface MemoryNode {
@@ -105,6 +106,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     policyAdmin: changes.policy ?? new MemoryPolicy(),
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
     restore: EMPTY_RESTORE,
+    snapshots: new MemorySnapshots(),
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });

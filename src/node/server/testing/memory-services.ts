@@ -52,6 +52,7 @@ import type { Route } from '../routes/route.ts';
 import { allRoutes } from '../routes/route-table.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryPolicy } from './memory-policy.ts';
+import { MemorySnapshots } from './memory-snapshots.ts';
 import { openAccess } from './open-access.ts';
 
 interface Stored {
@@ -410,6 +411,7 @@ export async function startTestServer(
     kv,
     admin,
     restore: EMPTY_RESTORE,
+    snapshots: new MemorySnapshots(),
     access: openAccess(),
     policyAdmin: new MemoryPolicy(clock),
     clock,
@@ -428,6 +430,7 @@ export function routesOfServer(): readonly Route[] {
   return allRoutes({
     kv: new MemoryKv(new SystemClock()),
     restore: EMPTY_RESTORE,
+    snapshots: new MemorySnapshots(),
     admin: new MemoryAdmin(),
     policyAdmin: new MemoryPolicy(),
     limits: DEFAULT_SERVER_LIMITS,

@@ -27,6 +27,7 @@ export interface ReplicaFactoryOptions {
   readonly limits: LogLimits;
   /** Prophet's state machine, on a node with that role. */
   readonly prophetMachine?: StateMachine;
+  readonly pause?: { isPaused(shardId: ShardId): boolean };
 }
 
 const NOTHING = { term: 0, index: 0 };
@@ -72,7 +73,7 @@ export class ReplicaFactory {
     record?: MetaRecord;
     log: StoredLog;
   }): Replica {
-    const { clock, random, observer, limits } = this.#options;
+    const { clock, random, observer, limits, pause } = this.#options;
     // Prophet's group never hibernates, because it monitors the cluster while the shards do.
     const neverHibernates = replica.shardId === PROPHET_SHARD;
     const timing = {
@@ -88,6 +89,7 @@ export class ReplicaFactory {
       timing,
       limits,
       random: fork(random),
+      isPaused: (shardId) => pause?.isPaused(shardId) === true,
     });
   }
 

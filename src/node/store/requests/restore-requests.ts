@@ -38,8 +38,7 @@ export class RestoreRequests {
 
   /** Whether clients are rejected, as far as this replica has applied its log. */
   isClosed(replica: Replica): boolean {
-    const state = phaseOf(replica);
-    return isRestoring(state) || (this.#options.awaitsRestore && state.phase === 'unwritten');
+    return isClosed(replica, this.#options);
   }
 
   /** Throws unless the shard serves clients, or belongs to the restore of `backupId` if given. */
@@ -111,6 +110,14 @@ export class RestoreRequests {
       `Shard ${replica.shardId} rejected malformed entries`,
     );
   }
+}
+
+export function isClosed(
+  replica: Replica,
+  { awaitsRestore }: Pick<RestoreRequestsOptions, 'awaitsRestore'>,
+): boolean {
+  const state = phaseOf(replica);
+  return isRestoring(state) || (awaitsRestore && state.phase === 'unwritten');
 }
 
 /** It is final, because a retry until the deadline would replace the explanation by a timeout. */

@@ -1,0 +1,17 @@
+// Counts a snapshot page against the memory budget of the node that sends it (ADR 0037).
+
+import type { ReadBudget, WaitLimit } from '../../kernel/budget.ts';
+import type { SnapshotPage } from './snapshot-service.ts';
+
+/** May call `read` again, once there is memory for a page that did not fit. */
+export function readWithinBudget(
+  read: () => Promise<SnapshotPage>,
+  { budget, ...limit }: WaitLimit & { readonly budget?: ReadBudget | undefined },
+): Promise<SnapshotPage> {
+  if (budget === undefined) return read();
+  return budget.run(async () => {
+    const page = await read();
+    budget.claim(page.entries.length);
+    return page;
+  }, limit);
+}

@@ -1,0 +1,71 @@
+// The bodies of the responses under /v1/snapshots.
+
+import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
+import {
+  type JsonObject,
+  numberIn,
+  objectIn,
+  objectsIn,
+  parseObject,
+  stringIn,
+  stringsIn,
+} from '../../kernel/json-reader.ts';
+import { base64In, toBase64 } from './base64.ts';
+import { policyToJson, readPolicyJson } from './policy-json.ts';
+import type { ClusterSnapshot, SnapshotPage, SnapshotShard } from './snapshot-service.ts';
+
+/** The most shard ids in one request to renew a snapshot. */
+export const DONE_SHARDS_MAX = 50_000;
+
+const PAGE_HEADER_BYTES = 5;
+
+export function snapshotToJson(snapshot: ClusterSnapshot): JsonObject {
+  const shards = snapshot.shards.map((shard) => ({
+    ...shard,
+    start: toBase64(shard.start),
+    end: toBase64(shard.end),
+  }));
+  return { ...snapshot, shards, policy: policyToJson(snapshot.policy) };
+}
+
+/** Throws an Error that names the invalid field. */
+export function parseSnapshot(text: string): ClusterSnapshot {
+  const json = parseObject(text);
+  return {
+    id: stringIn(json, 'id'),
+    clusterId: stringIn(json, 'clusterId'),
+    takenAt: numberIn(json, 'takenAt'),
+    pauseMs: numberIn(json, 'pauseMs'),
+    shards: objectsIn(json, 'shards').map(readShard),
+    policy: readPolicyJson(objectIn(json, 'policy')),
+  };
+}
+
+/** The entries follow their length, so that a truncated body is never mistaken for a page. */
+export function encodePage({ entries, hasMore }: SnapshotPage): Uint8Array {
+  return new ByteWriter(PAGE_HEADER_BYTES + entries.length).bool(hasMore).bytes(entries).finish();
+}
+
+/** The entries are a view of `bytes`. Throws DecodeError. */
+export function decodePage(bytes: Uint8Array): SnapshotPage {
+  const reader = new ByteReader(bytes);
+  const page = { hasMore: reader.bool(), entries: reader.bytes() };
+  reader.end();
+  return page;
+}
+
+function readShard(json: JsonObject): SnapshotShard {
+  const { storeIds } = json;
+  if (!Array.isArray(storeIds) || storeIds.length === 0 || !storeIds.every(Number.isSafeInteger)) {
+    throw new Error('"storeIds" is not a non-empty array of integers');
+  }
+  return {
+    shardId: numberIn(json, 'shardId'),
+    start: base64In(json, 'start'),
+    end: base64In(json, 'end'),
+    lastVersion: numberIn(json, 'lastVersion'),
+    sizeBytes: numberIn(json, 'sizeBytes'),
+    storeIds,
+    tags: stringsIn(json, 'tags'),
+  };
+}

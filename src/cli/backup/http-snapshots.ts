@@ -1,0 +1,91 @@
+// Implements `SnapshotService` over the HTTP API. A call tries each endpoint at most once, starting
+// with the one that responded last. An error from a node ends the call, because the caller decides
+// whether to pause the writes again, or to read from another store.
+
+import type { CallOptions } from '../../backup/api/call-options.ts';
+import { DONE_SHARDS_MAX, decodePage, parseSnapshot } from '../../backup/api/snapshot-codec.ts';
+import type { SnapshotService } from '../../backup/api/snapshot-service.ts';
+import { toHex, view } from '../../kernel/bytes.ts';
+import { type Clock, SystemClock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { decode } from '../http/api.ts';
+import { type Target, unreachableError } from '../http/endpoints.ts';
+import { type ApiRequest, attempt, type Failure } from '../http/http-attempt.ts';
+
+const PATH = '/v1/snapshots';
+const ATTEMPT_MS_MIN = 500;
+
+/** Deadlines are times on `clock`. */
+export function httpSnapshotService(
+  target: Target,
+  clock: Clock = new SystemClock(),
+): SnapshotService {
+  const nodes = new Nodes(target, clock);
+  const pathOf = (id: string): string => `${PATH}/${encodeURIComponent(id)}`;
+  return {
+    create: async ({ isPerShard, pauseMaxMs }, options) => {
+      const body = JSON.stringify({ perShard: isPerShard, pauseMaxMs });
+      const response = await nodes
+        .call({ method: 'POST', path: PATH, body }, options)
+        .catch(explainMissingRoute);
+      return decode(() => parseSnapshot(view(response).toString('utf8')));
+    },
+    read: async ({ id, shardId, storeId, start }, options) => {
+      const query = `store=${storeId}&start=${toHex(start).replace(/../g, '%$&')}`;
+      const path = `${pathOf(id)}/shards/${shardId}?${query}`;
+      const response = await nodes.call({ method: 'GET', path }, options);
+      return decode(() => decodePage(response));
+    },
+    renew: async (id, doneShardIds, options) => {
+      for (let at = 0; at === 0 || at < doneShardIds.length; at += DONE_SHARDS_MAX) {
+        const body = JSON.stringify({ doneShardIds: doneShardIds.slice(at, at + DONE_SHARDS_MAX) });
+        await nodes.call({ method: 'POST', path: `${pathOf(id)}/renew`, body }, options);
+      }
+    },
+    release: async (id, options) => {
+      await nodes.call({ method: 'DELETE', path: pathOf(id) }, options);
+    },
+  };
+}
+
+class Nodes {
+  readonly #target: Target;
+  readonly #clock: Clock;
+  /** In the order in which they are tried. One that fails moves to the end. */
+  #endpoints: readonly string[];
+
+  constructor(target: Target, clock: Clock) {
+    this.#target = target;
+    this.#clock = clock;
+    this.#endpoints = target.endpoints;
+  }
+
+  async call(request: ApiRequest, { deadline, signal }: CallOptions): Promise<Uint8Array> {
+    const { ca, keyPair, token } = this.#target;
+    const endpoints = this.#endpoints;
+    const failures: Failure[] = [];
+    for (const endpoint of endpoints) {
+      // Leaves time for the next endpoint if this one hangs.
+      const totalMs = deadline - this.#clock.now();
+      const shareMs = endpoint === endpoints.at(-1) ? totalMs : totalMs / 2;
+      const timeoutMs = Math.max(ATTEMPT_MS_MIN, Math.ceil(shareMs));
+      const options = { endpoint, ca, keyPair, token, timeoutMs, totalMs };
+      const result = await attempt({ ...request, signal }, options);
+      if ('status' in result) return result.body;
+      if (result.isFromNode === true && result.error.retry !== 'elsewhere') throw result.error;
+      failures.push(result);
+      this.#endpoints = [...this.#endpoints.filter((other) => other !== endpoint), endpoint];
+      if (this.#clock.now() >= deadline) break;
+    }
+    const sent = failures.findLast(({ isSent }) => isSent)?.error;
+    if (sent === undefined) throw unreachableError(this.#target.endpoints, failures);
+    // Every call may be repeated. A snapshot whose response was lost expires with its lease.
+    throw new MatrixError('UNAVAILABLE', sent.text, { cause: sent });
+  }
+}
+
+function explainMissingRoute(error: unknown): never {
+  if (!(error instanceof MatrixError) || error.code !== 'NOT_FOUND') throw error;
+  const text = 'Cannot take a snapshot: the node runs an older release; upgrade all nodes first';
+  throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
+}

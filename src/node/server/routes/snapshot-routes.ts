@@ -1,0 +1,123 @@
+// `/v1/snapshots` takes and reads the snapshots of the whole cluster from which `mkv backup` works.
+
+import { readWithinBudget } from '../../../backup/api/page-budget.ts';
+import { DONE_SHARDS_MAX, encodePage, snapshotToJson } from '../../../backup/api/snapshot-codec.ts';
+import {
+  PAUSE_MS_MAX,
+  type SnapshotRequest,
+  type SnapshotService,
+} from '../../../backup/api/snapshot-service.ts';
+import { EMPTY } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { ShardId } from '../../../kernel/ids.ts';
+import type { JsonObject } from '../../../kernel/json-reader.ts';
+import { checkBound } from '../limits.ts';
+import { allowFields, flagField, idField, parseJsonObject } from './json-body.ts';
+import { parseInteger } from './query.ts';
+import {
+  emptyResponse,
+  jsonResponse,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+  rawResponse,
+} from './route.ts';
+
+const PAUSE_MS_DEFAULT = 5000;
+const SNAPSHOT_ID = /^[0-9a-f]{32}$/;
+/** Fits the most shard ids, each with 16 digits. */
+const RENEW_BYTES_MAX = 1024 * 1024;
+
+const ADMIN = { permission: 'admin', kind: 'write', bodyBytesMax: 0, query: [] } as const;
+
+export function snapshotRoutes(snapshots: SnapshotService): Route[] {
+  return [
+    {
+      ...ADMIN,
+      method: 'POST',
+      path: '/v1/snapshots',
+      summary: 'Takes a snapshot of all shards for a backup: {"perShard"?, "pauseMaxMs"?}',
+      bodyBytesMax: 1024,
+      handle: async ({ body, context, audit }) => {
+        const snapshot = await snapshots.create(readRequest(objectOf(body)), context);
+        audit({ snapshot: snapshot.id });
+        return jsonResponse(snapshotToJson(snapshot), 201);
+      },
+    },
+    {
+      ...ADMIN,
+      method: 'GET',
+      path: '/v1/snapshots/{id}/shards/{shard}',
+      summary: 'Reads one binary page of a shard from a snapshot: ?store=&start=',
+      kind: 'read',
+      query: ['store', 'start'],
+      isRaw: true,
+      handle: (request) => readPage(snapshots, request),
+    },
+    {
+      ...ADMIN,
+      method: 'POST',
+      path: '/v1/snapshots/{id}/renew',
+      summary: 'Extends the lease of a snapshot, and frees shards: {"doneShardIds"?}',
+      bodyBytesMax: RENEW_BYTES_MAX,
+      handle: async (request) => {
+        const doneShardIds = readDoneShards(objectOf(request.body));
+        await snapshots.renew(idOf(request), doneShardIds, request.context);
+        return emptyResponse(204);
+      },
+    },
+    {
+      ...ADMIN,
+      method: 'DELETE',
+      path: '/v1/snapshots/{id}',
+      summary: 'Releases a snapshot',
+      handle: async (request) => {
+        await snapshots.release(idOf(request), request.context);
+        return emptyResponse(204);
+      },
+    },
+  ];
+}
+
+async function readPage(snapshots: SnapshotService, request: RouteRequest): Promise<RouteResponse> {
+  const { params, query, context } = request;
+  const id = idOf(request);
+  const shardId = parseInteger(params['shard'] ?? '', 'The shard id');
+  const storeId = query.integer('store') ?? 0;
+  if (storeId === 0) throw invalid('Parameter store must name one of the stores of the shard');
+  const start = query.bytes('start') ?? EMPTY;
+  checkBound(start);
+  const read = () => snapshots.read({ id, shardId, storeId, start }, context);
+  const page = await readWithinBudget(read, context);
+  return rawResponse(encodePage(page), { 'content-type': 'application/octet-stream' });
+}
+
+/** All fields are optional, and so is the body. */
+function objectOf(body: Uint8Array): JsonObject {
+  return body.length === 0 ? {} : parseJsonObject(body);
+}
+
+function readRequest(json: JsonObject): SnapshotRequest {
+  allowFields(json, ['perShard', 'pauseMaxMs']);
+  const pauseMaxMs = 'pauseMaxMs' in json ? idField(json, 'pauseMaxMs') : PAUSE_MS_DEFAULT;
+  if (pauseMaxMs <= PAUSE_MS_MAX) return { isPerShard: flagField(json, 'perShard'), pauseMaxMs };
+  throw invalid(`Field "pauseMaxMs" is ${pauseMaxMs}, expected 1 to ${PAUSE_MS_MAX}`);
+}
+
+function readDoneShards(json: JsonObject): readonly ShardId[] {
+  allowFields(json, ['doneShardIds']);
+  const { doneShardIds: ids = [] } = json;
+  const isId = (id: unknown): boolean => Number.isSafeInteger(id) && Number(id) > 0;
+  if (Array.isArray(ids) && ids.length <= DONE_SHARDS_MAX && ids.every(isId)) return ids;
+  throw invalid(`Field "doneShardIds" is not a list of at most ${DONE_SHARDS_MAX} shard ids`);
+}
+
+function idOf({ params }: RouteRequest): string {
+  const id = params['id'] ?? '';
+  if (SNAPSHOT_ID.test(id)) return id;
+  throw invalid('The snapshot id is not 32 hexadecimal digits');
+}
+
+function invalid(text: string): MatrixError {
+  return new MatrixError('INVALID_ARGUMENT', text);
+}

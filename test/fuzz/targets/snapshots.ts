@@ -1,0 +1,28 @@
+// Fuzzes the responses from which `mkv backup` reads a cluster snapshot.
+
+import {
+  decodePage,
+  encodePage,
+  parseSnapshot,
+  snapshotToJson,
+} from '../../../src/backup/api/snapshot-codec.ts';
+import { MemorySnapshots } from '../../../src/node/server/testing/memory-snapshots.ts';
+import { bytesDecoder, isDecodeError, textDecoder } from '../decoder.ts';
+import type { Target } from '../target.ts';
+
+const service = new MemorySnapshots();
+
+export const SNAPSHOTS: readonly Target[] = [
+  textDecoder('cluster-snapshot', {
+    samples: [JSON.stringify(snapshotToJson(await service.create()))],
+    decode: parseSnapshot,
+    encode: (snapshot) => JSON.stringify(snapshotToJson(snapshot)),
+    isRejection: (error) => error instanceof SyntaxError || error?.constructor === Error,
+  }),
+  bytesDecoder('snapshot-page', {
+    samples: [encodePage(await service.read())],
+    decode: decodePage,
+    encode: encodePage,
+    isRejection: isDecodeError,
+  }),
+];
