@@ -5,6 +5,7 @@
 import { equalBytes } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { startAfterLoss } from '../kernel/incarnation.ts';
+import { versionFloorAt } from '../kernel/version-floor.ts';
 import { encodeIdent, type Ident, readIdent } from '../node/identity/ident.ts';
 import { putRecovery } from '../node/identity/recovery-record.ts';
 import { KvMachine } from '../node/shard/kv/kv-machine.ts';
@@ -26,8 +27,10 @@ import { type EmptyShard, firstReplicaOf, type Restart } from './shard-plan.ts';
  */
 export async function applyPlan(
   engine: Draft['engine'],
-  plan: Plan,
+  { plan: agreed, now }: { readonly plan: Plan; readonly now: number },
 ): Promise<'applied' | 'was applied before'> {
+  // The plan of an older release has a floor that does not follow the clock.
+  const plan = { ...agreed, firstVersion: Math.max(agreed.firstVersion, versionFloorAt(now)) };
   const ident = readIdent(engine);
   if (ident?.clusterId === plan.decision.clusterId) return 'was applied before';
   const owner = checkOwner(plan, ident);

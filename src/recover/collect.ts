@@ -6,6 +6,7 @@ import { MatrixError } from '../kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../kernel/ids.ts';
 import { checkClusterVersion, readIdent } from '../node/identity/ident.ts';
 import { ProphetMachine } from '../node/prophet/state/prophet-machine.ts';
+import type { ReplicaMachine } from '../node/shard/applier.ts';
 import { readMeta } from '../node/shard/shard-records.ts';
 import type { Engine } from '../node/storage/engine.ts';
 import {
@@ -98,7 +99,17 @@ async function settledReplica(
   const { term, index } = last;
   const { replicaId, meta } = record;
   const report = { replicaId, meta, last: { term, index }, settled: applier.meta, created };
-  return { report, replica, draft };
+  return { report: { ...report, ...dataOf(applier.machine) }, replica, draft };
+}
+
+function dataOf({
+  type,
+  machine,
+}: ReplicaMachine): Pick<ReplicaReport, 'lastVersion' | 'restoredFrom'> {
+  if (type !== 'data') return { lastVersion: 0 };
+  const { counters, phase: state } = machine;
+  const restored = state.phase === 'finished' && { restoredFrom: state.backupId };
+  return { lastVersion: counters.lastVersion, ...restored };
 }
 
 async function prophetReport(settled: SettledReport): Promise<ProphetReport | undefined> {

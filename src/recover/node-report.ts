@@ -30,6 +30,10 @@ export interface ReplicaReport {
   readonly settled: ShardMeta;
   /** The shards that unapplied splits will create on this store. */
   readonly created: readonly ShardMeta[];
+  /** The version counter, which is 0 for Prophet's group. Older releases do not report it. */
+  readonly lastVersion?: number;
+  /** The backup id, if the shard has finished a restore. */
+  readonly restoredFrom?: string;
 }
 
 /** A corrupt replica. It cannot vote, and the recovery cannot use it. */

@@ -7,10 +7,13 @@ import fc from 'fast-check';
 import { compareBytes, EMPTY, type KeyRange, utf8, view } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import { PROPHET_SHARD } from '../kernel/ids.ts';
+import { versionFloorAt } from '../kernel/version-floor.ts';
 import { decodeShard } from '../node/prophet/state/records.ts';
 import type { ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { NodeReport, ReplicaReport } from './node-report.ts';
 import { makePlan, type Plan } from './plan.ts';
+
+const NOW = Date.UTC(2026, 11, 1);
 
 interface Written {
   readonly id?: number;
@@ -96,7 +99,7 @@ function report(
 }
 
 function plan(reports: readonly NodeReport[], lost: string, acceptsEmpty = false): Plan {
-  return makePlan(reports, { lost: lost.split(' '), acceptsEmpty });
+  return makePlan(reports, { lost: lost.split(' '), acceptsEmpty, now: NOW });
 }
 
 function shown({ restarts, empties }: Plan): readonly string[] {
@@ -168,7 +171,7 @@ describe('who holds which keys', () => {
   test('Prophet hears of no shard that a split may still make, or not', () => {
     const half = shard({ id: 6, range: '-m', generation: 2, replicas: '21@1 22@2 23@3' });
     const ahead = report(1, [{ last: [6, 20], settled: 'm-', created: [half] }]);
-    const wish = { lost: ['n3', 'n4'], acceptsEmpty: false, prophets: ['n1', 'n2'] };
+    const wish = { lost: ['n3', 'n4'], acceptsEmpty: false, prophets: ['n1', 'n2'], now: NOW };
     const { prophet, untouched } = makePlan([ahead, report(2, [{}])], wish);
     assert.equal(untouched, 1);
     const told = prophet?.records.map(({ key, value }) => decodeShard(key, value));
@@ -236,7 +239,11 @@ describe('who holds which keys', () => {
           }),
         }));
         const free = report(1, []);
-        const made = makePlan([free, ...reports], { lost: ['n2', 'n3', 'n4'], acceptsEmpty: true });
+        const made = makePlan([free, ...reports], {
+          lost: ['n2', 'n3', 'n4'],
+          acceptsEmpty: true,
+          now: NOW,
+        });
         const kept = made.restarts.flatMap(({ parts }) => parts.filter(({ isKept }) => isKept));
         assertCoversOnce([...kept, ...made.empties]);
         const ids = [...kept, ...made.empties].map(({ shardId }) => shardId);
@@ -278,4 +285,12 @@ describe('reports that do not fit', () => {
     assert.throws(() => plan([report(1, []), other], 'n3 n4'), refusal(/different clusters/));
     assert.throws(() => plan([...good, report(2, [])], 'n3 n4'), refusal(/n2 has more than one/));
   });
+});
+
+test('the reports of an older release are assumed to have its versions', () => {
+  const firstVersion = (clusterId: string): number =>
+    plan([report(1, [{}], { clusterId })], 'n2 n3 n4').firstVersion;
+  assert.equal(firstVersion('demo'), versionFloorAt(NOW));
+  assert.equal(firstVersion('demo-recovered-3'), versionFloorAt(NOW));
+  assert.equal(firstVersion('demo-recovered-4'), 4 * 2 ** 45 + 2 ** 40);
 });

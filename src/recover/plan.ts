@@ -27,9 +27,13 @@ export interface Plan extends ShardPlan {
   readonly epoch: Epoch;
   /** Higher than the version of any lost write, so that no version is reused. */
   readonly firstVersion: number;
+  /** The backup id of a restore that any survivor has finished, and that all others finish too. */
+  readonly restoredFrom?: string;
 }
 
 export interface PlanRequest {
+  /** Milliseconds since 1970. */
+  readonly now: number;
   /** Node names or store ids. */
   readonly lost: readonly string[];
   /** Allows key ranges without a surviving replica to be recreated empty. */
@@ -58,6 +62,8 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
   const clusterId =
     copyMark === undefined ? recoveredClusterId(before) : copiedClusterId(before, copyMark);
   const livingIds = new Set(living.map(({ id }) => id));
+  const replicas = reports.flatMap((report) => report.replicas);
+  const { restoredFrom } = replicas.find((replica) => 'restoredFrom' in replica) ?? {};
   return {
     ...shards.plan,
     ...{ before, lost, prophet },
@@ -75,7 +81,8 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
     },
     survivors: reports.map(({ node, nonce, incarnation }) => ({ node, nonce, incarnation })),
     epoch: unused.epoch,
-    firstVersion: firstVersionOf(clusterId),
+    firstVersion: firstVersionOf(reports, request.now),
+    ...(restoredFrom !== undefined && { restoredFrom }),
   };
 }
 

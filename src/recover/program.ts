@@ -165,6 +165,7 @@ async function plan(
     files.map(async (name) => decodeFile('report', { name, text: await readText(name) })),
   );
   const made = makePlan(reports, {
+    now: new SystemClock().wallNow(),
     lost: namesIn(lost),
     acceptsEmpty: acceptEmpty === true,
     prophets: namesIn(prophet),
@@ -196,7 +197,9 @@ async function apply(
       throw new MatrixError('INVALID_ARGUMENT', text);
     }
   }
-  const result = await withEngine(directory, (engine) => applyPlan(engine, agreed));
+  const result = await withEngine(directory, (engine) =>
+    applyPlan(engine, { plan: agreed, now: new SystemClock().wallNow() }),
+  );
   terminal.out(
     `The plan ${result === 'applied' ? 'was' : 'was already'} applied to ${directory}\n`,
   );

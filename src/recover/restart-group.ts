@@ -6,6 +6,7 @@ import { EMPTY } from '../kernel/bytes.ts';
 import type { ReplicaId } from '../kernel/ids.ts';
 import { encodeCommand, type SplitPart } from '../node/shard/kv/commands.ts';
 import { decodeValue } from '../node/shard/kv/record.ts';
+import { encodeRestoreCommand } from '../node/shard/kv/restore-commands.ts';
 import { putEntries } from '../node/shard/log-store.ts';
 import { replicaById, type ShardMeta } from '../node/shard/model/shard-meta.ts';
 import {
@@ -22,6 +23,7 @@ import { readPages } from '../node/storage/read-pages.ts';
 import type { Plan } from './plan.ts';
 import { type Draft, type SettledReplica, settle } from './settle.ts';
 import { firstReplicaOf, type Part, type Restart } from './shard-plan.ts';
+import { aboveLostWrites } from './unused-numbers.ts';
 
 const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024 };
 
@@ -31,7 +33,12 @@ const PAGE = { limit: 1000, bytesMax: 4 * 1024 * 1024 };
 export async function restartGroup(
   draft: Draft,
   record: MetaRecord,
-  { parts, epoch, firstVersion }: Pick<Restart, 'parts'> & Pick<Plan, 'epoch' | 'firstVersion'>,
+  {
+    parts,
+    epoch,
+    firstVersion,
+    restoredFrom,
+  }: Pick<Restart, 'parts'> & Pick<Plan, 'epoch' | 'firstVersion' | 'restoredFrom'>,
 ): Promise<void> {
   const settled = await settle(draft, record);
   const { applier, last } = settled;
@@ -41,7 +48,18 @@ export async function restartGroup(
   const replicas = [{ replicaId, storeId, role: 'voter' }] as const;
   applier.restart({ ...applier.meta, epoch, replicas }, last);
   if (applier.machine.type === 'data') {
-    applier.machine.machine.raiseVersion(firstVersion);
+    const { machine } = applier.machine;
+    const { lastVersion } = machine.counters;
+    machine.raiseVersion(aboveLostWrites({ lastVersion, floor: firstVersion }));
+    if (restoredFrom !== undefined) {
+      // A survivor that missed the end of the restore would otherwise reject clients forever.
+      const finish = {
+        action: 'finish',
+        backupId: restoredFrom,
+        generation: epoch.generation,
+      } as const;
+      machine.apply(last, encodeRestoreCommand(finish), draft.batch);
+    }
     await cutOff(draft, settled, parts);
   }
   applier.machine.machine.flush(draft.batch);

@@ -1,13 +1,18 @@
 // Chooses ids, epochs and versions that no node has used, including the lost nodes.
 
 import { plansBehind } from '../kernel/cluster-lineage.ts';
+import { versionFloorAt } from '../kernel/version-floor.ts';
 import type { Epoch, ShardMeta } from '../node/shard/model/shard-meta.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 
 /** Skips the ids that lost Prophet members may have allocated without any survivor's knowledge. */
 const ID_JUMP = 10_000;
-/** More writes than a shard can receive between two recoveries. Allows for 255 recoveries. */
-const VERSIONS_PER_RECOVERY = 2 ** 45;
+/** Older releases continued from this number times the number of recoveries. */
+const OLDER_VERSIONS_PER_RECOVERY = 2 ** 45;
+/** The growth of the floor in one second. A counter this close to it has not followed the clock. */
+const CLOSE_TO_FLOOR = 2 ** 22;
+/** More writes than the survivors of a shard can have missed. */
+const LOST_WRITES_MAX = 2 ** 40;
 
 export class UnusedNumbers {
   /** Higher than any reported epoch. */
@@ -40,9 +45,26 @@ export class UnusedNumbers {
   }
 }
 
-/** The first value version of the recovered cluster with this id. */
-export function firstVersionOf(clusterId: string): number {
-  return plansBehind(clusterId) * VERSIONS_PER_RECOVERY;
+/** Where the versions continue: at the floor of the time `now`, as after a restore. */
+export function firstVersionOf(reports: readonly NodeReport[], now: number): number {
+  let highest = 0;
+  for (const { clusterId, replicas } of reports) {
+    const assumed = plansBehind(clusterId) * OLDER_VERSIONS_PER_RECOVERY;
+    for (const { lastVersion = assumed } of replicas) highest = Math.max(highest, lastVersion);
+  }
+  return aboveLostWrites({ lastVersion: highest, floor: versionFloorAt(now) });
+}
+
+/**
+ * The floor covers the lost writes only if the counter is below it. A counter can be ahead after a
+ * wrong clock, `--versions-above`, or recoveries by an older release.
+ */
+export function aboveLostWrites(versions: {
+  readonly lastVersion: number;
+  readonly floor: number;
+}): number {
+  const { lastVersion, floor } = versions;
+  return lastVersion + CLOSE_TO_FLOOR <= floor ? floor : lastVersion + LOST_WRITES_MAX;
 }
 
 function* metasIn(reports: readonly NodeReport[]): Iterable<ShardMeta> {

@@ -6,7 +6,11 @@ import { encodeEntries } from '../../src/backup/api/entries.ts';
 import type { RestoreStatus } from '../../src/backup/api/restore-service.ts';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import type { Node } from '../../src/node/node.ts';
+import { restoreCall } from '../../src/node/restore/restore-call.ts';
+import { Router } from '../../src/node/routing/router.ts';
 import type { ShardView } from '../../src/node/routing/services.ts';
+import type { ShardPhase } from '../../src/node/shard/kv/restore-state.ts';
+import type { RestoreCall, RestoreOutcome } from '../../src/node/store/local-store.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 
 export const BACKUP = 'backup-1';
@@ -58,6 +62,15 @@ export class RestoreCluster {
 
   finish(backupId = BACKUP): Promise<void> {
     return this.call(({ restore }, options) => restore.finish(backupId, options));
+  }
+
+  /** Runs a step on one shard only, as a coordinator does before it crashes. */
+  async step(key: string, call: RestoreCall): Promise<ShardPhase> {
+    const { state } = await this.call(({ kv }, options) => {
+      assert.ok(kv instanceof Router);
+      return kv.rangeContext<RestoreOutcome>(options).send(restoreCall(utf8(key), call));
+    });
+    return state;
   }
 
   async count(name = 'n1'): Promise<number> {

@@ -16,6 +16,7 @@ import { describePlan } from '../../src/recover/describe-plan.ts';
 import { makePlan } from '../../src/recover/plan.ts';
 import { PolicyCluster } from '../node/policy-cluster.ts';
 
+const NOW = Date.UTC(2026, 11, 1);
 const NAMES = ['n1', 'n2', 'n3', 'n4'];
 
 /** Recovers from one node, which stopped before the user `app` was deleted. */
@@ -36,8 +37,8 @@ async function recoverFrom(name: string): Promise<{ text: string; policy: Policy
     report.prophet?.stores.map(({ id }) => id) ??
     report.replicas.flatMap(({ meta }) => meta.replicas.map(({ storeId }) => storeId));
   const lost = known.filter((id) => id !== report.storeId).map(String);
-  const plan = makePlan([report], { lost, acceptsEmpty: true });
-  await applyPlan(engine, plan);
+  const plan = makePlan([report], { lost, acceptsEmpty: true, now: NOW });
+  await applyPlan(engine, { plan, now: NOW });
   config = {
     clusterId: plan.decision.clusterId,
     roles: { isProphet: true, isData: true },

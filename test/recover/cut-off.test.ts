@@ -23,6 +23,7 @@ import { makePlan } from '../../src/recover/plan.ts';
 import { shardMeta } from '../store/hand-made.ts';
 import { restart } from './restarted-cluster.ts';
 
+const NOW = Date.UTC(2026, 11, 1);
 const KEYS = ['a', 'g', 'h', 'm', 'z'];
 
 test('what is newer elsewhere is cut out of the survivor that missed a split', async () => {
@@ -33,8 +34,8 @@ test('what is newer elsewhere is cut out of the survivor that missed a split', a
     ['two', await diskOf({ name: 'two', storeId: 2, meta: part, value: 'new' })],
   ]);
   const reports = await Promise.all([...disks.values()].map((engine) => collectReport(engine)));
-  const plan = makePlan(reports, { lost: ['3', '4'], acceptsEmpty: false });
-  for (const engine of disks.values()) await applyPlan(engine, plan);
+  const plan = makePlan(reports, { lost: ['3', '4'], acceptsEmpty: false, now: NOW });
+  for (const engine of disks.values()) await applyPlan(engine, { plan, now: NOW });
   await restart(disks, plan, async (kv, context) => {
     const values: string[] = [];
     for (const key of KEYS) {

@@ -11,6 +11,7 @@ import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
 import { makePlan } from '../../src/recover/plan.ts';
 
+const NOW = Date.UTC(2026, 11, 1);
 const OWNER = { clusterId: 'demo', name: 'a' };
 
 async function contentOf(engine: MemoryEngine): Promise<string> {
@@ -23,7 +24,7 @@ test('a plan is void once the node was started again, and for every other disk',
   await openIdent(engine, { ...OWNER, random: new SeededRandom(1) });
   // Of a store that holds nothing yet: everything begins empty there.
   const report = { ...(await collectReport(engine)), storeId: 1 };
-  const plan = makePlan([report], { lost: [], acceptsEmpty: true });
+  const plan = makePlan([report], { lost: [], acceptsEmpty: true, now: NOW });
   await openIdent(engine, { ...OWNER, random: new SeededRandom(1) });
   const stranger = new MemoryEngine();
   await openIdent(stranger, { ...OWNER, random: new SeededRandom(2) });
@@ -32,7 +33,7 @@ test('a plan is void once the node was started again, and for every other disk',
     [stranger, 'INVALID_ARGUMENT'],
   ] as const) {
     const before = await contentOf(disk);
-    await assert.rejects(applyPlan(disk, plan), { code });
+    await assert.rejects(applyPlan(disk, { plan, now: NOW }), { code });
     assert.equal(await contentOf(disk), before);
   }
 });

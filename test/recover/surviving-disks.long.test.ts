@@ -21,6 +21,7 @@ import { FIVE } from '../sim/world/topologies.ts';
 import { AppliedKeys } from './applied-keys.ts';
 import { restart } from './restarted-cluster.ts';
 
+const NOW = Date.UTC(2026, 11, 1);
 const SEEDS = 6;
 const LOOKS_EVERY_MS = 400;
 const FAULTS_MS = 12_000;
@@ -87,13 +88,13 @@ async function recover(
 ): Promise<Plan | 'needless' | 'hopeless'> {
   const reports = await collectAll(left);
   const prophets = reports.map(({ node }) => node).filter(() => chance(random, 1, PROPHETS_OF));
-  const wish = { lost: lostOnes(reports, lost), acceptsEmpty: true, prophets };
+  const wish = { lost: lostOnes(reports, lost), acceptsEmpty: true, now: NOW, prophets };
   const plan = planOrReason(reports, wish);
   if (typeof plan === 'string') return plan;
   const applied = await AppliedKeys.of(left, reports);
-  for (const engine of left.values()) await applyPlan(inOneBatch(engine), plan);
+  for (const engine of left.values()) await applyPlan(inOneBatch(engine), { plan, now: NOW });
   const after = await collectAll(left);
-  const again = { lost: lostOnes(after, lost), acceptsEmpty: false };
+  const again = { lost: lostOnes(after, lost), acceptsEmpty: false, now: NOW };
   assert.equal(planOrReason(after, again), 'needless');
   await applied.assertKept(left, after);
   if (chance(random, 1, SERVED_OF)) await restart(left, plan);
