@@ -231,7 +231,11 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
   const api = await apiOf(options, context);
   const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]).catch(explainDenial);
   const problems = decode(() => findProblems(cluster, stores));
-  const [tlsWarning, settings] = await Promise.all([api.tlsWarning(), api.authStatus()]);
+  const [tlsWarning, settings, restore] = await Promise.all([
+    api.tlsWarning(),
+    api.authStatus(),
+    api.restoreStatus(),
+  ]);
   const security = settings && decode(() => summarizeSecurity(settings));
   if (options.output === 'json') {
     printJson(terminal, {
@@ -239,10 +243,13 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
       problems,
       tlsWarning,
       security,
+      restore,
       ...cluster,
     });
   } else {
-    terminal.out(decode(() => formatStatus({ cluster, stores, problems, tlsWarning, security })));
+    terminal.out(
+      decode(() => formatStatus({ cluster, stores, problems, tlsWarning, security, restore })),
+    );
   }
   if (problems.length > 0) {
     throw new CliError(

@@ -137,6 +137,15 @@ function describeClusterVersion(cluster: JsonObject): string {
   return blockedBy === '' ? text : `${text}; not raised yet: ${blockedBy}`;
 }
 
+/** Undefined for a cluster that serves its clients. */
+function describeRestore({ state, backupId, awaited }: JsonObject): string | undefined {
+  if (state === 'empty' && awaited === true) {
+    return 'awaited; clients are rejected until `mkv restore` has finished';
+  }
+  if (state !== 'restoring' && state !== 'finishing') return undefined;
+  return `backup ${backupId} is not complete; clients are rejected until \`mkv restore\` has finished`;
+}
+
 export interface ClusterStatus {
   readonly cluster: JsonObject;
   readonly stores: readonly JsonObject[];
@@ -145,6 +154,8 @@ export interface ClusterStatus {
   readonly tlsWarning?: string | undefined;
   /** Older releases do not report it. */
   readonly security?: SecurityStatus | undefined;
+  /** A restore does not make the cluster unhealthy. */
+  readonly restore?: JsonObject | undefined;
 }
 
 export function formatStatus(status: ClusterStatus): string {
@@ -164,6 +175,8 @@ export function formatStatus(status: ClusterStatus): string {
     ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],
     ['Version', describeClusterVersion(cluster)],
   ];
+  const restore = describeRestore(status.restore ?? {});
+  if (restore !== undefined) rows.push(['Restore', restore]);
   if (security !== undefined) {
     rows.push(['Access', `TLS ${security.tls}, authentication ${security.authentication}`]);
     for (const warning of security.warnings) rows.push(['', `warning: ${warning}`]);

@@ -39,6 +39,17 @@ export class Api {
     }
   }
 
+  /** Undefined if the node does not report it, or cannot reach the shards. */
+  async restoreStatus(): Promise<JsonObject | undefined> {
+    try {
+      const { status, body } = await this.#caller.followUp('/v1/restore');
+      const json = parseObject(Buffer.from(body).toString('utf8'));
+      return status === 200 && 'state' in json ? json : undefined;
+    } catch {
+      return undefined; // Like the TLS warning, this is an extra.
+    }
+  }
+
   async stores(): Promise<readonly JsonObject[]> {
     const json = await this.#json({ method: 'GET', path: '/v1/stores' });
     return decode(() => objectsIn(json, 'stores'));
