@@ -165,9 +165,12 @@ test('a change waits for the upgrade of the last node, and names the nodes that 
     await cluster.nodes.restart(name);
     await cluster.nodes.run(4000);
   };
+  // A leader of the newer release names the version that it tries to reach.
   const blockedBy = (...names: readonly string[]) => ({
     code: 'PRECONDITION_FAILED',
-    text: `Cluster version 3 is not available yet: ${names.map((name) => `${name} runs an older release`).join(', ')}`,
+    text: new RegExp(
+      `^Cluster version [34] is not available yet: ${names.map((name) => `${name} runs an older release`).join(', ')}$`,
+    ),
   });
   await upgrade('n4');
   await assert.rejects(cluster.change('n4', addUser('app')), blockedBy('n1', 'n2', 'n3'));
@@ -184,7 +187,7 @@ test('a change waits for the upgrade of the last node, and names the nodes that 
   await upgrade('n3');
   assert.deepEqual(await cluster.change('n4', addUser('app')), { revision: 1, pendingNodes: [] });
   cluster.interference.older = ['n4'];
-  await assert.rejects(cluster.nodes.restart('n4'), /The cluster has version 3, but this release/);
+  await assert.rejects(cluster.nodes.restart('n4'), /The cluster has version 4, but this release/);
 });
 
 test('a change does not raise the cluster version past a store that is down', async () => {

@@ -114,7 +114,6 @@ export class RestoreCoordinator implements RestoreService {
     checkBackupId(backupId);
     const first = await this.#send(EMPTY, { call: INSPECT, options });
     requirePart(first.state, backupId);
-    if (first.state.phase === 'finished') return;
     // No shard may open unless `begin` has reached them all.
     for (const state of await this.#rest(first, INSPECT, options)) requirePart(state, backupId);
     const call: RestoreCall = { action: 'finish', backupId };

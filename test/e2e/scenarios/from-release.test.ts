@@ -26,7 +26,7 @@ import { incarnationsOf, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
 
 const MIGRATE_MS = 120_000;
-const CLUSTER_VERSION = 3;
+const CLUSTER_VERSION = 4;
 
 interface StatefulSet {
   readonly metadata: { readonly generation: number };

@@ -1,6 +1,7 @@
 // Fuzzes Raft log entries and their results. A follower accepts entries as the leader sends them,
 // so a state machine that throws on one would crash every replica in turn.
 
+import { encodeEntries } from '../../../src/backup/api/entries.ts';
 import { AssertionError } from '../../../src/kernel/assert.ts';
 import { utf8 } from '../../../src/kernel/bytes.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
@@ -20,6 +21,11 @@ import {
   HASH_BYTES,
 } from '../../../src/node/shard/kv/hash-commands.ts';
 import { KvMachine } from '../../../src/node/shard/kv/kv-machine.ts';
+import { decodeLoad } from '../../../src/node/shard/kv/loaded-entries.ts';
+import {
+  decodeRestoreCommand,
+  encodeRestoreCommand,
+} from '../../../src/node/shard/kv/restore-commands.ts';
 import type { CommandResult } from '../../../src/node/shard/kv/results.ts';
 import { decodeResult, encodeResult } from '../../../src/node/shard/kv/results.ts';
 import type { StateMachine } from '../../../src/node/shard/model/state-machine.ts';
@@ -54,6 +60,17 @@ const SPLIT: Command = {
   epoch: EPOCH,
   parts: [{ end: utf8('m'), shardId: 9, replicaIds: [10, 11, 12], sizeBytes: 100, keys: 3 }],
 };
+const LOAD = encodeEntries(
+  ['key', 'key2'].map((key) => ({ key: utf8(key), value: utf8('value') })),
+);
+const restore = { generation: EPOCH.generation, backupId: 'backup' };
+const BEGIN = encodeRestoreCommand({ action: 'begin', ...restore, versionFloor: 2 ** 47 });
+const RESTORE = [
+  BEGIN,
+  encodeRestoreCommand({ action: 'load', ...restore, entries: LOAD }),
+  encodeRestoreCommand({ action: 'finish', ...restore }),
+  encodeRestoreCommand({ action: 'abort', ...restore }),
+];
 const CHANGES: readonly ConfChange[] = [
   { type: 'add-learner', epoch: EPOCH, replicaId: 20, storeId: 4 },
   { type: 'promote', epoch: EPOCH, replicaId: 20 },
@@ -118,6 +135,23 @@ export const LOG_ENTRIES: readonly Target[] = [
     decode: decodeHashCommand,
     encode: encodeHashCommand,
     isRejection: isDecodeError,
+  }),
+  bytesDecoder('restore-command', {
+    samples: RESTORE,
+    decode: decodeRestoreCommand,
+    encode: encodeRestoreCommand,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('restore-load', {
+    samples: [LOAD],
+    decode: decodeLoad,
+    encode: encodeEntries,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('applied-restore-command', {
+    samples: RESTORE,
+    decode: applierOf(() => new KvMachine(META.id, () => META), [BEGIN]),
+    isRejection: () => false,
   }),
   bytesDecoder('hash-result', {
     samples: [encodeHashResult(9)],

@@ -1,6 +1,6 @@
 // Values that several samples share.
 
-import { SAMPLE_CHANGES } from '../../../src/auth/testing/sample-policy.ts';
+import { SAMPLE_CHANGES, SAMPLE_POLICY } from '../../../src/auth/testing/sample-policy.ts';
 import { toMapKey, utf8 } from '../../../src/kernel/bytes.ts';
 import type { Membership } from '../../../src/kernel/membership.ts';
 import type { ChangePolicyRequest, StoreDescriptor } from '../../../src/node/prophet/protocol.ts';
@@ -20,9 +20,14 @@ export const META: ShardMeta = {
   ],
 };
 
-export const POLICY_CHANGES: readonly ChangePolicyRequest[] = SAMPLE_CHANGES.map((change, at) => {
-  return { change, changeId: new Uint8Array(16).fill(at), baseRevision: at, wallMs: 1000 };
-});
+const { roles, users, tokens } = SAMPLE_POLICY;
+const MERGE = { type: 'merge', roles, users, tokens } as const;
+
+export const POLICY_CHANGES: readonly ChangePolicyRequest[] = [...SAMPLE_CHANGES, MERGE].map(
+  (change, at) => {
+    return { change, changeId: new Uint8Array(16).fill(at), baseRevision: at, wallMs: 1000 };
+  },
+);
 
 export const STORE: StoreDescriptor = {
   id: 0,
