@@ -1,12 +1,15 @@
-// Checks that docs/reference/crd.md matches the CRD and describes every field.
+// Checks that the reference pages match the CRDs and describe every field.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import {
+  BACKUP_KINDS,
+  BACKUP_REFERENCE_PATH,
   CRD_REFERENCE_PATH,
   fieldsOf,
   readCrdSchema,
+  renderBackupReference,
   renderCrdReference,
 } from './crd-reference.ts';
 
@@ -15,8 +18,15 @@ test('the CRD reference is up to date', () => {
   assert.ok(page === renderCrdReference(readCrdSchema()), 'The page is stale: run npm run gen');
 });
 
-test('every field of the CRD has a description', () => {
-  const fields = fieldsOf(readCrdSchema());
+test('the reference of backups and restores is up to date', () => {
+  const page = readFileSync(BACKUP_REFERENCE_PATH, 'utf8');
+  assert.ok(page === renderBackupReference(), 'The page is stale: run npm run gen');
+});
+
+test('every field of the CRDs has a description', () => {
+  const fields = ['MatrixKVCluster', ...BACKUP_KINDS].flatMap((kind) =>
+    fieldsOf(readCrdSchema(kind)),
+  );
   assert.ok(fields.some(({ path }) => path === 'status.prophet.members[].state'));
   assert.deepEqual(
     fields.filter(({ schema }) => !schema.description).map(({ path }) => path),

@@ -1,4 +1,4 @@
-// Renders the reference page of the MatrixKVCluster resource from its CRD.
+// Renders the reference pages of the custom resources from their CRDs.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +7,8 @@ import { parse } from 'yaml';
 const ROOT = join(import.meta.dirname, '..');
 const CRD_PATH = 'deploy/crds/matrixkvclusters.yaml';
 export const CRD_REFERENCE_PATH = join(ROOT, 'docs/reference/crd.md');
+export const BACKUP_REFERENCE_PATH = join(ROOT, 'docs/reference/crd-backup.md');
+export const BACKUP_KINDS = ['MatrixKVBackup', 'MatrixKVRestore'] as const;
 
 /** The parts of an OpenAPI schema that the page shows. */
 export interface Schema {
@@ -42,8 +44,9 @@ export interface Field {
   readonly isRequired: boolean;
 }
 
-export function readCrdSchema(): Schema {
-  return parse(readFileSync(join(ROOT, CRD_PATH), 'utf8')).spec.versions[0].schema.openAPIV3Schema;
+export function readCrdSchema(kind = 'MatrixKVCluster'): Schema {
+  const path = join(ROOT, `deploy/crds/${kind.toLowerCase()}s.yaml`);
+  return parse(readFileSync(path, 'utf8')).spec.versions[0].schema.openAPIV3Schema;
 }
 
 /** All fields under `spec` and `status`, depth first. List items have `[]` in their path. */
@@ -97,6 +100,41 @@ The CEL expressions of the rules above, and the patterns of fields that have one
 
 \`\`\`
 ${validated.flatMap(expressionsOf).join('\n')}
+\`\`\`
+`;
+}
+
+export function renderBackupReference(): string {
+  const sections = BACKUP_KINDS.map((kind) => {
+    const root = readCrdSchema(kind);
+    const fields = fieldsOf(root);
+    const validated = [{ path: '', schema: root, isRequired: true }, ...fields];
+    const text = `## ${kind}
+
+${root.description}
+
+${specTable(fields.filter(({ path }) => path.startsWith('spec.')))}
+
+${statusTable(fields.filter(({ path }) => path.startsWith('status.')))}
+
+${ruleTable(validated)}
+`;
+    return { text, expressions: [`# ${kind}`, ...validated.flatMap(expressionsOf)] };
+  });
+  return `<!-- Generated from deploy/crds by \`npm run gen\`. Do not edit. -->
+
+# MatrixKVBackup and MatrixKVRestore reference
+
+Both are namespaced resources of \`matrixkv.io/v1alpha1\`, with the short names \`mkvbackup\` and \`mkvrestore\`. For tasks and
+condition reasons, see [Backup and restore on Kubernetes](../operate/kubernetes-backup.md).
+
+${sections.map(({ text }) => text).join('\n')}
+## Expressions
+
+The CEL expressions of the rules above, and the patterns of fields that have one:
+
+\`\`\`
+${sections.flatMap(({ expressions }) => expressions).join('\n')}
 \`\`\`
 `;
 }

@@ -1,6 +1,13 @@
-// Writes docs/reference/crd.md from the CRD. Part of `npm run gen`.
+// Writes docs/reference/crd.md and crd-backup.md from the CRDs. Part of `npm run gen`.
 
 import { writeFileSync } from 'node:fs';
-import { CRD_REFERENCE_PATH, readCrdSchema, renderCrdReference } from './crd-reference.ts';
+import {
+  BACKUP_REFERENCE_PATH,
+  CRD_REFERENCE_PATH,
+  readCrdSchema,
+  renderBackupReference,
+  renderCrdReference,
+} from './crd-reference.ts';
 
 writeFileSync(CRD_REFERENCE_PATH, renderCrdReference(readCrdSchema()));
+writeFileSync(BACKUP_REFERENCE_PATH, renderBackupReference());

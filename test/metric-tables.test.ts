@@ -5,11 +5,15 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { METRICS } from '../src/node/metrics.ts';
 import {
+  BACKUP_CONDITION,
+  BACKUP_SIZE,
+  BACKUP_TIME,
   CERTIFICATE_EXPIRY,
   CLUSTER_CONDITION,
   DROPPED_LOG_LINES,
   LOOP_DELAY,
   OPERATOR_METRICS,
+  UNAVAILABLE_WATCHES,
 } from '../src/operator/metrics.ts';
 
 const PROGRAMS = [
@@ -18,7 +22,10 @@ const PROGRAMS = [
     name: 'operator',
     modules: 'operator',
     table: OPERATOR_METRICS,
-    usedByConstant: [CERTIFICATE_EXPIRY, CLUSTER_CONDITION, DROPPED_LOG_LINES, LOOP_DELAY],
+    usedByConstant: [
+      ...[CERTIFICATE_EXPIRY, CLUSTER_CONDITION, DROPPED_LOG_LINES, LOOP_DELAY],
+      ...[BACKUP_CONDITION, BACKUP_SIZE, BACKUP_TIME, UNAVAILABLE_WATCHES],
+    ],
   },
 ];
 const TYPE_BY_METHOD: Readonly<Record<string, string>> = {

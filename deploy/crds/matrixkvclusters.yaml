@@ -70,6 +70,9 @@ spec:
                 - rule: self.data.replicas >= self.replication
                   fieldPath: .data.replicas
                   message: 'must be at least spec.replication, because each replica of a shard needs its own data node'
+                - rule: "!has(self.awaitRestore) || !self.awaitRestore || (has(oldSelf.awaitRestore) && oldSelf.awaitRestore)"
+                  fieldPath: .awaitRestore
+                  message: 'can be turned on only when the cluster is created, because a restore needs a new cluster'
               properties:
                 version:
                   type: string
@@ -202,6 +205,8 @@ spec:
                             !self.exists(key, key in ['tls', 'tls-dir', 'auth', 'service-account-keys',
                             'service-account-issuer', 'service-account-audience'])
                           message: 'must not contain tls, tls-dir, auth or a service-account option: use spec.tls'
+                        - rule: "!('await-restore' in self)"
+                          message: 'must not contain await-restore: use spec.awaitRestore'
                     template:
                       type: object
                       description: >-
@@ -310,6 +315,8 @@ spec:
                             !self.exists(key, key in ['tls', 'tls-dir', 'auth', 'service-account-keys',
                             'service-account-issuer', 'service-account-audience'])
                           message: 'must not contain tls, tls-dir, auth or a service-account option: use spec.tls'
+                        - rule: "!('await-restore' in self)"
+                          message: 'must not contain await-restore: use spec.awaitRestore'
                     template:
                       type: object
                       description: >-
@@ -540,6 +547,11 @@ spec:
                   description: >-
                     Rejects the deletion of the cluster, its namespace and its PVCs, except a PVC annotated with
                     matrixkv.io/allow-deletion=true. Enforced by the admission policies of the Helm chart.
+                awaitRestore:
+                  type: boolean
+                  description: >-
+                    A new cluster rejects clients until a backup is restored into it. Afterwards the field has no effect,
+                    and removing it restarts no pod.
                 suspend:
                   type: boolean
                   default: false

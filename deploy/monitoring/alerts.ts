@@ -44,7 +44,7 @@ const UNLESS_ROLLING = `unless ${ON_CLUSTER} (changes(${STARTS}[5m]) > 0 and cha
 
 export function ruleFile(): object {
   const alerts = [...scrapeAlerts(), ...quorumAlerts(), ...resourceAlerts(), ...integrityAlerts()];
-  const rules = [...alerts, ...securityAlerts(), operatorAlert()].map(toRule);
+  const rules = [...alerts, ...securityAlerts(), backupAlert(), operatorAlert()].map(toRule);
   return { groups: [{ name: 'matrixkv', rules }] };
 }
 
@@ -254,6 +254,20 @@ function securityAlerts(): readonly Alert[] {
       description: `The access policy of ${NODE_NAME} is {{ $value | humanizeDuration }} old. The node misses revocations, and rejects all users after --auth-max-age.`,
     },
   ];
+}
+
+function backupAlert(): Alert {
+  return {
+    name: 'MatrixKVBackupStale',
+    severity: 'warning',
+    // The operator knows the schedule. Its gauge moves to another replica in a failover.
+    when: [
+      `max by (namespace, name) (${acrossFailover('matrixkv_operator_backup_condition{type="Stale"}')}) == 1`,
+    ],
+    for: '15m',
+    summary: 'A MatrixKV backup schedule produces no backups.',
+    description: `MatrixKVBackup ${NAMESPACE}{{ $labels.name }} has missed two scheduled times, or has never succeeded.`,
+  };
 }
 
 function operatorAlert(): Alert {

@@ -18,6 +18,7 @@ import {
 } from './observe/cluster-objects.ts';
 import { withConflicts } from './observe/conflicts.ts';
 import { readVolumes } from './observe/persistent-volumes.ts';
+import { RestoreObserver } from './observe/restore-observer.ts';
 import { TlsForbiddenError } from './observe/tls-objects.ts';
 import { TlsObserver, type TlsObserverOptions } from './observe/tls-observer.ts';
 import { type Plan, plan } from './plan/plan.ts';
@@ -51,6 +52,7 @@ export class Controller {
   readonly #writer: ObjectWriter;
   readonly #executor: Executor;
   readonly #tls: TlsObserver;
+  readonly #restore: RestoreObserver;
   /**
    * The errors of each cluster's last reconcile, for its status. They need not survive a restart,
    * because the operator retries the actions.
@@ -61,6 +63,7 @@ export class Controller {
     this.#options = options;
     this.#writer = new ObjectWriter(options.kube);
     this.#tls = new TlsObserver(options);
+    this.#restore = new RestoreObserver(options.database);
     this.#executor = new Executor({
       ...options,
       writer: this.#writer,
@@ -87,6 +90,7 @@ export class Controller {
       this.#obstacles.delete(id);
       this.#executor.forget(id);
       this.#writer.forget(id);
+      this.#restore.forget(id);
       return { status: undefined, requeueAfterMs: undefined };
     }
     if (!isLive && mayClearDeletionFlag(objects)) return this.#reconcile(key, { isLive: true });
@@ -128,12 +132,14 @@ export class Controller {
     const id = formatKey(keyOf(objects.cluster));
     const spec = readSpec(objects.cluster);
     const { endpoints, ...observed } = await this.#tls.observe({ ...objects, spec });
+    const view = await database.view([...endpoints.values()], clusterIdOf({ ...objects, spec }));
     const world: World = {
       ...objects,
       ...observed,
       spec,
       volumes: mayReadNodes ? await readVolumes(kube, objects) : undefined,
-      database: await database.view([...endpoints.values()], clusterIdOf({ ...objects, spec })),
+      database: view,
+      restore: await this.#restore.observe(id, { database: view, spec }),
       imageRepository,
       platformAssignsUserIds: this.#options.platformAssignsUserIds,
       admissions: this.#writer.admissionsOf(id),

@@ -7,6 +7,7 @@ import { SystemRandom } from '../kernel/random.ts';
 import { observeProgram, type ProgramObserver } from '../telemetry/program-observer.ts';
 import { openStandardStreams } from '../telemetry/standard-streams.ts';
 import { readVersion } from '../telemetry/version.ts';
+import { TransferOperator } from './backup/transfer-operator.ts';
 import { type OperatorConfig, operatorHelp, parseOperatorConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
@@ -58,6 +59,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     onChange: (key) => {
       if (lease.isLeader) queue.add(formatKey(key));
     },
+    onClusterChange: (key) => transfers.clusterChanged(key),
   });
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });
   const controller = new Controller({
@@ -66,6 +68,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     tlsOptions: config.tlsOptions,
     database: new DatabaseClient(httpFetch(clock)),
   });
+  const transfers = new TransferOperator({ ...common, ...config, api, namespaces, events, gauges });
   const health = new Health({ clock, observer, caches: watches.caches, lease });
   const server = await startHealthServer({
     ...config.http,
@@ -81,11 +84,12 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     observer.log.info({ namespaces }, 'Informer caches are synced; waiting for the leader Lease');
     if (!(await lease.acquire())) return;
     for (const key of watches.clusters()) queue.add(formatKey(key));
+    transfers.start();
   });
   await Promise.race([stopped, working.then(() => stopped)]);
   observer.log.info({}, 'Shutting down');
   // Release the Lease only after the queue has stopped, so that no two replicas act at once.
-  await queue.close();
+  await Promise.all([queue.close(), transfers.close()]);
   await lease.close();
   await Promise.all([events.close(), watches.close(), server.close()]);
   health.close();

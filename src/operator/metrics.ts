@@ -33,6 +33,12 @@ export const LOOP_DELAY = 'matrixkv_operator_event_loop_delay_seconds';
 export const DROPPED_LOG_LINES = 'matrixkv_operator_dropped_log_lines_total';
 export const CLUSTER_CONDITION = 'matrixkv_operator_cluster_condition';
 export const CERTIFICATE_EXPIRY = 'matrixkv_operator_certificate_expiry_timestamp_seconds';
+export const BACKUP_CONDITION = 'matrixkv_operator_backup_condition';
+export const BACKUP_TIME = 'matrixkv_operator_backup_last_success_timestamp_seconds';
+export const BACKUP_SIZE = 'matrixkv_operator_backup_last_size_bytes';
+export const UNAVAILABLE_WATCHES = 'matrixkv_operator_backup_watches_unavailable';
+
+const BACKUP_LABELS = { namespace: 'the namespace of the MatrixKVBackup', name: 'its name' };
 
 export const OPERATOR_METRICS: MetricTable = {
   matrixkv_operator_build_info: {
@@ -98,6 +104,25 @@ export const OPERATOR_METRICS: MetricTable = {
       name: 'its name',
       certificate: ['leaf', 'authority'],
     },
+  },
+  [BACKUP_CONDITION]: {
+    type: 'gauge',
+    help: 'The conditions of each MatrixKVBackup: 1 for True, 0 for False.',
+    labels: { ...BACKUP_LABELS, type: ['Ready', 'Stale'] },
+  },
+  [BACKUP_TIME]: {
+    type: 'gauge',
+    help: 'The moment whose data the last successful backup holds. Absent until there is one.',
+    labels: BACKUP_LABELS,
+  },
+  [BACKUP_SIZE]: {
+    type: 'gauge',
+    help: 'Size of the last successful backup.',
+    labels: BACKUP_LABELS,
+  },
+  [UNAVAILABLE_WATCHES]: {
+    type: 'gauge',
+    help: 'Watches for backups and restores that cannot start, because a CRD or a permission is missing.',
   },
   [DROPPED_LOG_LINES]: {
     type: 'counter',

@@ -20,6 +20,8 @@ const READY_MS_MAX = 90_000;
 const STOP_MS_MAX = 10_000;
 const CONTROLLERS = [
   'statefulset-controller',
+  'cronjob-controller',
+  'job-controller',
   'garbage-collector-controller',
   'namespace-controller',
   'persistentvolumeclaim-protection-controller',

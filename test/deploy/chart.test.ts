@@ -13,7 +13,8 @@ import { runProgram } from './programs.ts';
 import { CHART, helm, template } from './rendered-chart.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const DEFINITION = join(ROOT, 'deploy/crds/matrixkvclusters.yaml');
+const CRDS = join(ROOT, 'deploy/crds');
+const CRD_FILES = readdirSync(CRDS);
 const GOLDEN = join(import.meta.dirname, 'golden');
 const isRewriting = process.env['GOLDEN_REWRITE'] === '1';
 
@@ -43,16 +44,21 @@ for (const file of readdirSync(GOLDEN).filter((name) => name.endsWith('.values.y
   });
 }
 
-test('the chart has the same definition as deploy/crds', async () => {
-  const copy = await readFile(join(CHART, 'files/matrixkvclusters.yaml'), 'utf8');
-  assert.ok(copy === (await readFile(DEFINITION, 'utf8')), 'The copy is stale: run npm run gen');
+test('the chart has the same CRDs as deploy/crds', async () => {
+  for (const file of CRD_FILES) {
+    const copy = await readFile(join(CHART, 'files', file), 'utf8');
+    assert.ok(copy === (await readFile(join(CRDS, file), 'utf8')), `${file}: run npm run gen`);
+  }
 });
 
-test('the definition outlives the release, and can be left to others', { skip }, async () => {
+test('the CRDs outlive the release, and can be left to others', { skip }, async () => {
   const isDefinition = (object: JsonObject) => object['kind'] === 'CustomResourceDefinition';
-  const definition = parse(await readFile(DEFINITION, 'utf8'));
-  assert.deepEqual((await objects()).filter(isDefinition), [definition]);
-  assert.equal(definition.metadata.annotations['helm.sh/resource-policy'], 'keep');
+  const texts = await Promise.all(CRD_FILES.map((file) => readFile(join(CRDS, file), 'utf8')));
+  const definitions = texts.map((text) => parse(text));
+  assert.deepEqual(new Set((await objects()).filter(isDefinition)), new Set(definitions));
+  for (const { metadata } of definitions) {
+    assert.equal(metadata.annotations['helm.sh/resource-policy'], 'keep');
+  }
   assert.deepEqual((await objects('--set', 'crds.install=false')).filter(isDefinition), []);
 });
 

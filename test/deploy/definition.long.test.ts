@@ -44,6 +44,7 @@ const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
   [{ prophet: { config: { 'max-replicas': 5 } } }, /spec.prophet.config.*use spec.replication/],
   [{ data: { config: { 'tls-dir': '/tls' } } }, /spec.data.config.*use spec.tls/],
   [{ prophet: { config: { auth: 'true' } } }, /spec.prophet.config.*use spec.tls/],
+  [{ data: { config: { 'await-restore': 'true' } } }, /spec.data.config.*use spec.awaitRestore/],
   [{ tls: { mode: 'Off' } }, /spec.tls.mode.*supported values/],
   [{ tls: { hosts: ['https://kv.example.com'] } }, /spec.tls.hosts.*without a scheme or port/],
   [{ tls: { certificateDuration: '90d' } }, /spec.tls.certificateDuration.*from 10m to 8760h/],
@@ -77,6 +78,7 @@ const ACCEPTED: readonly JsonObject[] = [
   { tls: {}, data: { config: { unprotected: 'true', 'auth-max-age': '2h' } } },
   { tls: { hosts: ['*.example.com', '10.0.0.1', '::1'], certificateDuration: '10m' } },
   { tls: { issuerRef: { name: 'a', kind: 'ClusterIssuer' }, sharedIssuer: true } },
+  { awaitRestore: true },
   { failover: { mode: 'Manual', downAfter: '1m30s', replaceAfter: '1h' } },
 ];
 
@@ -92,6 +94,7 @@ const QUANTITIES: readonly unknown[] = [
 
 /** Of a cluster that exists. */
 const FIXED: readonly (readonly [change: JsonObject, complaint: RegExp])[] = [
+  [{ awaitRestore: true }, /spec.awaitRestore.*only when the cluster is created/],
   [{ replication: 1 }, /spec.replication.*restore the previous value, or create/],
   [
     { data: { storage: { storageClassName: 'slow' } } },
@@ -235,7 +238,7 @@ suite('MatrixKVCluster on an API server', { skip: kube.skip }, () => {
     assert.deepEqual([status, /unknown field .*spec.data.replcas/.test(warnings)], [201, true]);
   });
 
-  for (const file of readdirSync(join(DEPLOY, 'examples'))) {
+  for (const file of readdirSync(join(DEPLOY, 'examples')).filter((one) => one.endsWith('.yaml'))) {
     test(`accepts ${file}`, async () => {
       const { metadata, spec } = parse(await readFile(join(DEPLOY, 'examples', file), 'utf8'));
       const answer = await make(metadata.name, spec, '?dryRun=All&fieldValidation=Strict');

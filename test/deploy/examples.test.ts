@@ -12,6 +12,8 @@ import { isObject } from '../../src/kernel/json-reader.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../deploy');
 const EXAMPLES = join(DEPLOY, 'examples');
+/** backup.long.test.ts checks the examples in the subfolder. */
+const FILES = readdirSync(EXAMPLES).filter((name) => name.endsWith('.yaml'));
 
 const definition = parse(await readFile(join(DEPLOY, 'crds/matrixkvclusters.yaml'), 'utf8'));
 const [version] = definition.spec.versions;
@@ -46,7 +48,7 @@ function complaintsAbout(object: unknown): readonly string[] {
     : (check.errors ?? []).map(({ instancePath, message }) => `${instancePath} ${message}`);
 }
 
-for (const file of readdirSync(EXAMPLES)) {
+for (const file of FILES) {
   test(`${file} is a MatrixKVCluster without unknown fields`, async () => {
     const object = parse(await readFile(join(EXAMPLES, file), 'utf8'));
     assert.equal(object.kind, definition.spec.names.kind);
@@ -57,7 +59,7 @@ for (const file of readdirSync(EXAMPLES)) {
 
 test('the examples run the version of this product', async () => {
   const manifest = await readFile(join(DEPLOY, '../package.json'), 'utf8');
-  for (const file of readdirSync(EXAMPLES)) {
+  for (const file of FILES) {
     const object = parse(await readFile(join(EXAMPLES, file), 'utf8'));
     assert.equal(object.spec.version, JSON.parse(manifest).version, file);
   }

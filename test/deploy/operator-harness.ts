@@ -12,6 +12,7 @@ import { SystemClock } from '../../src/kernel/clock.ts';
 import type { JsonObject } from '../../src/kernel/json-reader.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { SeededRandom } from '../../src/kernel/random.ts';
+import { TransferOperator } from '../../src/operator/backup/transfer-operator.ts';
 import type { MatrixKVCluster } from '../../src/operator/cluster/custom-resource.ts';
 import { Controller } from '../../src/operator/controller.ts';
 import { DatabaseClient } from '../../src/operator/database/database-client.ts';
@@ -20,6 +21,7 @@ import { KINDS, type Kind, type ObjectKey } from '../../src/operator/kube/kube-c
 import { formatKey, parseKey } from '../../src/operator/kube/object-key.ts';
 import type { ConfigMap, KubeObject, Pod, Secret } from '../../src/operator/kube/objects.ts';
 import { keyPairIn } from '../../src/operator/observe/certificates.ts';
+import { ALL_CLUSTERS } from '../../src/operator/observe/cluster-objects.ts';
 import { Watches } from '../../src/operator/observe/watches.ts';
 import { WorkQueue } from '../../src/operator/runtime/work-queue.ts';
 import { TLS_OPTIONS } from '../../src/operator/testing/test-world.ts';
@@ -88,6 +90,10 @@ export class Scenario {
   }));
   /** Every Ready reason that the operator reported in an event, and the reasons of its actions. */
   readonly events: string[] = [];
+  /** The response to GET /v1/restore. */
+  restore: JsonObject = { state: 'in-use' };
+  /** The warnings that the operator logged about backups. */
+  readonly warnings: string[] = [];
   readonly #plane: ControlPlane;
   readonly #clock = new SystemClock();
   #operator: { readonly queue: WorkQueue; close(): Promise<void> } | undefined;
@@ -109,7 +115,7 @@ export class Scenario {
     return scenario;
   }
 
-  async startOperator(): Promise<void> {
+  async startOperator({ withBackups = false } = {}): Promise<void> {
     const api = this.#connect(this.#plane.operatorToken);
     const common = { clock: this.#clock, random: new SeededRandom(1), observer: NOOP_OBSERVER };
     const queue = new WorkQueue({
@@ -120,15 +126,25 @@ export class Scenario {
         if (requeueAfterMs !== undefined) queue.addAfter(key, requeueAfterMs);
       },
     });
+    const events = {
+      record: ({ reason }: { readonly reason: string }) => this.events.push(reason),
+    };
+    const images = { imageRepository: 'matrixkv/matrixkv', platformAssignsUserIds: false };
+    const warn = (_: object, message: string): void => void this.warnings.push(message);
+    const transfers = new TransferOperator({
+      ...{ ...common, ...images, api, events, namespaces: [this.namespace] },
+      observer: { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } },
+      gauges: { replace: () => {} },
+    });
     let isListed = false;
     const watches = new Watches({
       ...{ ...common, api, namespaces: [this.namespace], mayReadNodes: true },
       onChange: (key) => isListed && queue.add(formatKey(key)),
+      onClusterChange: (key) => transfers.clusterChanged(key),
     });
     const controller = new Controller({
-      ...{ ...common, kube: api, caches: watches, imageRepository: 'matrixkv/matrixkv' },
-      ...{ mayReadNodes: true, platformAssignsUserIds: false, tlsOptions: TLS_OPTIONS },
-      events: { record: ({ reason }) => this.events.push(reason) },
+      ...{ ...common, kube: api, caches: watches, events, ...images },
+      ...{ mayReadNodes: true, tlsOptions: TLS_OPTIONS },
       database: new DatabaseClient(async (url) => {
         const { pathname } = new URL(url);
         const isHealth = pathname === '/v1/health';
@@ -137,13 +153,14 @@ export class Scenario {
       }),
     });
     const close = async (): Promise<void> => {
-      await queue.close();
+      await Promise.all([queue.close(), transfers.close()]);
       await watches.close();
       api.close();
     };
     this.#operator = { queue, close };
     await watches.start();
     isListed = true;
+    if (withBackups) transfers.start();
     for (const key of watches.clusters()) queue.add(formatKey(key));
   }
 
@@ -261,7 +278,8 @@ export class Scenario {
       { type: 'Ready', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' },
     ];
     const status = { phase: 'Running', podIP: '10.0.0.1', conditions };
-    const pods: readonly Pod[] = await this.list(KINDS.pod);
+    const where = { namespace: this.namespace, labelSelector: ALL_CLUSTERS };
+    const pods: readonly Pod[] = (await this.admin.list(KINDS.pod, where)).items;
     const pending = pods.filter((pod) => pod.status?.phase === 'Pending');
     await Promise.all(
       pending.map(({ metadata }) => this.patch(KINDS.pod, `${metadata.name}/status`, { status })),
@@ -281,6 +299,7 @@ export class Scenario {
 
   #respondAsProphet(path: string): JsonObject {
     if (path === '/v1/stores') return { stores: this.stores };
+    if (path === '/v1/restore') return this.restore;
     if (path.endsWith('/safety')) return { canRestart: true, canForget: false, blockers: [] };
     const prophet = { leader: 'demo-prophet-0', members: this.members };
     const shards = { shards: 1, shardsUnderReplicated: 0, shardsWithoutLeader: 0 };

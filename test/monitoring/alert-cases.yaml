@@ -495,6 +495,24 @@ tests:
       - {series: 'matrixkv_auth_policy_age_seconds{matrixkv_cluster="a",instance="n1"}', values: 1x9 1+60x3 2x26}
     promql_expr_test: *silent
 
+  - name: MatrixKVBackupStale fires for a stale schedule, also across a failover of the operator
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Stale",instance="op0"}', values: 1x7 stale}
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Stale",instance="op1"}', values: _x9 1x30}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVBackupStale",severity="warning",namespace="kv",name="nightly"}', value: 1}
+
+  - name: MatrixKVBackupStale is silent for a failed run, and while a resumed schedule catches up
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Ready",instance="op0"}', values: 0x20 1x19}
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Stale",instance="op0"}', values: 1x9 0x30}
+    promql_expr_test: *silent
+
   - name: MatrixKVOperatorNotReconciling fires when no replica leads
     interval: 1m
     input_series:

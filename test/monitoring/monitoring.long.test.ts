@@ -74,6 +74,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
   const stack = new AsyncDisposableStack();
   const fired = new Set<string>();
   let world: MonitoredCluster;
+  let deleteBackup: () => Promise<unknown>;
 
   before(
     async () => {
@@ -219,6 +220,7 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
   test("without a Prophet leader, the tiles of Prophet's view are grey", async () => {
     // The next test's alerts become pending meanwhile.
     await world.discoverNeglected(true);
+    deleteBackup = await world.operator.createStaleBackup();
     await world.nodes.kill(1);
     await untilFiring([
       /^MatrixKVProphetWithoutLeader critical: .* cluster kv\/demo\./,
@@ -237,11 +239,13 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     });
   });
 
-  test('an expiring certificate and a stale access policy fire their alerts', async () => {
+  test('an expiring certificate, a stale access policy and a stale backup fire their alerts', async () => {
     await untilFiring([
       /^MatrixKVCertificateExpiring critical: The certificate of \S+ of cluster tls\/.* expires in 23h /,
       /^MatrixKVAccessPolicyStale warning: The access policy of \S+ of cluster tls\/.* is [\d. ms]+ old\./,
+      /^MatrixKVBackupStale warning: MatrixKVBackup kv\/nightly has missed /,
     ]);
+    await deleteBackup();
     await world.discoverNeglected(false);
   });
 

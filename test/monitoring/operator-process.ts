@@ -30,8 +30,11 @@ export class OperatorProcess {
 
   async createCluster(): Promise<void> {
     const server = this.#server;
-    const crd = parse(await readFile(join(ROOT, 'deploy/crds/matrixkvclusters.yaml'), 'utf8'));
-    await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd);
+    // The CRD of restores is left out, because the operator must work without it.
+    for (const plural of ['matrixkvbackups', 'matrixkvclusters']) {
+      const crd = parse(await readFile(join(ROOT, `deploy/crds/${plural}.yaml`), 'utf8'));
+      await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd);
+    }
     await post(server, '/api/v1/namespaces', { metadata: { name: 'kv' } });
     await until({ what: 'the CRD is served', withinMs: WAIT_MS_MAX }, async () => {
       await post(server, '/apis/matrixkv.io/v1alpha1/namespaces/kv/matrixkvclusters', {
@@ -41,6 +44,18 @@ export class OperatorProcess {
       });
       return '';
     });
+  }
+
+  /** Its schedule never fires, so it is stale at once. Returns a function that deletes it. */
+  async createStaleBackup(): Promise<() => Promise<unknown>> {
+    const path = '/apis/matrixkv.io/v1alpha1/namespaces/kv/matrixkvbackups';
+    const destination = { persistentVolumeClaim: { claimName: 'backups' } };
+    await post(this.#server, path, {
+      ...{ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVBackup' },
+      metadata: { name: 'nightly' },
+      spec: { cluster: 'demo', destination, schedule: '0 0 30 2 *' },
+    });
+    return () => this.#server.call({ method: 'DELETE', path: `${path}/nightly` });
   }
 
   start(): void {

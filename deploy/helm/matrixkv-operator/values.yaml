@@ -15,8 +15,8 @@ image:
 watchNamespaces: []
 
 crds:
-  # Installs and upgrades the MatrixKVCluster CRD. Uninstalling the chart never removes it. Set to false if
-  # the CRD is managed elsewhere, such as by another release of this chart. To adopt a CRD that kubectl
+  # Installs and upgrades the CRDs. Uninstalling the chart never removes them. Set to false if
+  # they are managed elsewhere, such as by another release of this chart. To adopt a CRD that kubectl
   # installed, pass --take-ownership --force-conflicts to Helm once.
   install: true
 
@@ -27,7 +27,7 @@ rbac:
   # Lets the operator read and write Secrets in the watched namespaces, which clusters with spec.tls need.
   # It cannot list Secrets, but Kubernetes lets it read any Secret there whose name it knows.
   manageSecrets: true
-  # Adds permissions for MatrixKVClusters to the built-in roles view, edit and admin.
+  # Adds permissions for clusters, backups and restores to the built-in roles view, edit and admin.
   extendUserRoles: true
 
 deletionProtection:

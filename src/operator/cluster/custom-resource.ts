@@ -44,6 +44,7 @@ export interface ClusterSpec {
   };
   readonly tls: TlsSpec | undefined;
   readonly claimRetention: { readonly whenDeleted: string; readonly whenScaled: string };
+  readonly awaitsRestore: boolean;
   readonly isSuspended: boolean;
   readonly isPaused: boolean;
 }
@@ -145,6 +146,7 @@ export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
       whenDeleted: text(retention, 'whenDeleted') ?? 'Retain',
       whenScaled: text(retention, 'whenScaled') ?? 'Delete',
     },
+    awaitsRestore: spec['awaitRestore'] === true,
     isSuspended: spec['suspend'] === true,
     isPaused: spec['paused'] === true,
   };

@@ -11,8 +11,10 @@ import {
   type NodeEndpoint,
   type NodeReport,
   type NodeTls,
+  type RestoreView,
   readDatabase,
   readReport,
+  readRestore,
   readSafety,
   type Safety,
 } from './database-view.ts';
@@ -92,6 +94,12 @@ export class DatabaseClient {
   report(node: NodeEndpoint): Promise<NodeReport | undefined> {
     const health = this.#request(node, { method: 'GET', path: '/v1/health' });
     return health.then(readReport, () => undefined);
+  }
+
+  /** Undefined if the node does not respond, cannot reach every shard, or is too old. */
+  restore(node: NodeEndpoint): Promise<RestoreView | undefined> {
+    const response = this.#request(node, { method: 'GET', path: '/v1/restore' });
+    return response.then(readRestore).catch(() => undefined);
   }
 
   async safety(node: NodeEndpoint, storeId: number): Promise<Safety> {

@@ -85,6 +85,13 @@ export interface Safety {
   readonly blockers: readonly string[];
 }
 
+export interface RestoreView {
+  /** `empty`, `in-use`, `restoring`, `finishing` or `restored`. */
+  readonly state: string;
+  /** The node that responded has `--await-restore`. */
+  readonly isAwaited: boolean;
+}
+
 const STORE_STATES: Readonly<Record<string, StoreState>> = {
   up: 'Up',
   disconnected: 'Disconnected',
@@ -144,6 +151,10 @@ export function readReport(health: JsonObject): NodeReport {
     fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
     authorities: Array.isArray(authorities) ? authorities.map(String) : [],
   };
+}
+
+export function readRestore(response: JsonObject): RestoreView {
+  return { state: stringIn(response, 'state'), isAwaited: response['awaited'] === true };
 }
 
 export function readSafety(response: JsonObject): Safety {

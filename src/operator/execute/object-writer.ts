@@ -1,4 +1,4 @@
-// Writes the objects of clusters without ever overwriting a foreign object: a new object is created
+// Writes objects without ever overwriting a foreign object: a new object is created
 // with POST, and an existing one is applied with its uid as a precondition.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
@@ -21,15 +21,11 @@ export class ObjectWriter {
   }
 
   async write(desired: KubeObject, cluster: MatrixKVCluster): Promise<void> {
-    const live = await this.#kube.get(kindOf(desired), keyOf(desired), { withManagedFields: true });
-    if (live === undefined) {
-      await this.#kube.create(desired);
-      return;
-    }
-    if (!isOwnObject(live, cluster)) throw new Error(describeConflict(live, cluster));
-    await this.#takeOverCreatedFields(live);
-    const { uid = '' } = live.metadata;
-    const response = await this.#kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
+    const response = await writeObject(desired, {
+      kube: this.#kube,
+      conflictOf: (live) => (isOwnObject(live, cluster) ? '' : describeConflict(live, cluster)),
+    });
+    if (response === undefined) return;
     const clusterKey = formatKey(keyOf(cluster));
     const admissions = this.#admissions.get(clusterKey) ?? new Map<string, string>();
     admissions.set(
@@ -46,19 +42,42 @@ export class ObjectWriter {
   forget(clusterKey: string): void {
     this.#admissions.delete(clusterKey);
   }
+}
 
-  /**
-   * The API server treats our POST and our applies as two field managers, and an apply never
-   * removes a field that another manager owns. So the POST is relabelled before the first apply.
-   */
-  async #takeOverCreatedFields(live: KubeObject): Promise<void> {
-    const { uid, managedFields: entries = [] } = live.metadata;
-    const isOurs = ({ manager }: ManagedFieldsEntry): boolean => manager === MANAGER;
-    const ours = entries.filter(isOurs);
-    if (ours.length === 0 || ours.some(({ operation }) => operation === 'Apply')) return;
-    const managedFields = entries.map((entry) =>
-      isOurs(entry) ? { ...entry, operation: 'Apply' } : entry,
-    );
-    await this.#kube.patch(kindOf(live), keyOf(live), { metadata: { uid, managedFields } });
+/**
+ * Returns the response to an apply, or undefined if it created the object. `conflictOf` returns why
+ * an existing object is foreign, or '' if it is not.
+ */
+export async function writeObject(
+  desired: KubeObject,
+  {
+    kube,
+    conflictOf,
+  }: { readonly kube: KubeClient; readonly conflictOf: (live: KubeObject) => string },
+): Promise<KubeObject | undefined> {
+  const live = await kube.get(kindOf(desired), keyOf(desired), { withManagedFields: true });
+  if (live === undefined) {
+    await kube.create(desired);
+    return undefined;
   }
+  const conflict = conflictOf(live);
+  if (conflict !== '') throw new Error(conflict);
+  await takeOverCreatedFields(live, kube);
+  const { uid = '' } = live.metadata;
+  return kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
+}
+
+/**
+ * The API server treats our POST and our applies as two field managers, and an apply never
+ * removes a field that another manager owns. So the POST is relabelled before the first apply.
+ */
+async function takeOverCreatedFields(live: KubeObject, kube: KubeClient): Promise<void> {
+  const { uid, managedFields: entries = [] } = live.metadata;
+  const isOurs = ({ manager }: ManagedFieldsEntry): boolean => manager === MANAGER;
+  const ours = entries.filter(isOurs);
+  if (ours.length === 0 || ours.some(({ operation }) => operation === 'Apply')) return;
+  const managedFields = entries.map((entry) =>
+    isOurs(entry) ? { ...entry, operation: 'Apply' } : entry,
+  );
+  await kube.patch(kindOf(live), keyOf(live), { metadata: { uid, managedFields } });
 }

@@ -15,6 +15,10 @@ export interface Kind {
 
 export const KINDS = {
   cluster: kind('matrixkv.io/v1alpha1', 'MatrixKVCluster', 'matrixkvclusters'),
+  backup: kind('matrixkv.io/v1alpha1', 'MatrixKVBackup', 'matrixkvbackups'),
+  restore: kind('matrixkv.io/v1alpha1', 'MatrixKVRestore', 'matrixkvrestores'),
+  cronJob: kind('batch/v1', 'CronJob', 'cronjobs'),
+  job: kind('batch/v1', 'Job', 'jobs'),
   pod: kind('v1', 'Pod', 'pods'),
   volumeClaim: kind('v1', 'PersistentVolumeClaim', 'persistentvolumeclaims'),
   service: kind('v1', 'Service', 'services'),

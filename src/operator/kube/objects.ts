@@ -161,6 +161,15 @@ export interface StatefulSet extends KubeObject {
   };
 }
 
+export interface Job extends KubeObject {
+  readonly status?: {
+    /** The numbers of pods that have ended, including those that were deleted. */
+    readonly succeeded?: number;
+    readonly failed?: number;
+    readonly conditions?: readonly Condition[];
+  };
+}
+
 export interface ClusterNode extends KubeObject {
   readonly spec?: {
     readonly taints?: readonly { readonly key: string; readonly effect: string }[];

@@ -6,7 +6,12 @@ import type { ClusterSpec, Component, MatrixKVCluster } from '../cluster/custom-
 import { claimName, LABELS, ordinalOf, setName } from '../cluster/names.ts';
 import { isOwnPod } from '../cluster/ownership.ts';
 import type { NoView } from '../database/database-client.ts';
-import { type DatabaseView, type StoreView, storeOf } from '../database/database-view.ts';
+import {
+  type DatabaseView,
+  type RestoreView,
+  type StoreView,
+  storeOf,
+} from '../database/database-view.ts';
 import type {
   ClusterNode,
   Condition,
@@ -37,6 +42,8 @@ export interface World {
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
   readonly database: DatabaseView | NoView;
+  /** Undefined if the nodes did not report it, or are too old to restore. */
+  readonly restore: RestoreView | undefined;
   /** Undefined unless the cluster has TLS, or is still giving it up. */
   readonly tls: TlsState | undefined;
   /** The default for clusters that do not set `spec.image.repository`. */

@@ -19,7 +19,7 @@ import {
 import type { KubeObject } from '../kube/objects.ts';
 import { hashOf } from './hash.ts';
 import { ownedObject } from './owned-object.ts';
-import { podTemplate } from './pod-template.ts';
+import { imageOf, podTemplate } from './pod-template.ts';
 import { type PodTls, withTls } from './pod-tls.ts';
 
 /** Otherwise `kubectl scale` would delete data. The operator deletes PVCs itself. */
@@ -37,6 +37,8 @@ export interface DesiredInput {
   readonly members: number;
   /** The cluster has bootstrapped, so nodes get `--join`. */
   readonly isFounded: boolean;
+  /** The cluster is known to have had neither a write nor a restore. */
+  readonly isEmpty: boolean;
   /** The config hashes that are in use, the preferred one first. */
   readonly configHashes: Readonly<Record<Component, readonly string[]>>;
   readonly platformAssignsUserIds: boolean;
@@ -157,11 +159,17 @@ function component(input: DesiredInput, of: Component): readonly KubeObject[] {
 /**
  * Running nodes learn the membership from each other, so neither the member list nor `--join` may
  * restart them. A hash in use therefore stays if it fits the settings with any member count.
+ * `--await-restore` affects only an empty cluster, so its removal restarts no other.
  */
 function configHashOf(input: DesiredInput, of: Component): string {
-  const hashWith = (members: number): string => hashOf(nodeSettings({ ...input, members }, of));
-  const fitting = Array.from({ length: MEMBERS_MAX }, (_, index) => hashWith(index + 1));
-  return input.configHashes[of].find((hash) => fitting.includes(hash)) ?? hashWith(input.members);
+  const specs = [input.spec, ...(input.isEmpty ? [] : [{ ...input.spec, awaitsRestore: true }])];
+  const fitting = specs.flatMap((spec) =>
+    Array.from({ length: MEMBERS_MAX }, (_, index) =>
+      hashOf(nodeSettings({ ...input, spec, members: index + 1 }, of)),
+    ),
+  );
+  const inUse = input.configHashes[of].find((hash) => fitting.includes(hash));
+  return inUse ?? hashOf(nodeSettings(input, of));
 }
 
 /** The environment variables that all nodes of a StatefulSet share. */
@@ -182,12 +190,13 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
     // A subdirectory, because the root of a volume may contain `lost+found`.
     MATRIXKV_DATA_DIR: '/data/matrixkv',
     MATRIXKV_LOG_FORMAT: 'json',
+    ...(spec.awaitsRestore && { MATRIXKV_AWAIT_RESTORE: 'true' }),
   };
 }
 
 function statefulSet(input: DesiredInput, of: Component, configHash: string): KubeObject {
   const { cluster, spec, imageRepository, replicas, platformAssignsUserIds } = input;
-  const image = `${spec.image.repository ?? imageRepository}:${spec.version}`;
+  const image = imageOf(spec, imageRepository);
   const template = podTemplate({
     cluster,
     spec,

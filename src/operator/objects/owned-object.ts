@@ -7,7 +7,7 @@ import { referenceTo } from '../cluster/ownership.ts';
 import type { KubeObject, ObjectMeta } from '../kube/objects.ts';
 import { hashOf } from './hash.ts';
 
-const HASH_ANNOTATION = 'matrixkv.io/spec-hash';
+export const HASH_ANNOTATION = 'matrixkv.io/spec-hash';
 
 type Head = Pick<KubeObject, 'apiVersion' | 'kind'> &
   Pick<ObjectMeta, 'name' | 'labels' | 'annotations'>;

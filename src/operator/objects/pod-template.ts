@@ -21,6 +21,11 @@ import {
 
 export const CONTAINER = 'node';
 export const CONFIG_HASH_ANNOTATION = 'matrixkv.io/config-hash';
+export const CONTAINER_SECURITY: JsonObject = {
+  allowPrivilegeEscalation: false,
+  readOnlyRootFilesystem: true,
+  capabilities: { drop: ['ALL'] },
+};
 /** Matches the user in the image. */
 const USER_ID = 10_001;
 const USER_IDS = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
@@ -62,19 +67,27 @@ export function podTemplate(input: TemplateInput): JsonObject {
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       terminationGracePeriodSeconds: PRE_STOP_SECONDS + GRACE_SECONDS,
-      securityContext: {
-        runAsNonRoot: true,
-        ...(input.platformAssignsUserIds ? {} : USER_IDS),
-        // Changing the owner of every file of a large volume would hold up each start.
-        fsGroupChangePolicy: 'OnRootMismatch',
-        seccompProfile: { type: 'RuntimeDefault' },
-      },
+      securityContext: podSecurity(input),
       ...(spec.image.pullSecrets.length === 0 ? {} : { imagePullSecrets: spec.image.pullSecrets }),
       ...spread(cluster, component),
       containers: [container(input)],
     },
   };
   return overlay(template, spec[component].template);
+}
+
+export function podSecurity(input: Pick<TemplateInput, 'platformAssignsUserIds'>): JsonObject {
+  return {
+    runAsNonRoot: true,
+    ...(input.platformAssignsUserIds ? {} : USER_IDS),
+    // Changing the owner of every file of a large volume would hold up each start.
+    fsGroupChangePolicy: 'OnRootMismatch',
+    seccompProfile: { type: 'RuntimeDefault' },
+  };
+}
+
+export function imageOf({ image, version }: ClusterSpec, defaultRepository: string): string {
+  return `${image.repository ?? defaultRepository}:${version}`;
 }
 
 function container({ cluster, spec, component, image }: TemplateInput): JsonObject {
@@ -110,11 +123,7 @@ function container({ cluster, spec, component, image }: TemplateInput): JsonObje
     terminationMessagePolicy: 'FallbackToLogsOnError',
     // No CPU limit, because a throttled node misses heartbeats.
     resources: resources ?? { requests: { cpu: '100m', memory: '256Mi' } },
-    securityContext: {
-      allowPrivilegeEscalation: false,
-      readOnlyRootFilesystem: true,
-      capabilities: { drop: ['ALL'] },
-    },
+    securityContext: CONTAINER_SECURITY,
     volumeMounts: [{ name: CLAIM_TEMPLATE, mountPath: '/data' }],
   };
 }

@@ -19,6 +19,7 @@ const RESERVED: Readonly<Record<string, string>> = {
   'store-down-after': 'spec.failover.downAfter',
   labels: '',
   'exit-with-parent': '',
+  'await-restore': 'spec.awaitRestore',
   tls: 'spec.tls',
   'tls-dir': 'spec.tls',
   auth: 'spec.tls',

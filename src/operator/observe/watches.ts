@@ -22,6 +22,8 @@ export interface WatchesOptions {
   readonly mayReadNodes: boolean;
   /** Called when an object of this cluster changes. */
   readonly onChange: (key: ObjectKey) => void;
+  /** Also called when the MatrixKVCluster itself changes. */
+  readonly onClusterChange?: (key: ObjectKey) => void;
 }
 
 export class Watches implements ObjectSource {
@@ -37,6 +39,7 @@ export class Watches implements ObjectSource {
     for (const namespace of scopes) {
       const clusters = new ObjectCache({ ...base, kind: KINDS.cluster, namespace });
       clusters.onChange((cluster) => onChange(keyOf(cluster)));
+      clusters.onChange((cluster) => options.onClusterChange?.(keyOf(cluster)));
       this.#register(clusters, namespace);
       for (const kind of [KINDS.pod, KINDS.volumeClaim, ...OWNED_KINDS]) {
         const cache = new ObjectCache({ ...base, kind, namespace, labelSelector: ALL_CLUSTERS });

@@ -59,6 +59,7 @@ export function desiredOf(world: World): DesiredObjects {
     replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
     members: memberCountOf(world),
     isFounded: isFounded(world),
+    isEmpty: world.restore?.state === 'empty',
     configHashes: {
       prophet: configHashesOf(world, 'prophet'),
       data: configHashesOf(world, 'data'),

@@ -11,6 +11,7 @@ import type {
   MatrixKVCluster,
   OperationType,
 } from '../cluster/custom-resource.ts';
+import type { KubeObject } from '../kube/objects.ts';
 import { hasServed } from '../model/history.ts';
 import { isFounded } from '../model/membership.ts';
 import { activeTlsOf } from '../model/tls-mode.ts';
@@ -20,6 +21,7 @@ import type { Move } from '../policies/policy.ts';
 import { describeMove } from './describe-move.ts';
 import { type Finding, no, unknown, yes } from './finding.ts';
 import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
+import { acceptsRestore, describeRestore } from './restore-status.ts';
 import { describeModeChange, describeTls } from './tls-status.ts';
 
 const PROGRESS_REASONS: Readonly<Record<OperationType, string>> = {
@@ -42,6 +44,8 @@ interface Findings {
   readonly degraded: Finding;
 }
 
+type WithConditions = KubeObject & { readonly status?: Pick<ClusterStatus, 'conditions'> };
+
 const PROBLEMS_SHOWN_MAX = 5;
 const APPLYING = yes('Applying', 'objects are being updated');
 
@@ -62,7 +66,7 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
     Degraded: degraded,
     ...(tls && { TLSReady: describeTls({ ...world, tls }) }),
   };
-  return withTimes(findings, world);
+  return withTimes(findings, { resource: world.cluster, now: world.now });
 }
 
 /** The pods keep running, but are not observed until the resource is corrected. */
@@ -78,21 +82,21 @@ export function invalidSpecStatus(
     Progressing: invalid,
     Degraded: unknown(invalid),
   };
-  return { ...cluster.status, conditions: withTimes(findings, { cluster, now }) };
+  return { ...cluster.status, conditions: withTimes(findings, { resource: cluster, now }) };
 }
 
 /** A condition keeps its transition time until its status changes. */
-function withTimes(
+export function withTimes(
   findings: Readonly<Record<string, Finding>>,
-  { cluster, now }: Pick<World, 'cluster' | 'now'>,
+  { resource, now }: { readonly resource: WithConditions; readonly now: number },
 ): readonly ClusterCondition[] {
   return Object.entries(findings).map(([type, finding]) => {
-    const before = cluster.status?.conditions?.find((condition) => condition.type === type);
+    const before = resource.status?.conditions?.find((condition) => condition.type === type);
     const hasChanged = before?.status !== finding.status;
     return {
       type,
       ...finding,
-      observedGeneration: cluster.metadata.generation ?? 0,
+      observedGeneration: resource.metadata.generation ?? 0,
       lastTransitionTime: hasChanged ? formatTime(now) : before.lastTransitionTime,
     };
   });
@@ -137,6 +141,8 @@ function describeAvailable(world: World, problems: readonly Problem[]): Finding 
     const message = "Prophet's new leader has not received heartbeats from all stores yet";
     return unknown({ reason: 'AwaitingReports', message });
   }
+  const restore = describeRestore(world);
+  if (restore !== undefined) return restore;
   const reason = problems.length === 0 ? 'QuorumHealthy' : 'QuorumAvailable';
   return yes(reason, 'every shard has a leader');
 }
@@ -199,7 +205,7 @@ function describeDegraded(problems: readonly Problem[], available: Finding): Fin
   const [first] = problems;
   if (first === undefined) {
     // Without Prophet's view, ready pods do not prove that shards are fully replicated.
-    if (available.status !== 'True') return unknown(available);
+    if (!acceptsRestore(available)) return unknown(available);
     return no('AllHealthy', 'every pod is ready, and every shard has all its replicas');
   }
   const more = problems.length - PROBLEMS_SHOWN_MAX;

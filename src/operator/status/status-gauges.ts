@@ -8,9 +8,9 @@ import type { ObjectKey } from '../kube/kube-client.ts';
 import { formatKey } from '../kube/object-key.ts';
 import { CERTIFICATE_EXPIRY, CLUSTER_CONDITION } from '../metrics.ts';
 
-const VALUES = { True: 1, False: 0, Unknown: -1 } as const;
+export const CONDITION_VALUES = { True: 1, False: 0, Unknown: -1 } as const;
 
-interface Gauge {
+export interface Gauge {
   readonly metric: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
@@ -26,14 +26,16 @@ export class StatusGauges {
 
   /** An undefined status means that the cluster was deleted. */
   update(key: ObjectKey, status: ClusterStatus | undefined): void {
+    this.replace(formatKey(key), status === undefined ? [] : gaugesOf(key, status));
+  }
+
+  /** Replaces all gauges of the object that `id` identifies. */
+  replace(id: string, gauges: readonly Gauge[]): void {
     const { observer, forgetGauge } = this.#program;
-    const id = formatKey(key);
     for (const { metric, labels } of this.#exported.get(id) ?? []) forgetGauge(metric, labels);
     this.#exported.delete(id);
-    if (status === undefined) return;
-    const gauges = gaugesOf(key, status);
     for (const { metric, labels, value } of gauges) observer.metrics.gauge(metric, value, labels);
-    this.#exported.set(id, gauges);
+    if (gauges.length > 0) this.#exported.set(id, gauges);
   }
 }
 
@@ -42,7 +44,7 @@ function gaugesOf({ namespace = '', name }: ObjectKey, status: ClusterStatus): r
   const gauges: Gauge[] = conditions.map(({ type, status: value }) => ({
     metric: CLUSTER_CONDITION,
     labels: { namespace, name, type },
-    value: VALUES[value],
+    value: CONDITION_VALUES[value],
   }));
   const inUse = tls?.authorities.filter(({ unusedSince }) => unusedSince === undefined) ?? [];
   const [authority] = inUse.map(({ expiresAt }) => expiresAt).sort();

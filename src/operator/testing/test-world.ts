@@ -237,6 +237,7 @@ export function worldOf(facts: WorldFacts = {}): World {
     platformAssignsUserIds: false,
     database: facts.database ?? databaseWith(),
     imageRepository: 'matrixkv/matrixkv',
+    restore: undefined,
     obstacle: '',
     now: facts.now ?? NOW,
   };

@@ -75,6 +75,19 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [matrixkv.io]
+    resources: [matrixkvbackups, matrixkvrestores]
+    verbs: [get, list, watch]
+  - apiGroups: [matrixkv.io]
+    resources: [matrixkvbackups/status, matrixkvrestores/status]
+    verbs: [patch]
+  - apiGroups: [batch]
+    resources: [cronjobs]
+    verbs: [get, list, watch, create, patch]
+  # The operator deletes a backup's Job only if its pod cannot terminate, which would block the schedule.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get, list, watch, create, delete]
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
@@ -130,7 +143,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/status]
+    resources: [matrixkvclusters, matrixkvclusters/status, matrixkvbackups, matrixkvrestores]
     verbs: [get, list, watch]
 
 ---
@@ -150,7 +163,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [matrixkv.io]
-    resources: [matrixkvclusters, matrixkvclusters/scale]
+    resources: [matrixkvclusters, matrixkvclusters/scale, matrixkvbackups, matrixkvrestores]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 
 ---

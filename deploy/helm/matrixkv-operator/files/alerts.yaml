@@ -172,6 +172,15 @@ groups:
           summary: A MatrixKV node cannot refresh its users and permissions.
           description: The access policy of {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is {{ $value | humanizeDuration }} old. The node misses revocations, and rejects all users after --auth-max-age.
           runbook: docs/operate/runbook.md#matrixkvaccesspolicystale
+      - alert: MatrixKVBackupStale
+        expr: max by (namespace, name) (last_over_time((matrixkv_operator_backup_condition{type="Stale"})[2m:15s])) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A MatrixKV backup schedule produces no backups.
+          description: MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} has missed two scheduled times, or has never succeeded.
+          runbook: docs/operate/runbook.md#matrixkvbackupstale
       - alert: MatrixKVOperatorNotReconciling
         expr: |-
           group by (namespace, matrixkv_operator) (last_over_time(up{matrixkv_operator!=""}[1h])) unless group by (namespace, matrixkv_operator) (matrixkv_operator_leads == 1)

@@ -1,4 +1,7 @@
-{{- /* The CRD is a template, because Helm never upgrades the files in a chart's crds/ directory. */ -}}
+{{- /* The CRDs are templates, because Helm never upgrades the files in a chart's crds/ directory. */ -}}
 {{- if .Values.crds.install }}
-{{ .Files.Get "files/matrixkvclusters.yaml" }}
+{{- range list "clusters" "backups" "restores" }}
+---
+{{ $.Files.Get (printf "files/matrixkv%s.yaml" .) }}
+{{- end }}
 {{- end }}

@@ -1,0 +1,155 @@
+// Derives what a Job has achieved from its conditions and from the termination messages of its
+// pods, where mkv writes its result as JSON.
+
+import { formatTime, parseTime } from '../../kernel/clock.ts';
+import { type JsonObject, parseObject } from '../../kernel/json-reader.ts';
+import { count, text } from '../cluster/spec-fields.ts';
+import type { Condition, ContainerState, Job, Pod } from '../kube/objects.ts';
+import { conditionOf } from '../model/world.ts';
+import { MKV_CONTAINER } from './mkv-pod.ts';
+import type { Failure, Success } from './resources.ts';
+import { isControlledBy, type TransferWorld } from './transfer-world.ts';
+
+export type JobOutcome =
+  | { readonly state: 'succeeded'; readonly success: Success }
+  /** The failure of an active Job is that of an attempt. */
+  | { readonly state: 'active' | 'failed'; readonly failure: Failure | undefined };
+
+type Cause = Omit<Failure, 'job'>;
+
+/** Until then a pod may be waiting for its image, a volume or a new Node. */
+const START_MS = 120_000;
+const MESSAGE_LENGTH_MAX = 2_000;
+
+export function outcomeOf(job: Job, world: TransferWorld): JobOutcome {
+  const { name } = job.metadata;
+  const pods = world.pods.filter((pod) => isControlledBy(pod, job));
+  const complete = holding(job, 'Complete');
+  if (complete !== undefined) {
+    const exit = pods.map((pod) => stateOf(pod)?.terminated).find((one) => one?.exitCode === 0);
+    const completedAt = complete.lastTransitionTime ?? createdAt(job);
+    return { state: 'succeeded', success: { job: name, completedAt, ...backupIn(exit?.message) } };
+  }
+  const causes = pods.flatMap((pod) => causeOf(pod, world.now) ?? []);
+  const previous = world.resource.status?.lastFailure;
+  // A Job deletes its pods at the deadline, so only the status may still know the cause.
+  const isSameJob = previous?.job === name && timeOf(previous.time) >= timeOf(createdAt(job));
+  const known = isSameJob ? previous : undefined;
+  const failed = failedCondition(job);
+  if (failed === undefined) {
+    const cause = latest(causes) ?? known ?? missingPod(job, { pods, now: world.now });
+    return { state: 'active', failure: cause && { ...cause, job: name } };
+  }
+  const { reason = 'JobFailed', message = '', lastTransitionTime: time = createdAt(job) } = failed;
+  const cause = latest(causes) ?? known;
+  if (reason === 'BackoffLimitExceeded' && cause !== undefined) {
+    return { state: 'failed', failure: { ...cause, job: name, time } };
+  }
+  if (known?.reason === reason) return { state: 'failed', failure: known };
+  const explained = cause === undefined ? message : `${message}; ${cause.message}`;
+  return { state: 'failed', failure: { job: name, time, reason, message: explained } };
+}
+
+/** Kubernetes sets FailureTarget at once, and Failed only when all pods have terminated. */
+export function failedCondition(job: Job): Condition | undefined {
+  return holding(job, 'FailureTarget') ?? holding(job, 'Failed');
+}
+
+export function holding(job: Job, type: string): Condition | undefined {
+  const condition = conditionOf(job, type);
+  return condition?.status === 'True' ? condition : undefined;
+}
+
+/** Of several with the same time, the last one. */
+export function latest<T extends Cause | Success>(
+  items: readonly (T | undefined)[],
+): T | undefined {
+  const time = (item: Cause | Success): number =>
+    timeOf('time' in item ? item.time : item.completedAt);
+  return items
+    .filter((item) => item !== undefined)
+    .sort((a, b) => time(a) - time(b))
+    .at(-1);
+}
+
+export function timeOf(time: string | undefined): number {
+  return parseTime(time ?? '') ?? 0;
+}
+
+export function describeSuccess({ job, name, keys }: Success): string {
+  return name === undefined ? `Job ${job} completed` : `backup ${name} with ${keys} keys`;
+}
+
+function causeOf(pod: Pod, now: number): Cause | undefined {
+  const { terminated, waiting, running } = stateOf(pod) ?? {};
+  const time = terminated?.finishedAt ?? createdAt(pod);
+  const cause = (reason: string, message: string): Cause => ({
+    ...{ time, reason },
+    message: message.slice(0, MESSAGE_LENGTH_MAX),
+  });
+  if (running !== undefined || terminated?.exitCode === 0) return undefined;
+  // The kubelet evicted or rejected the pod.
+  if (pod.status?.phase === 'Failed' && pod.status.message !== undefined) {
+    return cause('PodFailed', `pod ${pod.metadata.name}: ${pod.status.message}`);
+  }
+  if (terminated !== undefined) {
+    // The exit of a deleted pod says nothing about why it was deleted.
+    if (pod.metadata.deletionTimestamp !== undefined) return undefined;
+    const { exitCode, reason, message = '' } = terminated;
+    const detail = message.trim().slice(-MESSAGE_LENGTH_MAX / 2) || reason;
+    const error = text(resultIn(message), 'error');
+    return cause('CommandFailed', error ?? `mkv exited with code ${exitCode}: ${detail}`);
+  }
+  const subject = `pod ${pod.metadata.name} cannot start`;
+  if (waiting?.message !== undefined) {
+    return cause('PodNotStarted', `${subject}: ${waiting.reason}: ${waiting.message}`);
+  }
+  if (now - timeOf(time) < START_MS) return undefined;
+  // The kubelet reports a failed mount only as an event.
+  const detail =
+    conditionOf(pod, 'PodScheduled')?.message ??
+    `it waits for a volume, Secret, ConfigMap or image: see ${describeCommand(pod)}`;
+  return cause('PodNotStarted', `${subject}: ${detail}`);
+}
+
+/** A Job reports a pod that quota or admission rejects only as an event. */
+function missingPod(
+  job: Job,
+  { pods, now }: Pick<TransferWorld, 'pods' | 'now'>,
+): Cause | undefined {
+  const time = createdAt(job);
+  const { failed = 0, succeeded = 0 } = job.status ?? {};
+  if (pods.length + failed + succeeded > 0 || now - timeOf(time) < START_MS) return undefined;
+  const message = `the Job has no pod: see ${describeCommand(job)}`;
+  return { time, reason: 'PodNotStarted', message };
+}
+
+function backupIn(message: string | undefined): Partial<Success> {
+  const result = resultIn(message ?? '');
+  const name = text(result, 'name');
+  const takenAt = parseTime(text(result, 'takenAt') ?? '');
+  const [keys, sizeBytes] = [count(result, 'keys'), count(result, 'sizeBytes')];
+  if (name === undefined || takenAt === undefined) return {};
+  if (keys === undefined || sizeBytes === undefined) return {};
+  return { name, takenAt: formatTime(takenAt), keys, sizeBytes };
+}
+
+function resultIn(message: string): JsonObject {
+  try {
+    return parseObject(message);
+  } catch {
+    return {}; // The message is the end of the log.
+  }
+}
+
+function stateOf({ status }: Pod): ContainerState | undefined {
+  return status?.containerStatuses?.find(({ name }) => name === MKV_CONTAINER)?.state;
+}
+
+function createdAt({ metadata }: Job | Pod): string {
+  return metadata.creationTimestamp ?? formatTime(0);
+}
+
+function describeCommand({ kind, metadata }: Job | Pod): string {
+  return `kubectl describe ${kind.toLowerCase()} -n ${metadata.namespace} ${metadata.name}`;
+}

@@ -1,0 +1,166 @@
+// Builds the template of a pod that runs one mkv command against a cluster and a backup location.
+// It meets the restricted Pod Security Standard, and runs no shell.
+
+import type { JsonObject } from '../../kernel/json-reader.ts';
+import { type MatrixKVCluster, readSpec } from '../cluster/custom-resource.ts';
+import { CLIENT_PORT } from '../cluster/names.ts';
+import { part } from '../cluster/spec-fields.ts';
+import { secretName, TLS_KEYS, trustName } from '../cluster/tls-names.ts';
+import { CONTAINER_SECURITY, imageOf, podSecurity } from '../objects/pod-template.ts';
+import { labelsOf } from './names.ts';
+import type { Resource, S3Location, TransferSpec, VolumeLocation } from './resources.ts';
+
+export const MKV_CONTAINER = 'mkv';
+
+export interface MkvPodInput {
+  readonly resource: Resource;
+  readonly spec: TransferSpec;
+  readonly cluster: MatrixKVCluster;
+  /** The words before the location, and the options after it. */
+  readonly command: readonly string[];
+  readonly options: readonly string[];
+  /** The command does not write to the location. */
+  readonly isReadOnly: boolean;
+  readonly imageRepository: string;
+  readonly platformAssignsUserIds: boolean;
+}
+
+/** What the pod needs to reach one thing. */
+interface Access {
+  readonly args?: readonly string[];
+  readonly env?: readonly JsonObject[];
+  readonly mounts?: readonly Mount[];
+}
+
+interface Mount {
+  readonly name: string;
+  readonly source: JsonObject;
+  readonly isWritable?: boolean;
+}
+
+const MOUNTS = '/mnt';
+
+export function mkvPod(input: MkvPodInput): JsonObject {
+  const { resource, spec, cluster, command, options } = input;
+  const { location, pod } = spec;
+  const clusterSpec = readSpec(cluster);
+  const { pullPolicy, pullSecrets } = clusterSpec.image;
+  const accesses = [
+    location.type === 's3' ? bucketAccess(location) : volumeAccess(location, input),
+    keyAccess(spec),
+    clusterAccess(cluster),
+  ];
+  const args = [...command, ...accesses.flatMap((access) => access.args ?? []), ...options];
+  const mounts = accesses.flatMap((access) => access.mounts ?? []);
+  const container = {
+    name: MKV_CONTAINER,
+    image: imageOf(clusterSpec, input.imageRepository),
+    imagePullPolicy: pullPolicy,
+    command: ['mkv'],
+    args: [...args, '--result-file=/dev/termination-log'].map(literal),
+    env: accesses.flatMap((access) => access.env ?? []),
+    // A crash, or an image without the command, leaves its cause only in the log.
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    resources: pod['resources'] ?? { requests: { cpu: '100m', memory: '256Mi' } },
+    securityContext: CONTAINER_SECURITY,
+    volumeMounts: mounts.map(({ name, isWritable = false }) => ({
+      name,
+      mountPath: `${MOUNTS}/${name}`,
+      readOnly: !isWritable,
+    })),
+  };
+  const { nodeSelector, affinity, tolerations, priorityClassName } = pod;
+  return {
+    metadata: {
+      labels: { ...part(pod, 'labels'), ...labelsOf(resource) },
+      annotations: part(pod, 'annotations'),
+    },
+    spec: {
+      // Each attempt gets its own pod, which keeps its log and its termination message.
+      restartPolicy: 'Never',
+      serviceAccountName: location.type === 's3' ? location.serviceAccountName : undefined,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      securityContext: podSecurity(input),
+      imagePullSecrets: pullSecrets,
+      ...{ nodeSelector, affinity, tolerations, priorityClassName },
+      containers: [container],
+      volumes: mounts.map(({ name, source }) => ({ name, ...source })),
+    },
+  };
+}
+
+/** `status.tls.mode` is the weakest mode of all pods, so every node accepts this protocol. */
+function clusterAccess(cluster: MatrixKVCluster): Access {
+  const { name, namespace = 'default' } = cluster.metadata;
+  const address = `${name}.${namespace}.svc:${CLIENT_PORT}`;
+  if ((cluster.status?.tls?.mode ?? 'Off') === 'Off') {
+    return { env: [variable('MKV_ENDPOINT', `http://${address}`)] };
+  }
+  const items = (...keys: string[]): JsonObject[] => keys.map((key) => ({ key, path: key }));
+  const sources = [
+    {
+      secret: { name: secretName(cluster, 'operator'), items: items(TLS_KEYS.cert, TLS_KEYS.key) },
+    },
+    { configMap: { name: trustName(cluster), items: items(TLS_KEYS.ca) } },
+  ];
+  return {
+    env: [variable('MKV_ENDPOINT', `https://${address}`), variable('MKV_TLS_DIR', `${MOUNTS}/tls`)],
+    mounts: [{ name: 'tls', source: { projected: { sources } } }],
+  };
+}
+
+function bucketAccess(location: S3Location): Access {
+  const { bucket, path, endpoint, region, credentialsSecret, caConfigMap } = location;
+  const env = [
+    variable('AWS_REGION', region),
+    // Missing credentials must fail, instead of falling back to the role of the Node.
+    variable('AWS_EC2_METADATA_DISABLED', 'true'),
+    ...(endpoint === undefined ? [] : [variable('AWS_ENDPOINT_URL', endpoint)]),
+    ...(credentialsSecret === undefined ? [] : credentialsIn(credentialsSecret)),
+  ];
+  const args = [path === '' ? `s3://${bucket}` : `s3://${bucket}/${path}`];
+  if (caConfigMap === undefined) return { args, env };
+  const items = [{ key: TLS_KEYS.ca, path: TLS_KEYS.ca }];
+  return {
+    args,
+    env: [...env, variable('AWS_CA_BUNDLE', `${MOUNTS}/s3-ca/${TLS_KEYS.ca}`)],
+    mounts: [{ name: 's3-ca', source: { configMap: { name: caConfigMap, items } } }],
+  };
+}
+
+/** Not `envFrom`, with which the Secret could set any variable, such as NODE_OPTIONS. */
+function credentialsIn(secret: string): readonly JsonObject[] {
+  return ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map((key) => ({
+    name: key,
+    valueFrom: { secretKeyRef: { name: secret, key, optional: key === 'AWS_SESSION_TOKEN' } },
+  }));
+}
+
+function volumeAccess({ claimName, path }: VolumeLocation, { isReadOnly }: MkvPodInput): Access {
+  const source = { persistentVolumeClaim: { claimName, readOnly: isReadOnly } };
+  return {
+    args: [`${MOUNTS}/backups/${path}`],
+    mounts: [{ name: 'backups', source, isWritable: !isReadOnly }],
+  };
+}
+
+function keyAccess({ encryptionKey }: TransferSpec): Access {
+  if (encryptionKey === undefined) return {};
+  const items = [{ key: encryptionKey.key, path: 'key' }];
+  return {
+    args: [`--key-file=${MOUNTS}/encryption/key`],
+    mounts: [
+      { name: 'encryption', source: { secret: { secretName: encryptionKey.secretName, items } } },
+    ],
+  };
+}
+
+function variable(name: string, value: string): JsonObject {
+  return { name, value: literal(value) };
+}
+
+/** The kubelet would replace `$(AWS_SECRET_ACCESS_KEY)` with its value. It reads `$$` as `$`. */
+function literal(text: string): string {
+  return text.replaceAll('$', () => '$$');
+}

@@ -1,0 +1,109 @@
+// Plans the CronJob and the status of a MatrixKVBackup. Pure. The last backup and the last failure
+// carry over from the previous status, so they outlive their Jobs and the operator.
+
+import type { Job } from '../kube/objects.ts';
+import { isCovered } from '../objects/is-covered.ts';
+import { withTimes } from '../status/conditions.ts';
+import { type Finding, no, yes } from '../status/finding.ts';
+import { describeSuccess, holding, latest, outcomeOf, timeOf } from './job-outcome.ts';
+import {
+  type BackupSpec,
+  type BackupStatus,
+  type MatrixKVBackup,
+  readBackupSpec,
+} from './resources.ts';
+import { describeStaleness, staleAt } from './staleness.ts';
+import {
+  blockerOf,
+  isControlledBy,
+  ownWorkloadOf,
+  REQUEUE_BUSY_MS,
+  type TransferPlan,
+  type TransferWorld,
+} from './transfer-world.ts';
+import { backupCronJob } from './workloads.ts';
+
+type World = TransferWorld<MatrixKVBackup>;
+type History = Pick<BackupStatus, 'lastBackup' | 'lastFailure'>;
+
+const REQUEUE_IDLE_MS = 300_000;
+/** Much longer than a pod takes to terminate on a Node that works. */
+const TERMINATION_MS = 300_000;
+
+export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
+  const { resource, cluster, now } = world;
+  const cronJob = ownWorkloadOf(world);
+  // `kubectl create job --from` also makes the CronJob the controller.
+  const jobs = world.jobs.filter((job) => cronJob !== undefined && isControlledBy(job, cronJob));
+  const history = historyOf(jobs, world);
+  const statusWith = (findings: Readonly<Record<'Ready' | 'Stale', Finding>>): BackupStatus => ({
+    observedGeneration: resource.metadata.generation ?? 0,
+    ...history,
+    conditions: withTimes(findings, { resource, now }),
+  });
+  const spec = specOf(resource);
+  if (typeof spec === 'string') {
+    const findings = { Ready: no('InvalidSpec', spec), Stale: yes('InvalidSpec', spec) };
+    return { status: statusWith(findings), requeueAfterMs: undefined };
+  }
+  const blocker = blockerOf(world);
+  const desired = cluster && !blocker ? backupCronJob({ ...world, cluster }, spec) : undefined;
+  const activeJobs = jobs.filter((job) => outcomeOf(job, world).state === 'active');
+  const createdAt = resource.metadata.creationTimestamp;
+  const staleness = { ...history, spec, createdAt, activeJobs, now };
+  const isBusy = blocker !== undefined || activeJobs.length > 0;
+  const untilStaleMs = staleAt(staleness) - now;
+  return {
+    write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
+    deleteJobs: jobs.filter((job) => isStuck(job, world)),
+    status: statusWith({
+      Ready: blocker ?? describeReady(history, spec),
+      Stale: describeStaleness(staleness),
+    }),
+    requeueAfterMs: Math.min(
+      isBusy ? REQUEUE_BUSY_MS : REQUEUE_IDLE_MS,
+      untilStaleMs > 0 ? untilStaleMs : REQUEUE_IDLE_MS,
+    ),
+  };
+}
+
+function historyOf(jobs: readonly Job[], world: World): History {
+  const before = world.resource.status;
+  const outcomes = jobs.map((job) => outcomeOf(job, world));
+  const successes = outcomes.flatMap((one) => (one.state === 'succeeded' ? [one.success] : []));
+  const failures = outcomes.map((one) => (one.state === 'succeeded' ? undefined : one.failure));
+  // The recorded success wins a tie, because the pod with its details may have been deleted.
+  const lastBackup = latest([...successes, before?.lastBackup]);
+  const lastFailure = latest([before?.lastFailure, ...failures]);
+  return { ...(lastBackup && { lastBackup }), ...(lastFailure && { lastFailure }) };
+}
+
+function describeReady({ lastBackup, lastFailure }: History, spec: BackupSpec): Finding {
+  if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no backup is scheduled');
+  if (lastFailure !== undefined && timeOf(lastFailure.time) > timeOf(lastBackup?.completedAt)) {
+    return no('BackupFailed', `Job ${lastFailure.job}: ${lastFailure.message}`);
+  }
+  return lastBackup === undefined
+    ? yes('Scheduled', 'no backup has finished yet')
+    : yes('BackupSucceeded', describeSuccess(lastBackup));
+}
+
+/**
+ * A pod on an unreachable Node never terminates, so its Job stays active after the deadline and
+ * blocks the schedule. The Job is deleted once the status has its failure, or a later one.
+ */
+function isStuck(job: Job, { resource, now }: World): boolean {
+  const target = holding(job, 'FailureTarget');
+  if (target === undefined || holding(job, 'Failed') !== undefined) return false;
+  const since = timeOf(target.lastTransitionTime);
+  return now - since >= TERMINATION_MS && timeOf(resource.status?.lastFailure?.time) >= since;
+}
+
+/** Returns the spec, or why it is invalid. */
+function specOf(backup: MatrixKVBackup): BackupSpec | string {
+  try {
+    return readBackupSpec(backup);
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}

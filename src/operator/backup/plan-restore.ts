@@ -1,0 +1,84 @@
+// Plans the Job and the status of a MatrixKVRestore. Pure. A final phase in the status, and not the
+// Job, is what keeps a restore from running again.
+
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import type { Job } from '../kube/objects.ts';
+import { conditionOf } from '../model/world.ts';
+import { withTimes } from '../status/conditions.ts';
+import { type Finding, no, yes } from '../status/finding.ts';
+import { acceptsRestore } from '../status/restore-status.ts';
+import { describeSuccess, outcomeOf } from './job-outcome.ts';
+import { type MatrixKVRestore, type RestoreStatus, readRestoreSpec } from './resources.ts';
+import {
+  blockerOf,
+  ownWorkloadOf,
+  REQUEUE_BUSY_MS,
+  type TransferPlan,
+  type TransferWorld,
+} from './transfer-world.ts';
+import { restoreJob } from './workloads.ts';
+
+type World = TransferWorld<MatrixKVRestore>;
+type Plan = TransferPlan<MatrixKVRestore>;
+
+export function planRestore(world: World): Plan {
+  const { resource, cluster } = world;
+  const { status = {} } = resource;
+  if (isFinal(status)) return { status, requeueAfterMs: undefined };
+  const job = ownWorkloadOf(world);
+  if (job !== undefined) return followJob(job, world);
+  const blocker = blockerOf(world) ?? (cluster && waitFor(cluster));
+  // An error of the API server hides the Job, which may well be running.
+  const phase = (world.obstacle === '' ? undefined : status.phase) ?? 'Pending';
+  if (blocker !== undefined || cluster === undefined) {
+    return planWith(world, { phase, complete: blocker ?? STARTING });
+  }
+  const write = restoreJob({ ...world, cluster }, readRestoreSpec(resource));
+  return { ...planWith(world, { phase, complete: STARTING }), write };
+}
+
+const STARTING = no('Starting', 'the Job is being created');
+
+function followJob(job: Job, world: World): Plan {
+  const outcome = outcomeOf(job, world);
+  if (outcome.state === 'succeeded') {
+    const complete = yes('Restored', describeSuccess(outcome.success));
+    return planWith(world, { phase: 'Completed', restored: outcome.success, complete });
+  }
+  const { state, failure } = outcome;
+  const failed = failure && { lastFailure: failure };
+  if (state === 'failed') {
+    const complete = no('RestoreFailed', failure?.message ?? '');
+    return planWith(world, { phase: 'Failed', ...failed, complete });
+  }
+  const complete =
+    failure === undefined
+      ? no('Running', `Job ${job.metadata.name} is running`)
+      : no('Retrying', `Job ${job.metadata.name} keeps trying after: ${failure.message}`);
+  return planWith(world, { phase: 'Running', ...failed, complete });
+}
+
+/** A Job that started earlier would use up its retries, and might not know about TLS yet. */
+function waitFor(cluster: MatrixKVCluster): Finding | undefined {
+  const available = conditionOf(cluster, 'Available');
+  if (available !== undefined && acceptsRestore(available)) return undefined;
+  const cause = available?.message ?? 'it has no status yet';
+  return no('WaitingForCluster', `MatrixKVCluster ${cluster.metadata.name}: ${cause}`);
+}
+
+function planWith(
+  { resource, now }: World,
+  { complete, ...fields }: RestoreStatus & { readonly complete: Finding },
+): Plan {
+  const status = {
+    ...resource.status,
+    ...fields,
+    observedGeneration: resource.metadata.generation ?? 0,
+    conditions: withTimes({ Complete: complete }, { resource, now }),
+  };
+  return { status, requeueAfterMs: isFinal(status) ? undefined : REQUEUE_BUSY_MS };
+}
+
+function isFinal({ phase }: RestoreStatus): boolean {
+  return phase === 'Completed' || phase === 'Failed';
+}

@@ -1,0 +1,211 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { must } from '../../kernel/assert.ts';
+import { formatTime } from '../../kernel/clock.ts';
+import type { JsonObject } from '../../kernel/json-reader.ts';
+import { selectorOf } from '../cluster/names.ts';
+import { hasLabels, referenceTo } from '../cluster/ownership.ts';
+import { KINDS, type Kind } from '../kube/kube-client.ts';
+import type { ContainerState, Job, KubeObject, Pod } from '../kube/objects.ts';
+import { conditionOf } from '../model/world.ts';
+import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.ts';
+import { backupGaugesOf } from './backup-gauges.ts';
+import { planBackup } from './plan-backup.ts';
+import { planRestore } from './plan-restore.ts';
+import type { BackupStatus, MatrixKVBackup } from './resources.ts';
+import type { TransferWorld } from './transfer-world.ts';
+
+type World = TransferWorld<MatrixKVBackup>;
+
+/** Times are in minutes after NOW, which is noon. */
+const at = (minutes: number): string => formatTime(NOW + minutes * MINUTE);
+const S3 = { bucket: 'backups', region: 'us-east-1', credentialsSecret: 's3' };
+const SPEC = {
+  ...{ cluster: 'demo', destination: { s3: S3 }, source: { s3: S3 } },
+  ...{ schedule: '0 * * * *', timeZone: 'Etc/UTC', keep: 7, timeout: '30m' },
+};
+const GOOD = { job: 'old', completedAt: at(5), name: 'a', takenAt: at(1), keys: 3, sizeBytes: 9 };
+
+function objectOf({ apiVersion, kind }: Kind, name: string, owner?: KubeObject, minutes = 0) {
+  const ownerReferences = owner ? [{ ...referenceTo(owner), controller: true }] : [];
+  const metadata = { name, namespace: 'kv', uid: name, creationTimestamp: at(minutes) };
+  return { apiVersion, kind, metadata: { ...metadata, ownerReferences } };
+}
+
+const RESOURCE = objectOf(KINDS.backup, 'nightly');
+const CRON_JOB = objectOf(KINDS.cronJob, 'nightly-backup', RESOURCE);
+
+function jobOf(minutes: number, conditions: Record<string, [number, string?]> = {}): Job {
+  const list = Object.entries(conditions).map(([type, [time, reason = 'DeadlineExceeded']]) => ({
+    ...{ type, status: 'True' as const, reason, message: 'too late', lastTransitionTime: at(time) },
+  }));
+  return { ...objectOf(KINDS.job, 'run', CRON_JOB, minutes), status: { conditions: list } };
+}
+
+function podOf(state: ContainerState, status: Pod['status'] = {}): Pod {
+  const containerStatuses = [{ name: 'mkv', ready: false, restartCount: 0, state }];
+  return { ...objectOf(KINDS.pod, 'pod', jobOf(0)), status: { ...status, containerStatuses } };
+}
+
+function worldAt(
+  minutes: number,
+  facts: Partial<World> & { spec?: JsonObject; status?: BackupStatus } = {},
+): World {
+  return {
+    resource: { ...RESOURCE, spec: { ...SPEC, ...facts.spec }, status: facts.status ?? {} },
+    ...{
+      cluster: applied(worldOf()).cluster,
+      workload: CRON_JOB,
+      jobs: [],
+      pods: [],
+      obstacle: '',
+    },
+    ...{ imageRepository: 'matrixkv', platformAssignsUserIds: false, now: NOW + minutes * MINUTE },
+    ...facts,
+  };
+}
+
+function reasonOf(world: World, type: string): string | undefined {
+  return conditionOf(planBackup(world), type)?.reason;
+}
+
+function templateOf(world: World) {
+  return Object(planBackup(world).write).spec.jobTemplate.spec.template;
+}
+
+const status = { lastBackup: GOOD };
+const failed = jobOf(60, { Failed: [61] });
+const STALENESS: readonly (readonly [situation: string, world: World, reason: string])[] = [
+  ['one missed time', worldAt(119, { status }), 'UpToDate'],
+  ['two missed times', worldAt(121, { status }), 'MissedSchedule'],
+  ['a second run in progress', worldAt(149, { status, jobs: [jobOf(120)] }), 'UpToDate'],
+  [
+    'a second run past its deadline',
+    worldAt(150, { status, jobs: [jobOf(120)] }),
+    'MissedSchedule',
+  ],
+  ['a late manual run', worldAt(131, { status, jobs: [jobOf(130)] }), 'MissedSchedule'],
+  ['a suspension', worldAt(999, { status, spec: { suspend: true } }), 'Suspended'],
+  ['a deleted cluster', worldAt(121, { status, cluster: undefined }), 'MissedSchedule'],
+  ['one failure', worldAt(62, { status, jobs: [failed] }), 'UpToDate'],
+  ['no run yet', worldAt(119), 'AwaitingFirstBackup'],
+  ['no run at two times', worldAt(121), 'NeverSucceeded'],
+  ['a failed first run', worldAt(62, { jobs: [failed] }), 'NeverSucceeded'],
+  ['an impossible date', worldAt(0, { spec: { schedule: '0 0 30 2 *' } }), 'InvalidSpec'],
+];
+
+for (const [situation, world, reason] of STALENESS) {
+  test(`Stale has the reason ${reason} after ${situation}`, () => {
+    assert.equal(reasonOf(world, 'Stale'), reason);
+  });
+}
+
+test('a backup is reconciled when it becomes stale', () => {
+  assert.equal(planBackup(worldAt(119, { status })).requeueAfterMs, 2 * MINUTE);
+});
+
+const unscheduled = { type: 'PodScheduled', status: 'False', message: 'no PVC' } as const;
+const CAUSES: readonly (readonly [pods: readonly Pod[], message: RegExp])[] = [
+  [[podOf({ terminated: { exitCode: 1, message: '{"error":"Wrong key"}' } })], /^Wrong key$/],
+  [[podOf({ terminated: { exitCode: 2, message: 'Unknown command\n' } })], /2: Unknown command$/],
+  [[podOf({ terminated: { exitCode: 137, reason: 'OOMKilled' } })], /137: OOMKilled$/],
+  [[podOf({}, { phase: 'Failed', message: 'Low on memory' })], /pod pod: Low on memory$/],
+  [[podOf({ waiting: { reason: 'ErrImagePull', message: 'not found' } })], /ErrImagePull: not/],
+  [[podOf({ waiting: { reason: 'ContainerCreating' } })], /waits for a volume, Secret/],
+  [[podOf({}, { conditions: [unscheduled] })], /cannot start: no PVC$/],
+  [[], /no pod: see kubectl describe job -n kv run$/],
+];
+
+for (const [pods, message] of CAUSES) {
+  test(`the last failure matches ${message}, and its status is stable`, () => {
+    const jobs = [jobOf(0)];
+    const first = planBackup(worldAt(3, { jobs, pods })).status;
+    assert.match(first.lastFailure?.message ?? '', message);
+    assert.deepEqual(planBackup(worldAt(4, { jobs, pods, status: first })).status, first);
+  });
+}
+
+test('a pod that is starting or running has not failed', () => {
+  const jobs = [jobOf(0)];
+  const starting = [podOf({ waiting: { reason: 'ContainerCreating' } })];
+  assert.equal(reasonOf(worldAt(1, { jobs, pods: starting }), 'Ready'), 'Scheduled');
+  assert.equal(
+    reasonOf(worldAt(9, { jobs, pods: [podOf({ running: {} })] }), 'Ready'),
+    'Scheduled',
+  );
+});
+
+test('a backup keeps its details when its pod is deleted, and yields to a newer one', () => {
+  const lastBackupOf = (job: Job): unknown =>
+    planBackup(worldAt(70, { status, jobs: [job] })).status.lastBackup;
+  assert.deepEqual(lastBackupOf(jobOf(0, { Complete: [5] })), GOOD);
+  const newer = jobOf(60, { Complete: [65] });
+  assert.deepEqual(lastBackupOf(newer), { job: 'run', completedAt: at(65) });
+  assert.deepEqual(lastBackupOf({ ...newer, ...objectOf(KINDS.job, 'foreign') }), GOOD);
+});
+
+test('a Job whose pod cannot terminate is deleted after its failure is recorded', () => {
+  const jobs = [jobOf(0, { FailureTarget: [30] })];
+  const first = planBackup(worldAt(40, { jobs }));
+  assert.deepEqual(first.deleteJobs, []);
+  assert.deepEqual(planBackup(worldAt(40, { jobs, status: first.status })).deleteJobs, jobs);
+  assert.deepEqual(planBackup(worldAt(34, { jobs, status: first.status })).deleteJobs, []);
+  const ended = [jobOf(0, { FailureTarget: [30], Failed: [31] })];
+  assert.deepEqual(planBackup(worldAt(40, { jobs: ended, status: first.status })).deleteJobs, []);
+});
+
+test("the user's text is one argument, in which the kubelet expands no variable", () => {
+  const s3 = { ...S3, prefix: 'a b;$(AWS_SECRET_ACCESS_KEY)', endpoint: 'http://$(HOME)' };
+  const spec = { destination: { s3 }, rate: '5MB', encryptionKey: { secretName: 'k', key: 'v1' } };
+  const [{ command, args, env }] = templateOf(worldAt(0, { spec })).spec.containers;
+  assert.deepEqual(
+    [...command, ...args],
+    [
+      ...['mkv', 'backup', 'create', 's3://backups/a b;$$(AWS_SECRET_ACCESS_KEY)'],
+      ...['--key-file=/mnt/encryption/key', '--keep=7', '--rate=5MB'],
+      '--result-file=/dev/termination-log',
+    ],
+  );
+  assert.ok(JSON.stringify(env).includes('"http://$$(HOME)"'));
+});
+
+test('no selector of the cluster matches the pod, whatever labels the user sets', () => {
+  const labels = selectorOf(clusterOf(), 'data');
+  const template = templateOf(worldAt(0, { spec: { pod: { labels } } }));
+  assert.equal(hasLabels(template, selectorOf(clusterOf())), false);
+});
+
+test('the gauges report the conditions and the last backup', () => {
+  const planned = planBackup(worldAt(121, { status })).status;
+  const gauges = backupGaugesOf({ namespace: 'kv', name: 'nightly' }, planned);
+  assert.deepEqual(
+    gauges.map(({ value }) => value),
+    [1, 1, (NOW + MINUTE) / 1000, 9],
+  );
+});
+
+const RESTORE = { ...objectOf(KINDS.restore, 'once'), spec: SPEC };
+
+test('a restore waits until its cluster has started', () => {
+  const world = { ...worldAt(0, { workload: undefined }), resource: RESTORE };
+  const waiting = planRestore({ ...world, cluster: clusterOf() });
+  assert.equal(conditionOf(waiting, 'Complete')?.reason, 'WaitingForCluster');
+  assert.equal(waiting.write, undefined);
+  assert.equal(planRestore(world).write?.metadata.name, 'once-restore');
+});
+
+test('a failed restore reports its cause, and does not run again without its Job', () => {
+  const job = {
+    ...jobOf(0, { Failed: [10, 'BackoffLimitExceeded'] }),
+    ...objectOf(KINDS.job, 'run', RESTORE),
+  };
+  const pods = must(CAUSES[0], 'A cause')[0];
+  const world = { ...worldAt(11, { workload: job, pods }), resource: RESTORE };
+  const { status: final } = planRestore(world);
+  assert.deepEqual([final.phase, final.lastFailure?.message], ['Failed', 'Wrong key']);
+  const resource = { ...RESTORE, status: final };
+  assert.deepEqual(planRestore({ ...world, resource, workload: undefined }), {
+    status: final,
+    requeueAfterMs: undefined,
+  });
+});

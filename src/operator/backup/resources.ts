@@ -1,0 +1,151 @@
+// The MatrixKVBackup and MatrixKVRestore types, and the readers of their specs. The API server
+// validates each object against its CRD in deploy/crds and fills in defaults.
+
+import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
+import type { ClusterCondition } from '../cluster/custom-resource.ts';
+import { count, duration, fail, part, text } from '../cluster/spec-fields.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { Schedule } from './schedule.ts';
+
+export interface MatrixKVBackup extends KubeObject {
+  readonly spec?: JsonObject;
+  readonly status?: BackupStatus;
+}
+
+export interface MatrixKVRestore extends KubeObject {
+  readonly spec?: JsonObject;
+  readonly status?: RestoreStatus;
+}
+
+export type Resource = MatrixKVBackup | MatrixKVRestore;
+
+export interface S3Location {
+  readonly type: 's3';
+  readonly bucket: string;
+  readonly path: string;
+  readonly endpoint: string | undefined;
+  readonly region: string;
+  readonly credentialsSecret: string | undefined;
+  readonly serviceAccountName: string | undefined;
+  readonly caConfigMap: string | undefined;
+}
+
+export interface VolumeLocation {
+  readonly type: 'volume';
+  readonly claimName: string;
+  readonly path: string;
+}
+
+/** The fields that both kinds have. */
+export interface TransferSpec {
+  readonly location: S3Location | VolumeLocation;
+  readonly encryptionKey: { readonly secretName: string; readonly key: string } | undefined;
+  readonly pod: JsonObject;
+}
+
+export interface BackupSpec extends TransferSpec {
+  readonly schedule: Schedule;
+  readonly isSuspended: boolean;
+  readonly keep: number;
+  readonly rate: string | undefined;
+  readonly timeoutMs: number;
+}
+
+export interface RestoreSpec extends TransferSpec {
+  readonly backup: string | undefined;
+  readonly skipsUsers: boolean;
+}
+
+/** A completed Job. Only its pod knows the optional fields. */
+export interface Success {
+  readonly job: string;
+  readonly completedAt: string;
+  readonly name?: string;
+  readonly takenAt?: string;
+  readonly keys?: number;
+  readonly sizeBytes?: number;
+}
+
+export interface Failure {
+  readonly job: string;
+  readonly time: string;
+  readonly reason: string;
+  readonly message: string;
+}
+
+interface TransferStatus {
+  readonly observedGeneration?: number;
+  readonly lastFailure?: Failure;
+  readonly conditions?: readonly ClusterCondition[];
+}
+
+export interface BackupStatus extends TransferStatus {
+  readonly lastBackup?: Success;
+}
+
+export interface RestoreStatus extends TransferStatus {
+  readonly phase?: 'Pending' | 'Running' | 'Completed' | 'Failed';
+  readonly restored?: Success;
+}
+
+export function clusterNameOf({ spec = {} }: Resource): string {
+  return text(spec, 'cluster') ?? '';
+}
+
+/** Throws an Error that names the field if the spec is invalid. */
+export function readBackupSpec({ spec = {} }: MatrixKVBackup): BackupSpec {
+  return {
+    ...readTransferSpec(spec, 'destination'),
+    schedule: new Schedule({
+      expression: required(spec, 'schedule'),
+      timeZone: required(spec, 'timeZone'),
+    }),
+    isSuspended: spec['suspend'] === true,
+    keep: count(spec, 'keep') ?? fail('The spec lacks keep'),
+    rate: text(spec, 'rate'),
+    timeoutMs: duration(spec, 'spec.timeout') ?? fail('The spec lacks timeout'),
+  };
+}
+
+/** Throws an Error that names the field if the spec is invalid. */
+export function readRestoreSpec({ spec = {} }: MatrixKVRestore): RestoreSpec {
+  return {
+    ...readTransferSpec(spec, 'source'),
+    backup: text(spec, 'backup'),
+    skipsUsers: spec['skipUsers'] === true,
+  };
+}
+
+function readTransferSpec(spec: JsonObject, location: 'destination' | 'source'): TransferSpec {
+  const key = spec['encryptionKey'];
+  return {
+    location: readLocation(part(spec, location)),
+    encryptionKey: isObject(key)
+      ? { secretName: required(key, 'secretName'), key: required(key, 'key') }
+      : undefined,
+    pod: part(spec, 'pod'),
+  };
+}
+
+function readLocation(location: JsonObject): TransferSpec['location'] {
+  const { s3 } = location;
+  if (!isObject(s3)) {
+    const claim = part(location, 'persistentVolumeClaim');
+    const path = text(claim, 'path') ?? '';
+    return { type: 'volume', claimName: required(claim, 'claimName'), path };
+  }
+  return {
+    type: 's3',
+    bucket: required(s3, 'bucket'),
+    path: text(s3, 'prefix') ?? '',
+    endpoint: text(s3, 'endpoint'),
+    region: required(s3, 'region'),
+    credentialsSecret: text(s3, 'credentialsSecret'),
+    serviceAccountName: text(s3, 'serviceAccountName'),
+    caConfigMap: text(s3, 'caConfigMap'),
+  };
+}
+
+function required(object: JsonObject, name: string): string {
+  return text(object, name) ?? fail(`The spec lacks ${name}`);
+}

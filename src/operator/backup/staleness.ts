@@ -1,0 +1,46 @@
+// Decides whether a schedule has stopped producing backups.
+
+import { formatTime } from '../../kernel/clock.ts';
+import type { Job } from '../kube/objects.ts';
+import { type Finding, no, yes } from '../status/finding.ts';
+import { timeOf } from './job-outcome.ts';
+import type { BackupSpec, BackupStatus } from './resources.ts';
+
+export interface StalenessInput extends Pick<BackupStatus, 'lastBackup' | 'lastFailure'> {
+  readonly spec: BackupSpec;
+  readonly createdAt: string | undefined;
+  readonly activeJobs: readonly Job[];
+  readonly now: number;
+}
+
+/** The time that Kubernetes gets to create the Job of a scheduled time. */
+const GRACE_MS = 60_000;
+
+export function describeStaleness(input: StalenessInput): Finding {
+  const { spec, lastBackup, lastFailure, activeJobs, now } = input;
+  if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no backup is expected');
+  const isLate = now >= staleAt(input);
+  if (lastBackup !== undefined) {
+    const since = `since ${formatTime(timeOf(lastBackup.completedAt))}`;
+    return isLate
+      ? yes('MissedSchedule', `two scheduled times have passed without a backup ${since}`)
+      : no('UpToDate', `fewer than two scheduled times were missed ${since}`);
+  }
+  // With a weekly schedule, wrong credentials would otherwise go unnoticed for two weeks.
+  const hasFailed =
+    lastFailure !== undefined && !activeJobs.some((job) => job.metadata.name === lastFailure.job);
+  return isLate || hasFailed
+    ? yes('NeverSucceeded', 'no backup has succeeded yet')
+    : no('AwaitingFirstBackup', 'the first backup is not overdue');
+}
+
+/** When the second scheduled time after the last backup counts as missed. */
+export function staleAt({ spec, lastBackup, createdAt, activeJobs }: StalenessInput): number {
+  const { schedule } = spec;
+  const second = schedule.next(schedule.next(timeOf(lastBackup?.completedAt ?? createdAt)));
+  const isRunning = activeJobs.some(
+    ({ metadata }) => timeOf(metadata.creationTimestamp) < second + GRACE_MS,
+  );
+  // A run that started in time may still succeed, but it gets no longer than the next time.
+  return isRunning ? Math.min(second + spec.timeoutMs, schedule.next(second)) : second + GRACE_MS;
+}

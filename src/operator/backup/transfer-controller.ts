@@ -1,0 +1,108 @@
+// Reconciles one MatrixKVBackup or MatrixKVRestore. It reads from the API server and not from
+// caches, because the status is the only record of finished Jobs: a stale one could lose the last
+// backup, or run a restore again. These resources change rarely, so the reads cost little.
+
+import type { Clock } from '../../kernel/clock.ts';
+import { writeObject } from '../execute/object-writer.ts';
+import {
+  KINDS,
+  type Kind,
+  type KubeClient,
+  KubeError,
+  type ObjectKey,
+} from '../kube/kube-client.ts';
+import { keyOf } from '../kube/object-key.ts';
+import { hashOf } from '../objects/hash.ts';
+import type { EventRecorder } from '../runtime/event-recorder.ts';
+import { labelsOf, workloadName } from './names.ts';
+import { planBackup } from './plan-backup.ts';
+import { planRestore } from './plan-restore.ts';
+import { clusterNameOf, type Resource } from './resources.ts';
+import { eventsOf } from './transfer-events.ts';
+import { isControlledBy, type TransferPlan, type TransferWorld } from './transfer-world.ts';
+
+export interface TransferControllerOptions {
+  readonly clock: Clock;
+  readonly kube: KubeClient;
+  readonly events: Pick<EventRecorder, 'record'>;
+  readonly imageRepository: string;
+  readonly platformAssignsUserIds: boolean;
+}
+
+type Observed = Pick<TransferWorld, 'cluster' | 'workload' | 'jobs' | 'pods'>;
+
+/** Returns undefined if the resource was deleted. Garbage collection then removes its objects. */
+export async function reconcileTransfer(
+  { kind, key }: { readonly kind: Kind; readonly key: ObjectKey },
+  options: TransferControllerOptions,
+): Promise<TransferPlan | undefined> {
+  const { kube, clock, imageRepository, platformAssignsUserIds } = options;
+  const resource: Resource | undefined = await kube.get(kind, key);
+  if (resource === undefined || resource.metadata.deletionTimestamp !== undefined) return undefined;
+  const plan = kind === KINDS.backup ? planBackup : planRestore;
+  let world: TransferWorld = {
+    ...{ resource, cluster: undefined, workload: undefined, jobs: [], pods: [], obstacle: '' },
+    ...{ imageRepository, platformAssignsUserIds, now: clock.wallNow() },
+  };
+  let planned: TransferPlan;
+  try {
+    world = { ...world, ...(await observe(resource, kube)) };
+    planned = plan(world);
+    await execute(planned, { resource, kube });
+  } catch (error) {
+    // The status shows a rejection, such as a missing permission. The queue retries other errors.
+    if (!isRejection(error)) throw error;
+    planned = plan({ ...world, obstacle: error.message });
+  }
+  await writeStatus(resource, { ...options, status: planned.status });
+  return planned;
+}
+
+async function observe(resource: Resource, kube: KubeClient): Promise<Observed> {
+  const { namespace } = resource.metadata;
+  const labels = Object.entries(labelsOf(resource)).map((pair) => pair.join('='));
+  const where = { namespace, labelSelector: labels.join(',') };
+  const isBackup = resource.kind === KINDS.backup.kind;
+  const [cluster, workload, jobs] = await Promise.all([
+    kube.get(KINDS.cluster, { namespace, name: clusterNameOf(resource) }),
+    kube.get(isBackup ? KINDS.cronJob : KINDS.job, { namespace, name: workloadName(resource) }),
+    isBackup ? kube.list(KINDS.job, where) : undefined,
+  ]);
+  // After the Jobs, so that the pod of a finished Job has its termination message.
+  const pods = await kube.list(KINDS.pod, where);
+  return { cluster, workload, jobs: jobs?.items ?? [], pods: pods.items };
+}
+
+async function execute(
+  { write, deleteJobs = [] }: TransferPlan,
+  { resource, kube }: { readonly resource: Resource; readonly kube: KubeClient },
+): Promise<void> {
+  if (write !== undefined) {
+    await writeObject(write, {
+      kube,
+      conflictOf: (live) =>
+        isControlledBy(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`,
+    });
+  }
+  for (const job of deleteJobs) {
+    await kube.delete(KINDS.job, keyOf(job), { uid: job.metadata.uid ?? '' });
+  }
+}
+
+async function writeStatus(
+  resource: Resource,
+  { status, kube, events }: TransferControllerOptions & Pick<TransferPlan, 'status'>,
+): Promise<void> {
+  if (hashOf(status) === hashOf(resource.status)) return;
+  const { apiVersion, kind } = resource;
+  const { name, namespace = 'default', resourceVersion = '' } = resource.metadata;
+  // The version keeps a successor with the same name from inheriting this status.
+  const object = { apiVersion, kind, metadata: { name, namespace, resourceVersion }, status };
+  await kube.apply(object, { subresource: 'status' });
+  for (const event of eventsOf(resource, status)) events.record(event);
+}
+
+/** A strict server-side apply answers an unknown field with 500. */
+function isRejection(error: unknown): error is KubeError {
+  return error instanceof KubeError && [400, 403, 422, 500].includes(error.status);
+}

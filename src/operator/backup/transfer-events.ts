@@ -1,0 +1,44 @@
+// Derives the events of a MatrixKVBackup or MatrixKVRestore from a change of its status.
+
+import { hashOf } from '../objects/hash.ts';
+import type { EventInput } from '../runtime/event-recorder.ts';
+import { describeSuccess } from './job-outcome.ts';
+import type { BackupStatus, Resource, RestoreStatus } from './resources.ts';
+
+type Status = BackupStatus & RestoreStatus;
+
+/** The condition reasons that get an event, by its type. */
+const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
+  ['Scheduled', 'Normal'],
+  ['Suspended', 'Normal'],
+  ['Running', 'Normal'],
+  ['Restored', 'Normal'],
+  ['ClusterNotFound', 'Warning'],
+  ['InvalidSpec', 'Warning'],
+  ['MissedSchedule', 'Warning'],
+  ['NameConflict', 'Warning'],
+  ['NeverSucceeded', 'Warning'],
+  ['RestoreFailed', 'Warning'],
+  ['Retrying', 'Warning'],
+]);
+
+export function eventsOf(about: Resource, after: Status): readonly EventInput[] {
+  const before: Status = about.status ?? {};
+  const events: EventInput[] = [];
+  const { lastBackup, lastFailure, conditions = [] } = after;
+  if (lastFailure !== undefined && hashOf(lastFailure) !== hashOf(before.lastFailure)) {
+    const message = `Job ${lastFailure.job}: ${lastFailure.message}`;
+    events.push({ about, type: 'Warning', reason: lastFailure.reason, message });
+  }
+  if (lastBackup !== undefined && hashOf(lastBackup) !== hashOf(before.lastBackup)) {
+    const message = describeSuccess(lastBackup);
+    events.push({ about, type: 'Normal', reason: 'BackupSucceeded', message });
+  }
+  const known = new Set(before.conditions?.map(({ reason }) => reason));
+  for (const { reason, message } of conditions) {
+    const type = TYPES.get(reason);
+    if (type !== undefined && !known.has(reason)) events.push({ about, type, reason, message });
+    known.add(reason);
+  }
+  return events;
+}

@@ -1,0 +1,55 @@
+// What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans. A transfer
+// is either of the two.
+
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { controllerOf } from '../cluster/ownership.ts';
+import type { Job, KubeObject, Pod } from '../kube/objects.ts';
+import { type Finding, no } from '../status/finding.ts';
+import { clusterNameOf, type Resource } from './resources.ts';
+
+export interface TransferWorld<R extends Resource = Resource> {
+  readonly resource: R;
+  readonly cluster: MatrixKVCluster | undefined;
+  /** The object that has the name of the CronJob or Job. It may be foreign. */
+  readonly workload: KubeObject | undefined;
+  /** The Jobs and pods with the resource's labels. They may be foreign too. */
+  readonly jobs: readonly Job[];
+  readonly pods: readonly Pod[];
+  /** Why the API server rejected a request of this reconcile, or '' if it rejected none. */
+  readonly obstacle: string;
+  readonly imageRepository: string;
+  readonly platformAssignsUserIds: boolean;
+  /** Wall-clock time in milliseconds. */
+  readonly now: number;
+}
+
+export interface TransferPlan<R extends Resource = Resource> {
+  readonly write?: KubeObject | undefined;
+  readonly deleteJobs?: readonly Job[];
+  readonly status: NonNullable<R['status']>;
+  /** Undefined if only a change of an object needs another reconcile. */
+  readonly requeueAfterMs: number | undefined;
+}
+
+/** No watch reports that a pod is overdue, or that a foreign object or an obstacle has gone. */
+export const REQUEUE_BUSY_MS = 15_000;
+
+export function isControlledBy(object: KubeObject, owner: KubeObject): boolean {
+  return controllerOf(object)?.uid === owner.metadata.uid;
+}
+
+export function ownWorkloadOf({ workload, resource }: TransferWorld): KubeObject | undefined {
+  return workload && isControlledBy(workload, resource) ? workload : undefined;
+}
+
+/** Why the operator cannot write the workload. */
+export function blockerOf(world: TransferWorld): Finding | undefined {
+  const { resource, cluster, workload, obstacle } = world;
+  if (obstacle !== '') return no('Retrying', obstacle);
+  if (workload !== undefined && ownWorkloadOf(world) === undefined) {
+    const subject = `${workload.kind} ${workload.metadata.name}`;
+    return no('NameConflict', `${subject} already exists and does not belong to this resource`);
+  }
+  if (cluster !== undefined) return undefined;
+  return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist`);
+}

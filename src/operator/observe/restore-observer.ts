@@ -1,0 +1,41 @@
+// Observes whether a cluster awaits or undergoes a restore. The question reaches every shard and
+// wakes idle ones, so the observer remembers an answer that can no longer change.
+
+import { RESTORE_VERSION } from '../../kernel/cluster-version.ts';
+import type { ClusterSpec } from '../cluster/custom-resource.ts';
+import type { DatabaseClient, NoView } from '../database/database-client.ts';
+import type { DatabaseView, RestoreView } from '../database/database-view.ts';
+
+export class RestoreObserver {
+  readonly #client: DatabaseClient;
+  /** By cluster key. The ID reveals a new cluster with the same name. */
+  readonly #final = new Map<string, { readonly clusterId: string; readonly view: RestoreView }>();
+
+  constructor(client: DatabaseClient) {
+    this.#client = client;
+  }
+
+  async observe(
+    clusterKey: string,
+    { database, spec }: { readonly database: DatabaseView | NoView; readonly spec: ClusterSpec },
+  ): Promise<RestoreView | undefined> {
+    if (typeof database === 'string') return undefined;
+    const { clusterId, clusterVersion = 0, isBootstrapped, source } = database;
+    if (!isBootstrapped) {
+      this.forget(clusterKey);
+      return undefined;
+    }
+    const known = this.#final.get(clusterKey);
+    if (known?.clusterId === clusterId) return known.view;
+    if (clusterVersion < RESTORE_VERSION && !spec.awaitsRestore) return undefined;
+    const view = await this.#client.restore(source);
+    if (view?.state === 'in-use' || view?.state === 'restored') {
+      this.#final.set(clusterKey, { clusterId, view });
+    }
+    return view;
+  }
+
+  forget(clusterKey: string): void {
+    this.#final.delete(clusterKey);
+  }
+}
