@@ -35,12 +35,13 @@ export async function uninstallChart(): Promise<void> {
   await run(['helm', 'uninstall', RELEASE, '--namespace', OPERATOR_NAMESPACE, ...wait]);
 }
 
-/** Also deletes the CRD, which outlives the release, and with it all clusters. */
+/** Also deletes the CRDs, which outlive the release, and with them all clusters. */
 export async function purgeChart(): Promise<void> {
   await uninstallChart();
   // The API server briefly continues to enforce the chart's deletion protection for the CRD.
-  await until({ what: 'the CRD is deleted', withinMs: PURGE_MS }, async () => {
-    await run(['kubectl', 'delete', 'crd', 'matrixkvclusters.matrixkv.io', '--ignore-not-found']);
+  await until({ what: 'the CRDs are deleted', withinMs: PURGE_MS }, async () => {
+    const names = ['clusters', 'backups', 'restores'].map((kind) => `matrixkv${kind}.matrixkv.io`);
+    await run(['kubectl', 'delete', 'crd', ...names, '--ignore-not-found']);
     return '';
   });
 }

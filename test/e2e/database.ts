@@ -70,7 +70,7 @@ export interface Shard {
  * Small shards ensure that there are several. The disk thresholds are high because all volumes
  * share the host's disk, which may be almost full.
  */
-const CONFIG = {
+export const CONFIG = {
   'shard-capacity': '1MiB',
   'disk-crowded-percent': '97',
   'disk-full-percent': '98',

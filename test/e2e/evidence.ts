@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { run } from './command.ts';
 import { say } from './progress.ts';
 
-const KINDS = 'nodes,pods,statefulsets,services,pvc,pv,pdb,configmaps,leases,deployments,mkv';
+const KINDS =
+  'nodes,pods,statefulsets,services,pvc,pv,pdb,configmaps,leases,deployments,cronjobs,jobs,matrixkv';
 
 export async function saveEvidence(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true });

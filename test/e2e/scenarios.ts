@@ -22,6 +22,7 @@ export const SCENARIOS = {
     'from one Prophet member to three and back; the founder never starts a second cluster',
   recover: 'deploy/recover.sh restores a cluster that lost the majority of Prophet',
   tls: 'TLS is turned on, renewed, given a new authority and turned off without a failed operation',
+  backup: 'a scheduled, encrypted backup outlives its namespace, and is restored into another',
   uninstall: 'clusters outlive the operator and its chart',
 } as const;
 

@@ -1,0 +1,196 @@
+// Disaster recovery as docs/operate/kubernetes-backup.md describes it, with its two examples. The
+// S3 server runs on this machine, outside Kubernetes, so it outlives the namespace.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { isIPv4 } from 'node:net';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { parse } from 'yaml';
+import { must } from '../../../src/kernel/assert.ts';
+import type { BackupStatus, RestoreStatus } from '../../../src/operator/backup/resources.ts';
+import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../../backup/seaweed.ts';
+import { run } from '../command.ts';
+import { CONFIG, untilTrue } from '../database.ts';
+import { saveEvidence } from '../evidence.ts';
+import { apply, kubectl, look } from '../kubernetes.ts';
+import { seconds } from '../load.ts';
+import { readSession } from '../session.ts';
+
+const [OLD, NEW] = ['backup-old', 'backup-new'];
+const MKV = fileURLToPath(new URL('../../../bin/mkv.js', import.meta.url));
+const WAIT_MS = 180_000;
+/** The kubelet must not expand the variable. */
+const PREFIX = 'demo/$(AWS_REGION)';
+const KEY = randomBytes(32).toString('base64');
+/** Enough for several shards. */
+const ENTRIES = Array.from({ length: 500 }, (_, index) => [
+  `shop/${String(index).padStart(3, '0')}`,
+  randomBytes(2_500).toString('hex'),
+]);
+
+/** Runs in a pod as the user with the token: writes the given entries, and prints all of them. */
+const CLIENT = `
+  import { readFileSync } from 'node:fs';
+  import { json } from 'node:stream/consumers';
+  import { connect } from 'matrixkv/client';
+  const { token, entries } = await json(process.stdin);
+  const ca = readFileSync(process.env.MKV_TLS_DIR + '/ca.crt', 'utf8');
+  const kv = await connect({ endpoints: ['https://demo:8080'], tls: { ca }, token });
+  await Promise.all(entries.map(([key, value]) => kv.put(key, value)));
+  const found = await Array.fromAsync(kv.scan({ prefix: 'shop/' }), (item) => [item.name, item.text]);
+  console.log(JSON.stringify(found));
+  await kv.close();`;
+
+const skip = readSession().ownsMachines
+  ? SKIP_WITHOUT_SEAWEED
+  : 'An external cluster cannot reach the S3 server on this machine';
+
+test('a scheduled backup restores a deleted namespace into another', { skip }, async (context) => {
+  const s3 = await Seaweed.start({ host: await hostAddress() });
+  try {
+    const token = await fillAndBackUp(s3);
+    await kubectl('delete', 'namespace', OLD, '--timeout=120s');
+    const start = performance.now();
+    await restore(s3, token);
+    context.diagnostic(`restored ${seconds(performance.now() - start)} after the deletion`);
+  } catch (error) {
+    await saveEvidence(`${readSession().evidence}/backup`);
+    throw error;
+  } finally {
+    await s3.close();
+    await kubectl('delete', 'namespace', OLD, NEW, '--ignore-not-found', '--timeout=120s');
+  }
+});
+
+/** Returns the token of a user. */
+async function fillAndBackUp(s3: Seaweed): Promise<string> {
+  await createCluster(OLD, {});
+  await untilReason(OLD, 'AllHealthy');
+  await mkv(OLD, 'user', 'add', 'alice', '--read', 'shop/', '--write', 'shop/');
+  const token = (await mkv(OLD, 'token', 'create', 'alice', '--ttl', '1h')).trim();
+  assert.deepEqual(await runClient(OLD, { token, entries: ENTRIES }), ENTRIES);
+  await applyExample('schedule', OLD, { destination: locationOf(s3), schedule: '* * * * *' });
+  const { lastBackup } = await untilStatus(OLD, 'backups/nightly', (one) => one.lastBackup);
+  assert.equal(lastBackup?.keys, ENTRIES.length);
+  return token;
+}
+
+async function restore(s3: Seaweed, token: string): Promise<void> {
+  await createCluster(NEW, { awaitRestore: true });
+  await applyExample('schedule', NEW, { destination: locationOf(s3), suspend: true, keep: 1 });
+  await untilReason(NEW, 'AwaitingRestore');
+  await assert.rejects(mkv(NEW, 'get', 'shop/000'), /awaits a restore/);
+  await assert.rejects(mkv(NEW, 'put', 'shop/000', 'early'), /awaits a restore/);
+
+  // A backup of the empty cluster would become the newest one.
+  const backups = await listBackups(s3);
+  await kubectl('create', 'job', 'early', '--from=cronjob/nightly-backup', '-n', NEW);
+  const { lastFailure } = await untilStatus(NEW, 'backups/nightly', (one) => one.lastFailure);
+  await kubectl('delete', 'job', 'early', '-n', NEW, '--cascade=foreground');
+  assert.match(lastFailure?.message ?? '', /restore/);
+  assert.equal(await listBackups(s3), backups);
+
+  await applyExample('restore', NEW, { source: locationOf(s3) });
+  const { restored } = await untilStatus(NEW, 'restores/demo', (one) => one.restored);
+  assert.ok(backups.includes(must(restored?.name, 'The status names the backup')), backups);
+  assert.equal(restored?.keys, ENTRIES.length);
+  await untilReason(NEW, 'AllHealthy');
+  assert.deepEqual(await runClient(NEW, { token, entries: [] }), ENTRIES);
+  await backUpToVolume();
+}
+
+async function backUpToVolume(): Promise<void> {
+  await apply({
+    ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim' },
+    metadata: { name: 'backups', namespace: NEW },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  });
+  const destination = { persistentVolumeClaim: { claimName: 'backups', path: 'prod/demo' } };
+  await applyExample('schedule', NEW, { destination, suspend: true });
+  await untilStatus(NEW, 'backups/nightly', (one) => one.observedGeneration === 2);
+  await kubectl('create', 'job', 'now', '--from=cronjob/nightly-backup', '-n', NEW);
+  const { lastBackup } = await untilStatus(NEW, 'backups/nightly', (one) => one.lastBackup);
+  assert.deepEqual([lastBackup?.job, lastBackup?.keys], ['now', ENTRIES.length]);
+}
+
+/** This machine's address on the network of the kind Nodes. */
+async function hostAddress(): Promise<string> {
+  const format = '{{range .IPAM.Config}}{{.Gateway}} {{end}}';
+  const gateways = await run(['docker', 'network', 'inspect', 'kind', '--format', format]);
+  return must(gateways.split(/\s+/).find(isIPv4), 'The network has an IPv4 gateway');
+}
+
+/** Creates the namespace, the two Secrets and the cluster. */
+async function createCluster(namespace: string, spec: object): Promise<void> {
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+  await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
+  const secrets = {
+    s3: { AWS_ACCESS_KEY_ID: WRITER.accessKeyId, AWS_SECRET_ACCESS_KEY: WRITER.secretAccessKey },
+    'backup-key': { key: `${KEY}\n` },
+  };
+  for (const [name, stringData] of Object.entries(secrets)) {
+    await apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData });
+  }
+  const { repository, version } = readSession().image;
+  const each = { storage: { size: '1Gi' }, config: CONFIG };
+  await apply({
+    ...{ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVCluster' },
+    metadata: { name: 'demo', namespace },
+    spec: {
+      ...{ version, image: { repository }, tls: {}, ...spec },
+      prophet: { replicas: 1, ...each },
+      data: { replicas: 3, ...each },
+    },
+  });
+}
+
+async function applyExample(file: string, namespace: string, spec: object): Promise<void> {
+  const url = new URL(`../../../deploy/examples/backup/${file}.yaml`, import.meta.url);
+  const example = parse(await readFile(url, 'utf8'));
+  const metadata = { ...example.metadata, namespace };
+  await apply({ ...example, metadata, spec: { ...example.spec, ...spec } });
+}
+
+function locationOf({ endpoint }: Seaweed): object {
+  return { s3: { endpoint, bucket: BUCKET, prefix: PREFIX, credentialsSecret: 's3' } };
+}
+
+function listBackups({ environment }: Seaweed): Promise<string> {
+  const location = `s3://${BUCKET}/${PREFIX}`;
+  return run([process.execPath, MKV, 'backup', 'list', location, '-o', 'json'], { environment });
+}
+
+function mkv(namespace: string, ...args: readonly string[]): Promise<string> {
+  return kubectl('exec', '-n', namespace, 'demo-data-0', '--', 'mkv', ...args);
+}
+
+async function runClient(namespace: string, input: object): Promise<unknown> {
+  const exec = ['kubectl', 'exec', '-i', '-n', namespace, 'demo-data-0', '--'];
+  const command = [...exec, 'node', '--input-type=module', '--eval', CLIENT];
+  return JSON.parse(await run(command, { input: JSON.stringify(input) }));
+}
+
+function untilReason(namespace: string, reason: string): Promise<unknown> {
+  return untilStatus(namespace, 'clusters/demo', ({ conditions }) =>
+    conditions?.some((one) => one.type === 'Ready' && one.reason === reason),
+  );
+}
+
+async function untilStatus(
+  namespace: string,
+  resource: string,
+  isReached: (status: BackupStatus & RestoreStatus) => unknown,
+): Promise<BackupStatus & RestoreStatus> {
+  const path = `/apis/matrixkv.io/v1alpha1/namespaces/${namespace}/matrixkv${resource}`;
+  let status: BackupStatus & RestoreStatus = {};
+  await untilTrue(`${path} has the expected status`, {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      status = (await look<{ readonly status?: typeof status }>(path)).status ?? {};
+      return isReached(status) ? '' : JSON.stringify(status);
+    },
+  });
+  return status;
+}
