@@ -22,6 +22,9 @@ Map.groupBy ??= <K, T>(items: Iterable<T>, keyOf: (item: T, index: number) => K)
   return groups;
 };
 
+// The AWS SDK warns about its own future releases, which users of `mkv` do not choose.
+process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
+
 // Node 22 warns that its SQLite module is experimental, which is irrelevant to users of `mkv`.
 const listeners = process.listeners('warning');
 process.removeAllListeners('warning');

@@ -6,6 +6,8 @@ import { addRoleCommands } from './auth/role-commands.ts';
 import { addTokenCommands } from './auth/token-commands.ts';
 import { addUserCommands } from './auth/user-commands.ts';
 import { addWhoamiCommand } from './auth/whoami-command.ts';
+import { addBackupCommands } from './backup/backup-commands.ts';
+import { addRestoreCommand } from './backup/restore-command.ts';
 import { addCertsCommand } from './certs/certs-command.ts';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
 import { addClusterCommands } from './commands/cluster-commands.ts';
@@ -38,6 +40,7 @@ Examples:
   mkv stores drain node3                 drain a store and decommission it
   mkv prophet replace node1              let a Prophet member that lost its disk join again
   mkv user add alice --read shop/        add a user; \`mkv token create alice\` gives it a token
+  mkv backup create /var/backups/mkv     back up the cluster; \`mkv restore\` brings it back
   mkv verify --duration 60s              check that the cluster is linearizable
 
 Global options can precede or follow any command except \`server\`. Run \`mkv <command> --help\` for
@@ -114,6 +117,8 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addRoleCommands(program, context);
   addTokenCommands(program, context);
   addWhoamiCommand(program, context);
+  addBackupCommands(program, context);
+  addRestoreCommand(program, context);
   addVerifyCommand(program, context);
   addCertsCommand(program, context);
   addRecoverCommand(program);

@@ -6,10 +6,10 @@
 
 import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { devNull } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import type { S3Credentials, S3Settings } from '../../src/backup/stores/s3-settings.ts';
+import { ISOLATED_AWS_ENVIRONMENT, isolateAwsSdk } from '../../src/backup/testing/aws-isolation.ts';
 import { must } from '../../src/kernel/assert.ts';
 import { findFreePorts, giveBackPorts } from '../process/free-ports.ts';
 import { type Started, startCommand } from '../process/started-processes.ts';
@@ -93,9 +93,7 @@ export class Seaweed {
       AWS_REGION: REGION,
       AWS_ACCESS_KEY_ID: WRITER.accessKeyId,
       AWS_SECRET_ACCESS_KEY: WRITER.secretAccessKey,
-      AWS_EC2_METADATA_DISABLED: 'true',
-      AWS_CONFIG_FILE: devNull,
-      AWS_SHARED_CREDENTIALS_FILE: devNull,
+      ...ISOLATED_AWS_ENVIRONMENT,
     };
   }
 
@@ -124,14 +122,7 @@ export class Seaweed {
   }
 
   async #createBucket(): Promise<void> {
-    // The SDK reads these from the process, so this covers every client that the test creates.
-    const { AWS_EC2_METADATA_DISABLED, AWS_CONFIG_FILE, AWS_SHARED_CREDENTIALS_FILE } =
-      this.environment;
-    Object.assign(process.env, {
-      AWS_EC2_METADATA_DISABLED,
-      AWS_CONFIG_FILE,
-      AWS_SHARED_CREDENTIALS_FILE,
-    });
+    isolateAwsSdk();
     const client = new S3Client({
       endpoint: this.endpoint,
       region: REGION,

@@ -1,5 +1,6 @@
 // Fuzzes text from users, clients and files: options, addresses, bodies, queries and histories.
 
+import { parseLocation } from '../../../src/cli/backup/location.ts';
 import { CliError, EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { parseEndpoints } from '../../../src/cli/http/endpoints.ts';
 import { parseHex, toHex } from '../../../src/console/model/bytes.ts';
@@ -121,6 +122,11 @@ export const TEXTS: readonly Target[] = [
     samples: ['http://127.0.0.1:8080,localhost:8081', 'https://node/'],
     decode: parseEndpoints,
     encode: (endpoints) => endpoints.join(),
+    isRejection: (error) => error instanceof CliError && error.exitCode === EXIT_CODES.usage,
+  }),
+  textDecoder('backup-location', {
+    samples: ['s3://bucket/a b//c/', 'file:///var/my%20backups', '~/backups', 'backups/'],
+    decode: parseLocation,
     isRejection: (error) => error instanceof CliError && error.exitCode === EXIT_CODES.usage,
   }),
   textDecoder('percent', {

@@ -1,0 +1,142 @@
+// The responses that a working S3 server does not send on demand. test/backup runs the store
+// against SeaweedFS.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { type TestContext, test } from 'node:test';
+import { SystemClock } from '../../kernel/clock.ts';
+import { SeededRandom } from '../../kernel/random.ts';
+import { isolateAwsSdk } from '../testing/aws-isolation.ts';
+import type { S3Settings } from './s3-settings.ts';
+import { type S3Limits, S3Store } from './s3-store.ts';
+
+isolateAwsSdk();
+
+type Reply = (response: ServerResponse, request: IncomingMessage) => void;
+
+const NO_RETRIES = { retryMs: 0, openRetryMs: 0 };
+
+function send(status: number, body: string, headers: Record<string, string> = {}): Reply {
+  return (response) => response.writeHead(status, headers).end(body);
+}
+
+function reject(status: number, code: string, extra = ''): Reply {
+  return send(status, `<Error><Code>${code}</Code><Message>No</Message>${extra}</Error>`);
+}
+
+function listing(content = '<IsTruncated>false</IsTruncated>'): Reply {
+  return send(200, `<ListBucketResult><Name>bucket</Name>${content}</ListBucketResult>`);
+}
+
+function halfOfBody(then: (response: ServerResponse) => void): Reply {
+  return (response) => {
+    response.writeHead(200, { 'content-length': '4' }).write('da', () => then(response));
+  };
+}
+
+/** Opens a store whose requests get these replies in order. The last one repeats. */
+async function open(
+  t: TestContext,
+  replies: Reply[],
+  changes: { limits?: Partial<S3Limits>; settings?: Partial<S3Settings> } = {},
+): Promise<S3Store> {
+  const server = createServer((request, response) => {
+    const reply = replies.length > 1 ? replies.shift() : replies[0];
+    request.resume().on('end', () => reply?.(response, request));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  // A TCP server has such an address.
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const credentials = { accessKeyId: 'id', secretAccessKey: 'secret' };
+  const store = await S3Store.open({
+    settings: {
+      bucket: 'bucket',
+      prefix: 'a/',
+      endpoint,
+      region: 'r',
+      credentials,
+      ...changes.settings,
+    },
+    clock: new SystemClock(),
+    random: new SeededRandom(1),
+    limits: changes.limits ?? {},
+  });
+  t.after(() => store.close());
+  return store;
+}
+
+test('get() retries a server error, a 404 from a proxy and a body that breaks off', async (t) => {
+  const broken = halfOfBody((response) => response.destroy());
+  for (const failure of [reject(503, 'SlowDown'), send(404, 'no backend'), broken]) {
+    const store = await open(t, [listing(), failure, send(200, 'data')]);
+    assert.equal(Buffer.from((await store.get('x', 4)) ?? []).toString(), 'data');
+  }
+});
+
+test('get() times out if the server hangs before or within the body', async (t) => {
+  for (const hang of [() => {}, halfOfBody(() => {})]) {
+    const limits = { retryMs: 0, openRetryMs: 60_000, idleTimeoutMs: 100 };
+    const replies = [listing()];
+    const store = await open(t, replies, { limits });
+    replies[0] = hang;
+    await assert.rejects(store.get('x', 4), { code: 'UNAVAILABLE', text: /does not respond/ });
+  }
+});
+
+test('an abort ends a hanging body', async (t) => {
+  const controller = new AbortController();
+  const store = await open(t, [listing(), halfOfBody(() => controller.abort())]);
+  await assert.rejects(store.get('x', 4, controller.signal), { name: 'AbortError' });
+});
+
+test('get() tells a missing object from a missing bucket', async (t) => {
+  const store = await open(t, [listing(), reject(404, 'NoSuchKey'), reject(404, 'NoSuchBucket')]);
+  assert.equal(await store.get('x', 4), undefined);
+  await assert.rejects(store.get('x', 4), /the bucket bucket does not exist/);
+});
+
+test('get() limits a body without a declared length', async (t) => {
+  const endless: Reply = (response) => response.writeHead(200).write('too long');
+  const store = await open(t, [listing(), endless]);
+  await assert.rejects(store.get('x', 4), { code: 'TOO_LARGE' });
+});
+
+test('delete() accepts the NoSuchKey of storage that reports it', async (t) => {
+  const store = await open(t, [listing(), reject(404, 'NoSuchKey'), reject(403, 'AccessDenied')]);
+  await store.delete('x');
+  await assert.rejects(store.delete('x'), /allow s3:DeleteObject/);
+});
+
+test('put() sends a plain body, without checksum headers', async (t) => {
+  let names: string[] = [];
+  const record: Reply = (response, { headers }) => {
+    names = Object.keys(headers);
+    response.end();
+  };
+  await (await open(t, [listing(), record])).put('x', new Uint8Array(3 * 2 ** 20));
+  assert.ok(names.includes('content-length'));
+  assert.deepEqual(
+    names.filter((name) => /checksum|trailer|encoding|expect/.test(name)),
+    [],
+  );
+});
+
+test('open() names the remedy for each wrong setting', async (t) => {
+  const moved = '<Error><Code>PermanentRedirect</Code></Error>';
+  const cases: [Reply, RegExp, Partial<S3Settings>?][] = [
+    [send(301, moved, { 'x-amz-bucket-region': 'eu-west-1' }), /Set AWS_REGION=eu-west-1$/],
+    [reject(400, 'AuthorizationHeaderMalformed', '<Region>garage</Region>'), /AWS_REGION=garage$/],
+    [listing(), /region is missing or invalid/, { region: undefined }],
+    [listing(), /no credentials were found/, { credentials: undefined }],
+    [reject(400, 'ExpiredToken'), /Renew AWS_SESSION_TOKEN/],
+    [send(200, '<html><body>Console</body></html>'), /not an S3 listing.*--s3-endpoint/],
+    [send(200, '{"json":true}'), /not as S3 does.*--s3-endpoint/],
+    [listing('<IsTruncated>true</IsTruncated>'), /not an S3 listing/],
+  ];
+  for (const [reply, text, settings = {}] of cases) {
+    await assert.rejects(open(t, [reply], { limits: NO_RETRIES, settings }), { text });
+  }
+});

@@ -1,0 +1,140 @@
+// Defines `mkv backup` and its subcommands. Their code is loaded on demand.
+
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { PAUSE_MS_MAX } from '../../backup/api/snapshot-service.ts';
+import { parseDuration, parseSize } from '../../kernel/quantity.ts';
+import type { CommandContext } from '../command-context.ts';
+import {
+  addLocation,
+  backupOption,
+  keepOption,
+  keyFileOption,
+  optionsOf,
+  resultFileOption,
+} from './storage-options.ts';
+
+/** Also rejects a number whose unit was forgotten. */
+const RATE_BYTES_MIN = 10_000;
+
+export function addBackupCommands(program: Command, context: CommandContext): void {
+  const backup = program
+    .command('backup')
+    .description('create, list, verify and prune backups')
+    .addHelpText('after', HELP);
+  addCreateCommand(backup, context);
+  addLocation(backup.command('list'))
+    .description('list the backups in a location, oldest first')
+    .addHelpText('after', LIST_HELP)
+    .action(async (_location: string, _options: unknown, command: Command) => {
+      const { runList } = await import('./run-list.ts');
+      await runList(optionsOf(command), context);
+    });
+  addLocation(backup.command('verify'))
+    .description('download a backup and check all of its data')
+    .addOption(backupOption())
+    .addOption(new Option('--all', 'verify every backup').conflicts('backup'))
+    .addOption(keyFileOption())
+    .addHelpText('after', VERIFY_HELP)
+    .action(async (_location: string, _options: unknown, command: Command) => {
+      const { runVerify } = await import('./run-verify.ts');
+      await runVerify(optionsOf(command), context);
+    });
+  addLocation(backup.command('prune'))
+    .description('delete old backups, and the data that only they use')
+    .addOption(keepOption('number of backups to keep for each cluster').makeOptionMandatory())
+    .option('--dry-run', 'show what would be deleted')
+    .addOption(keyFileOption())
+    .addHelpText('after', PRUNE_HELP)
+    .action(async (_location: string, _options: unknown, command: Command) => {
+      const { runPrune } = await import('./run-prune.ts');
+      await runPrune(optionsOf(command), context);
+    });
+}
+
+function addCreateCommand(backup: Command, context: CommandContext): void {
+  addLocation(backup.command('create'))
+    .description('back up a running cluster at one consistent moment')
+    .addOption(
+      keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
+    )
+    .addOption(
+      new Option('--rate <size>', 'bytes read from the cluster per second, or unlimited')
+        .argParser(parseRate)
+        .default(50_000_000, '50MB'),
+    )
+    .addOption(
+      new Option('--pause-max <time>', 'longest time for which writes may wait')
+        .argParser(parsePause)
+        .default(5_000, '5s'),
+    )
+    .option('--per-shard', 'pause no writes; each shard is then from its own moment')
+    .option('--full', 'read every shard, and check and repair the stored chunks that are reused')
+    .addOption(keepOption('after a success, prune all but this many backups'))
+    .addOption(resultFileOption())
+    .addHelpText('after', CREATE_HELP)
+    .action(async (_location: string, _options: unknown, command: Command) => {
+      const { runCreate } = await import('./run-create.ts');
+      await runCreate(optionsOf(command), context);
+    });
+}
+
+const HELP = `
+A location is a directory or s3://BUCKET[/PREFIX]. S3 uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY,
+AWS_REGION, AWS_ENDPOINT_URL and AWS_CA_BUNDLE, or an AWS profile or role. Only \`create\` needs a
+cluster. \`mkv restore\` brings the data back.
+
+Examples:
+  mkv backup create /var/backups/matrixkv
+  mkv backup list /var/backups/matrixkv
+  mkv backup verify /var/backups/matrixkv
+  mkv backup prune /var/backups/matrixkv --keep 14`;
+
+const CREATE_HELP = `
+Writes wait briefly while all shards take a snapshot; reads continue. Every backup is complete, but
+uploads only the chunks that the location lacks. An interrupted run leaves no backup, and the next
+run reuses its chunks. With authentication, it needs the permission admin.
+
+Examples:
+  mkv backup create /var/backups/matrixkv
+  openssl rand -base64 32 > backup.key                 keep a copy: a lost key loses the backups
+  mkv backup create s3://backups/prod --key-file backup.key --keep 14
+  mkv backup create s3://backups/prod --s3-endpoint https://s3.example.com --rate unlimited`;
+
+const LIST_HELP = `
+It needs no cluster and no key, and does not check the data: \`mkv backup verify\` does.
+
+Examples:
+  mkv backup list /var/backups/matrixkv
+  mkv backup list s3://backups/prod -o json`;
+
+const VERIFY_HELP = `
+It checks the hash of every chunk, the order of the keys and their number, without a cluster.
+
+Exit codes: 0 intact, 1 no such backup, 5 corrupt or incomplete.
+
+Examples:
+  mkv backup verify /var/backups/matrixkv
+  mkv backup verify s3://backups/prod --all --key-file backup.key`;
+
+const PRUNE_HELP = `
+Backups share chunks, so never delete files or objects yourself. A chunk is deleted when no backup
+uses it, it is a day old, and no backup is running.
+
+Examples:
+  mkv backup prune /var/backups/matrixkv --keep 14 --dry-run
+  mkv backup prune s3://backups/prod --keep 14 --key-file backup.key`;
+
+function parseRate(text: string): number {
+  if (text.toLowerCase() === 'unlimited') return Number.POSITIVE_INFINITY;
+  const bytes = parseSize(text.replace(/\/s$/, ''));
+  if (bytes !== undefined && bytes >= RATE_BYTES_MIN) return bytes;
+  throw new InvalidArgumentError('Use a size of at least 10kB, such as 50MB, or unlimited.');
+}
+
+function parsePause(text: string): number {
+  const milliseconds = parseDuration(text);
+  if (milliseconds !== undefined && milliseconds >= 100 && milliseconds <= PAUSE_MS_MAX) {
+    return milliseconds;
+  }
+  throw new InvalidArgumentError('Use a duration from 100ms to 30s, such as 2s.');
+}

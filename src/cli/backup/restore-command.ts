@@ -1,0 +1,51 @@
+// Defines `mkv restore`. Its code is loaded on demand.
+
+import { type Command, Option } from 'commander';
+import { type CommandContext, parseInteger } from '../command-context.ts';
+import {
+  addLocation,
+  backupOption,
+  keyFileOption,
+  optionsOf,
+  resultFileOption,
+} from './storage-options.ts';
+
+export function addRestoreCommand(program: Command, context: CommandContext): void {
+  addLocation(program.command('restore'))
+    .description('restore a backup into a new cluster, or some of its keys into a live one')
+    .addOption(backupOption())
+    .addOption(keyFileOption())
+    .addOption(
+      new Option('--versions-above <n>', 'give all keys a version above this one').argParser(
+        parseInteger({ min: 0, max: Number.MAX_SAFE_INTEGER }),
+      ),
+    )
+    .option('--skip-users', 'do not restore users, roles and tokens')
+    .option('--skip-if-restored', 'succeed if the cluster is already restored from this backup')
+    .addOption(
+      new Option(
+        '--prefix <prefix>',
+        'write the keys with this prefix into a live cluster',
+      ).conflicts(['versionsAbove', 'skipUsers', 'skipIfRestored']),
+    )
+    .option('--overwrite', 'with --prefix, also replace the keys that exist')
+    .addOption(resultFileOption())
+    .addHelpText('after', HELP)
+    .action(async (_location: string, _options: unknown, command: Command) => {
+      const { runRestore } = await import('./run-restore.ts');
+      await runRestore(optionsOf(command), context);
+    });
+}
+
+const HELP = `
+Without --prefix, the cluster must never have been written to, and needs a new cluster id. Start its
+nodes with --await-restore, so that no client writes first. It serves no keys until the restore is
+complete. After an interruption, the same command resumes. It needs the permission admin.
+
+With --prefix, the cluster keeps serving. The needed data is verified first. Keys that exist are kept
+unless you pass --overwrite, and no key is deleted. It needs read and write on the prefix.
+
+Examples:
+  mkv restore /var/backups/matrixkv -e new-node0:8080
+  mkv restore s3://backups/prod --key-file backup.key -e new-node0:8080
+  mkv restore /var/backups/matrixkv --prefix user: --backup NAME        undo a wrong delete`;

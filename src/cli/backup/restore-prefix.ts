@@ -1,0 +1,98 @@
+// Runs `mkv restore --prefix`: writes a part of a backup into a live cluster, like any client.
+
+import type { Entry } from '../../backup/api/entries.ts';
+import type { BackupSummary } from '../../backup/format/manifest.ts';
+import { readBackupRange } from '../../backup/read-backup-range.ts';
+import type { Client } from '../../client/connect.ts';
+import { prefixEnd, utf8 } from '../../kernel/bytes.ts';
+import { counted } from '../../kernel/quantity.ts';
+import { type CommandContext, printJson } from '../command-context.ts';
+import { CliError, EXIT_CODES } from '../exit-codes.ts';
+import { withClient } from '../key-client.ts';
+import { Progress } from '../output/progress.ts';
+import type { Terminal } from '../output/terminal.ts';
+import { BulkWriter } from '../transfer/bulk-writer.ts';
+import type { CommandResult } from './result-file.ts';
+import type { StorageOptions } from './storage-options.ts';
+import { afterChanges, type StorageSession, toCliError, withStorage } from './storage-session.ts';
+import { backupToJson } from './summaries.ts';
+
+interface PrefixOptions extends StorageOptions {
+  readonly prefix: string;
+  readonly backup?: string;
+  readonly overwrite?: boolean;
+}
+
+interface Counts {
+  readonly written: number;
+  readonly kept: number;
+}
+
+export async function restorePrefix(
+  options: PrefixOptions,
+  context: CommandContext,
+): Promise<CommandResult> {
+  const { terminal } = context;
+  const result = await withStorage({ options, context, label: 'Verifying' }, (session) =>
+    withClient(options, context, (kv) =>
+      // `withClient` would attribute a failure of the storage to the cluster.
+      copyRange(session, { kv, options, terminal }).catch((error: unknown) => {
+        throw toCliError(error, session.signal);
+      }),
+    ),
+  );
+  const { backup, written, kept } = result;
+  if (written + kept === 0) {
+    throw new CliError(
+      'notFound',
+      `Backup ${backup.name} has no key that starts with ${JSON.stringify(options.prefix)}. If it was taken after the keys were deleted, choose an older one with --backup`,
+    );
+  }
+  if (options.output === 'json') {
+    printJson(terminal, { ...backupToJson(backup), written, kept });
+  } else {
+    terminal.out(`Restored from backup ${backup.name}: ${describeCounts(result)}\n`);
+    if (kept > 0) terminal.note('Pass --overwrite to replace existing keys too');
+  }
+  return result;
+}
+
+async function copyRange(
+  session: StorageSession,
+  { kv, options, terminal }: { kv: Client; options: PrefixOptions; terminal: Terminal },
+): Promise<Counts & { readonly backup: BackupSummary }> {
+  const start = utf8(options.prefix);
+  const { backup, sizeBytesMax, entries } = await readBackupRange({
+    ...session,
+    name: options.backup,
+    range: { start, end: prefixEnd(start) },
+    verifyFirst: true,
+  });
+  session.progress.stop();
+  using progress = new Progress(terminal, { label: 'Restoring', unit: 'bytes' });
+  const writer = new BulkWriter(kv, {
+    onlyAbsent: options.overwrite !== true,
+    onProgress: (state) =>
+      progress.update({ done: state.bytes, total: sizeBytesMax, detail: describeCounts(state) }),
+  });
+  try {
+    const { written, kept } = await writer.write(asPages(entries), session.signal);
+    return { backup, written, kept };
+  } catch (error) {
+    const { state } = writer;
+    const isInDoubt = CliError.from(error).exitCode === EXIT_CODES.outcomeUnknown;
+    if (state.written === 0 && !isInDoubt) throw error;
+    throw afterChanges(
+      toCliError(error, session.signal),
+      `At least ${counted(state.written, 'key')} written so far: run the same command again for the rest`,
+    );
+  }
+}
+
+async function* asPages(entries: AsyncIterable<Entry>): AsyncGenerator<readonly Entry[]> {
+  for await (const entry of entries) yield [entry];
+}
+
+function describeCounts({ written, kept }: Counts): string {
+  return `wrote ${counted(written, 'key')}, kept ${counted(kept, 'existing key')}`;
+}

@@ -1,0 +1,52 @@
+// Writes the outcome of a command to --result-file, for a scheduler such as the operator. The file
+// is written in place, because /dev/termination-log is a mount that cannot be renamed.
+
+import { writeFile } from 'node:fs/promises';
+import type { BackupSummary } from '../../backup/format/manifest.ts';
+import { formatTime } from '../../kernel/clock.ts';
+import { CliError } from '../exit-codes.ts';
+
+/** Kubernetes truncates a termination message, which would leave invalid JSON. */
+const RESULT_BYTES_MAX = 2_000;
+
+export interface CommandResult {
+  readonly backup: BackupSummary;
+  readonly uploadedBytes?: number;
+  readonly pauseMs?: number;
+}
+
+export async function withResultFile(
+  path: string | undefined,
+  work: () => Promise<CommandResult>,
+): Promise<void> {
+  // This finds a wrong path before the work, and leaves no earlier result behind after a kill.
+  await write(path, '');
+  let result: CommandResult;
+  try {
+    result = await work();
+  } catch (error) {
+    // The command's own failure is the one to report.
+    await write(path, formatError(CliError.from(error).message)).catch(() => {});
+    throw error;
+  }
+  const { name, backupId, takenAt, keys, sizeBytes } = result.backup;
+  const { uploadedBytes, pauseMs } = result;
+  const summary = { name, backupId, takenAt: formatTime(takenAt), keys, sizeBytes };
+  await write(path, `${JSON.stringify({ ...summary, uploadedBytes, pauseMs })}\n`);
+}
+
+function formatError(message: string): string {
+  for (let error = message; ; error = `${error.slice(0, error.length * 0.9).toWellFormed()}…`) {
+    const line = `${JSON.stringify({ error })}\n`;
+    if (Buffer.byteLength(line) <= RESULT_BYTES_MAX) return line;
+  }
+}
+
+async function write(path: string | undefined, text: string): Promise<void> {
+  if (path === undefined) return;
+  try {
+    await writeFile(path, text);
+  } catch (error) {
+    throw new CliError('failed', `Cannot write the result file: ${CliError.from(error).message}`);
+  }
+}

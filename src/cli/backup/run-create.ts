@@ -1,0 +1,83 @@
+// Runs `mkv backup create`.
+
+import { createBackup } from '../../backup/create/create-backup.ts';
+import { pruneBackups } from '../../backup/prune-backups.ts';
+import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
+import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { httpSnapshotService } from './http-snapshots.ts';
+import { withResultFile } from './result-file.ts';
+import { printPruned, pruneToJson } from './run-prune.ts';
+import type { StorageOptions } from './storage-options.ts';
+import { type StorageSession, toCliError, withStorage } from './storage-session.ts';
+import { backupToJson, describeContent } from './summaries.ts';
+
+interface CreateOptions extends StorageOptions {
+  /** Bytes per second. */
+  readonly rate: number;
+  /** Milliseconds. */
+  readonly pauseMax: number;
+  readonly perShard?: boolean;
+  readonly full?: boolean;
+  readonly keep?: number;
+  readonly resultFile?: string;
+}
+
+type Created = Awaited<ReturnType<typeof createBackup>>;
+
+export async function runCreate(options: CreateOptions, context: CommandContext): Promise<void> {
+  const { terminal } = context;
+  await withResultFile(options.resultFile, async () => {
+    const target = await endpointsOf(options, context);
+    return await withStorage({ options, context, label: 'Backing up' }, async (session) => {
+      const created = await createBackup({
+        ...session,
+        snapshots: httpSnapshotService(target, session.clock),
+        isPerShard: options.perShard === true,
+        isFull: options.full === true,
+        pauseMaxMs: options.pauseMax,
+        bytesPerSecondMax: Number.isFinite(options.rate) ? options.rate : undefined,
+      }).catch((error: unknown) => {
+        throw session.signal.aborted ? new CliError('failed', INTERRUPTED, 'CANCELLED') : error;
+      });
+      session.progress.stop();
+      const { backup, ...figures } = created;
+      const pruned = await prune(session, { keep: options.keep, name: backup.name });
+      if (options.output === 'json') {
+        const json = { ...backupToJson(backup), ...figures, pruned: pruned && pruneToJson(pruned) };
+        printJson(terminal, json);
+      } else {
+        terminal.out(describeCreated(created, session.store.location));
+        if (pruned !== undefined) printPruned(terminal, pruned);
+      }
+      return created;
+    });
+  });
+}
+
+const INTERRUPTED =
+  'Interrupted before the backup was complete. Run the same command again: it reuses the chunks that are already stored';
+
+async function prune(
+  session: StorageSession,
+  { keep, name }: { readonly keep: number | undefined; readonly name: string },
+): Promise<Awaited<ReturnType<typeof pruneBackups>> | undefined> {
+  if (keep === undefined) return undefined;
+  try {
+    return await pruneBackups({ ...session, keep, protectedName: name });
+  } catch (error) {
+    const reason = toCliError(error, session.signal).message;
+    const text = `Backup ${name} is complete, but pruning failed: ${reason}`;
+    throw new CliError('failed', text, 'PRUNE_FAILED');
+  }
+}
+
+function describeCreated(created: Created, location: string): string {
+  const { backup, uploadedBytes, uploadedChunks, repairedChunks, pauseMs } = created;
+  const uploaded = `Uploaded ${uploadedChunks} of ${counted(backup.chunks, 'chunk')} (${formatSize(uploadedBytes)})`;
+  const repaired = repairedChunks > 0 ? `, and repaired ${repairedChunks}` : '';
+  const pause = backup.isPerShard
+    ? 'Writes did not pause, so each shard is from its own moment'
+    : `Writes paused for at most ${formatDuration(Math.ceil(pauseMs))}`;
+  return `Created backup ${backup.name} in ${location}: ${describeContent(backup)}\n${uploaded}${repaired}. ${pause}\n`;
+}

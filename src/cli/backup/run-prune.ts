@@ -1,0 +1,49 @@
+// Runs `mkv backup prune`, and prints the result of pruning for `mkv backup create --keep` too.
+
+import { pruneBackups } from '../../backup/prune-backups.ts';
+import { counted, formatSize } from '../../kernel/quantity.ts';
+import { type CommandContext, printJson } from '../command-context.ts';
+import type { Terminal } from '../output/terminal.ts';
+import type { StorageOptions } from './storage-options.ts';
+import { withStorage } from './storage-session.ts';
+import { unreadableToJson, warnOfUnreadable } from './summaries.ts';
+
+interface PruneOptions extends StorageOptions {
+  readonly keep: number;
+  readonly dryRun?: boolean;
+}
+
+type PruneResult = Awaited<ReturnType<typeof pruneBackups>>;
+
+export async function runPrune(options: PruneOptions, context: CommandContext): Promise<void> {
+  const { keep, dryRun: isDryRun = false } = options;
+  const result = await withStorage({ options, context, label: 'Pruning' }, (session) =>
+    pruneBackups({ ...session, keep, isDryRun }),
+  );
+  if (options.output === 'json') printJson(context.terminal, { isDryRun, ...pruneToJson(result) });
+  else printPruned(context.terminal, { ...result, isDryRun });
+}
+
+export function pruneToJson(result: PruneResult): object {
+  return {
+    ...result,
+    kept: result.kept.map(({ name }) => name),
+    deleted: result.deleted.map(({ name }) => name),
+    unreadable: result.unreadable.map(unreadableToJson),
+  };
+}
+
+export function printPruned(
+  terminal: Terminal,
+  result: PruneResult & { readonly isDryRun?: boolean },
+): void {
+  const [deleted, kept] = result.isDryRun === true ? ['Would delete', 'keep'] : ['Deleted', 'kept'];
+  for (const { name } of result.deleted) terminal.out(`${deleted} backup ${name}\n`);
+  const chunks = `${counted(result.deletedChunks, 'chunk')} (${formatSize(result.freedBytes)})`;
+  const backups = counted(result.deleted.length, 'backup');
+  terminal.out(
+    `${deleted} ${backups} and ${chunks}, and ${kept} ${counted(result.kept.length, 'backup')}\n`,
+  );
+  warnOfUnreadable(terminal, result.unreadable);
+  if (result.chunksKeptBecause !== undefined) terminal.note(result.chunksKeptBecause);
+}

@@ -1,0 +1,108 @@
+// Runs `mkv restore`: into a new cluster, or with --prefix into a live one.
+
+import type { RestoreService } from '../../backup/api/restore-service.ts';
+import { BackupError } from '../../backup/backup-error.ts';
+import { openBackup } from '../../backup/location/manifests.ts';
+import { type RestoreResult, restoreBackup } from '../../backup/restore/restore-backup.ts';
+import { isFinal, MatrixError } from '../../kernel/errors.ts';
+import { stringIn } from '../../kernel/json-reader.ts';
+import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { Api, decode } from '../http/api.ts';
+import { HttpCaller } from '../http/http-caller.ts';
+import { httpRestoreService } from './http-restore.ts';
+import { restorePrefix } from './restore-prefix.ts';
+import { type CommandResult, withResultFile } from './result-file.ts';
+import type { StorageOptions } from './storage-options.ts';
+import { afterChanges, type StorageSession, toCliError, withStorage } from './storage-session.ts';
+import { backupToJson, describeContent } from './summaries.ts';
+
+interface RestoreOptions extends StorageOptions {
+  readonly backup?: string;
+  readonly versionsAbove?: number;
+  readonly skipUsers?: boolean;
+  readonly skipIfRestored?: boolean;
+  readonly prefix?: string;
+  readonly overwrite?: boolean;
+  readonly resultFile?: string;
+}
+
+export async function runRestore(options: RestoreOptions, context: CommandContext): Promise<void> {
+  const { prefix } = options;
+  await withResultFile(options.resultFile, async () => {
+    if (prefix !== undefined) return await restorePrefix({ ...options, prefix }, context);
+    if (options.overwrite !== true) return await restoreCluster(options, context);
+    const text = '--overwrite needs --prefix: a complete restore goes only into a new cluster';
+    throw new CliError('usage', text);
+  });
+}
+
+async function restoreCluster(
+  options: RestoreOptions,
+  context: CommandContext,
+): Promise<CommandResult> {
+  const target = await endpointsOf(options, context);
+  const api = new Api(new HttpCaller({ ...target, timeoutMs: options.timeout }));
+  const result = await withStorage({ options, context, label: 'Restoring' }, (session) =>
+    restore(session, { options, api, service: httpRestoreService(target, session.clock) }),
+  );
+  const { backup, ...figures } = result;
+  if (options.output === 'json') {
+    printJson(context.terminal, { ...backupToJson(backup), ...figures });
+  } else {
+    const verb = result.outcome === 'already-restored' ? 'Already restored' : 'Restored';
+    context.terminal.out(`${verb} backup ${backup.name}: ${describeContent(backup)}\n`);
+  }
+  return result;
+}
+
+interface Destination {
+  readonly options: RestoreOptions;
+  readonly api: Api;
+  readonly service: RestoreService;
+}
+
+async function restore(session: StorageSession, destination: Destination): Promise<RestoreResult> {
+  const { options, service } = destination;
+  await requireNewClusterId(session, destination);
+  let hasBegun = false;
+  const begin: RestoreService['begin'] = (...args) => {
+    hasBegun = true;
+    return service.begin(...args).catch((error: unknown) => {
+      hasBegun = !isFinal(MatrixError.from(error)) || session.signal.aborted;
+      throw error;
+    });
+  };
+  try {
+    return await restoreBackup({
+      ...session,
+      restore: { ...service, begin },
+      name: options.backup,
+      versionsAbove: options.versionsAbove,
+      skipUsers: options.skipUsers === true,
+      skipIfRestored: options.skipIfRestored === true,
+    });
+  } catch (error) {
+    // The message of a BackupError already says how to go on.
+    if (!hasBegun || error instanceof BackupError) throw error;
+    const advice = 'The restore is incomplete: run the same command again to resume it';
+    throw afterChanges(toCliError(error, session.signal), advice);
+  }
+}
+
+/** Store and shard ids start again in a new cluster, so only its id keeps the old nodes out. */
+async function requireNewClusterId(
+  session: StorageSession,
+  { options, api, service }: Destination,
+): Promise<void> {
+  const { clock, signal } = session;
+  const { state } = await service.status({ deadline: clock.now() + options.timeout, signal });
+  if (state !== 'empty') return;
+  const { clusterId } = (await openBackup({ ...session, name: options.backup })).summary;
+  const cluster = await api.cluster();
+  if (decode(() => stringIn(cluster, 'clusterId')) !== clusterId) return;
+  throw new MatrixError(
+    'PRECONDITION_FAILED',
+    `This cluster has the id ${clusterId}, like the cluster of the backup, so an old node could join it and corrupt it. Start the nodes with empty data directories and another --cluster-id`,
+  );
+}

@@ -1,0 +1,73 @@
+// Runs `mkv backup verify`.
+
+import { BackupError } from '../../backup/backup-error.ts';
+import type { BackupSummary } from '../../backup/format/manifest.ts';
+import { listBackups } from '../../backup/list-backups.ts';
+import type { UnreadableBackup } from '../../backup/location/manifests.ts';
+import { verifyBackup } from '../../backup/verify-backup.ts';
+import { counted } from '../../kernel/quantity.ts';
+import { type CommandContext, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import type { StorageOptions } from './storage-options.ts';
+import { type StorageSession, withStorage } from './storage-session.ts';
+import { backupToJson, describeContent, unreadableToJson } from './summaries.ts';
+
+interface VerifyOptions extends StorageOptions {
+  readonly backup?: string;
+  readonly all?: boolean;
+}
+
+interface Findings {
+  readonly intact: readonly BackupSummary[];
+  readonly failed: readonly UnreadableBackup[];
+}
+
+export async function runVerify(options: VerifyOptions, context: CommandContext): Promise<void> {
+  const { terminal } = context;
+  const { intact, failed } = await withStorage<Findings>(
+    { options, context, label: 'Verifying' },
+    async (session) =>
+      options.all === true
+        ? await verifyAll(session)
+        : { intact: [await verifyBackup({ ...session, name: options.backup })], failed: [] },
+  );
+  if (options.output === 'json') {
+    printJson(terminal, { intact: intact.map(backupToJson), failed: failed.map(unreadableToJson) });
+  } else {
+    for (const backup of intact) {
+      terminal.out(`Backup ${backup.name} is intact: ${describeContent(backup)}\n`);
+    }
+    for (const { name, error } of failed) terminal.out(`Backup ${name} FAILED: ${error.text}\n`);
+  }
+  if (failed.length === 0) return;
+  const total = counted(intact.length + failed.length, 'backup');
+  throw new CliError('failed', `${failed.length} of ${total} cannot be restored`, 'BACKUP_CORRUPT');
+}
+
+/** Continues after a bad backup, because the user needs to know which ones are good. */
+async function verifyAll(session: StorageSession): Promise<Findings> {
+  const { backups, unreadable } = await listBackups(session);
+  if (backups.length + unreadable.length === 0) {
+    throw new CliError('notFound', `There is no backup in ${session.store.location}`);
+  }
+  const intact: BackupSummary[] = [];
+  const failed: UnreadableBackup[] = [...unreadable];
+  const total = backups.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  let before = 0;
+  for (const { name, sizeBytes } of backups) {
+    const onProgress: StorageSession['onProgress'] = (event) => {
+      if (event.type === 'notice') session.progress.note(event.message);
+      else session.progress.update({ done: before + event.doneBytes, total, detail: name });
+    };
+    try {
+      intact.push(await verifyBackup({ ...session, name, onProgress }));
+    } catch (error) {
+      const isDamage =
+        error instanceof BackupError && ['corrupt', 'missing'].includes(error.reason);
+      if (!isDamage) throw error;
+      failed.push({ name, error });
+    }
+    before += sizeBytes;
+  }
+  return { intact, failed };
+}

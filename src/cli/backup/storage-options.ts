@@ -1,0 +1,37 @@
+// The argument and the options that the backup commands and `mkv restore` share.
+
+import { type Command, Option } from 'commander';
+import { type GlobalOptions, parseInteger } from '../command-context.ts';
+
+export interface StorageOptions extends GlobalOptions {
+  readonly location: string;
+  readonly s3Endpoint?: string;
+  readonly keyFile?: string;
+}
+
+export function addLocation(command: Command): Command {
+  return command
+    .argument('<location>', 'a directory, or s3://BUCKET[/PREFIX]')
+    .option('--s3-endpoint <url>', 'URL of S3-compatible storage (env: AWS_ENDPOINT_URL)');
+}
+
+/** Returns the options of a command that `addLocation` has prepared, with its argument. */
+export function optionsOf<Options extends StorageOptions>(command: Command): Options {
+  return { ...command.optsWithGlobals<Options>(), location: command.processedArgs[0] };
+}
+
+export function keyFileOption(description = 'the key of an encrypted location'): Option {
+  return new Option('--key-file <file>', description);
+}
+
+export function backupOption(): Option {
+  return new Option('--backup <name>', 'a name from `mkv backup list` (default: the newest)');
+}
+
+export function keepOption(description: string): Option {
+  return new Option('--keep <n>', description).argParser(parseInteger({ min: 1, max: 100_000 }));
+}
+
+export function resultFileOption(): Option {
+  return new Option('--result-file <file>', 'write a JSON summary or the error to this file');
+}

@@ -1,0 +1,122 @@
+// What every backup command needs while it runs: the open location, the key, a progress display,
+// and a signal for Ctrl-C.
+
+import type { ObjectStore } from '../../backup/api/object-store.ts';
+import { BackupError } from '../../backup/backup-error.ts';
+import type { BackupContext } from '../../backup/context.ts';
+import { MANIFESTS } from '../../backup/format/object-names.ts';
+import { DirectoryStore } from '../../backup/stores/directory-store.ts';
+import { S3Error } from '../../backup/stores/s3-errors.ts';
+import { SystemClock } from '../../kernel/clock.ts';
+import { counted } from '../../kernel/quantity.ts';
+import type { CommandContext } from '../command-context.ts';
+import { CliError, EXIT_CODES } from '../exit-codes.ts';
+import { listenForInterrupts } from '../interrupts.ts';
+import { Progress } from '../output/progress.ts';
+import { readKeyFile } from './key-file.ts';
+import { parseLocation } from './location.ts';
+import { readS3Environment } from './s3-environment.ts';
+import type { StorageOptions } from './storage-options.ts';
+
+export interface StorageSession extends BackupContext {
+  readonly signal: AbortSignal;
+  /** Stop it before printing a result. */
+  readonly progress: Progress;
+}
+
+export interface Invocation {
+  readonly options: StorageOptions;
+  readonly context: CommandContext;
+  /** The activity, for the progress display. */
+  readonly label: string;
+}
+
+/** Concurrent requests fail together, and one line is enough for all. */
+const RETRY_NOTE_INTERVAL_MS = 10_000;
+
+/** The first interrupt aborts `session.signal`, so that `work` cleans up. The second returns. */
+export async function withStorage<Value>(
+  invocation: Invocation,
+  work: (session: StorageSession) => Promise<Value>,
+): Promise<Value> {
+  const { options, context, label } = invocation;
+  const key = options.keyFile === undefined ? undefined : await readKeyFile(options.keyFile);
+  const clock = new SystemClock();
+  const interrupts = listenForInterrupts(process, () => clock.now());
+  const forced = Promise.withResolvers<never>();
+  interrupts.force.addEventListener('abort', () => forced.reject(interrupts.force.reason));
+  using progress = new Progress(context.terminal, { label, unit: 'bytes' });
+  const onProgress: BackupContext['onProgress'] = (event) => {
+    if (event.type === 'notice') return progress.note(event.message);
+    const detail = counted(event.keys, 'key');
+    progress.update({ done: event.doneBytes, total: event.totalBytes, detail });
+  };
+  const parts = { clock, random: context.random, signal: interrupts.stop, progress };
+  let store: ObjectStore | undefined;
+  try {
+    store = await openStore(invocation, parts);
+    return await Promise.race([work({ ...parts, store, key, onProgress }), forced.promise]);
+  } catch (error) {
+    throw toCliError(error, interrupts.stop);
+  } finally {
+    store?.close();
+    interrupts.close();
+  }
+}
+
+/** Gives the failures of the storage their own codes, so that scripts can tell them apart. */
+export function toCliError(error: unknown, signal: AbortSignal): CliError {
+  if (error instanceof CliError) return error;
+  if (signal.aborted) return new CliError('failed', 'Interrupted', 'CANCELLED');
+  if (error instanceof BackupError) return toBackupFailure(error);
+  const converted = CliError.from(error);
+  if (error instanceof S3Error && converted.exitCode === EXIT_CODES.denied) {
+    return new CliError('denied', error.text, 'STORAGE_DENIED');
+  }
+  // The caller knows whether the command has changed anything.
+  if (converted.exitCode !== EXIT_CODES.outcomeUnknown) return converted;
+  return new CliError('unavailable', converted.message, converted.code);
+}
+
+function toBackupFailure({ reason, object, text }: BackupError): CliError {
+  if (reason === 'missing' && object.startsWith(MANIFESTS)) return new CliError('notFound', text);
+  if (reason === 'corrupt' || reason === 'missing') {
+    return new CliError('failed', text, 'BACKUP_CORRUPT');
+  }
+  if (reason === 'newer-format') return new CliError('failed', text, 'UNSUPPORTED');
+  return new CliError('usage', text, 'WRONG_KEY');
+}
+
+/** For a command that fails after it has changed the cluster, which exit code 3 would deny. */
+export function afterChanges(error: CliError, state: string): CliError {
+  const text = `${error.message.replace(/\.$/, '')}. ${state}`;
+  if (error.exitCode === EXIT_CODES.unavailable)
+    return new CliError('outcomeUnknown', text, error.code);
+  return new CliError(error.exitCode === EXIT_CODES.denied ? 'denied' : 'failed', text, error.code);
+}
+
+async function openStore(
+  { options, context }: Invocation,
+  { clock, random, signal, progress }: Omit<StorageSession, 'store'>,
+): Promise<ObjectStore> {
+  const location = parseLocation(options.location);
+  if (location.type === 'directory') {
+    if (options.s3Endpoint === undefined)
+      return new DirectoryStore({ path: location.path, random });
+    throw new CliError('usage', '--s3-endpoint needs a location of the form s3://BUCKET[/PREFIX]');
+  }
+  const { bucket, prefix } = location;
+  const settings = {
+    bucket,
+    prefix,
+    ...(await readS3Environment(context.environment, options.s3Endpoint)),
+  };
+  let notedAt = Number.NEGATIVE_INFINITY;
+  const onRetry = ({ text }: { readonly text: string }): void => {
+    if (clock.now() - notedAt < RETRY_NOTE_INTERVAL_MS) return;
+    notedAt = clock.now();
+    progress.note(`Warning: ${text}. Retrying`);
+  };
+  const { S3Store } = await import('../../backup/stores/s3-store.ts');
+  return await S3Store.open({ settings, clock, random, onRetry }, signal);
+}
