@@ -85,7 +85,7 @@ class Nodes {
 }
 
 function explainMissingRoute(error: unknown): never {
-  if (!(error instanceof MatrixError) || error.code !== 'NOT_FOUND') throw error;
+  if (!(error instanceof MatrixError) || !error.text.startsWith('No such path')) throw error;
   const text = 'Cannot take a snapshot: the node runs an older release; upgrade all nodes first';
   throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
 }

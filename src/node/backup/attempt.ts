@@ -15,7 +15,7 @@ import type { CallOptions } from '../../backup/api/call-options.ts';
 import type { SnapshotRequest, SnapshotShard } from '../../backup/api/snapshot-service.ts';
 import { describeBytes } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
 import type { ShardReports, ShardState, SnapshotParticipant } from '../store/backup/participant.ts';
 import { Coverage, type ReportedShard } from './coverage.ts';
@@ -46,6 +46,8 @@ export class VoidedError extends MatrixError {
 
 /** Enough for several elections. */
 const PREPARE_MS = 10_000;
+/** Each repeated call costs a ReadIndex round for every shard that the store leads. */
+const PREPARE_DELAY_MS_MAX = 500;
 /** How long the attempt waits for stores that it does not need, while no write is paused. */
 const STRAGGLER_MS = 500;
 /** How long it waits for the pins of followers. */
@@ -53,10 +55,13 @@ const PIN_MS = 250;
 /** The attempt continues after the pause has ended, because an idle shard stays unchanged. */
 const OVERTIME_MS = 5000;
 const FAILURES_NAMED_MAX = 3;
+/** An older release, a restore, or too many shards. Other failures concern only one store. */
+const FATAL_CODES: readonly ErrorCode[] = ['UNSUPPORTED', 'PRECONDITION_FAILED', 'TOO_LARGE'];
 
 export class Attempt {
   readonly #options: AttemptOptions;
-  /** The stores that have responded. No phase waits for the others, but all phases call them. */
+  /** All phases call the other stores too, but wait for them only if they lead a shard. */
+  readonly #prepared = new Set<StoreId>();
   readonly #processIds = new Map<StoreId, string>();
   /** The stores that have pinned each shard's reported state. */
   readonly #pins = new Map<ShardId, Set<StoreId>>();
@@ -65,15 +70,20 @@ export class Attempt {
     this.#options = options;
   }
 
-  get responsiveStoreIds(): readonly StoreId[] {
-    return [...this.#processIds.keys()];
+  get preparedStoreIds(): readonly StoreId[] {
+    return [...this.#prepared];
   }
 
   async prepare(): Promise<void> {
     const { id, clock, storeIds } = this.#options;
-    const shards = await this.#collect((store) => store.prepare(id), {
+    const prepare = async (storeId: StoreId): Promise<ShardReports> => {
+      const reports = await this.#participant(storeId).prepare(id);
+      this.#prepared.add(storeId);
+      return reports;
+    };
+    const shards = await this.#collect(prepare, {
       awaited: { storeIds, deadline: clock.now() + STRAGGLER_MS },
-      isFatal: (error) => error.retry === 'no' || error.code === 'OVERLOADED',
+      delayMsMax: PREPARE_DELAY_MS_MAX,
       deadline: clock.now() + PREPARE_MS,
     });
     checkListSize(shards, 'cluster');
@@ -87,7 +97,9 @@ export class Attempt {
     const deadline = pauseEnd + OVERTIME_MS;
     const pauseLeftMs = (): number | undefined =>
       isPerShard ? undefined : Math.max(0, Math.floor(pauseEnd - clock.now()));
-    const shards = await this.#collect((store) => store.report(id, pauseLeftMs()), { deadline });
+    const report = (storeId: StoreId): Promise<ShardReports> =>
+      this.#participant(storeId).report(id, pauseLeftMs());
+    const shards = await this.#collect(report, { deadline });
     const takenAt = Math.floor(clock.wallNow());
     const states = shards.map(stateOf);
     await this.#pin(states);
@@ -100,15 +112,15 @@ export class Attempt {
 
   /** Resolves once the reports cover all keys. */
   async #collect(
-    ask: (store: SnapshotParticipant) => Promise<ShardReports>,
-    limits: Pick<Poll, 'awaited' | 'isFatal' | 'deadline'>,
+    ask: (storeId: StoreId) => Promise<ShardReports>,
+    limits: Pick<Poll, 'awaited' | 'delayMsMax' | 'deadline'>,
   ): Promise<readonly ReportedShard[]> {
     const coverage = new Coverage();
     const failures = await this.#poll({
-      isFatal: ({ code }) => code === 'TOO_LARGE',
       ...limits,
+      isFatal: ({ code }) => FATAL_CODES.includes(code),
       call: async (storeId) => {
-        const { processId, shards } = await ask(this.#participant(storeId));
+        const { processId, shards } = await ask(storeId);
         this.#processIds.set(storeId, processId);
         coverage.add(storeId, shards);
       },
@@ -131,7 +143,7 @@ export class Attempt {
         this.#processIds.set(storeId, processId);
         for (const shardId of shardIds) this.#pins.get(shardId)?.add(storeId);
       },
-      awaited: { storeIds: this.responsiveStoreIds, deadline },
+      awaited: { storeIds: this.#prepared, deadline },
       deadline,
     });
   }

@@ -10,12 +10,14 @@ export interface Poll {
   readonly storeIds: readonly StoreId[];
   /** Calls the store and records its response. A MatrixError counts as no response. */
   readonly call: (storeId: StoreId) => Promise<void>;
-  /** Checked after each call. Without it, each store is called only once. */
+  /** Checked after each call. Without it, each store is called once, and no response is needed. */
   readonly isDone?: () => boolean;
   /** The poll also waits for the first call to each of these stores, until the deadline. */
   readonly awaited?: { readonly storeIds: Iterable<StoreId>; readonly deadline: number };
   /** Selects the failures that end the poll. */
   readonly isFatal?: (error: MatrixError) => boolean;
+  /** The longest delay between two calls to a store. */
+  readonly delayMsMax?: number;
   readonly deadline: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -50,7 +52,7 @@ export async function pollStores(poll: Poll): Promise<StoreFailures> {
       if (stop.signal.aborted) return;
       check();
       if (isDone()) return;
-      await sleep(clock, Math.min(delayMs, DELAY_MS_MAX));
+      await sleep(clock, Math.min(delayMs, poll.delayMsMax ?? DELAY_MS_MAX));
     }
   };
   const stopWaiting = (): void => {

@@ -92,15 +92,15 @@ export class SnapshotCoordinator implements SnapshotService {
 
   async #create(
     request: SnapshotRequest & { readonly id: string },
-    { deadline, signal }: CallOptions,
+    { deadline: callerDeadline, signal }: CallOptions,
   ): Promise<ClusterSnapshot> {
+    const deadline = callerDeadline - MARGIN_MS;
     const { clock, clusterId, prophet, store } = this.#options;
     const { id } = request;
     const { stores } = await prophet.stores({}, deadline);
     const storeIds = stores.filter(({ state }) => state !== 'removed').map((one) => one.id);
     const attempt = new Attempt({
-      ...{ ...request, clock, storeIds, ...(signal && { signal }) },
-      deadline: deadline - MARGIN_MS,
+      ...{ ...request, clock, storeIds, deadline, ...(signal && { signal }) },
       localStoreId: store.storeId,
       participant: (storeId) => this.#participant(storeId, clock.now() + CALL_MS),
     });
@@ -109,8 +109,8 @@ export class SnapshotCoordinator implements SnapshotService {
       const policy = await readPolicy(prophet, { known: undefined, deadline });
       return { id, clusterId, ...(await attempt.take()), policy };
     } catch (error) {
-      const awaitedStoreIds = attempt.responsiveStoreIds;
-      await this.#broadcast((one) => one.release(id), { storeIds, awaitedStoreIds, deadline });
+      const to = { storeIds, awaitedStoreIds: attempt.preparedStoreIds, deadline: callerDeadline };
+      await this.#broadcast((one) => one.release(id), to);
       throw error;
     }
   }

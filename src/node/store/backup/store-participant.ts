@@ -75,7 +75,7 @@ export class StoreParticipant implements SnapshotParticipant {
       const text = 'Cannot take a snapshot: the cluster awaits a restore, or is being restored';
       throw new MatrixError('PRECONDITION_FAILED', text);
     }
-    await this.#requireWorkingLoop();
+    if (shards.length === 0) await this.#requireWorkingLoop();
     return { processId: this.#ownProcessId(), shards };
   }
 
