@@ -1,4 +1,5 @@
-// Helpers that take and read cluster snapshots on a `NodeCluster`.
+// A `NodeCluster` on which tests take and read cluster snapshots. It can hold back the peer calls of
+// one phase, so that a test can act in the middle of an attempt.
 
 import { decodeEntries } from '../../src/backup/api/entries.ts';
 import type {
@@ -8,17 +9,31 @@ import type {
 } from '../../src/backup/api/snapshot-service.ts';
 import { keyAfter, utf8, view } from '../../src/kernel/bytes.ts';
 import type { ShardView } from '../../src/node/routing/services.ts';
+import type { Wire } from '../../src/node/transport/wire-port.ts';
+import type { BackupRequest } from '../../src/wire/gen/matrixkv/v1/backup_pb.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 
 export type Content = Record<string, string>;
+
+type Phase = BackupRequest['call']['case'];
+
+interface Interference {
+  heldPhase: Phase;
+  /** Each function sends one call that was held back. */
+  readonly held: (() => void)[];
+  /** Calls to this node arrive as an older release decodes them: without a case. */
+  older: string | undefined;
+}
 
 const TIMEOUT_MS = 30_000;
 
 export class SnapshotCluster {
   readonly nodes: NodeCluster;
+  readonly interference: Interference;
 
-  private constructor(nodes: NodeCluster) {
+  private constructor(nodes: NodeCluster, interference: Interference) {
     this.nodes = nodes;
+    this.interference = interference;
   }
 
   /** Writes each key with the value `0`, and gives it a shard of its own. */
@@ -26,7 +41,10 @@ export class SnapshotCluster {
     keys: readonly string[],
     options: NodeClusterOptions & { readonly nodes?: number } = {},
   ): Promise<SnapshotCluster> {
-    const cluster = new SnapshotCluster(await NodeCluster.start(options.nodes ?? 3, options));
+    const interference: Interference = { heldPhase: undefined, held: [], older: undefined };
+    const wireOf = (wire: Wire): Wire => interferingWire(wire, interference);
+    const nodes = await NodeCluster.start(options.nodes ?? 3, { ...options, wireOf });
+    const cluster = new SnapshotCluster(nodes, interference);
     for (const key of keys) await cluster.nodes.write('n1', key, '0');
     for (const key of keys.slice(1)) await cluster.nodes.settle(cluster.split(key));
     await cluster.nodes.run(500);
@@ -48,6 +66,35 @@ export class SnapshotCluster {
     );
     created.catch(() => {}); // The test awaits it later.
     return created;
+  }
+
+  /** Begins a snapshot on n1, and runs until it sends the calls of this phase to other nodes. */
+  async beginUntil(phase: Phase, request: Partial<SnapshotRequest> = {}) {
+    const { interference } = this;
+    interference.heldPhase = phase;
+    const created = this.begin('n1', request);
+    await this.nodes.until(() => interference.held.length > 0, `the ${phase} calls are sent`);
+    const proceed = (): Promise<ClusterSnapshot> => {
+      this.sendHeldCalls();
+      return this.nodes.settle(created);
+    };
+    return { proceed };
+  }
+
+  sendHeldCalls(): void {
+    this.interference.heldPhase = undefined;
+    for (const send of this.interference.held.splice(0)) send();
+  }
+
+  /** The simulated time that a promise takes to settle. */
+  async millisecondsOf(promise: Promise<unknown>): Promise<number> {
+    const startedAt = this.nodes.scheduler.now();
+    await this.nodes.settle(promise);
+    return this.nodes.scheduler.now() - startedAt;
+  }
+
+  isolate(name: string): void {
+    this.nodes.isCut = ({ from, to }) => (from === name) !== (to === name);
   }
 
   split(key: string): Promise<unknown> {
@@ -100,6 +147,18 @@ export class SnapshotCluster {
     return this.nodes.settle(node.admin.shards({ isLocal: true }, context));
   }
 
+  /** Repeats the transfers until all hold at once, because Prophet moves leaders too. */
+  async leadAll(names: readonly string[]): Promise<void> {
+    const wanted = names.map((name) => this.storeOf(name)).join();
+    for (let round = 0; round < 20; round += 1) {
+      for (const [position, name] of names.entries()) await this.lead(position, name);
+      await this.nodes.run(200);
+      const shards = await this.localShards();
+      if (shards.map(({ leaderStoreId }) => leaderStoreId).join() === wanted) return;
+    }
+    throw new Error(`The leaders do not stay on ${names.join(', ')}`);
+  }
+
   /** Moves the leadership of the shard at this position in key order. */
   async lead(position: number, name: string): Promise<void> {
     const storeId = this.storeOf(name);
@@ -111,4 +170,33 @@ export class SnapshotCluster {
       await this.nodes.run(20);
     }
   }
+}
+
+function interferingWire(wire: Wire, interference: Interference): Wire {
+  return {
+    listen: (address, acceptor) => wire.listen(address, acceptor),
+    openSnapshot: (target, events) => wire.openSnapshot(target, events),
+    close: () => wire.close(),
+    openExchange: (target, events) => {
+      const link = wire.openExchange(target, events);
+      const write: typeof link.write = (frame) => {
+        const calls = frame.calls?.flatMap((call) => {
+          const request = call.request?.request;
+          if (request?.case !== 'backup') return [call];
+          if (target.address === interference.older) return [{ ...call, request: {} }];
+          if (request.value.call?.case !== interference.heldPhase) return [call];
+          interference.held.push(() => link.write({ calls: [call] }));
+          return [];
+        });
+        return link.write({ ...frame, calls });
+      };
+      return {
+        write,
+        end: () => link.end(),
+        destroy: (error) => link.destroy(error),
+        pause: () => link.pause(),
+        resume: () => link.resume(),
+      };
+    },
+  };
 }
