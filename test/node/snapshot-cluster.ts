@@ -1,5 +1,5 @@
-// A `NodeCluster` on which tests take and read cluster snapshots. It can hold back the peer calls of
-// one phase, so that a test can act in the middle of an attempt.
+// A `NodeCluster` on which tests take and read cluster snapshots. It can hold back the peer calls
+// of one phase, so that a test can act in the middle of an attempt.
 
 import { decodeEntries } from '../../src/backup/api/entries.ts';
 import type {

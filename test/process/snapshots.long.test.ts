@@ -9,7 +9,7 @@ import { EMPTY, keyAfter, view } from '../../src/kernel/bytes.ts';
 import { PlainNodes } from './plain-nodes.ts';
 
 const TIMEOUT_MS = 120_000;
-/** Small values need several scans per page. Large ones are in blob files, and fill several pages. */
+/** Small values need several scans per page. Large ones are in blob files. */
 const SIZES = [...new Array<number>(2500).fill(10), ...new Array<number>(12).fill(300_000)];
 const KEYS = SIZES.map((_, at) => `key${String(at).padStart(4, '0')}`);
 
