@@ -9,7 +9,7 @@
 import type { Entry } from '../../../backup/api/entries.ts';
 import { onlyResult } from '../../../kernel/batches.ts';
 import { ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
-import { type KeyRange, rangeContains, view } from '../../../kernel/bytes.ts';
+import { type KeyRange, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
@@ -21,6 +21,7 @@ import { stateRangesOf } from '../model/state-ranges.ts';
 import { type BatchCommand, decodeCommand, type WriteCommand, writesOf } from './commands.ts';
 import { type FastPut, readFastPut } from './fast-put.ts';
 import { decodeLoad } from './loaded-entries.ts';
+import { LoadedRanges } from './loaded-ranges.ts';
 import { decodeValue } from './record.ts';
 import { decodeRestoreCommand, isRestoreCommand } from './restore-commands.ts';
 import {
@@ -68,6 +69,7 @@ export class KvMachine implements StateMachine {
   readonly #metadata: ValueMetadataCache;
   /** Indexed by user key. */
   readonly #unflushed = new UnflushedValues();
+  readonly #loaded = new LoadedRanges();
   #lastVersion = 0;
   #sizeBytes = 0;
   #keys = 0;
@@ -119,6 +121,7 @@ export class KvMachine implements StateMachine {
   async load(reader: StateReader): Promise<void> {
     this.#metadata.clear();
     this.#unflushed.clear();
+    this.#loaded.forget();
     const key = machineStateKey(this.#shardId);
     const record = reader.get(key);
     const state = record === undefined ? undefined : decodeMachineState(key, record);
@@ -190,6 +193,7 @@ export class KvMachine implements StateMachine {
       }
       case 'finish':
         this.#restore = { phase: 'finished', backupId };
+        this.#loaded.forget();
         break;
       case 'abort':
         this.#restore = undefined;
@@ -202,11 +206,15 @@ export class KvMachine implements StateMachine {
 
   /** Stores ascending entries under one version. Returns false if one is outside the shard. */
   #load(entries: readonly Entry[], batch: ApplyBatch): boolean {
-    const isInside = (entry?: Entry): boolean =>
-      entry !== undefined && rangeContains(this.#meta(), entry.key);
-    if (!isInside(entries[0]) || !isInside(entries.at(-1))) return false;
+    const [first, last] = [entries[0], entries.at(-1)];
+    if (first === undefined || last === undefined) return false;
+    if (![first, last].every(({ key }) => rangeContains(this.#meta(), key))) return false;
+    if (this.#restore?.phase === 'begun') this.#loaded.startEmpty();
+    const areNew = this.#loaded.add({ start: first.key, end: keyAfter(last.key) });
     this.#lastVersion += 1;
-    for (const { key, value } of entries) this.#put(key, value, this.#metadataOf(key, batch));
+    for (const { key, value } of entries) {
+      this.#put(key, value, areNew ? undefined : this.#metadataOf(key, batch));
+    }
     return true;
   }
 
