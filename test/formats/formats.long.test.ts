@@ -40,23 +40,25 @@ async function assertChangedMembers(cluster: LocalCluster): Promise<void> {
 async function assertPolicy(cluster: LocalCluster, format: number): Promise<void> {
   if (format >= 5) {
     const expected = JSON.parse(readFileSync(join(cluster.directory, POLICY_FILE), 'utf8'));
-    assert.equal(expected.tokens.length, 2);
+    assert.equal(expected.tokens.length, format >= 6 ? 3 : 2);
     assert.deepEqual(await policyOf(cluster.url(0)), expected);
   }
   const init = { method: 'POST', body: '{"roles":[]}' };
   await until({ what: 'the policy accepts a change', withinMs: 60_000 }, async () => {
     const text = await (await fetch(`${cluster.url(0)}/v1/auth/users/new/grant`, init)).text();
-    return JSON.parse(text).revision === (format >= 5 ? 16 : 1) ? '' : text;
+    return JSON.parse(text).revision === ({ 5: 16, 6: 17 }[format] ?? 1) ? '' : text;
   });
 }
 
-for (const format of [1, 2, 3, 4, 5]) {
+for (const format of [1, 2, 3, 4, 5, 6]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
       await startOn(cluster, `format-${format}.tar.gz`);
       if (format >= 4) await assertChangedMembers(cluster);
       await assertPolicy(cluster, format);
+      const restore = format >= 6 ? { state: 'restored', backupId: 'sample' } : { state: 'in-use' };
+      assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
       if (format > 1) return;
       // A program of format 1 compares it with the database before it sees that it must refuse.
       const archive = join(import.meta.dirname, 'format-1.tar.gz');

@@ -8,7 +8,9 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { encodeEntries } from '../../src/backup/api/entries.ts';
 import { must } from '../../src/kernel/assert.ts';
+import { utf8 } from '../../src/kernel/bytes.ts';
 import { LocalCluster, mkv } from '../process/local-cluster.ts';
 import { PATIENCE_MS, replaceLost, runProphet, untilVoters } from '../process/prophet-members.ts';
 import { until } from '../process/until.ts';
@@ -24,6 +26,7 @@ const NAMES = must(
     3: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     4: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     5: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    6: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -50,6 +53,29 @@ async function write(cluster: LocalCluster, round: number): Promise<void> {
   const body = JSON.stringify({ writes });
   const headers = { 'content-type': 'application/json' };
   await ask(`${cluster.url(0)}/v1/batch`, { method: 'POST', headers, body });
+}
+
+/** Gives the shards the commands and the state of a restore. */
+async function restore(url: string): Promise<void> {
+  const step = (name: string, body?: object): Promise<Response> => {
+    const bytes = body instanceof Uint8Array ? Buffer.from(body) : JSON.stringify(body);
+    return ask(`${url}/v1/restore/${name}?backupId=sample`, { method: 'POST', body: bytes });
+  };
+  await step('begin', { versionFloor: 2 ** 47 });
+  await step('split', { keys: [{ key: 'restored-b' }] });
+  const entries = ['a', 'b', 'c'].map((name, at) => {
+    return { key: utf8(`restored-${name}`), value: utf8(name.repeat(1 + at * 1500)) };
+  });
+  await step('load', encodeEntries(entries));
+  await step('policy', {
+    revision: 7,
+    roles: [{ name: 'restored', permissions: [{ type: 'read', prefix: '/wA=' }] }],
+    users: [{ name: 'restored', roles: ['restored'] }],
+    tokens: [
+      { hash: 'a'.repeat(64), user: 'restored', description: '', createdAt: 1, expiresAt: 2 ** 47 },
+    ],
+  });
+  await step('finish');
 }
 
 /** Leaves fewer members than `--initial-prophet` lists, and with different ids. */
@@ -133,6 +159,7 @@ async function leave(release: Record<string, any>, directory: string): Promise<v
 const cluster = await LocalCluster.prepare(4, join(resolve(checkout), 'bin', 'mkv.js'));
 try {
   await cluster.start('--shard-capacity', '1KiB');
+  if (Number(format) >= 6) await restore(cluster.url(0));
   for (let round = 0; round < 4; round += 1) await write(cluster, round);
   const shards = async (): Promise<number> =>
     ((await (await ask(`${cluster.url(0)}/v1/shards`)).json()) as { shards: unknown[] }).shards
