@@ -1,6 +1,7 @@
 // The list of all fuzz targets.
 
 import type { Target } from './target.ts';
+import { BACKUPS } from './targets/backups.ts';
 import { CLI } from './targets/cli.ts';
 import { DISK_RECORDS } from './targets/disk-records.ts';
 import { FILES } from './targets/files.ts';
@@ -22,6 +23,7 @@ export const TARGETS: readonly Target[] = [
   ...SNAPSHOTS,
   ...TEXTS,
   ...FILES,
+  ...BACKUPS,
   ...MESSAGES,
   ...PEERS,
   ...NONSENSE,

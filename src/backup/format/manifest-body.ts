@@ -7,7 +7,6 @@ import {
   equalBytes,
   isEmptyRange,
   type KeyRange,
-  view,
 } from '../../kernel/bytes.ts';
 import {
   type JsonObject,
@@ -17,6 +16,7 @@ import {
   stringIn,
   stringsIn,
 } from '../../kernel/json-reader.ts';
+import { base64In, toBase64 } from '../api/base64.ts';
 import { policyToJson, readPolicyJson } from '../api/policy-json.ts';
 import { CHUNK_BYTES_MAX, type Chunk } from './chunk.ts';
 import { isChunkId } from './object-names.ts';
@@ -37,12 +37,12 @@ export interface BackupShard extends KeyRange {
 export function bodyToJson({ shards, policy }: ManifestBody): JsonObject {
   return {
     shards: shards.map(({ start, end, lastVersion, tags, chunks }) => ({
-      start: base64(start),
-      end: base64(end),
+      start: toBase64(start),
+      end: toBase64(end),
       lastVersion,
       tags,
       chunks: chunks.map(({ id, start, keys, sizeBytes, storedBytes }) => {
-        return { id, firstKey: base64(start), keys, sizeBytes, storedBytes };
+        return { id, firstKey: toBase64(start), keys, sizeBytes, storedBytes };
       }),
     })),
     policy: policyToJson(policy),
@@ -68,19 +68,8 @@ export function withEnds(chunks: readonly Omit<Chunk, 'end'>[], shard: KeyRange)
   return chunks.map((chunk, index) => ({ ...chunk, end: chunks[index + 1]?.start ?? shard.end }));
 }
 
-export function base64(bytes: Uint8Array): string {
-  return view(bytes).toString('base64');
-}
-
-export function bytesIn(json: JsonObject, name: string): Uint8Array {
-  const text = stringIn(json, name);
-  const bytes = Buffer.from(text, 'base64');
-  if (base64(bytes) !== text) throw new Error(`"${name}" is not base64`);
-  return bytes;
-}
-
 function readShard(json: JsonObject): BackupShard {
-  const range = { start: bytesIn(json, 'start'), end: bytesIn(json, 'end') };
+  const range = { start: base64In(json, 'start'), end: base64In(json, 'end') };
   const chunks = withEnds(objectsIn(json, 'chunks').map(readChunk), range);
   for (const [index, chunk] of chunks.entries()) {
     const isBeforeRange = compareBytes(chunk.start, range.start) < 0;
@@ -104,5 +93,5 @@ function readChunk(json: JsonObject): Omit<Chunk, 'end'> {
     throw new Error(`chunk ${id} cannot have ${keys} keys in ${sizeBytes} bytes`);
   }
   const storedBytes = numberIn(json, 'storedBytes');
-  return { id, start: bytesIn(json, 'firstKey'), keys, sizeBytes, storedBytes };
+  return { id, start: base64In(json, 'firstKey'), keys, sizeBytes, storedBytes };
 }

@@ -18,10 +18,11 @@ import {
 } from '../../kernel/json-reader.ts';
 import { formatSize } from '../../kernel/quantity.ts';
 import type { Random } from '../../kernel/random.ts';
+import { base64In, toBase64 } from '../api/base64.ts';
 import { BackupError, corruptObject } from '../backup-error.ts';
 import type { BackupKey } from './backup-key.ts';
 import type { Chunk } from './chunk.ts';
-import { base64, bodyToJson, bytesIn, type ManifestBody, readBody } from './manifest-body.ts';
+import { bodyToJson, type ManifestBody, readBody } from './manifest-body.ts';
 import { manifestObject } from './object-names.ts';
 
 const FORMAT = 1;
@@ -74,7 +75,7 @@ export function encodeManifest(
   const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
   const json = JSON.stringify(bodyToJson(backup));
   const encrypted = key?.manifests.encrypt(utf8(json), { associatedData: headerLine, random });
-  const bodyLine = utf8(`"body":${encrypted === undefined ? json : `"${base64(encrypted)}"`}}\n`);
+  const bodyLine = utf8(`"body":${encrypted === undefined ? json : `"${toBase64(encrypted)}"`}}\n`);
   const id = createHash('sha256').update(headerLine).update(bodyLine).digest('hex');
   const bytes = concatBytes(utf8(idLine(id)), headerLine, bodyLine);
   if (bytes.length <= MANIFEST_BYTES_MAX) return bytes;
@@ -181,7 +182,7 @@ function decryptBody(
   outer: JsonObject,
   { key, headerLine }: { readonly key: BackupKey; readonly headerLine: Uint8Array },
 ): JsonObject {
-  const json = key.manifests.decrypt(bytesIn(outer, 'body'), { associatedData: headerLine });
+  const json = key.manifests.decrypt(base64In(outer, 'body'), { associatedData: headerLine });
   if (json === undefined) throw new Error('its authentication tag is wrong');
   return jsonIn(view(json).toString('utf8'));
 }

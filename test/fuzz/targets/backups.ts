@@ -1,0 +1,89 @@
+// Fuzzes the objects of a backup. Whoever can write to the storage can also correct a hash or a
+// checksum, so most targets do that after the mutation, and reach the checks behind it.
+
+import { createHash } from 'node:crypto';
+import { decodeEntries, encodeEntries } from '../../../src/backup/api/entries.ts';
+import { BackupError } from '../../../src/backup/backup-error.ts';
+import { type BackupKey, parseBackupKey } from '../../../src/backup/format/backup-key.ts';
+import { chunkIdFor, decodeChunk, encodeChunk } from '../../../src/backup/format/chunk.ts';
+import {
+  decodeManifest,
+  decodeSummary,
+  encodeManifest,
+} from '../../../src/backup/format/manifest.ts';
+import { checksumFrame, compress } from '../../../src/backup/format/zstd.ts';
+import { concatBytes, EMPTY, utf8, view } from '../../../src/kernel/bytes.ts';
+import { SeededRandom } from '../../../src/kernel/random.ts';
+import { bytesDecoder, isDecodeError, refusesWith, textDecoder } from '../decoder.ts';
+import type { Target } from '../target.ts';
+
+const random = new SeededRandom(1);
+const KEY_FILE = utf8(`${'0f'.repeat(32)}\n`);
+const KEY = parseBackupKey(KEY_FILE);
+const NAME = '20270101T000000.000Z-0a1b2c3d';
+const CONTENT = encodeEntries(['a', 'b'].map((key) => ({ key: utf8(key), value: utf8('value') })));
+const CHUNK = {
+  ...{ id: chunkIdFor(CONTENT, undefined), start: utf8('a'), end: utf8('m') },
+  ...{ keys: 2, sizeBytes: CONTENT.length, storedBytes: 50 },
+};
+
+const isRejection = (error: unknown): boolean => error instanceof BackupError;
+
+export const BACKUPS: readonly Target[] = [
+  bytesDecoder('backup-key', {
+    samples: [KEY_FILE, utf8(Buffer.alloc(32, 200).toString('base64')), Buffer.alloc(32, 200)],
+    decode: parseBackupKey,
+    isRejection: refusesWith('INVALID_ARGUMENT'),
+  }),
+  bytesDecoder('backup-entries', {
+    samples: [CONTENT],
+    decode: (bytes) => decodeEntries(view(bytes)),
+    encode: encodeEntries,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('backup-summary', {
+    samples: [manifestWith(undefined), manifestWith(KEY)],
+    decode: (bytes) => decodeSummary(bytes, NAME),
+    isRejection,
+  }),
+  ...[undefined, KEY].map((key) =>
+    textDecoder(key === undefined ? 'backup-manifest' : 'backup-manifest-encrypted', {
+      samples: [view(manifestWith(key)).toString('utf8').replace(/^.*\n/, '')],
+      decode: (text) => {
+        const id = createHash('sha256').update(text).digest('hex');
+        return decodeManifest(utf8(`{"id":"${id}",\n${text}`), { name: NAME, key });
+      },
+      isRejection,
+    }),
+  ),
+  bytesDecoder('backup-chunk-frame', {
+    samples: [compress(CONTENT)],
+    decode: (frame) =>
+      decodeChunk(concatBytes(frame, checksumFrame(frame)), { chunk: CHUNK, key: undefined }),
+    isRejection,
+  }),
+  bytesDecoder('backup-chunk-content', {
+    samples: [CONTENT],
+    decode: (content) => {
+      const id = chunkIdFor(content, KEY);
+      const stored = encodeChunk(content, { id, key: KEY, random });
+      return decodeEntries(decodeChunk(stored, { chunk: { ...CHUNK, id }, key: KEY }));
+    },
+    isRejection,
+  }),
+];
+
+function manifestWith(key: BackupKey | undefined): Uint8Array {
+  const shards = [
+    { start: EMPTY, end: CHUNK.end, lastVersion: 2, tags: ['tag'], chunks: [CHUNK] },
+    { start: CHUNK.end, end: EMPTY, lastVersion: 0, tags: [], chunks: [] },
+  ];
+  const policy = {
+    revision: 2,
+    roles: [{ name: 'app', permissions: [{ type: 'read' as const, prefix: utf8('a') }] }],
+    users: [{ name: 'app', roles: ['app'] }],
+    tokens: [{ hash: 'ab'.repeat(32), user: 'app', description: '', createdAt: 1, expiresAt: 2 }],
+  };
+  const origin = { name: NAME, clusterId: 'demo', takenAt: 1, isPerShard: false };
+  return encodeManifest({ ...origin, shards, policy }, { key, random });
+}
