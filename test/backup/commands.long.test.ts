@@ -82,7 +82,7 @@ before(async () => {
     await Promise.all(keys.map((key) => kv.put(key, randomBytes(SHARD_BYTES / KEYS_PER_SHARD))));
   }
   await kv.put(Uint8Array.of(0xff, 0x00), '');
-  await live.json(['role', 'grant', 'editor', '--read', 'a/', '--write', 'a/']);
+  await live.json(['role', 'grant', 'editor', '--read', 'a/1', '--write', 'a/']);
   await live.json(['user', 'add', 'alice', '--role', 'editor']);
   token = (await live.mkv(['token', 'create', 'alice'])).out.trim();
   backedUp = await live.content();

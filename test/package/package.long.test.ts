@@ -7,10 +7,12 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { ISOLATED_AWS_ENVIRONMENT } from '../../src/backup/testing/aws-isolation.ts';
 import { mustRun, runTool } from '../chaos/tools.ts';
 import { Relay } from '../client/relay.ts';
 import { LocalCluster } from '../process/local-cluster.ts';
 import { assertGracefulExit, startServer } from '../process/server-process.ts';
+import { startCommand } from '../process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { readGuide } from './guide.ts';
 import { type InstalledPackage, installPackage } from './installed-package.ts';
@@ -220,6 +222,20 @@ describe('The packed package', () => {
     const server = await startServer({ mkv: [process.execPath, installed.mkv], directory });
     server.signal('SIGTERM');
     await assertGracefulExit(server);
+  });
+
+  test('makes a backup, and loads the AWS SDK for an S3 location', async () => {
+    const mkv = [process.execPath, installed.mkv, '--endpoint', address, 'backup'];
+    assert.match(await mustRun([...mkv, 'create', join(directory, 'backups')]), /Created backup/);
+    // The SDK rejects this region before it connects.
+    const environment = {
+      ...ISOLATED_AWS_ENVIRONMENT,
+      ...{ AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret', AWS_REGION: 'no region' },
+    };
+    const s3 = ['s3://backups', '--s3-endpoint', cluster.url(0)];
+    const list = startCommand([...mkv, 'list', ...s3], { environment });
+    await list.ended;
+    assert.match(list.output(), /the region is missing or invalid/);
   });
 
   test('brings mkv, which finds its other programs', async () => {

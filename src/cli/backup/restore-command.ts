@@ -43,7 +43,7 @@ nodes with --await-restore, so that no client writes first. It serves no keys un
 complete. After an interruption, the same command resumes. It needs the permission admin.
 
 With --prefix, the cluster keeps serving. The needed data is verified first. Keys that exist are kept
-unless you pass --overwrite, and no key is deleted. It needs read and write on the prefix.
+unless you pass --overwrite, and no key is deleted. It needs write on the prefix.
 
 Examples:
   mkv restore /var/backups/matrixkv -e new-node0:8080

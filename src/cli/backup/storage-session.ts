@@ -3,11 +3,11 @@
 
 import type { ObjectStore } from '../../backup/api/object-store.ts';
 import { BackupError } from '../../backup/backup-error.ts';
-import type { BackupContext } from '../../backup/context.ts';
+import type { BackupContext, ProgressEvent } from '../../backup/context.ts';
 import { MANIFESTS } from '../../backup/format/object-names.ts';
 import { DirectoryStore } from '../../backup/stores/directory-store.ts';
 import { S3Error } from '../../backup/stores/s3-errors.ts';
-import { SystemClock } from '../../kernel/clock.ts';
+import { type Clock, SystemClock } from '../../kernel/clock.ts';
 import { counted } from '../../kernel/quantity.ts';
 import type { CommandContext } from '../command-context.ts';
 import { CliError, EXIT_CODES } from '../exit-codes.ts';
@@ -31,8 +31,8 @@ export interface Invocation {
   readonly label: string;
 }
 
-/** Concurrent requests fail together, and one line is enough for all. */
-const RETRY_NOTE_INTERVAL_MS = 10_000;
+/** Retries and concurrent requests repeat a notice, and one line is enough for all. */
+const SAME_NOTICE_INTERVAL_MS = 10_000;
 
 /** The first interrupt aborts `session.signal`, so that `work` cleans up. The second returns. */
 export async function withStorage<Value>(
@@ -46,16 +46,12 @@ export async function withStorage<Value>(
   const forced = Promise.withResolvers<never>();
   interrupts.force.addEventListener('abort', () => forced.reject(interrupts.force.reason));
   using progress = new Progress(context.terminal, { label, unit: 'bytes' });
-  const onProgress: BackupContext['onProgress'] = (event) => {
-    if (event.type === 'notice') return progress.note(event.message);
-    const detail = counted(event.keys, 'key');
-    progress.update({ done: event.doneBytes, total: event.totalBytes, detail });
-  };
-  const parts = { clock, random: context.random, signal: interrupts.stop, progress };
+  const onProgress = reportTo(progress, clock);
+  const parts = { clock, random: context.random, signal: interrupts.stop, progress, onProgress };
   let store: ObjectStore | undefined;
   try {
     store = await openStore(invocation, parts);
-    return await Promise.race([work({ ...parts, store, key, onProgress }), forced.promise]);
+    return await Promise.race([work({ ...parts, store, key }), forced.promise]);
   } catch (error) {
     throw toCliError(error, interrupts.stop);
   } finally {
@@ -95,9 +91,22 @@ export function afterChanges(error: CliError, state: string): CliError {
   return new CliError(error.exitCode === EXIT_CODES.denied ? 'denied' : 'failed', text, error.code);
 }
 
+function reportTo(progress: Progress, clock: Clock): (event: ProgressEvent) => void {
+  let last = { message: '', at: 0 };
+  return (event) => {
+    if (event.type === 'progress') {
+      const detail = counted(event.keys, 'key');
+      progress.update({ done: event.doneBytes, total: event.totalBytes, detail });
+    } else if (event.message !== last.message || clock.now() - last.at >= SAME_NOTICE_INTERVAL_MS) {
+      last = { message: event.message, at: clock.now() };
+      progress.note(event.message);
+    }
+  };
+}
+
 async function openStore(
   { options, context }: Invocation,
-  { clock, random, signal, progress }: Omit<StorageSession, 'store'>,
+  { clock, random, signal, onProgress }: Omit<StorageSession, 'store'>,
 ): Promise<ObjectStore> {
   const location = parseLocation(options.location);
   if (location.type === 'directory') {
@@ -111,12 +120,8 @@ async function openStore(
     prefix,
     ...(await readS3Environment(context.environment, options.s3Endpoint)),
   };
-  let notedAt = Number.NEGATIVE_INFINITY;
-  const onRetry = ({ text }: { readonly text: string }): void => {
-    if (clock.now() - notedAt < RETRY_NOTE_INTERVAL_MS) return;
-    notedAt = clock.now();
-    progress.note(`Warning: ${text}. Retrying`);
-  };
+  const onRetry = ({ text }: { readonly text: string }): void =>
+    onProgress?.({ type: 'notice', message: `Warning: ${text}. Retrying` });
   const { S3Store } = await import('../../backup/stores/s3-store.ts');
   return await S3Store.open({ settings, clock, random, onRetry }, signal);
 }
