@@ -96,6 +96,7 @@ async function measureReads({ valueBytes, keys }: (typeof DATA_SETS)[number]): P
   const [cpuBefore, startedAt] = [await cpuSecondsOfNodes(), performance.now()];
   let megabytes = 0;
   for (let round = 0; round < ROUNDS; round += 1) {
+    await snapshots.renew(id, [], soon());
     const sizes = await Promise.all(own.map((shard) => readShard(id, shard)));
     megabytes += sizes.reduce((sum, bytes) => sum + bytes, 0) / 1e6;
   }
