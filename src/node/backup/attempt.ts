@@ -47,7 +47,7 @@ export class VoidedError extends MatrixError {
 /** Enough for several elections. */
 const PREPARE_MS = 10_000;
 /** Each repeated call costs a ReadIndex round for every shard that the store leads. */
-const PREPARE_DELAY_MS_MAX = 500;
+const PREPARE_DELAY_MS = 500;
 /** How long the attempt waits for stores that it does not need, while no write is paused. */
 const STRAGGLER_MS = 500;
 /** How long it waits for the pins of followers. */
@@ -83,7 +83,7 @@ export class Attempt {
     };
     const shards = await this.#collect(prepare, {
       awaited: { storeIds, deadline: clock.now() + STRAGGLER_MS },
-      delayMsMax: PREPARE_DELAY_MS_MAX,
+      delayMs: PREPARE_DELAY_MS,
       deadline: clock.now() + PREPARE_MS,
     });
     checkListSize(shards, 'cluster');
@@ -113,7 +113,7 @@ export class Attempt {
   /** Resolves once the reports cover all keys. */
   async #collect(
     ask: (storeId: StoreId) => Promise<ShardReports>,
-    limits: Pick<Poll, 'awaited' | 'delayMsMax' | 'deadline'>,
+    limits: Pick<Poll, 'awaited' | 'delayMs' | 'deadline'>,
   ): Promise<readonly ReportedShard[]> {
     const coverage = new Coverage();
     const failures = await this.#poll({

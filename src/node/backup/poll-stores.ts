@@ -16,8 +16,8 @@ export interface Poll {
   readonly awaited?: { readonly storeIds: Iterable<StoreId>; readonly deadline: number };
   /** Selects the failures that end the poll. */
   readonly isFatal?: (error: MatrixError) => boolean;
-  /** The longest delay between two calls to a store. */
-  readonly delayMsMax?: number;
+  /** The delay between two calls to a store. By default it starts short, and doubles. */
+  readonly delayMs?: number;
   readonly deadline: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -52,7 +52,7 @@ export async function pollStores(poll: Poll): Promise<StoreFailures> {
       if (stop.signal.aborted) return;
       check();
       if (isDone()) return;
-      await sleep(clock, Math.min(delayMs, poll.delayMsMax ?? DELAY_MS_MAX));
+      await sleep(clock, poll.delayMs ?? Math.min(delayMs, DELAY_MS_MAX));
     }
   };
   const stopWaiting = (): void => {

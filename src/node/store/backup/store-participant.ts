@@ -33,7 +33,7 @@ export interface StoreParticipantOptions extends StoreContext {
 }
 
 /** How long a call waits for replicas to apply and flush their entries. */
-export const APPLY_WAIT_MS = 200;
+const APPLY_WAIT_MS = 200;
 const APPLY_POLL_MS = 5;
 /** How long a call waits for the quorums of its reads. */
 const READ_WAIT_MS = 1000;
