@@ -187,7 +187,7 @@ spec:
                 timeZone:
                   type: string
                   maxLength: 64
-                  default: Etc/UTC
+                  default: UTC
                   description: The time zone of the schedule.
                   x-kubernetes-validations:
                     # The conversion fails for a zone that the API server does not know.
