@@ -51,7 +51,7 @@ export function outcomeOf(job: Job, world: TransferWorld): JobOutcome {
 }
 
 /** Kubernetes sets FailureTarget at once, and Failed only when all pods have terminated. */
-export function failedCondition(job: Job): Condition | undefined {
+function failedCondition(job: Job): Condition | undefined {
   return holding(job, 'FailureTarget') ?? holding(job, 'Failed');
 }
 
