@@ -283,6 +283,42 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/range:
+    delete:
+      tags: [keys]
+      operationId: deleteRange
+      x-permission: write
+      summary: Deletes the keys of a range
+      description: |
+        Select the keys with `prefix`, with `start` and `end` (or one of them), or with `all=true`. An empty or missing
+        selection is rejected. One request does a bounded amount of work. If the response has `next`, continue from there.
+        The deletion is not atomic, and a key that is written meanwhile may remain. After an error with the outcome
+        `unknown`, some keys may be deleted: repeat the request. The caller needs `read` on the range and `write` on its keys.
+      parameters:
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/start'
+        - $ref: '#/components/parameters/end'
+        - { name: all, in: query, description: Selects every key., schema: { type: boolean } }
+        - { name: dryRun, in: query, description: Counts the keys and deletes none., schema: { type: boolean } }
+        - $ref: '#/components/parameters/continue'
+        - $ref: '#/components/parameters/timeout'
+        - $ref: '#/components/parameters/timeoutHeader'
+      responses:
+        '200':
+          description: The number of keys up to `next` that were deleted, or that a dry run found.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [count, dryRun]
+                unevaluatedProperties: false
+                properties:
+                  count: { $ref: '#/components/schemas/Count' }
+                  dryRun: { type: boolean }
+                  next: { type: string, description: An opaque continuation token. Present if more keys may follow. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/cluster:
     get:
       tags: [cluster]

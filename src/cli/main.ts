@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
 import { parseObject, stringIn } from '../kernel/json-reader.ts';
 import { SystemRandom } from '../kernel/random.ts';
-import { CliError } from './exit-codes.ts';
 import { ProcessOutput } from './output/process-output.ts';
 import type { Terminal } from './output/terminal.ts';
 import { runProgram } from './program.ts';
@@ -14,8 +13,6 @@ import { areTextAsTyped } from './text-arguments.ts';
 
 /** Time for connections to close gracefully before the process is forced to exit. */
 const EXIT_DELAY_MS = 1_000;
-/** The upper limit of `--value-bytes-max`: no cluster accepts a larger value. */
-const INPUT_BYTES_MAX = 8 * 2 ** 20;
 
 const output = new ProcessOutput();
 const terminal: Terminal = {
@@ -23,26 +20,12 @@ const terminal: Terminal = {
   note: (line) => output.note(line),
   flush: () => output.flush(),
   neverBlock: () => output.neverBlock(),
-  readInput,
+  input: () => process.stdin,
   isInteractive: process.stdout.isTTY === true,
   progressStream:
     process.stderr.isTTY && process.env['TERM'] !== 'dumb' ? process.stderr : undefined,
   strong: (text) => styleText('bold', text, { stream: process.stdout }),
 };
-
-async function readInput(): Promise<Uint8Array> {
-  const parts: Buffer[] = [];
-  let length = 0;
-  for await (const part of process.stdin) {
-    const bytes = Buffer.from(part);
-    length += bytes.length;
-    if (length > INPUT_BYTES_MAX) {
-      throw new CliError('usage', 'The value on standard input is larger than 8 MiB', 'TOO_LARGE');
-    }
-    parts.push(bytes);
-  }
-  return Buffer.concat(parts);
-}
 
 if (isOlderNode) await import('./older-node.ts');
 const manifest = parseObject(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));

@@ -3,6 +3,7 @@
 // a code, retry advice and the outcome of the write.
 
 import type { KeyRange } from '../kernel/bytes.ts';
+import { deletePages } from '../kernel/delete-pages.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type {
   BatchResult,
@@ -30,7 +31,7 @@ import {
   type Write,
 } from './item.ts';
 import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
-import { deletePages, settleAll, settleWrites } from './many-calls.ts';
+import { settleAll, settleWrites } from './many-calls.ts';
 import { rejectMisnamedCondition } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';

@@ -141,6 +141,12 @@ export class MatrixError extends Error {
   }
 }
 
+/** Wraps the failure of one write when others may have been applied. */
+export function inPart(error: MatrixError): MatrixError {
+  const { code, text, retry } = error;
+  return new MatrixError(code, text, { outcome: 'unknown', retry, cause: error });
+}
+
 export function isErrorCode(text: string): text is ErrorCode {
   return (ERROR_CODES as readonly string[]).includes(text);
 }

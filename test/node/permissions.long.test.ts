@@ -23,10 +23,20 @@ import {
 } from './auth-node.ts';
 import { authenticate, type StreamRequest } from './operation-stream.ts';
 
-type Need = 'nothing' | 'credentials' | 'read' | 'write' | 'places' | 'monitor' | 'admin' | 'node';
+/** `both` is `read` and `write`. */
+type Need =
+  | 'nothing'
+  | 'credentials'
+  | 'read'
+  | 'write'
+  | 'both'
+  | 'places'
+  | 'monitor'
+  | 'admin'
+  | 'node';
 
 const node = await startAuthNode();
-const KEYS_AND_ADMIN: readonly Need[] = ['read', 'write', 'places', 'monitor', 'admin'];
+const KEYS_AND_ADMIN: readonly Need[] = ['read', 'write', 'both', 'places', 'monitor', 'admin'];
 
 /** Each caller, and the needs that it meets besides `nothing` and `credentials`. */
 const CALLERS: readonly (Presented & { readonly name: string; readonly meets: readonly Need[] })[] =
@@ -42,6 +52,11 @@ const CALLERS: readonly (Presented & { readonly name: string; readonly meets: re
       name: 'write',
       token: await node.addUser('w', onPrefix('write', 'a/')),
       meets: ['write', 'places'],
+    },
+    {
+      name: 'read and write',
+      token: await node.addUser('rw', onPrefix('read', 'a/'), onPrefix('write', 'a/')),
+      meets: ['read', 'write', 'both', 'places'],
     },
     {
       name: 'another prefix',
@@ -80,6 +95,7 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'POST /v1/batch': ['write', '{"writes":[{"type":"put","key":"a/1","value":"v"}]}'],
   'GET /v1/kv': ['read', '?prefix=a/'],
   'GET /v1/count': ['read', '?prefix=a/'],
+  'DELETE /v1/range': ['both', '?prefix=a/'],
   'GET /get': ['read', '?key=a/1'],
   'POST /set': ['write', '{"key":"a/1","value":"v"}'],
   'POST /delete': ['write', '{"key":"a/1"}'],
@@ -222,7 +238,7 @@ test('every HTTP route requires its permission', async () => {
     for (const [what, [need, input]] of Object.entries(ROUTES)) {
       const [method = '', template = ''] = what.split(' ');
       const path = template.replace('{key}', 'a/1').replace('{id}', '7').replace(/{\w+}/, 'x');
-      const [url, body] = method === 'GET' ? [path + (input ?? '')] : [path, input];
+      const [url, body] = input?.startsWith('?') ? [path + input] : [path, input];
       const send = async (changes: object): Promise<string> => {
         const { status, headers } = await node.https(url, { ...caller, method, body, ...changes });
         assert.notEqual(status, 500);

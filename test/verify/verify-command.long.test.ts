@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { runProgram } from '../../src/cli/program.ts';
 import { isObject } from '../../src/kernel/json-reader.ts';
@@ -54,7 +55,7 @@ async function verify(...args: readonly string[]): Promise<Result> {
       note: (line) => notes.push(line),
       flush: async () => undefined,
       neverBlock: () => {},
-      readInput: async () => Buffer.alloc(0),
+      input: () => Readable.from([]),
       isInteractive: false,
       strong: (text) => text,
     },

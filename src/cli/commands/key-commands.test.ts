@@ -219,3 +219,36 @@ test('without an endpoint the local cluster that runs here is asked, whatever it
     await rm(place, { recursive: true, force: true });
   }
 });
+
+test('delete --prefix and --all delete many keys, and a dry run counts them', async () => {
+  for (const key of ['a', 'b', 'b\u00ff', 'c']) await put(key, 'v');
+  assert.equal((await mkv(['delete', '--prefix', 'b', '--dry-run'])).out, 'Would delete 2 keys\n');
+  assert.equal((await mkv(['delete', '--all', '--dry-run'])).out, 'Would delete 4 keys\n');
+  assert.equal((await mkv(['delete', '--prefix', 'b'])).out, 'OK, deleted 2 keys\n');
+  const { out } = await mkv(['delete', '--all', '-o', 'json']);
+  assert.deepEqual(JSON.parse(out), { count: 2, dryRun: false });
+  assert.equal(node.kv.size, 0);
+});
+
+test('delete rejects an empty prefix and ambiguous arguments', async () => {
+  await put('a', 'v');
+  for (const args of [
+    [],
+    ['--prefix', ''],
+    ['a', '--prefix'],
+    ['a', '--prefix', 'a'],
+    ['a', '--all'],
+    ['a', '--dry-run'],
+    ['--all', '--prefix', 'a'],
+    ['--prefix', 'a', '--if-version', '7'],
+    ['--prefix', 'a', '--dryrun'],
+  ]) {
+    assert.equal((await mkv(['delete', ...args])).code, 2, args.join(' '));
+  }
+  assert.equal(node.kv.size, 1);
+});
+
+test('set rejects a value on standard input that no cluster accepts', async () => {
+  const { code, notes } = await mkv(['set', 'k', '-'], 'x'.repeat(8 * 2 ** 20 + 1));
+  assert.deepEqual([code, notes], [2, 'mkv: The value on standard input is larger than 8 MiB.']);
+});

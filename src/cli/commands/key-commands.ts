@@ -1,8 +1,9 @@
-// `mkv set`, `mkv get` and `mkv delete`: the single-key commands.
+// `mkv set`, `mkv get` and `mkv delete`: the commands that take a key.
 
 import { type Command, Option } from 'commander';
 import type { Precondition, WriteResult } from '../../client/connect.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { VALUE_BYTES_CEILING } from '../../kernel/kv-limits.ts';
 import { describeVersion } from '../../kernel/kv-types.ts';
 import {
   type CommandContext,
@@ -10,13 +11,20 @@ import {
   parseInteger,
   printJson,
 } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';
 import { bytesToJson } from '../output/byte-json.ts';
+import type { Terminal } from '../output/terminal.ts';
+import { type DeleteRangeOptions, runDeleteRange } from './delete-range.ts';
 
 interface WriteOptions extends GlobalOptions {
   readonly ifVersion?: number;
   readonly ifAbsent?: boolean;
   readonly ifPresent?: boolean;
+}
+
+interface DeleteOptions extends WriteOptions, DeleteRangeOptions {
+  readonly all?: boolean;
 }
 
 export function addKeyCommands(program: Command, context: CommandContext): void {
@@ -41,13 +49,27 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
       runGet(key, command.optsWithGlobals<GlobalOptions>(), context),
     );
 
+  const conditions = ['ifVersion', 'ifPresent'];
   const remove = program
     .command('delete')
-    .description('delete a key; a missing key is not an error')
-    .argument('<key>');
-  addConditions(remove).action((key: string, _options: unknown, command: Command) =>
-    runDelete(key, command.optsWithGlobals<WriteOptions>(), context),
-  );
+    .description('delete a key, or all keys with a prefix; a missing key is not an error')
+    .argument('[key]')
+    .addOption(
+      new Option('--prefix <prefix>', 'delete all keys with this prefix').conflicts(conditions),
+    )
+    .addOption(new Option('--all', 'delete every key').conflicts(['prefix', ...conditions]))
+    .option('--dry-run', 'with --prefix or --all: count the keys, and delete none');
+  addConditions(remove)
+    .addHelpText('after', DELETE_EXAMPLES)
+    .action((key: string | undefined, _options: unknown, command: Command) => {
+      const options = command.optsWithGlobals<DeleteOptions>();
+      if ((key !== undefined) === (options.prefix !== undefined || options.all === true)) {
+        throw new CliError('usage', 'Specify exactly one of a key, --prefix PREFIX and --all');
+      }
+      if (key === undefined) return runDeleteRange(options, context);
+      if (options.dryRun === true) throw new CliError('usage', '--dry-run needs --prefix or --all');
+      return runDelete(key, options, context);
+    });
 }
 
 const SET_EXAMPLES = `
@@ -63,6 +85,14 @@ Examples:
   mkv get greeting
   mkv get photo > cat.jpg
   mkv get greeting -o json               include the version`;
+
+const DELETE_EXAMPLES = `
+Deleting by prefix is not atomic, and a key that is written meanwhile may remain.
+
+Examples:
+  mkv delete greeting
+  mkv delete --prefix session: --dry-run   count the keys
+  mkv delete --prefix session:`;
 
 function addConditions(command: Command): Command {
   return command
@@ -89,13 +119,26 @@ async function runSet(
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
-  const bytes = value === '-' ? await terminal.readInput() : value;
+  const bytes = value === '-' ? await readValue(terminal) : value;
   const result = await withClient(options, context, (kv, call) =>
     kv.put(key, bytes, { ...call, ...conditionOf(options) }),
   );
   const { version, existed } = applied(result);
   if (options.output === 'json') printJson(terminal, { key, version, existed });
   else terminal.out(`OK, version ${version}${existed ? '' : ' (new key)'}\n`);
+}
+
+async function readValue(terminal: Terminal): Promise<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for await (const part of terminal.input()) {
+    length += part.length;
+    if (length > VALUE_BYTES_CEILING) {
+      throw new CliError('usage', 'The value on standard input is larger than 8 MiB', 'TOO_LARGE');
+    }
+    parts.push(part);
+  }
+  return Buffer.concat(parts);
 }
 
 async function runGet(key: string, options: GlobalOptions, context: CommandContext): Promise<void> {

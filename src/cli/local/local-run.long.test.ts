@@ -6,6 +6,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { afterEach, beforeEach, test } from 'node:test';
 import { isObject } from '../../kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
@@ -113,7 +114,7 @@ async function run(options: RunOptions = {}): Promise<Running> {
     note: (line) => notes.push(line),
     flush: async () => undefined,
     neverBlock: () => {},
-    readInput: async () => new Uint8Array(),
+    input: () => Readable.from([]),
     isInteractive: false,
     strong: (text) => text,
   };

@@ -1,6 +1,8 @@
 // The interface for the input and output of `mkv`: the process streams in main.ts, strings in
 // tests.
 
+import type { Readable } from 'node:stream';
+
 export interface Output {
   /** Writes results to standard output. */
   out(data: string | Uint8Array): void;
@@ -16,8 +18,8 @@ export interface Output {
 }
 
 export interface Terminal extends Output {
-  /** All of standard input. */
-  readInput(): Promise<Uint8Array>;
+  /** Standard input, as bytes. */
+  input(): Readable;
   /** Whether standard output is a terminal. */
   readonly isInteractive: boolean;
   /** Standard error, if it is a terminal that can redraw a line. */

@@ -1,5 +1,6 @@
 // Runs `mkv` in the test's process and captures its output and exit code.
 
+import { Readable } from 'node:stream';
 import { SeededRandom } from '../../kernel/random.ts';
 import type { Environment } from '../output/terminal.ts';
 import { runProgram } from '../program.ts';
@@ -11,9 +12,14 @@ export interface Result {
   readonly notes: string;
 }
 
+export interface RunOptions {
+  readonly input?: string | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  readonly environment: Environment;
+}
+
 export async function runMkv(
   args: readonly string[],
-  { input = '', environment }: { readonly input?: string; readonly environment: Environment },
+  { input = '', environment }: RunOptions,
 ): Promise<Result> {
   const out: Buffer[] = [];
   const notes: string[] = [];
@@ -26,7 +32,7 @@ export async function runMkv(
       note: (line) => notes.push(line),
       flush: async () => undefined,
       neverBlock: () => {},
-      readInput: async () => Buffer.from(input),
+      input: () => Readable.from(typeof input === 'string' ? [Buffer.from(input)] : input),
       isInteractive: false,
       strong: (text) => text,
     },

@@ -10,6 +10,7 @@ import type { Client, Write } from '../../client/connect.ts';
 import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
 import { compareBytes, equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { VALUE_BYTES_DEFAULT } from '../../kernel/kv-limits.ts';
 import { sendSplitting } from '../../kernel/split-batch.ts';
 
 export interface BulkWriterOptions<Item extends Entry> {
@@ -40,8 +41,6 @@ const WINDOW_ENTRIES_MAX = 32_768;
 const WINDOW_BYTES_MAX = 8 * 2 ** 20;
 const BATCH_BYTES_MAX = 256 * 2 ** 10;
 const BATCHES_IN_FLIGHT_MAX = 16;
-/** The default of `--value-bytes-max`. */
-const USUAL_VALUE_BYTES_MAX = 2 ** 20;
 /** Shard boundaries only save retries, so they are not worth a long wait. */
 const BOUNDARIES_TIMEOUT_MS = 1_000;
 const ABSENT = { type: 'absent' } as const;
@@ -168,7 +167,7 @@ async function* windowsOf<Item extends Entry>(
     for await (const page of pages) {
       for (const entry of page) {
         // The cluster may well reject such a value. Alone, it leaves no other entry in doubt.
-        const isAlone = entry.value.length > USUAL_VALUE_BYTES_MAX;
+        const isAlone = entry.value.length > VALUE_BYTES_DEFAULT;
         if (isAlone && window.length > 0) yield take();
         window.push(entry);
         bytes += sizeOf(entry);

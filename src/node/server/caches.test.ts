@@ -30,6 +30,7 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
     body: '{"revision":0,"roles":[],"users":[],"tokens":[]}',
   },
   'POST /v1/restore/finish': { query: '?backupId=7' },
+  'DELETE /v1/range': { query: '?prefix=x' },
   'POST /v1/auth/tokens': { body: '{"user":"7"}' },
 };
 

@@ -4,16 +4,13 @@
 import { assert } from '../../kernel/assert.ts';
 import { BATCH_WRITES_MAX, bytesOf, describeKey, repeatedKey } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { KEY_BYTES_MAX, VALUE_BYTES_CEILING, VALUE_BYTES_DEFAULT } from '../../kernel/kv-limits.ts';
 import type { KeyWrite } from '../../kernel/kv-types.ts';
 
 const MIB = 1024 * 1024;
 
-const KEY_BYTES_MAX = 4096;
 export const SCAN_LIMIT_DEFAULT = 100;
-const SCAN_LIMIT_MAX = 1000;
-
-/** The highest configurable value limit, because a value is replicated as one Raft entry. */
-const VALUE_BYTES_CEILING = 8 * MIB;
+export const SCAN_LIMIT_MAX = 1000;
 
 /** The largest entry that any cluster's backup can hold: a key, a value and their lengths. */
 export const ENTRY_BYTES_CEILING = KEY_BYTES_MAX + VALUE_BYTES_CEILING + 8;
@@ -56,7 +53,7 @@ export interface ServerLimits {
 }
 
 export const DEFAULT_SERVER_LIMITS: ServerLimits = {
-  valueBytesMax: MIB,
+  valueBytesMax: VALUE_BYTES_DEFAULT,
   requestsInFlightMax: 4096,
   bodyBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_BODY_BYTE,
   responseBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_RESPONSE_BYTE,

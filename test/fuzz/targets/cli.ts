@@ -2,6 +2,7 @@
 // print a clear error. An unhandled error would produce a different exit code.
 
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { EXIT_CODES } from '../../../src/cli/exit-codes.ts';
 import { runProgram } from '../../../src/cli/program.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
@@ -55,7 +56,7 @@ async function take(text: string, endpoint: string): Promise<void> {
       note: (line) => notes.push(line),
       flush: async () => undefined,
       neverBlock: () => {},
-      readInput: async () => Buffer.from('input'),
+      input: () => Readable.from([Buffer.from('input')]),
       isInteractive: false,
       strong: (word) => word,
     },

@@ -58,6 +58,7 @@ const SAMPLES = [
   request('DELETE /v1/kv/key', { 'If-Match': '"1"' }) + request('GET /v1/kv/key'),
   request('POST /v1/batch', { 'Content-Length': BATCH.length }, BATCH),
   request('GET /v1/count?prefix=a&continue=AQBr'),
+  request('DELETE /v1/range?prefix=z&dryRun=true&continue=AQBr'),
   request('POST /set', { 'Content-Length': 25 }, '{"key":"k","value":"v\\n"}'),
   request('POST /delete', { 'Content-Length': 11 }, '{"key":"k"}') + request('GET /get?key=k'),
   request('POST /v1/shards/2/leader', { 'Content-Length': 13 }, '{"storeId":7}'),

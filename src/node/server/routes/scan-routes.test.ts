@@ -170,3 +170,48 @@ test('a count follows the same range, and goes on where it ended', async () => {
   assert.deepEqual(await count(`?prefix=b&continue=${first.next}`), { count: 1 });
   assert.equal((await server.fetch('/v1/count?reverse=true')).status, 400);
 });
+
+async function deleteRange({ fetch }: TestServer, query: string): Promise<{ next?: string }> {
+  const response = await fetch(`/v1/range?${query}`, { method: 'DELETE' });
+  assert.equal(response.status, 200, query);
+  return response.json();
+}
+
+test('DELETE /v1/range deletes a prefix, a range or all keys, and a dry run only counts', async () => {
+  const server = await fill('a', 'b', 'b%FF', 'b1', 'c', 'd', 'e');
+  assert.deepEqual(await deleteRange(server, 'prefix=b&dryRun'), { count: 3, dryRun: true });
+  assert.deepEqual(await deleteRange(server, 'all=true&dryRun=1'), { count: 7, dryRun: true });
+  assert.deepEqual(await deleteRange(server, 'prefix=b'), { count: 3, dryRun: false });
+  assert.deepEqual(await deleteRange(server, 'prefix=b'), { count: 0, dryRun: false });
+  assert.deepEqual(await deleteRange(server, 'start=e&end=c'), { count: 0, dryRun: false });
+  assert.deepEqual(await deleteRange(server, 'start=c&end=e'), { count: 2, dryRun: false });
+  assert.deepEqual(await scanAll(server, ''), ['a', 'e']);
+  assert.deepEqual(await deleteRange(server, 'all=true'), { count: 2, dryRun: false });
+});
+
+test('DELETE /v1/range deletes a large range in steps', async () => {
+  const server = await fill('a', 'z');
+  const keys = Array.from({ length: 1500 }, (_, index) => Buffer.from(`k${index}`));
+  for (const key of keys) await server.kv.put({ key, value: key }, { deadline: Infinity });
+  const { next, ...first } = await deleteRange(server, 'prefix=k');
+  assert.deepEqual(first, { count: 1000, dryRun: false });
+  const second = await deleteRange(server, `prefix=k&continue=${next}`);
+  assert.deepEqual(second, { count: 500, dryRun: false });
+  assert.deepEqual(await scanAll(server, ''), ['a', 'z']);
+});
+
+test('DELETE /v1/range deletes nothing if the request may be a mistake', async () => {
+  const server = await fill('a', 'b');
+  const selections = ['', 'prefix=', 'prefix', 'start=', 'start=a&end=', 'all=', 'all=false'];
+  const conflicts = ['all=true&prefix=a', 'all=true&end=b', 'prefix=a&end=b', 'prefix=a&prefix=b'];
+  const typos = ['dryrun', 'dry-run=true', 'dry_run=1', 'dryRun=yes', 'dryRun&dryRun=0', 'limit=1'];
+  for (const query of [...selections, ...conflicts, ...typos.map((typo) => `prefix=a&${typo}`)]) {
+    const response = await server.fetch(`/v1/range?${query}`, { method: 'DELETE' });
+    assert.equal(response.status, 400, query);
+  }
+  const inBody = { method: 'DELETE', body: 'dryRun=true' };
+  assert.equal((await server.fetch('/v1/range?prefix=a', inBody)).status, 413);
+  assert.equal((await server.fetch('/v1/range?prefix=a')).status, 405);
+  assert.equal((await server.fetch('/v1/kv?prefix=a', { method: 'DELETE' })).status, 405);
+  assert.equal(server.kv.size, 2);
+});

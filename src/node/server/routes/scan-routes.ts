@@ -1,13 +1,15 @@
-// `/v1/kv?...` scans keys in order, page by page, and `/v1/count?...` counts them. The range that
-// the service receives is the intersection of `prefix`, `start`, `end` and the continuation token.
+// The routes that work on a range of keys, step by step: `/v1/kv?...` scans it, `/v1/count?...`
+// counts its keys, and `/v1/range?...` deletes them. The range that the service receives is the
+// intersection of `prefix`, `start`, `end` and the continuation token.
 
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { EMPTY, intersectRanges, isEmptyRange, prefixEnd, view } from '../../../kernel/bytes.ts';
+import { deletePages } from '../../../kernel/delete-pages.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types.ts';
-import type { KvService } from '../../routing/services.ts';
-import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT } from '../limits.ts';
+import type { CallContext, KvService } from '../../routing/services.ts';
+import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
 import type { Encoding } from './byte-text.ts';
 import { bytesToJson } from './byte-text.ts';
 import type { Query } from './query.ts';
@@ -50,6 +52,17 @@ export function scanRoutes(kv: KvService): Route[] {
       query: ['prefix', 'start', 'end', 'continue'],
       handle: (request) => count(kv, request),
     },
+    {
+      method: 'DELETE',
+      path: '/v1/range',
+      permission: 'write',
+      summary:
+        'Deletes keys, or counts them in a dry run: ?prefix=&start=&end=&all=&dryRun=&continue=',
+      kind: 'write',
+      bodyBytesMax: 0,
+      query: ['prefix', 'start', 'end', 'all', 'dryRun', 'continue'],
+      handle: (request) => deleteRange(kv, request),
+    },
   ];
 }
 
@@ -71,6 +84,48 @@ async function count(kv: KvService, { query, context }: RouteRequest): Promise<R
   const range = rangeOf(query, false);
   const result: CountResult = isEmptyRange(range) ? { count: 0 } : await kv.count(range, context);
   return jsonResponse({ count: result.count, ...nextToJson(result, false) });
+}
+
+async function deleteRange(
+  kv: KvService,
+  { query, context }: RouteRequest,
+): Promise<RouteResponse> {
+  checkDeletedBounds(query);
+  const dryRun = query.flag('dryRun');
+  const range = rangeOf(query, false);
+  let result: CountResult = { count: 0 };
+  if (!isEmptyRange(range)) {
+    result = await (dryRun ? kv.count(range, context) : deleteStep(kv, { range, context }));
+  }
+  return jsonResponse({ count: result.count, dryRun, ...nextToJson(result, false) });
+}
+
+/** Deletes the keys of one page. The scan and the batches check the permissions. */
+async function deleteStep(
+  kv: KvService,
+  { range, context }: { readonly range: KeyRange; readonly context: CallContext },
+): Promise<CountResult> {
+  const scan = { ...range, limit: SCAN_LIMIT_MAX, reverse: false, keysOnly: true };
+  const { items, next } = await kv.scan(scan, context);
+  const count = await deletePages({
+    pages: items.length === 0 ? [] : [items],
+    deleteTogether: (writes) => kv.batch(writes, context),
+  });
+  return next === undefined ? { count } : { count, next };
+}
+
+/** The rules of the client library's `deleteRange`: an unset variable must not widen the range. */
+function checkDeletedBounds(query: Query): void {
+  const reject = (problem: string): never => {
+    const remedy = 'use prefix, or start and end, or all=true for every key';
+    throw new MatrixError('INVALID_ARGUMENT', `${problem}: ${remedy}`);
+  };
+  const given = ['all', 'prefix', 'start', 'end'].filter((name) => query.bytes(name) !== undefined);
+  const empty = given.find((name) => query.bytes(name)?.length === 0);
+  if (empty !== undefined) reject(`Parameter ${empty} is empty`);
+  const [first, second] = given.filter((name) => name !== 'all' || query.flag('all'));
+  if (first === undefined) reject('The range to delete has no bounds');
+  if (first !== 'start' && second !== undefined) reject(`Parameter ${first} excludes ${second}`);
 }
 
 function nextToJson(

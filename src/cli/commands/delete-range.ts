@@ -1,0 +1,36 @@
+// `mkv delete --prefix` and `mkv delete --all`: deletes many keys, or counts them in a dry run.
+
+import { MatrixError } from '../../kernel/errors.ts';
+import { counted } from '../../kernel/quantity.ts';
+import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { withClient } from '../key-client.ts';
+
+export interface DeleteRangeOptions extends GlobalOptions {
+  /** Absent with `--all`. */
+  readonly prefix?: string;
+  readonly dryRun?: boolean;
+}
+
+export async function runDeleteRange(
+  options: DeleteRangeOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { prefix, dryRun = false } = options;
+  if (prefix === '') {
+    throw new CliError('usage', 'The prefix is empty: to delete every key, use --all instead');
+  }
+  const count = await withClient(options, context, (kv) => {
+    if (dryRun) return kv.count({ prefix: prefix ?? '' });
+    return kv.deleteRange(prefix === undefined ? { all: true } : { prefix }).catch(throwWithAdvice);
+  });
+  const keys = counted(count, 'key');
+  if (options.output === 'json') printJson(context.terminal, { count, dryRun });
+  else context.terminal.out(dryRun ? `Would delete ${keys}\n` : `OK, deleted ${keys}\n`);
+}
+
+function throwWithAdvice(error: unknown): never {
+  if (!(error instanceof MatrixError) || error.outcome !== 'unknown') throw error;
+  const text = `${error.text}. Some keys may be deleted already: run the command again for the rest`;
+  throw new CliError('outcomeUnknown', text, error.code);
+}
