@@ -16,6 +16,8 @@ export const EXIT_CODES = {
 
 export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
 
+export type FailureKind = Exclude<keyof typeof EXIT_CODES, 'ok'>;
+
 export const EXIT_CODE_HELP = `Exit codes:
   0  success
   1  the key, store, shard, member, user, role or token does not exist, or a precondition failed
@@ -30,14 +32,18 @@ export const EXIT_CODE_HELP = `Exit codes:
 /** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {
   override readonly name = 'CliError';
-  readonly exitCode: ExitCode;
+  readonly kind: FailureKind;
   /** The error code for scripts, printed next to the message in JSON output. */
   readonly code: string;
 
-  constructor(kind: Exclude<keyof typeof EXIT_CODES, 'ok'>, text: string, code?: string) {
+  constructor(kind: FailureKind, text: string, code?: string) {
     super(text);
-    this.exitCode = EXIT_CODES[kind];
+    this.kind = kind;
     this.code = code ?? DEFAULT_CODES[kind];
+  }
+
+  get exitCode(): ExitCode {
+    return EXIT_CODES[this.kind];
   }
 
   /** Converts any thrown value. */
@@ -97,7 +103,7 @@ const DEFAULT_CODES = {
   denied: 'PERMISSION_DENIED',
 } as const;
 
-function kindOf(error: MatrixError): Exclude<keyof typeof EXIT_CODES, 'ok'> {
+function kindOf(error: MatrixError): FailureKind {
   if (error.outcome === 'unknown' && error.code !== 'INTERNAL') return 'outcomeUnknown';
   switch (error.code) {
     case 'NOT_FOUND':

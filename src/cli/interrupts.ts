@@ -40,3 +40,19 @@ export function listenForInterrupts(source: SignalSource, now: () => number): In
     },
   };
 }
+
+/** Runs `work` with a signal that the first interrupt aborts. The second one kills the process. */
+export async function interruptibly<Value>(
+  work: (signal: AbortSignal) => Promise<Value>,
+): Promise<Value> {
+  const { stop, force, close } = listenForInterrupts(process, () => performance.now());
+  force.addEventListener('abort', () => {
+    close();
+    process.kill(process.pid, 'SIGINT');
+  });
+  try {
+    return await work(stop);
+  } finally {
+    close();
+  }
+}

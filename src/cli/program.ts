@@ -27,6 +27,7 @@ import {
 } from './exit-codes.ts';
 import { addLocalCommand } from './local/local-command.ts';
 import { requireText } from './text-arguments.ts';
+import { addTransferCommands } from './transfer/transfer-commands.ts';
 import { addVerifyCommand } from './verify/verify-command.ts';
 
 const EXAMPLES = `
@@ -110,6 +111,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addLocalCommand(program, context);
   addKeyCommands(program, context);
   addScanCommand(program, context);
+  addTransferCommands(program, context);
   addClusterCommands(program, context);
   addEventsCommand(program, context);
   addProphetCommands(program, context);

@@ -8,6 +8,7 @@ import { FILES } from './targets/files.ts';
 import { FRAMES_OF_STRANGERS } from './targets/frames.ts';
 import { GRPC } from './targets/grpc.ts';
 import { HTTP } from './targets/http.ts';
+import { IMPORTS } from './targets/imports.ts';
 import { LOG_ENTRIES } from './targets/log-entries.ts';
 import { LOG_FILES } from './targets/log-files.ts';
 import { MESSAGES } from './targets/messages.ts';
@@ -22,6 +23,7 @@ export const TARGETS: readonly Target[] = [
   ...DISK_RECORDS,
   ...SNAPSHOTS,
   ...TEXTS,
+  ...IMPORTS,
   ...FILES,
   ...BACKUPS,
   ...MESSAGES,

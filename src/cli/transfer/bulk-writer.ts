@@ -31,8 +31,10 @@ export interface BulkState<Item extends Entry> {
   readonly bytes: number;
   /** This entry and all before it are written or kept. */
   readonly doneThrough: Item | undefined;
-  /** No entry after this one was sent. After a failure, those since `doneThrough` are in doubt. */
-  readonly sentThrough: Item | undefined;
+  /**
+   * Set by a failure if entries after `doneThrough` may be written. None after this one was sent.
+   */
+  readonly inDoubtThrough: Item | undefined;
   /** The entry that the cluster rejected as invalid or too large. */
   readonly rejected: Item | undefined;
 }
@@ -53,12 +55,14 @@ export class BulkWriter<Item extends Entry = Entry> {
     kept: 0,
     bytes: 0,
     doneThrough: undefined,
-    sentThrough: undefined,
+    inDoubtThrough: undefined,
     rejected: undefined,
   };
   /** The first keys of the shards, in order. */
   #boundaries: readonly Uint8Array[] = [];
   #areBoundariesStale = true;
+  /** Whether a batch of the current window was applied, or has an unknown outcome. */
+  #mayHaveChangedKeys = false;
 
   constructor(kv: Client, options: BulkWriterOptions<Item> = {}) {
     this.#kv = kv;
@@ -99,19 +103,21 @@ export class BulkWriter<Item extends Entry = Entry> {
     const { onlyAbsent = false, onProgress } = this.#options;
     const distinct = sortDistinct(window, onlyAbsent ? 'first' : 'last');
     const batches = batchesOf(distinct, this.#boundaries);
-    const errors: MatrixError[] = [];
+    const errors: unknown[] = [];
     const work = async (): Promise<void> => {
       for (const batch of batches) await sendSplitting(batch, (part) => this.#writeBatch(part));
     };
-    this.#state.sentThrough = window.at(-1);
+    this.#mayHaveChangedKeys = false;
     // A worker that fails closes the shared generator, which stops the others.
     await Promise.all(
       Array.from({ length: BATCHES_IN_FLIGHT_MAX }, () =>
-        work().catch((error: unknown) => errors.push(MatrixError.from(error))),
+        work().catch((error: unknown) => errors.push(error)),
       ),
     );
-    const failure = errors.find(({ outcome }) => outcome === 'unknown') ?? errors[0];
-    if (failure !== undefined) throw failure;
+    if (errors.length > 0) {
+      if (this.#mayHaveChangedKeys) this.#state.inDoubtThrough = window.at(-1);
+      throw errors[0];
+    }
     this.#state[onlyAbsent ? 'kept' : 'written'] += window.length - distinct.length;
     this.#state.bytes += window.reduce((sum, entry) => sum + sizeOf(entry), 0);
     this.#state.doneThrough = window.at(-1);
@@ -131,11 +137,13 @@ export class BulkWriter<Item extends Entry = Entry> {
       }
     } catch (error) {
       this.#areBoundariesStale = true;
-      const { code } = MatrixError.from(error);
+      const { code, outcome } = MatrixError.from(error);
+      this.#mayHaveChangedKeys ||= outcome === 'unknown';
       const isInvalid = code === 'INVALID_ARGUMENT' || code === 'TOO_LARGE';
       if (isInvalid && batch.length === 1) this.#state.rejected ??= batch[0];
       throw error;
     }
+    this.#mayHaveChangedKeys ||= rest.length > 0;
     this.#state.written += rest.length;
     this.#state.kept += batch.length - rest.length;
   }

@@ -23,7 +23,7 @@ const SAMPLES = [
 ].map((words) => words.join('\n'));
 
 /** Skips arguments that would contact other clusters, or start or delete anything locally. */
-const OUT_OF_BOUNDS = /^(?:-\w*e|--e|local$|verify$|recover$)/m;
+const OUT_OF_BOUNDS = /^(?:-\w*e|--e|local$|verify$|recover$|export$|import$)/m;
 /** The in-memory cluster has a corrupt replica, so `mkv status` exits with an error. */
 const UNHEALTHY = /^mkv: The cluster is not healthy: /;
 

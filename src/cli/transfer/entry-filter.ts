@@ -1,0 +1,65 @@
+// Chooses the entries to import, checks their sizes, and counts what deserves a warning.
+
+import { type KeyRange, prefixEnd, rangeContains, utf8 } from '../../kernel/bytes.ts';
+import { KEY_BYTES_MAX, VALUE_BYTES_CEILING, VALUE_BYTES_DEFAULT } from '../../kernel/kv-limits.ts';
+import { counted, formatSize } from '../../kernel/quantity.ts';
+import type { SourceEntry } from './entry-json.ts';
+import { InputError } from './input-error.ts';
+
+export interface FilterOptions {
+  readonly prefix: string;
+  readonly skipLeased?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export class EntryFilter {
+  readonly #options: FilterOptions;
+  readonly #range: KeyRange;
+  readonly #counts = { accepted: 0, skipped: 0, lease: 0, flags: 0, large: 0 };
+
+  constructor(options: FilterOptions) {
+    const start = utf8(options.prefix);
+    this.#options = options;
+    this.#range = { start, end: prefixEnd(start) };
+  }
+
+  get counts(): { readonly accepted: number; readonly skipped: number } {
+    return this.#counts;
+  }
+
+  /** Throws InputError for a chosen entry that no cluster accepts. */
+  accept({ key, value, extra }: SourceEntry): boolean {
+    if (key.length === 0) throw new InputError('its key is empty');
+    if (!rangeContains(this.#range, key) || (extra === 'lease' && this.#options.skipLeased)) {
+      this.#counts.skipped += 1;
+      return false;
+    }
+    checkSize('key', { bytes: key, bytesMax: KEY_BYTES_MAX });
+    checkSize('value', { bytes: value, bytesMax: VALUE_BYTES_CEILING });
+    this.#counts.accepted += 1;
+    if (extra !== undefined) this.#counts[extra] += 1;
+    if (value.length > VALUE_BYTES_DEFAULT) this.#counts.large += 1;
+    return true;
+  }
+
+  warnings(): readonly string[] {
+    const { lease, flags, large } = this.#counts;
+    const limit = formatSize(VALUE_BYTES_DEFAULT);
+    return [
+      lease > 0 &&
+        `${counted(lease, 'key')} had a lease in etcd, but will never expire in MatrixKV. --skip-leased omits such keys`,
+      flags > 0 && `${counted(flags, 'key')} had flags in Consul, which MatrixKV does not store`,
+      large > 0 &&
+        this.#options.dryRun === true &&
+        `The nodes need a higher --value-bytes-max for ${counted(large, 'value')} above ${limit}`,
+    ].filter((warning) => warning !== false);
+  }
+}
+
+function checkSize(
+  name: string,
+  { bytes, bytesMax }: { readonly bytes: Uint8Array; readonly bytesMax: number },
+): void {
+  if (bytes.length <= bytesMax) return;
+  throw new InputError(`its ${name} has ${bytes.length} bytes, at most ${bytesMax} are allowed`);
+}

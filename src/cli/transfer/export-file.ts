@@ -1,0 +1,141 @@
+// The file of an export. It has a temporary name until it is complete. That name depends on the
+// prefix, so that an export never continues one that selected other keys.
+
+import { createHash } from 'node:crypto';
+import type { Stats } from 'node:fs';
+import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
+import { compareBytes } from '../../kernel/bytes.ts';
+import { CliError } from '../exit-codes.ts';
+import { InputError } from './input-error.ts';
+import { JsonLinesReader } from './json-lines.ts';
+
+export interface ExportFileOptions {
+  readonly path: string;
+  readonly prefix: string;
+  readonly resume?: boolean;
+  readonly force?: boolean;
+}
+
+/** What an earlier run has written. */
+export interface EarlierPart {
+  readonly keys: number;
+  readonly bytes: number;
+  readonly lastKey: Uint8Array | undefined;
+}
+
+export const NO_EARLIER_PART: EarlierPart = { keys: 0, bytes: 0, lastKey: undefined };
+
+/** Values may be secrets. */
+const OWNER_ONLY = 0o600;
+const PREFIX_HASH_LENGTH = 8;
+
+export class ExportFile implements AsyncDisposable {
+  readonly #options: ExportFileOptions;
+  readonly #handle: FileHandle;
+  readonly earlier: EarlierPart;
+
+  private constructor(
+    options: ExportFileOptions,
+    opened: { readonly handle: FileHandle; readonly earlier: EarlierPart },
+  ) {
+    this.#options = options;
+    this.#handle = opened.handle;
+    this.earlier = opened.earlier;
+  }
+
+  static async open(options: ExportFileOptions): Promise<ExportFile> {
+    const { resume = false, force = false } = options;
+    const partial = partialPathOf(options);
+    await checkReplaceable(options);
+    const hasPartial = (await statsOf(partial)) !== undefined;
+    if (resume && !hasPartial) {
+      const text = `There is no incomplete export with this prefix to resume: ${partial} does not exist`;
+      throw new CliError('usage', text);
+    }
+    if (hasPartial && !resume) {
+      const text = `${partial} is an incomplete export: continue it with --resume, or start again with --force`;
+      if (!force) throw new CliError('usage', text);
+      await rm(partial);
+    }
+    const earlier = resume ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
+    const handle = await open(partial, resume ? 'a' : 'ax', OWNER_ONLY);
+    return new ExportFile(options, { handle, earlier });
+  }
+
+  get partialPath(): string {
+    return partialPathOf(this.#options);
+  }
+
+  append(text: string): Promise<void> {
+    return this.#handle.appendFile(text);
+  }
+
+  /** Gives the file its final name. */
+  async complete(): Promise<void> {
+    await this.#handle.sync();
+    await this.#handle.close();
+    // An export takes long enough for another file to appear.
+    await checkReplaceable(this.#options);
+    await rename(this.partialPath, this.#options.path);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#handle.close();
+  }
+}
+
+function partialPathOf({ path, prefix }: ExportFileOptions): string {
+  const hash = createHash('sha256').update(prefix).digest('hex').slice(0, PREFIX_HASH_LENGTH);
+  return prefix === '' ? `${path}.partial` : `${path}.${hash}.partial`;
+}
+
+async function checkReplaceable({ path, force }: ExportFileOptions): Promise<void> {
+  const stats = await statsOf(path);
+  if (stats === undefined) return;
+  // The rename would replace the device, pipe or link itself.
+  if (!stats.isFile()) {
+    const text = `${path} is not a regular file: name a file, or redirect standard output`;
+    throw new CliError('usage', text);
+  }
+  if (force !== true) throw new CliError('usage', `${path} exists: replace it with --force`);
+}
+
+async function statsOf(path: string): Promise<Stats | undefined> {
+  try {
+    return await lstat(path);
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+/** Checks every line, because a crash of the machine can also corrupt earlier ones. */
+async function cutToCompleteLines(path: string): Promise<EarlierPart> {
+  await using handle = await open(path, 'r+');
+  let lastKey: Uint8Array | undefined;
+  let keys = 0;
+  let bytes = 0;
+  const reader = new JsonLinesReader({
+    resumeAfter: 0,
+    emit: ({ key }) => {
+      if (lastKey !== undefined && compareBytes(lastKey, key) >= 0) {
+        throw new InputError('its key is out of order');
+      }
+      lastKey = key;
+      keys += 1;
+    },
+  });
+  try {
+    for await (const chunk of handle.createReadStream({ autoClose: false })) {
+      reader.push(chunk);
+      bytes += chunk.length;
+    }
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    const problem = `Line ${reader.position + 1} of ${path} is invalid: ${error.message}`;
+    throw new CliError('usage', `${problem}. Start again with --force instead of --resume`);
+  }
+  bytes -= reader.unfinishedBytes;
+  await handle.truncate(bytes);
+  return { keys, bytes, lastKey };
+}

@@ -1,0 +1,102 @@
+// The input of an import: detects its format, and turns its bytes into pages of entries.
+
+import { view } from '../../kernel/bytes.ts';
+import type { EntryReader, ReaderOptions, SourceEntry } from './entry-json.ts';
+import { InputError } from './input-error.ts';
+import {
+  type DocumentFormat,
+  ETCD_DOCUMENT_FIELDS,
+  JsonDocumentReader,
+  SCAN_DOCUMENT_FIELDS,
+} from './json-document.ts';
+import { JsonLinesReader } from './json-lines.ts';
+import { utf8Chunks } from './utf8-chunks.ts';
+
+export type ImportFormat = 'jsonl' | 'scan' | 'etcd' | 'consul';
+
+export interface InputOptions {
+  /** Detected if absent. */
+  readonly format?: ImportFormat | undefined;
+  readonly resumeAfter: number;
+  readonly allowEmptyValues: boolean;
+  /** Selects the entries to import. It may throw InputError. */
+  readonly accept: (entry: SourceEntry) => boolean;
+}
+
+/** Input that shows no format within this length is read as JSON Lines. */
+const HEAD_BYTES_MAX = 64 * 1024;
+
+export class ImportInput {
+  readonly #options: InputOptions;
+  #reader: EntryReader | undefined;
+  /** The input until its format is known. */
+  #head: Buffer = Buffer.alloc(0);
+  #page: SourceEntry[] = [];
+
+  constructor(options: InputOptions) {
+    this.#options = options;
+  }
+
+  /** What a position counts. */
+  get unit(): 'line' | 'entry' {
+    return this.#reader instanceof JsonDocumentReader ? 'entry' : 'line';
+  }
+
+  /** The number of lines or entries that were read without a fault. */
+  get position(): number {
+    return this.#reader?.position ?? 0;
+  }
+
+  /** Yields the entries before a fault, and then throws InputError or the error of `source`. */
+  async *pages(source: AsyncIterable<Uint8Array>): AsyncGenerator<readonly SourceEntry[]> {
+    try {
+      for await (const chunk of utf8Chunks(source)) {
+        this.#push(chunk);
+        yield this.#page.splice(0);
+      }
+      (this.#reader ?? this.#open('jsonl')).finish();
+    } catch (error) {
+      yield this.#page.splice(0);
+      throw error;
+    }
+    yield this.#page.splice(0);
+    if (this.position < this.#options.resumeAfter) {
+      const problem = `it ends at ${this.unit} ${this.position}, before the position in --resume-after`;
+      throw new InputError(problem, { isInEntry: false });
+    }
+  }
+
+  #push(chunk: Uint8Array): void {
+    if (this.#reader !== undefined) {
+      this.#reader.push(chunk);
+      return;
+    }
+    this.#head = Buffer.concat([this.#head, chunk]);
+    const format = this.#options.format ?? formatOf(this.#head);
+    if (format !== undefined) this.#open(format);
+  }
+
+  #open(detected: 'jsonl' | DocumentFormat): EntryReader {
+    const { format = detected, resumeAfter, allowEmptyValues, accept } = this.#options;
+    const emit: ReaderOptions['emit'] = (entry) => {
+      if (accept(entry)) this.#page.push(entry);
+    };
+    this.#reader =
+      format === 'jsonl'
+        ? new JsonLinesReader({ resumeAfter, emit })
+        : new JsonDocumentReader({ format, allowEmptyValues, resumeAfter, emit });
+    this.#reader.push(this.#head);
+    this.#head = Buffer.alloc(0);
+    return this.#reader;
+  }
+}
+
+/** Decides by the first bracket and the first field name. Undefined if it needs more input. */
+function formatOf(head: Uint8Array): 'jsonl' | DocumentFormat | undefined {
+  const text = view(head).toString('latin1', 0, HEAD_BYTES_MAX).trimStart();
+  if (text.startsWith('[')) return 'array';
+  const field = /^\{\s*"(\w+)"/.exec(text)?.[1] ?? '';
+  if (ETCD_DOCUMENT_FIELDS.includes(field)) return 'etcd';
+  if (SCAN_DOCUMENT_FIELDS.includes(field)) return 'scan';
+  return head.length < HEAD_BYTES_MAX && /^(\{\s*("\w*)?)?$/.test(text) ? undefined : 'jsonl';
+}

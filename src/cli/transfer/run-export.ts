@@ -1,0 +1,140 @@
+// `mkv export`: scans a prefix and writes it as JSON Lines. Until the scan is complete, the output
+// ends in the middle of a line, so that whoever reads it from a pipe notices a failure too.
+
+import type { Client } from '../../client/connect.ts';
+import { keyAfter, prefixEnd, utf8 } from '../../kernel/bytes.ts';
+import { counted, formatSize } from '../../kernel/quantity.ts';
+import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { withClient } from '../key-client.ts';
+import { bytesToJson } from '../output/byte-json.ts';
+import { Progress } from '../output/progress.ts';
+import type { Terminal } from '../output/terminal.ts';
+import { type EarlierPart, ExportFile, NO_EARLIER_PART } from './export-file.ts';
+
+export interface ExportOptions extends GlobalOptions {
+  /** `-` is standard output. */
+  readonly file: string;
+  readonly prefix: string;
+  readonly resume?: boolean;
+  readonly force?: boolean;
+  readonly signal: AbortSignal;
+}
+
+interface Destination {
+  readonly earlier: EarlierPart;
+  /** Resolves when the text has left the process. */
+  append(text: string): Promise<void>;
+}
+
+interface Totals {
+  readonly keys: number;
+  readonly bytes: number;
+}
+
+const CHUNK_LENGTH = 256 * 1024;
+const LINE_END = '}\n';
+
+export async function runExport(options: ExportOptions, context: CommandContext): Promise<void> {
+  if (options.file === '-') await exportToOutput(options, context);
+  else await exportToFile(options, context);
+}
+
+async function exportToFile(options: ExportOptions, context: CommandContext): Promise<void> {
+  const { terminal } = context;
+  const { file: path } = options;
+  const totals = await withClient(options, context, async (kv) => {
+    await using file = await ExportFile.open({ ...options, path }).catch((error: unknown) => {
+      if (error instanceof CliError) throw error;
+      throw new CliError('failed', `Cannot write ${path}: ${CliError.from(error).message}`);
+    });
+    try {
+      const written = await writeLines(file, { kv, options, terminal });
+      await file.complete();
+      return written;
+    } catch (error) {
+      const advice = `The export in ${file.partialPath} is incomplete. To continue, run the command with --resume`;
+      throw failureOf(error, { advice, signal: options.signal });
+    }
+  });
+  if (options.output === 'json') printJson(terminal, { file: path, ...totals });
+  else terminal.out(`${describe(totals)} to ${path}\n`);
+}
+
+async function exportToOutput(options: ExportOptions, context: CommandContext): Promise<void> {
+  const { terminal } = context;
+  if (options.resume === true) throw new CliError('usage', '--resume needs a file');
+  let hasOutput = false;
+  const append = async (text: string): Promise<void> => {
+    hasOutput ||= text !== '';
+    terminal.out(text);
+    const failure = await terminal.flush();
+    if (failure !== undefined) throw failure;
+  };
+  // A bar would garble the lines on the same screen.
+  const quiet = terminal.isInteractive ? { ...terminal, progressStream: undefined } : terminal;
+  try {
+    const totals = await withClient(options, context, (kv) =>
+      writeLines({ earlier: NO_EARLIER_PART, append }, { kv, options, terminal: quiet }),
+    );
+    terminal.note(options.output === 'json' ? JSON.stringify(totals) : describe(totals));
+  } catch (error) {
+    // The program reports a failure of standard output when the command ends.
+    if (error === (await terminal.flush())) return;
+    // Empty output would be the complete export of no keys.
+    if (!hasOutput && !terminal.isInteractive) terminal.out('{');
+    throw failureOf(error, { advice: 'The export is incomplete', signal: options.signal });
+  }
+}
+
+interface LineSource {
+  readonly kv: Client;
+  readonly options: ExportOptions;
+  readonly terminal: Terminal;
+}
+
+async function writeLines(
+  destination: Destination,
+  { kv, options, terminal }: LineSource,
+): Promise<Totals> {
+  const { earlier } = destination;
+  const prefix = utf8(options.prefix);
+  const start = earlier.lastKey === undefined ? prefix : keyAfter(earlier.lastKey);
+  using progress = new Progress(terminal, { label: 'Exporting', unit: 'keys' });
+  let keys = 0;
+  let bytes = earlier.bytes;
+  let text = '';
+  const flush = async (): Promise<void> => {
+    const chunk = text;
+    text = '';
+    await destination.append(chunk);
+    bytes += Buffer.byteLength(chunk);
+    progress.update({ done: keys, detail: formatSize(bytes) });
+  };
+  try {
+    const items = kv.scan({ start, end: prefixEnd(prefix), signal: options.signal });
+    for await (const { key, value } of items) {
+      const unfinished = JSON.stringify(bytesToJson({ key, value })).slice(0, -1);
+      text += keys === 0 ? unfinished : LINE_END + unfinished;
+      keys += 1;
+      if (text.length >= CHUNK_LENGTH) await flush();
+    }
+    if (keys > 0) text += LINE_END;
+  } finally {
+    if (text !== '') await flush();
+  }
+  return { keys: earlier.keys + keys, bytes };
+}
+
+function describe({ keys, bytes }: Totals): string {
+  return `Exported ${counted(keys, 'key')} (${formatSize(bytes)})`;
+}
+
+function failureOf(
+  error: unknown,
+  { advice, signal }: { readonly advice: string; readonly signal: AbortSignal },
+): CliError {
+  if (signal.aborted) return new CliError('failed', `Interrupted. ${advice}`, 'INTERRUPTED');
+  const { kind, message, code } = CliError.from(error);
+  return new CliError(kind, `${message}. ${advice}`, code);
+}

@@ -1,0 +1,72 @@
+// The options of `mkv export` and `mkv import`. Their code is loaded on demand, so that other
+// commands start faster.
+
+import { type Command, Option } from 'commander';
+import { type CommandContext, parseInteger } from '../command-context.ts';
+import { interruptibly } from '../interrupts.ts';
+import type { ImportFormat } from './import-input.ts';
+import type { ExportOptions } from './run-export.ts';
+import type { ImportOptions } from './run-import.ts';
+
+const FORMATS: readonly ImportFormat[] = ['jsonl', 'scan', 'etcd', 'consul'];
+
+export function addTransferCommands(program: Command, context: CommandContext): void {
+  program
+    .command('export')
+    .description('write keys and values as JSON Lines')
+    .argument('[file]', 'the file to create, or - for standard output', '-')
+    .addOption(prefixOption('export'))
+    .option('--resume', 'continue an incomplete export to this file')
+    .option('--force', 'replace the file if it exists')
+    .addHelpText('after', EXPORT_EXAMPLES)
+    .action(async (file: string, _options: unknown, command: Command) => {
+      const { runExport } = await import('./run-export.ts');
+      const options = command.optsWithGlobals<Omit<ExportOptions, 'file' | 'signal'>>();
+      await interruptibly((signal) => runExport({ ...options, file, signal }, context));
+    });
+
+  program
+    .command('import')
+    .description('write the keys of an export from MatrixKV, etcd or Consul')
+    .argument('[file]', 'the file to read, or - for standard input', '-')
+    .addOption(prefixOption('import'))
+    .addOption(new Option('--format <format>', 'detected if omitted').choices(FORMATS))
+    .option('--keep-existing', 'write only keys that do not exist')
+    .option('--dry-run', 'only validate the input; needs no cluster')
+    .addOption(
+      new Option('--resume-after <n>', 'continue after the position that an earlier run printed')
+        .argParser(parseInteger({ min: 0, max: Number.MAX_SAFE_INTEGER }))
+        .default(0),
+    )
+    .option('--skip-leased', 'etcd: omit keys that have a lease')
+    .option('--allow-empty-values', 'etcd: accept input that looks like that of --keys-only')
+    .addHelpText('after', IMPORT_EXAMPLES)
+    .action(async (file: string, _options: unknown, command: Command) => {
+      const { runImport } = await import('./run-import.ts');
+      const options = command.optsWithGlobals<Omit<ImportOptions, 'file' | 'signal'>>();
+      await interruptibly((signal) => runImport({ ...options, file, signal }, context));
+    });
+}
+
+function prefixOption(verb: string): Option {
+  return new Option('--prefix <prefix>', `${verb} only keys with this prefix`).default('', 'all');
+}
+
+const EXPORT_EXAMPLES = `
+An export is not a snapshot: it reads the keys page by page while writes continue. For one
+consistent moment, use \`mkv backup create\`.
+
+Examples:
+  mkv export all.jsonl
+  mkv export all.jsonl --resume          continue after a failure or Ctrl-C
+  mkv export --prefix user: | gzip > users.jsonl.gz`;
+
+const IMPORT_EXAMPLES = `
+An import is not atomic. It overwrites existing keys, and the last line of a repeated key wins.
+With --keep-existing, the first one wins.
+
+Examples:
+  mkv import all.jsonl --dry-run
+  mkv import all.jsonl
+  etcdctl get --prefix "" -w json | mkv import
+  consul kv export | mkv import --prefix app/`;

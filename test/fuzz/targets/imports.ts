@@ -1,0 +1,43 @@
+// Fuzzes the input of `mkv import` in each of its formats.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { parseEntryObject } from '../../../src/cli/transfer/entry-json.ts';
+import { InputError } from '../../../src/cli/transfer/input-error.ts';
+import { utf8 } from '../../../src/kernel/bytes.ts';
+import { readInput } from '../../transfer/read-input.ts';
+import { bytesDecoder } from '../decoder.ts';
+import { mutatedBytes } from '../mutations.ts';
+import { type Target, target } from '../target.ts';
+
+const LINE = '{"key":"caf\\u00e9","value":"\u{1f511}","version":7}';
+const SAMPLES = [
+  utf8(`${LINE}\r\n\n{"key":"/w==","value":"","encoding":"base64"}\n`),
+  Buffer.from(`\ufeff${LINE}\r\n${LINE}`, 'utf16le'),
+  utf8(`{"items":[${LINE}],"next":"AQBr"}{"items":[${LINE},${LINE}]}`),
+  ...['etcd', 'consul'].map((name) =>
+    readFileSync(new URL(`../../transfer/samples/${name}.txt`, import.meta.url)),
+  ),
+];
+
+export const IMPORTS: readonly Target[] = [
+  bytesDecoder('import-entry', {
+    samples: [utf8(LINE)],
+    decode: parseEntryObject,
+    isRejection: (error) => error instanceof InputError,
+  }),
+  target<Uint8Array>({
+    name: 'import-input',
+    input: mutatedBytes(SAMPLES),
+    runs: 500,
+    open: () => ({
+      take: async (bytes) => {
+        const whole = await readInput(bytes);
+        const inPieces = await readInput(bytes, { chunkBytes: 7 });
+        assert.deepEqual(inPieces.entries, whole.entries);
+        assert.equal(inPieces.fault === undefined, whole.fault === undefined);
+      },
+    }),
+    show: (bytes) => `hex ${Buffer.from(bytes).toString('hex')}`,
+  }),
+];
