@@ -116,7 +116,7 @@ export class BulkWriter<Item extends Entry = Entry> {
     );
     if (errors.length > 0) {
       if (this.#mayHaveChangedKeys) this.#state.inDoubtThrough = window.at(-1);
-      throw errors[0];
+      throw errors.find((error) => MatrixError.from(error).outcome === 'unknown') ?? errors[0];
     }
     this.#state[onlyAbsent ? 'kept' : 'written'] += window.length - distinct.length;
     this.#state.bytes += window.reduce((sum, entry) => sum + sizeOf(entry), 0);

@@ -134,7 +134,7 @@ function failureOf(
   error: unknown,
   { advice, signal }: { readonly advice: string; readonly signal: AbortSignal },
 ): CliError {
-  if (signal.aborted) return new CliError('failed', `Interrupted. ${advice}`, 'INTERRUPTED');
+  if (signal.aborted) return new CliError('failed', `Interrupted. ${advice}`, 'CANCELLED');
   const { kind, message, code } = CliError.from(error);
   return new CliError(kind, `${message}. ${advice}`, code);
 }

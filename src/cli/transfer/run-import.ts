@@ -153,7 +153,7 @@ class Import {
       return new CliError('usage', text, error.code);
     }
     // Ctrl-C also stops the program before the pipe, which truncates the input.
-    if (signal.aborted) return new CliError('failed', 'The import was interrupted', 'INTERRUPTED');
+    if (signal.aborted) return new CliError('failed', 'The import was interrupted', 'CANCELLED');
     if (!(error instanceof InputError)) {
       return new CliError('failed', `Cannot read the input: ${CliError.from(error).message}`);
     }
