@@ -30,6 +30,7 @@ test('the last entry of a key wins while shards split', async () => {
   const state = await cluster.settle(writer.write([entries]));
   assert.partialDeepStrictEqual(state, { written: 900, kept: 0, doneThrough: entries.at(-1) });
   assert.deepEqual(await contentOf('a'), Object.fromEntries(pairs));
+  await cluster.run(3000);
   assert.ok((await cluster.settle(kv.shardStarts())).length > 1);
 });
 

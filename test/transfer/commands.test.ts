@@ -175,10 +175,10 @@ test('import names the line that the cluster rejects, and the lines in doubt', a
 test('an interrupted import writes what it has read, and prints the position', async (t) => {
   const input = new PassThrough();
   t.after(() => input.destroy());
-  input.write(linesOf('a', 'b'));
   const running = mkv(['import'], input);
+  input.write(linesOf('a', 'b'));
   const wait = { what: 'the input is read', withinMs: 30_000 };
-  await until(wait, () => (input.readableLength === 0 ? '' : 'it is unread'));
+  await until(wait, () => (input.readableDidRead ? '' : 'it is unread'));
   process.emit('SIGHUP');
   const { code, notes } = await running;
   assert.equal(code, 5);

@@ -129,7 +129,7 @@ test('an incomplete or malformed document is rejected', async () => {
     [`[${entry}${entry}]`, 1, /^entry 2: it is not valid JSON$/],
     [`[${entry}}`, 1, /^entry 2: it is not valid JSON$/],
     [`[${entry},null]`, 1, /^entry 2: it is not a JSON object$/],
-    [`[${entry},{"key":"\xe9"}]`, 1, /^entry 2: it is not valid UTF-8/],
+    [`[${entry},{"key":"\xe9","flags":0}]`, 1, /^entry 2: it is not valid UTF-8/],
     [`[${entry}] 7`, 1, /^input: /],
     [`[{"key":${'['.repeat(20)}`, 0, /^entry 1: it is nested too deeply$/],
     ['{"items":7}', 0, /^input: "items" is not an array$/],

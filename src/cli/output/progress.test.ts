@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Progress } from './progress.ts';
 import type { Terminal } from './terminal.ts';
@@ -12,7 +13,7 @@ function terminalOf(notes: string[]): Terminal {
     neverBlock: () => {},
     input: () => Readable.from([]),
     isInteractive: false,
-    strong: (text) => text,
+    strong: (words) => words,
   };
 }
 
@@ -27,13 +28,13 @@ test('without a terminal, progress is one plain line in ten seconds', () => {
   ]);
 });
 
-test('on a terminal, progress is a bar that is erased at the end', () => {
+test('on a terminal, progress is a bar that is erased at the end', async () => {
   const progressStream = Object.assign(new PassThrough(), { isTTY: true });
   const terminal = { ...terminalOf([]), progressStream };
   const progress = new Progress(terminal, { label: 'X', unit: 'bytes', now: () => 0 });
   progress.update({ done: 1024, total: 2048, detail: 'detail' });
   progress.stop();
-  const drawn = String(progressStream.read());
+  const drawn = await text(progressStream.end());
   assert.ok(drawn.includes('X [========--------] 50%, 1 KiB, detail'), drawn);
   assert.ok(drawn.endsWith('\x1b[2K'));
 });

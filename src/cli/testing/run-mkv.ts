@@ -13,7 +13,7 @@ export interface Result {
 }
 
 export interface RunOptions {
-  readonly input?: string | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+  readonly input?: string | readonly Uint8Array[] | Readable;
   readonly environment: Environment;
 }
 
@@ -32,10 +32,15 @@ export async function runMkv(
       note: (line) => notes.push(line),
       flush: async () => undefined,
       neverBlock: () => {},
-      input: () => Readable.from(typeof input === 'string' ? [Buffer.from(input)] : input),
+      input: () => streamOf(input),
       isInteractive: false,
       strong: (text) => text,
     },
   });
   return { code, out: Buffer.concat(out).toString('latin1'), notes: notes.join('\n') };
+}
+
+function streamOf(input: NonNullable<RunOptions['input']>): Readable {
+  if (input instanceof Readable) return input;
+  return Readable.from(typeof input === 'string' ? [Buffer.from(input)] : input);
 }
