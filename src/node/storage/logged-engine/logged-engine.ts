@@ -33,6 +33,7 @@ import { isRaftKey, mayHoldRaft, writeCounterKey } from '../keys.ts';
 import { DELETED, scanMerged } from '../merged-scan.ts';
 import { scanAt } from '../scan-at.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
+import { SnapshotGuard } from '../snapshot-guard.ts';
 import { SortedMap } from '../sorted-map.ts';
 import { type LogPosition, putPosition } from './log-position.ts';
 import { isSpaceShort, type Outgrown, type RaftLayers, SEGMENTS_MAX } from './raft-layers.ts';
@@ -128,18 +129,21 @@ export class LoggedEngine implements Engine {
     const raft = ranges.some(mayHoldRaft) ? this.#raft.records() : [];
     const layers = [...raft, ...this.#state()].filter(({ bytes }) => bytes > 0);
     const copies = layers.map((layer) => layer.copy());
-    return new LoggedSnapshot(this.#database.snapshot(ranges), copies);
+    return new SnapshotGuard(new LoggedSnapshot(this.#database.snapshot(ranges), copies));
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#guard.run(() =>
-      scanAt(this, options, (opened) => {
-        assert(opened instanceof LoggedSnapshot, 'The snapshot belongs to another engine');
-        const { database: snapshot, layers } = opened;
-        return scanMerged(options, {
-          base: (range) => this.#database.scan({ ...options, ...range, snapshot }),
-          overlay: () => ({ layers }),
-          hidden: HIDDEN,
+      scanAt(this, options, (guard) => {
+        assert(guard instanceof SnapshotGuard, 'The snapshot belongs to another engine');
+        return guard.read((opened) => {
+          assert(opened instanceof LoggedSnapshot, 'The snapshot belongs to another engine');
+          const { database: snapshot, layers } = opened;
+          return scanMerged(options, {
+            base: (range) => this.#database.scan({ ...options, ...range, snapshot }),
+            overlay: () => ({ layers }),
+            hidden: HIDDEN,
+          });
         });
       }),
     );

@@ -272,6 +272,16 @@ function snapshotTests(opened: Opened): void {
     await snapshot.close();
     assert.deepEqual(keysOf(await reading), ['a', 'b']);
   });
+
+  test('a snapshot closed during a scan of several layers serves that scan', async (context) => {
+    const { engine } = await opened(context);
+    await engine.write(LETTERS.map((letter) => put(letter, '1')));
+    await engine.write([erase('a')], 'log');
+    const snapshot = engine.snapshot([ALL]);
+    const reading = scan(engine, { snapshot, limit: 2 });
+    const [page] = await Promise.all([reading, snapshot.close()]);
+    assert.deepEqual(keysOf(page), ['b', 'c']);
+  });
 }
 
 function lifeTests(opened: Opened): void {
