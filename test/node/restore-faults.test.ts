@@ -66,6 +66,25 @@ test('after an interrupted begin, finish opens nothing and any begin ends the re
   assert.equal(await cluster.nodes.write('n1', 'a', '1'), 'done');
 });
 
+test('an interrupted abort leaves the status at restoring, and the next begin ends it', async () => {
+  const cluster = await threeShards();
+  await cluster.step('a', BEGIN);
+  await cluster.step('h', BEGIN);
+  assert.equal(await cluster.nodes.write('n1', 'z', 'client'), 'done');
+  await cluster.nodes.run(5000);
+  const interrupt = new AbortController();
+  cluster.nodes.fate = () => {
+    interrupt.abort();
+    return 'done';
+  };
+  const { signal } = interrupt;
+  await assert.rejects(cluster.call(({ restore }, at) => restore.begin(BEGIN, { ...at, signal })));
+  await cluster.nodes.run(1000);
+  assert.deepEqual(await cluster.status(), { state: 'restoring', backupId: BACKUP });
+  await assert.rejects(cluster.begin(), IN_USE);
+  assert.deepEqual(await phasesOf(cluster), ['written', 'written', 'written']);
+});
+
 test('one of two concurrent restores gets all shards', async () => {
   const cluster = await threeShards();
   const names = ['n1', 'n2', 'n3'];

@@ -155,7 +155,10 @@ export class RestoreCoordinator implements RestoreService {
     const begun = states.find(isRestoring);
     const hasData = states.some(({ phase }) => phase === 'loading' || phase === 'finished');
     if (begun !== undefined && !hasData) {
-      await this.#walk({ action: 'abort', backupId: begun.backupId }, options);
+      const call: RestoreCall = { action: 'abort', backupId: begun.backupId };
+      // The first shard goes last, so that the status stays `restoring` after an interruption.
+      await this.#rest(await this.#send(EMPTY, { call: INSPECT, options }), call, options);
+      await this.#walk(call, options);
     }
     throw notRestoring({ phase: 'written' });
   }
