@@ -43,9 +43,10 @@ export class ChunkUploader {
     const { content, firstKey, keys } = chunk;
     const id = chunkIdFor(content, context.key);
     const described = { id, start: firstKey, keys, sizeBytes: content.length };
+    const expected = { ...described, end: EMPTY };
     const storedBytes =
-      (await this.#reusableSize(context, { ...described, end: EMPTY })) ??
-      (await this.#upload(context, { id, content }));
+      (await this.#reusableSize(context, expected)) ??
+      (await this.#upload(context, { chunk: expected, content }));
     this.#stored.set(id, storedBytes);
     this.#trusted.add(id);
     return { ...described, storedBytes };
@@ -63,12 +64,20 @@ export class ChunkUploader {
 
   async #upload(
     context: BackupContext,
-    { id, content }: { readonly id: string; readonly content: Uint8Array },
+    { chunk, content }: { readonly chunk: ExpectedChunk; readonly content: Uint8Array },
   ): Promise<number> {
-    const bytes = encodeChunk(content, { id, key: context.key, random: context.random });
-    await writeObject(context, { object: chunkObject(id), bytes });
+    const { store, key, random, signal } = context;
+    const object = chunkObject(chunk.id);
+    const bytes = encodeChunk(content, { id: chunk.id, key, random });
+    const failure = await writeObject(context, { object, bytes }).catch(asResult);
     this.counts.uploadedBytes += bytes.length;
     this.counts.uploadedChunks += 1;
-    return bytes.length;
+    if (failure === undefined) return bytes.length;
+    // A concurrent backup may have stored the same content with another nonce.
+    const other = await readChunk(context, chunk).catch(asResult);
+    if (!(other instanceof BackupError)) return other.storedBytes;
+    // The next backup would trust the object if an earlier one names it with this size.
+    await store.delete(object, signal);
+    throw failure;
   }
 }

@@ -122,6 +122,42 @@ describe('createBackup()', () => {
       }));
   }
 
+  it('does not trust a chunk whose repair the storage corrupted', () =>
+    inWorld(async (world) => {
+      await world.create();
+      const [chunk = ''] = world.names('chunks/');
+      world.store.objects.delete(chunk);
+      const store = world.storeWith(({ method, name }) => {
+        if (method === 'get' && name === chunk) world.flipBit(name);
+      });
+      await assert.rejects(world.create({ store }), { reason: 'corrupt' });
+      await world.create();
+      await world.verify();
+    }));
+
+  it('accepts a chunk that another encrypted backup wrote at the same time', () =>
+    inWorld(
+      async (world) => {
+        const store = world.storeWith(async ({ method, name }) => {
+          if (method === 'put' && name.startsWith('chunks/')) await world.wait(1000);
+          if (method === 'get' && name.startsWith('chunks/')) await world.wait(1000);
+        });
+        const backups = await Promise.all([world.create({ store }), world.create({ store })]);
+        for (const { backup } of backups) await world.verify(backup.name);
+      },
+      { key: KEY },
+    ));
+
+  it('rejects a cluster that was recreated under its id, whose backups would displace the real ones', () =>
+    inWorld(async (world) => {
+      await world.create();
+      const { snapshots } = world.newCluster();
+      for (const isFull of [false, true]) {
+        await assert.rejects(world.create({ snapshots, isFull }), { text: /older than in backup/ });
+      }
+      assert.equal(world.names('backups/').length, 1);
+    }));
+
   it('retries a void snapshot, but neither forever nor after a final error', () =>
     inWorld(async (world) => {
       for (const [failures, error, attemptsExpected] of [

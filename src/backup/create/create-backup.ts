@@ -125,7 +125,9 @@ async function copyCluster(
         async (lease) => {
           const { snapshot } = lease;
           const newest = backups.findLast(({ clusterId }) => clusterId === snapshot.clusterId);
-          const previous = options.isFull === true ? [] : await shardsOf(options, newest);
+          const earlier = await shardsOf(options, newest);
+          if (newest !== undefined) checkSameHistory(snapshot, { ...newest, shards: earlier });
+          const previous = options.isFull === true ? [] : earlier;
           for (const { chunks } of previous) uploader.trust(chunks);
           const copied = await copySnapshot({ ...copy, lease, previous });
           return { ...copied, ...uploader.counts, snapshot, readBytes };
@@ -136,6 +138,18 @@ async function copyCluster(
       notify(options, `${error.text}. Starting over with a new snapshot`);
     }
   }
+}
+
+/** Backups of a cluster that lost its disks would count toward `--keep`, and displace its data. */
+function checkSameHistory(
+  snapshot: ClusterSnapshot,
+  earlier: { readonly name: string; readonly shards: readonly BackupShard[] },
+): void {
+  const highest = (shards: readonly { readonly lastVersion: number }[]): number =>
+    shards.reduce((max, { lastVersion }) => Math.max(max, lastVersion), 0);
+  if (highest(snapshot.shards) >= highest(earlier.shards)) return;
+  const text = `The data of cluster ${snapshot.clusterId} is older than in backup ${earlier.name}, so the cluster was recreated or rolled back: restore that backup, or use another location`;
+  throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
 /** The earlier backup only saves work, so a problem with it does not stop this one. */
