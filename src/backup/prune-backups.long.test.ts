@@ -25,6 +25,17 @@ async function leaveOldChunks(world: BackupWorld): Promise<void> {
 const namesOf = (backups: readonly { name: string }[]) => backups.map(({ name }) => name);
 
 describe('pruneBackups()', () => {
+  it('deletes no chunk if the storage lists a manifest but does not find it', () =>
+    inWorld(async (world) => {
+      const [, newest] = await createSeveral(world, 2);
+      await world.wait(25 * HOUR_MS);
+      const store = world.storeWith(() => {});
+      const get: typeof store.get = async (name, bytesMax) =>
+        name === `backups/${newest}.json` ? undefined : await world.store.get(name, bytesMax);
+      assert.equal((await world.prune({ store: { ...store, get } })).deletedChunks, 0);
+      await world.verify(newest);
+    }));
+
   it('keeps the newest backups and exactly their chunks, as the dry run says', () =>
     inWorld(
       async (world) => {

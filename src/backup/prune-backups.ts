@@ -124,7 +124,10 @@ async function select(options: PruneOptions): Promise<Selection> {
   for (const name of names.toReversed()) {
     const manifest = await readManifest(options, name).catch(asResult);
     if (manifest instanceof BackupError) {
-      if (manifest.reason !== 'missing') unreadable.unshift({ name, error: manifest });
+      // Another prune may have deleted it, but a storage that still lists it contradicts itself.
+      const isGone =
+        manifest.reason === 'missing' && !(await listBackupNames(options)).includes(name);
+      if (!isGone) unreadable.unshift({ name, error: manifest });
       continue;
     }
     const { summary } = manifest;

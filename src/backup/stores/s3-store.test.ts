@@ -124,6 +124,17 @@ test('put() sends a plain body, without checksum headers', async (t) => {
   );
 });
 
+test('list() follows a token without IsTruncated, and rejects one that repeats', async (t) => {
+  const page = (key: string, rest: string): Reply =>
+    listing(`<Contents><Key>a/${key}</Key></Contents>${rest}`);
+  const more = page('x/1', '<NextContinuationToken>t</NextContinuationToken>');
+  const store = await open(t, [listing(), more, page('x/2', '<IsTruncated>false</IsTruncated>')]);
+  const names = await Array.fromAsync(store.list('x/'), ({ name }) => name);
+  assert.deepEqual(names, ['x/1', 'x/2']);
+  const looping = await open(t, [listing(), more]);
+  await assert.rejects(Array.fromAsync(looping.list('x/')), { text: /same page/ });
+});
+
 test('open() names the remedy for each wrong setting', async (t) => {
   const moved = '<Error><Code>PermanentRedirect</Code></Error>';
   const cases: [Reply, RegExp, Partial<S3Settings>?][] = [

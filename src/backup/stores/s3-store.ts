@@ -120,7 +120,12 @@ export class S3Store implements ObjectStore {
         const modifiedAt = LastModified?.getTime() ?? this.#options.clock.wallNow();
         yield { name: Key.slice(root.length), sizeBytes: Size ?? 0, modifiedAt };
       }
-      token = page.IsTruncated === true ? page.NextContinuationToken : undefined;
+      const next = page.IsTruncated === false ? undefined : page.NextContinuationToken;
+      if (next !== undefined && next === token) {
+        const reason = 'a listing returns the same page again';
+        throw s3Error('UNAVAILABLE', { settings: this.#options.settings, reason });
+      }
+      token = next;
     } while (token !== undefined);
   }
 
