@@ -92,6 +92,24 @@ describe('a backup', () => {
     });
   }
 
+  it('with a flipped bit in its format is corrupt, and not newer', () =>
+    inWorld(async (world) => {
+      await world.create();
+      const object = world.object(world.names('backups/')[0]);
+      object.bytes = Buffer.from(String(object.bytes).replace('"format":1', '"format":3'));
+      await assert.rejects(world.verify(), { reason: 'corrupt' });
+    }));
+
+  it('with unauthenticated text after its encrypted body is rejected', () =>
+    inWorld(
+      async (world) => {
+        await world.create();
+        world.forgeManifest((text) => text.replace(/"\}\n$/, '","header":{}}\n'));
+        await assert.rejects(world.verify(), { reason: 'corrupt' });
+      },
+      { key: KEY },
+    ));
+
   it('with two ids swapped in the manifest is rejected', () =>
     inWorld(async (world) => {
       await world.create();

@@ -17,8 +17,11 @@ export function policyToJson({ revision, roles, users, tokens }: Policy): JsonOb
     roles: roles.map(({ name, permissions }) => {
       return { name, permissions: permissions.map(permissionToJson) };
     }),
-    users,
-    tokens,
+    // The fields are listed, so that a new one cannot enter the backup format unnoticed.
+    users: users.map(({ name, roles }) => ({ name, roles })),
+    tokens: tokens.map(({ hash, user, description, createdAt, expiresAt }) => {
+      return { hash, user, description, createdAt, expiresAt };
+    }),
   };
 }
 

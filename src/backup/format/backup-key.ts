@@ -16,7 +16,7 @@ const TAG_BYTES = 16;
 export interface BackupKey {
   /** Public. It tells a wrong key from a corrupt object. */
   readonly id: string;
-  /** Keeps chunk sizes from revealing whether a guessed set of keys is in the backup. */
+  /** Makes it harder to tell from chunk sizes whether a guessed set of keys is in the backup. */
   readonly boundarySeed: number;
   readonly chunks: Cipher;
   readonly manifests: Cipher;
@@ -60,7 +60,9 @@ function secretIn(fileContent: Uint8Array): Uint8Array {
   if (!/^[\t\n\r -~]*$/.test(content)) return fileContent;
   const text = content.trim().replaceAll(/[\r\n]/g, '');
   if (/^(?:[0-9a-f]{2})*$/i.test(text)) return Buffer.from(text, 'hex');
-  if (/^[\w+/-]+={0,2}$/.test(text)) return Buffer.from(text, 'base64');
+  // Node skips invalid characters, and would accept a passphrase or hex that has lost a digit.
+  const secret = Buffer.from(text, 'base64');
+  if (secret.toString('base64') === text) return secret;
   // HKDF does not slow down guessing, so it cannot protect a passphrase.
   throw invalid('The key is text, but neither base64 nor hex');
 }

@@ -16,7 +16,7 @@ describe('parseBackupKey()', () => {
   it('derives the same key from bytes, hex and wrapped base64', () => {
     const { id } = parseBackupKey(SECRET);
     const wrapped = SECRET.toString('base64').replace(/.{64}/, '$&\r\n');
-    for (const text of [SECRET.toString('hex'), wrapped, SECRET.toString('base64url')]) {
+    for (const text of [SECRET.toString('hex'), wrapped]) {
       assert.equal(parseBackupKey(utf8(`${text}\n`)).id, id);
     }
     assert.notEqual(parseBackupKey(SECRET.subarray(1)).id, id);
@@ -29,6 +29,9 @@ describe('parseBackupKey()', () => {
       [utf8(SECRET.toString('hex', 0, 24)), /has 24 bytes/],
       [utf8(SECRET.toString('base64', 0, 30)), /has 30 bytes/],
       [utf8('a passphrase that is a good deal longer than thirty-two bytes'), /is text/],
+      [utf8('correct-horse-battery-staple-and-some-more-words'), /is text/],
+      [utf8('a'.repeat(63)), /is text/],
+      [utf8(`0x${'a'.repeat(64)}`), /is text/],
       [Buffer.alloc(5000), /more than 4096/],
     ] as const) {
       assert.throws(() => parseBackupKey(content), { code: 'INVALID_ARGUMENT', message });

@@ -87,16 +87,16 @@ export function encodeManifest(
 export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
   const object = manifestObject(name);
   return reportingCorruption(object, () => {
+    const backupId = createHash('sha256').update(bytes.subarray(ID_LINE_BYTES)).digest('hex');
+    if (view(bytes).toString('latin1', 0, ID_LINE_BYTES) !== idLine(backupId)) {
+      throw new Error('its content does not match its hash');
+    }
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
     if (format > FORMAT) {
       const text = `Object ${object} has format ${format}, but this release reads only format ${FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
-    }
-    const backupId = createHash('sha256').update(bytes.subarray(ID_LINE_BYTES)).digest('hex');
-    if (view(bytes).toString('latin1', 0, ID_LINE_BYTES) !== idLine(backupId)) {
-      throw new Error('its content does not match its hash');
     }
     if (format !== FORMAT) throw new Error(`format ${format} does not exist`);
     // Otherwise a renamed old backup could pass for the newest.
@@ -115,9 +115,11 @@ export function decodeManifest(
   if (mismatch !== undefined) throw mismatch;
   return reportingCorruption(manifestObject(name), () => {
     const { headerLine, bodyLine } = linesOf(bytes);
-    const outer = jsonIn(`{${bodyLine.toString('utf8')}`);
+    const text = bodyLine.toString('utf8');
     const body = readBody(
-      key === undefined ? objectIn(outer, 'body') : decryptBody(outer, { key, headerLine }),
+      key === undefined
+        ? objectIn(jsonIn(`{${text}`), 'body')
+        : decryptBody(text, { key, headerLine }),
     );
     const totals = totalsOf(body);
     for (const field of ['shards', 'chunks', 'keys', 'sizeBytes', 'storedBytes'] as const) {
@@ -179,9 +181,12 @@ function readHeader(header: JsonObject): Omit<BackupSummary, 'name' | 'backupId'
 }
 
 function decryptBody(
-  outer: JsonObject,
+  bodyLine: string,
   { key, headerLine }: { readonly key: BackupKey; readonly headerLine: Uint8Array },
 ): JsonObject {
+  const outer = jsonIn(`{${bodyLine}`);
+  // Nothing else in the line would be authenticated.
+  if (bodyLine !== `"body":"${stringIn(outer, 'body')}"}\n`) throw new Error('it has extra text');
   const json = key.manifests.decrypt(base64In(outer, 'body'), { associatedData: headerLine });
   if (json === undefined) throw new Error('its authentication tag is wrong');
   return jsonIn(view(json).toString('utf8'));
