@@ -62,6 +62,9 @@ test('a failed attempt is not repeated on another node, which would pause writes
   const client = httpSnapshotService({ endpoints: [first.url, second.url] });
   await assert.rejects(client.create(REQUEST, soon()), { code: 'UNAVAILABLE', text: 'Voided' });
   assert.deepEqual([first.calls.length, second.calls.length], [1, 0]);
+  // The first node may be cut off from its peers, so the next attempt starts elsewhere.
+  await client.create(REQUEST, soon());
+  assert.deepEqual([first.calls.length, second.calls.length], [1, 1]);
 });
 
 test('a node without the route is reported as an older release', async () => {

@@ -1,5 +1,5 @@
 // Implements `SnapshotService` over the HTTP API. A call tries each endpoint at most once, starting
-// with the one that responded last. An error from a node ends the call, because the caller decides
+// with the one that succeeded last. An error from a node ends the call, because the caller decides
 // whether to pause the writes again, or to read from another store.
 
 import type { CallOptions } from '../../backup/api/call-options.ts';
@@ -72,9 +72,10 @@ class Nodes {
       const options = { endpoint, ca, keyPair, token, timeoutMs, totalMs };
       const result = await attempt({ ...request, signal }, options);
       if ('status' in result) return result.body;
+      // A node that responds may still be cut off from its peers.
+      this.#endpoints = [...this.#endpoints.filter((other) => other !== endpoint), endpoint];
       if (result.isFromNode === true && result.error.retry !== 'elsewhere') throw result.error;
       failures.push(result);
-      this.#endpoints = [...this.#endpoints.filter((other) => other !== endpoint), endpoint];
       if (this.#clock.now() >= deadline) break;
     }
     const sent = failures.findLast(({ isSent }) => isSent)?.error;
