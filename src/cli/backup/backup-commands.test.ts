@@ -77,6 +77,7 @@ test('wrong options are usage errors', async () => {
     [['backup', 'verify', directory, '--backup', '../../x'], /not a backup name/],
     [['backup', 'list', directory, '--s3-endpoint', 'http://x'], /needs a location of the form/],
     [['restore', directory, '--overwrite'], /--overwrite needs --prefix/],
+    [['restore', directory, '--prefix', '', '--overwrite'], /prefix is empty/],
     [['restore', directory, '--prefix', 'a', '--skip-users'], /cannot be used with/],
   ];
   for (const [args, message] of cases) {

@@ -30,6 +30,9 @@ interface RestoreOptions extends StorageOptions {
 export async function runRestore(options: RestoreOptions, context: CommandContext): Promise<void> {
   const { prefix } = options;
   await withResultFile(options.resultFile, async () => {
+    if (prefix === '' && options.overwrite === true) {
+      throw new CliError('usage', 'The prefix is empty, so --overwrite would replace every key');
+    }
     if (prefix !== undefined) return await restorePrefix({ ...options, prefix }, context);
     if (options.overwrite !== true) return await restoreCluster(options, context);
     const text = '--overwrite needs --prefix: a complete restore goes only into a new cluster';
