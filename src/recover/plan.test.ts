@@ -292,5 +292,14 @@ test('the reports of an older release are assumed to have its versions', () => {
     plan([report(1, [{}], { clusterId })], 'n2 n3 n4').firstVersion;
   assert.equal(firstVersion('demo'), versionFloorAt(NOW));
   assert.equal(firstVersion('demo-recovered-3'), versionFloorAt(NOW));
-  assert.equal(firstVersion('demo-recovered-4'), 4 * 2 ** 45 + 2 ** 40);
+  assert.equal(firstVersion('demo-recovered-4'), 4 * 2 ** 45 + 5 * 2 ** 40);
+});
+
+test('each recovery skips further while an idle counter stays ahead of the clock', () => {
+  const firstVersion = (clusterId: string): number => {
+    const idle = report(1, [{}], { clusterId });
+    const replicas = idle.replicas.map((one) => ({ ...one, lastVersion: 2 ** 50 }));
+    return plan([{ ...idle, replicas }], 'n2 n3 n4').firstVersion;
+  };
+  assert.equal(firstVersion('demo-recovered-1') - firstVersion('demo'), 2 ** 40);
 });

@@ -48,11 +48,16 @@ export class UnusedNumbers {
 /** Where the versions continue: at the floor of the time `now`, as after a restore. */
 export function firstVersionOf(reports: readonly NodeReport[], now: number): number {
   let highest = 0;
+  let recoveries = 0;
   for (const { clusterId, replicas } of reports) {
-    const assumed = plansBehind(clusterId) * OLDER_VERSIONS_PER_RECOVERY;
+    recoveries = Math.max(recoveries, plansBehind(clusterId));
+    const assumed = recoveries * OLDER_VERSIONS_PER_RECOVERY;
     for (const { lastVersion = assumed } of replicas) highest = Math.max(highest, lastVersion);
   }
-  return aboveLostWrites({ lastVersion: highest, floor: versionFloorAt(now) });
+  const floor = versionFloorAt(now);
+  const first = aboveLostWrites({ lastVersion: highest, floor });
+  // An idle shard reports the same counter to every recovery, but each must skip further.
+  return first === floor ? floor : first + recoveries * LOST_WRITES_MAX;
 }
 
 /**
