@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { SystemClock } from '../../kernel/clock.ts';
 import { SeededRandom } from '../../kernel/random.ts';
@@ -129,10 +130,12 @@ test('list() follows a token without IsTruncated, and rejects one that repeats',
     listing(`<Contents><Key>a/${key}</Key></Contents>${rest}`);
   const more = page('x/1', '<NextContinuationToken>t</NextContinuationToken>');
   const store = await open(t, [listing(), more, page('x/2', '<IsTruncated>false</IsTruncated>')]);
-  const names = await Array.fromAsync(store.list('x/'), ({ name }) => name);
+  const names = await Readable.from(store.list('x/'))
+    .map(({ name }) => name)
+    .toArray();
   assert.deepEqual(names, ['x/1', 'x/2']);
   const looping = await open(t, [listing(), more]);
-  await assert.rejects(Array.fromAsync(looping.list('x/')), { text: /same page/ });
+  await assert.rejects(Readable.from(looping.list('x/')).toArray(), { text: /same page/ });
 });
 
 test('open() names the remedy for each wrong setting', async (t) => {
