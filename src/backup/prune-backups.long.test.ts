@@ -65,6 +65,16 @@ describe('pruneBackups()', () => {
       for (const { name } of kept) await world.verify(name);
     }));
 
+  it('keeps all backups and chunks of the clusters that it is not asked to prune', () =>
+    inWorld(async (world) => {
+      const lost = await createSeveral(world, 2);
+      world.cluster.clusterId = 'other';
+      const [older] = await createSeveral(world, 2);
+      const { deleted } = await world.prune({ clusterId: 'other', graceMs: 0 });
+      assert.deepEqual(namesOf(deleted), [older]);
+      for (const name of lost) await world.verify(name);
+    }));
+
   it('does not let an incomplete backup displace the last complete one', () =>
     inWorld(async (world) => {
       const [, complete] = await createSeveral(world, 2);

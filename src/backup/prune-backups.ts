@@ -27,6 +27,8 @@ const DELETES_MAX = 8;
 export interface PruneOptions extends BackupContext {
   /** The number of backups to keep of each cluster. */
   readonly keep: number;
+  /** Keeps all backups of other clusters. */
+  readonly clusterId?: string;
   /** Writes nothing, not even a lock. */
   readonly isDryRun?: boolean;
   /** A backup to keep even if others have later times, which a wrong clock can cause. */
@@ -133,7 +135,8 @@ async function select(options: PruneOptions): Promise<Selection> {
     const { summary } = manifest;
     const chunks = chunksOf(manifest);
     const count = counts.get(summary.clusterId) ?? 0;
-    const isKept = count < options.keep || name === options.protectedName;
+    const isExempt = (options.clusterId ?? summary.clusterId) !== summary.clusterId;
+    const isKept = isExempt || count < options.keep || name === options.protectedName;
     (isKept ? kept : deleted).unshift(summary);
     for (const { id } of chunks) (isKept ? chunksOfKept : chunksOfDeleted).add(id);
     if (chunks.every(({ id, storedBytes }) => stored.get(id) === storedBytes)) {

@@ -69,7 +69,7 @@ function addCreateCommand(backup: Command, context: CommandContext): void {
     )
     .option('--per-shard', 'pause no writes; each shard is then from its own moment')
     .option('--full', 'read every shard, and check and repair the stored chunks that are reused')
-    .addOption(keepOption('after a success, prune all but this many backups'))
+    .addOption(keepOption('after a success, prune all but this many backups of this cluster'))
     .addOption(resultFileOption())
     .addHelpText('after', CREATE_HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {

@@ -42,7 +42,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
       });
       session.progress.stop();
       const { backup, ...figures } = created;
-      const pruned = await prune(session, { keep: options.keep, name: backup.name });
+      const pruned = await prune(session, { keep: options.keep, backup });
       if (options.output === 'json') {
         const json = { ...backupToJson(backup), ...figures, pruned: pruned && pruneToJson(pruned) };
         printJson(terminal, json);
@@ -60,11 +60,12 @@ const INTERRUPTED =
 
 async function prune(
   session: StorageSession,
-  { keep, name }: { readonly keep: number | undefined; readonly name: string },
+  { keep, backup }: { readonly keep: number | undefined; readonly backup: Created['backup'] },
 ): Promise<Awaited<ReturnType<typeof pruneBackups>> | undefined> {
   if (keep === undefined) return undefined;
+  const { name, clusterId } = backup;
   try {
-    return await pruneBackups({ ...session, keep, protectedName: name });
+    return await pruneBackups({ ...session, keep, clusterId, protectedName: name });
   } catch (error) {
     const reason = toCliError(error, session.signal).message;
     const text = `Backup ${name} is complete, but pruning failed: ${reason}`;

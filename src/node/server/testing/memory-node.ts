@@ -2,6 +2,7 @@
 // memory instead of a cluster.
 
 import type { AccessControl } from '../../../auth/access-control.ts';
+import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
@@ -51,6 +52,7 @@ export interface MemoryNodeOptions {
   /** They apply only with `--auth`. */
   readonly anonymousLimits?: AnonymousLimits;
   readonly policy?: MemoryPolicy;
+  readonly snapshots?: SnapshotService;
   /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
   readonly tls?: PeerSecurity & { readonly detectOnClientPort: ProtocolDetector };
@@ -106,7 +108,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     policyAdmin: changes.policy ?? new MemoryPolicy(),
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
     restore: EMPTY_RESTORE,
-    snapshots: new MemorySnapshots(),
+    snapshots: changes.snapshots ?? new MemorySnapshots(),
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });

@@ -1,0 +1,56 @@
+// The commands on a location that several clusters share, against a node's real listeners.
+
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, test } from 'node:test';
+import type { ClusterSnapshot } from '../../src/backup/api/snapshot-service.ts';
+import { type Result, runMkv } from '../../src/cli/testing/run-mkv.ts';
+import { type MemoryNode, startMemoryNode } from '../../src/node/server/testing/memory-node.ts';
+import { MemorySnapshots } from '../../src/node/server/testing/memory-snapshots.ts';
+import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
+
+/** The id that the node reports for itself. */
+const LIVE = 'c-1';
+
+class SnapshotsOfAnyCluster extends MemorySnapshots {
+  clusterId = LIVE;
+
+  override async create(): Promise<ClusterSnapshot> {
+    return { ...(await super.create()), clusterId: this.clusterId, takenAt: Date.now() };
+  }
+}
+
+const snapshots = new SnapshotsOfAnyCluster();
+let node: MemoryNode;
+let location: string;
+
+beforeEach(async () => {
+  node = await startMemoryNode({ snapshots });
+  location = await makeDirectory();
+});
+afterEach(async () => {
+  await node.close();
+  await removeDirectory(location);
+});
+
+function mkv(...args: readonly string[]): Promise<Result> {
+  return runMkv(args, { environment: { MKV_ENDPOINT: `127.0.0.1:${node.port}` } });
+}
+
+async function json(...args: readonly string[]): Promise<Record<string, unknown>> {
+  const { code, out, notes } = await mkv(...args, '-o', 'json');
+  assert.equal(code, 0, notes);
+  return JSON.parse(out);
+}
+
+async function backUp(clusterId: string, ...options: readonly string[]): Promise<string> {
+  snapshots.clusterId = clusterId;
+  return String((await json('backup', 'create', location, ...options))['name']);
+}
+
+test('create --keep prunes only its own cluster, and prune covers all', async () => {
+  const lost = [await backUp('lost'), await backUp('lost')];
+  await backUp(LIVE);
+  const newest = await backUp(LIVE, '--keep=1');
+  const { kept, deleted } = await json('backup', 'prune', location, '--keep=1');
+  assert.deepEqual({ kept, deleted }, { kept: [lost[1], newest], deleted: [lost[0]] });
+});
