@@ -55,13 +55,13 @@ describe('pruneBackups()', () => {
       { key: KEY },
     ));
 
-  it('counts each cluster by itself, and spares the protected backup', () =>
+  it('counts each cluster by itself', () =>
     inWorld(async (world) => {
       const first = await createSeveral(world, 3);
       world.cluster.clusterId = 'other';
       const second = await createSeveral(world, 2);
-      const { kept } = await world.prune({ protectedName: first[0] });
-      assert.deepEqual(namesOf(kept), [first[0], first[2], second[1]]);
+      const { kept } = await world.prune();
+      assert.deepEqual(namesOf(kept), [first[2], second[1]]);
       for (const { name } of kept) await world.verify(name);
     }));
 

@@ -31,8 +31,6 @@ export interface PruneOptions extends BackupContext {
   readonly clusterId?: string;
   /** Writes nothing, not even a lock. */
   readonly isDryRun?: boolean;
-  /** A backup to keep even if others have later times, which a wrong clock can cause. */
-  readonly protectedName?: string | undefined;
   /** How long the chunks of an interrupted backup stay for the next attempt. */
   readonly graceMs?: number;
 }
@@ -136,7 +134,7 @@ async function select(options: PruneOptions): Promise<Selection> {
     const chunks = chunksOf(manifest);
     const count = counts.get(summary.clusterId) ?? 0;
     const isExempt = (options.clusterId ?? summary.clusterId) !== summary.clusterId;
-    const isKept = isExempt || count < options.keep || name === options.protectedName;
+    const isKept = isExempt || count < options.keep;
     (isKept ? kept : deleted).unshift(summary);
     for (const { id } of chunks) (isKept ? chunksOfKept : chunksOfDeleted).add(id);
     if (chunks.every(({ id, storedBytes }) => stored.get(id) === storedBytes)) {

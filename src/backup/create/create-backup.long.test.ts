@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EMPTY, utf8, view } from '../../kernel/bytes.ts';
+import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { encodeEntries } from '../api/entries.ts';
 import type { ProgressEvent } from '../context.ts';
 import { listBackups } from '../list-backups.ts';
-import { inWorld, KEY, keyAt, OTHER_KEY } from '../testing/backup-world.ts';
+import { HOUR_MS, inWorld, KEY, keyAt, OTHER_KEY } from '../testing/backup-world.ts';
 
 const unavailable = (): MatrixError => new MatrixError('UNAVAILABLE', 'Not now');
 
@@ -156,6 +157,45 @@ describe('createBackup()', () => {
         await assert.rejects(world.create({ snapshots, isFull }), { text: /older than in backup/ });
       }
       assert.equal(world.names('backups/').length, 1);
+    }));
+
+  it("rejects a snapshot whose time is far from the storage's, before it uploads anything", () =>
+    inWorld(async (world) => {
+      for (const [skewMs, text] of [
+        [30 * 24 * HOUR_MS, /\d{3} h ahead of the clock of memory/],
+        [-HOUR_MS / 3, /min behind the clock of memory/],
+      ] as const) {
+        world.cluster.clockSkewMs = skewMs;
+        await assert.rejects(world.create(), { code: 'PRECONDITION_FAILED', text });
+        assert.deepEqual([world.names(''), world.cluster.pins.size], [[], 0]);
+      }
+    }));
+
+  it("rejects a snapshot whose time is before the cluster's newest backup", () =>
+    inWorld(async (world) => {
+      world.cluster.clockSkewMs = HOUR_MS / 6;
+      const { name } = (await world.create()).backup;
+      world.cluster.clockSkewMs = 0;
+      await assert.rejects(world.create(), { text: new RegExp(`delete backups/${name}.json`) });
+      await world.create({ skipClockCheck: true });
+      world.cluster.clusterId = 'other';
+      await world.create();
+    }));
+
+  it('accepts the time of a late snapshot, although its own clock is wrong', () =>
+    inWorld(async (world) => {
+      const { clock } = world;
+      const wrong: Clock = {
+        now: () => clock.now(),
+        wallNow: () => clock.wallNow() + 5 * HOUR_MS,
+        after: (delayMs, callback) => clock.after(delayMs, callback),
+        soon: (callback) => clock.soon(callback),
+      };
+      const store = world.storeWith(({ name }) =>
+        name === 'chunks/' ? world.wait(HOUR_MS) : undefined,
+      );
+      await world.create({ store, clock: wrong });
+      await world.verify();
     }));
 
   it('retries a void snapshot, but neither forever nor after a final error', () =>

@@ -29,6 +29,7 @@ import { type CopiedShards, copySnapshot } from './copy-snapshot.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { SnapshotLostError } from './shard-reader.ts';
 import { type SnapshotContext, withSnapshot } from './snapshot-lease.ts';
+import { checkSnapshotTime } from './snapshot-time.ts';
 
 const PAUSE_MAX_MS = 5_000;
 const SNAPSHOTS_MAX = 4;
@@ -41,6 +42,8 @@ export interface CreateOptions extends SnapshotContext {
   readonly bytesPerSecondMax?: number | undefined;
   /** Reads every shard and checks every reused chunk, which repairs the corrupt ones. */
   readonly isFull?: boolean;
+  /** Accepts a snapshot with any time, so names may be out of order. For simulated clock faults. */
+  readonly skipClockCheck?: boolean;
   /** The average size of a chunk. Only tests lower it. */
   readonly chunkBytes?: number;
 }
@@ -51,6 +54,12 @@ export interface CreateResult extends Readonly<UploadCounts> {
   readonly readBytes: number;
   /** Shards that were not read, because they had not changed. */
   readonly skippedShards: number;
+}
+
+interface LocationState {
+  readonly backups: readonly BackupSummary[];
+  /** The storage's time minus this machine's. */
+  readonly storageAheadMs: number;
 }
 
 interface Copied extends CopiedShards, UploadCounts {
@@ -65,8 +74,9 @@ export function createBackup(options: CreateOptions): Promise<CreateResult> {
     checkSameKey(options, backups);
     const lock = new LocationLock(options, 'create');
     try {
-      await acquireAfterPrunes(options, lock);
-      const copied = await copyCluster(options, backups);
+      const storageNow = await acquireAfterPrunes(options, lock);
+      const storageAheadMs = storageNow - options.clock.wallNow();
+      const copied = await copyCluster(options, { backups, storageAheadMs });
       const backup = await commit(options, { ...copied, lock });
       const { snapshot, shards: _, ...counts } = copied;
       return { backup, pauseMs: snapshot.pauseMs, ...counts };
@@ -87,12 +97,13 @@ function checkSameKey({ store, key }: BackupContext, backups: readonly BackupSum
   throw new BackupError(`${store.location} holds ${held}, or use another location`, mismatch);
 }
 
-async function acquireAfterPrunes(context: BackupContext, lock: LocationLock): Promise<void> {
+/** Returns the time on the storage's clock. */
+async function acquireAfterPrunes(context: BackupContext, lock: LocationLock): Promise<number> {
   const { clock, store } = context;
   const giveUpAt = clock.now() + PRUNE_WAIT_MS_MAX;
   for (let round = 0; ; round += 1) {
-    const { conflict } = await lock.acquire();
-    if (conflict === undefined) return;
+    const { now, conflict } = await lock.acquire();
+    if (conflict === undefined) return now;
     const prune = `a prune of ${store.location} (${conflict})`;
     if (clock.now() >= giveUpAt)
       throw new MatrixError('UNAVAILABLE', `Gave up waiting for ${prune}`);
@@ -107,7 +118,7 @@ async function acquireAfterPrunes(context: BackupContext, lock: LocationLock): P
 /** Each snapshot starts with an empty list of shards, so a backup never mixes two of them. */
 async function copyCluster(
   options: CreateOptions,
-  backups: readonly BackupSummary[],
+  { backups, storageAheadMs }: LocationState,
 ): Promise<Copied> {
   const { isPerShard = false, pauseMaxMs = PAUSE_MAX_MS, chunkBytes = CHUNK_BYTES } = options;
   assert(chunkBytes >= 1 && chunkBytes <= CHUNK_BYTES, () => `Invalid chunk size ${chunkBytes}`);
@@ -125,6 +136,11 @@ async function copyCluster(
         async (lease) => {
           const { snapshot } = lease;
           const newest = backups.findLast(({ clusterId }) => clusterId === snapshot.clusterId);
+          if (options.skipClockCheck !== true) {
+            const { location } = options.store;
+            const storageNow = options.clock.wallNow() + storageAheadMs;
+            checkSnapshotTime(snapshot.takenAt, { location, storageNow, newest });
+          }
           const earlier = await shardsOf(options, newest);
           if (newest !== undefined) checkSameHistory(snapshot, { ...newest, shards: earlier });
           const previous = options.isFull === true ? [] : earlier;

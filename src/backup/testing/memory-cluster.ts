@@ -35,6 +35,7 @@ export class MemoryCluster {
   policy: Policy = EMPTY_POLICY;
   status: RestoreStatus = { state: 'empty' };
   versionFloor = 0;
+  clockSkewMs = 0;
   /** Runs before each call. */
   intercept: (call: Call) => void | Promise<void> = () => {};
   readonly pins = new Map<string, Pin>();
@@ -84,7 +85,7 @@ export class MemoryCluster {
         return { ...range, shardId, lastVersion, sizeBytes, storeIds: [1, 2, 3], tags };
       });
       const { clusterId, policy } = this;
-      const takenAt = this.#clock.wallNow();
+      const takenAt = this.#clock.wallNow() + this.clockSkewMs;
       await sleep(this.#clock, CALL_MS);
       return { id, clusterId, takenAt, pauseMs: CALL_MS, shards, policy };
     },

@@ -65,7 +65,7 @@ async function prune(
   if (keep === undefined) return undefined;
   const { name, clusterId } = backup;
   try {
-    return await pruneBackups({ ...session, keep, clusterId, protectedName: name });
+    return await pruneBackups({ ...session, keep, clusterId });
   } catch (error) {
     const reason = toCliError(error, session.signal).message;
     const text = `Backup ${name} is complete, but pruning failed: ${reason}`;
