@@ -154,6 +154,23 @@ describe('pruneBackups()', () => {
     assert.equal(outcomes.size, 2, 'Each of the two must be first with some seed');
   });
 
+  it('deletes nothing during a backup, which may still withdraw its manifest', () =>
+    inWorld(async (world) => {
+      const [older] = await createSeveral(world, 1);
+      const store = world.storeWith(async ({ method, name }) => {
+        if (method !== 'get' || !name.startsWith('backups/') || name.includes(`${older}`)) return;
+        await world.wait(10_000);
+        throw new MatrixError('UNAVAILABLE', 'Cut off');
+      });
+      const failing = assert.rejects(world.create({ store }), { text: 'Cut off' });
+      await world.wait(5_000);
+      const { kept, deleted, chunksKeptBecause } = await world.prune();
+      await failing;
+      await world.verify(older);
+      assert.deepEqual([kept.length, deleted], [2, []]);
+      assert.match(chunksKeptBecause ?? '', /^Nothing is deleted while a backup is running/);
+    }));
+
   it('blocks a backup only until the lock of a killed prune expires', () =>
     inWorld(async (world) => {
       await world.store.put('locks/prune-0123456789abcdef', utf8(''));

@@ -43,7 +43,7 @@ export interface PruneResult {
   readonly unreadable: readonly UnreadableBackup[];
   readonly deletedChunks: number;
   readonly freedBytes: number;
-  /** Why no chunk was deleted, as a message. A later prune deletes them. */
+  /** Why no chunk was deleted, as a message. During a backup, no manifest is deleted either. */
   readonly chunksKeptBecause: string | undefined;
 }
 
@@ -68,7 +68,7 @@ export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
     const lock = new LocationLock(options, 'prune');
     try {
       const survey = await lock.acquire();
-      // The backup need not wait for a prune that deletes no chunk.
+      // The backup need not wait for a prune that deletes nothing.
       if (survey.conflict !== undefined) await lock.release();
       return await prune(options, { ...survey, lock });
     } finally {
@@ -83,7 +83,9 @@ async function prune(
   { now, conflict, lock }: LockSurvey & { readonly lock: LocationLock | undefined },
 ): Promise<PruneResult> {
   const { store, signal } = options;
-  const selection = await select(options);
+  // A running backup may withdraw its manifest, so that manifest must not displace another.
+  const keep = conflict === undefined ? options.keep : Number.POSITIVE_INFINITY;
+  const selection = await select({ ...options, keep });
   const { kept, deleted, unreadable } = selection;
   const chunksKeptBecause = reasonToKeepChunks(unreadable, conflict);
   const garbage =
@@ -153,12 +155,12 @@ function reasonToKeepChunks(
   [unreadable]: readonly UnreadableBackup[],
   conflict: string | undefined,
 ): string | undefined {
-  if (unreadable !== undefined) {
-    const { text, object } = unreadable.error;
-    return `No chunk is deleted while a manifest is unreadable. ${text}. Delete ${object} if you do not need that backup`;
+  if (conflict !== undefined) {
+    return `Nothing is deleted while a backup is running (${conflict}). Prune again when it has ended`;
   }
-  if (conflict === undefined) return undefined;
-  return `No chunk is deleted while a backup is running (${conflict}). The next prune deletes them`;
+  if (unreadable === undefined) return undefined;
+  const { text, object } = unreadable.error;
+  return `No chunk is deleted while a manifest is unreadable. ${text}. Delete ${object} if you do not need that backup`;
 }
 
 async function findGarbage(

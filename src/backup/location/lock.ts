@@ -1,6 +1,6 @@
 // Keeps a prune from deleting chunks that a running backup reuses, without conditional writes. Each
 // process writes its own lock object and then lists the others, so of two processes at least one
-// sees the other. A prune that sees a backup deletes no chunk; a backup that sees a prune waits.
+// sees the other. A prune that sees a backup deletes nothing; a backup that sees a prune waits.
 //
 // A lock expires unless it is rewritten. Its age is measured on the storage's clock, so the clocks
 // of the processes need not agree. Its holder stops relying on it after half of that time.

@@ -118,7 +118,7 @@ Examples:
 
 const PRUNE_HELP = `
 Backups share chunks, so never delete files or objects yourself. A chunk is deleted when no backup
-uses it and no backup is running. The chunks of an interrupted backup stay for a day.
+uses it, but those of an interrupted backup stay for a day. Nothing is deleted while a backup runs.
 
 Examples:
   mkv backup prune /var/backups/matrixkv --keep 14 --dry-run
