@@ -197,6 +197,23 @@ describe('pruneBackups()', () => {
       }));
   }
 
+  it('does not retry a delete after its lock may have expired', () =>
+    inWorld(async (world) => {
+      await leaveOldChunks(world);
+      let isCutOff = false;
+      const store = world.storeWith(async ({ method, name }) => {
+        if (isCutOff && method === 'put') throw new MatrixError('UNAVAILABLE', 'Cut off');
+        if (method !== 'delete' || !name.startsWith('chunks/')) return;
+        isCutOff = true;
+        await world.wait(HOUR_MS);
+      });
+      const failing = assert.rejects(world.prune({ store }), { message: /Stopped deleting/ });
+      await world.wait(HOUR_MS / 2);
+      await world.create();
+      await failing;
+      await world.verify();
+    }));
+
   it('stops deleting if its own lock may have expired', () =>
     inWorld(async (world) => {
       await leaveOldChunks(world);

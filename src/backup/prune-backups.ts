@@ -91,15 +91,15 @@ async function prune(
   const garbage =
     chunksKeptBecause === undefined ? await findGarbage(options, { selection, now }) : [];
   if (lock !== undefined) {
-    for (const { name } of deleted) await store.delete(manifestObject(name), signal);
+    // A store may retry a delete for longer than the lock lasts.
+    const checkLock = (): void => {
+      if (lock.isHeld) return;
+      const text = `Stopped deleting, because the lock in ${store.location} was not refreshed in time: prune again`;
+      throw new MatrixError('UNAVAILABLE', text);
+    };
+    for (const { name } of deleted) await store.delete(manifestObject(name), signal, checkLock);
     const tasks = { items: garbage, tasksMax: DELETES_MAX, signal };
-    await forEachConcurrently(tasks, async ({ name }, signal) => {
-      if (!lock.isHeld) {
-        const text = `Stopped deleting chunks, because the lock in ${store.location} was not refreshed in time: prune again`;
-        throw new MatrixError('UNAVAILABLE', text);
-      }
-      await store.delete(name, signal);
-    });
+    await forEachConcurrently(tasks, ({ name }, signal) => store.delete(name, signal, checkLock));
   }
   const deletedChunks = garbage.filter(({ name }) => chunkIdOf(name) !== undefined).length;
   const freedBytes = sizeOf(garbage);

@@ -10,8 +10,8 @@ export interface ObjectStore {
   get(name: string, bytesMax: number, signal?: AbortSignal): Promise<Uint8Array | undefined>;
   /** The objects under a prefix that ends in `/`, in any order. It sees all finished writes. */
   list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject>;
-  /** Idempotent. */
-  delete(name: string, signal?: AbortSignal): Promise<void>;
+  /** Idempotent. `beforeAttempt` runs before the first attempt and each retry, and may throw. */
+  delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void>;
   close(): void;
 }
 

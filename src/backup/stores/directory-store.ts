@@ -107,8 +107,9 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  async delete(name: string, signal?: AbortSignal): Promise<void> {
+  async delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
     throwIfCancelled(signal);
+    beforeAttempt?.();
     const path = this.#pathOf(name);
     try {
       await unlink(path);

@@ -8,6 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { SystemClock } from '../../kernel/clock.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import { SeededRandom } from '../../kernel/random.ts';
 import { isolateAwsSdk } from '../testing/aws-isolation.ts';
 import type { S3Settings } from './s3-settings.ts';
@@ -109,6 +110,16 @@ test('delete() accepts the NoSuchKey of storage that reports it', async (t) => {
   const store = await open(t, [listing(), reject(404, 'NoSuchKey'), reject(403, 'AccessDenied')]);
   await store.delete('x');
   await assert.rejects(store.delete('x'), /allow s3:DeleteObject/);
+});
+
+test('delete() sends no further attempt once its check fails', async (t) => {
+  const replies = [listing(), reject(503, 'SlowDown'), send(204, '')];
+  const store = await open(t, replies);
+  const expired = new MatrixError('UNAVAILABLE', 'The lock has expired');
+  const beforeAttempt = (): void => {
+    if (replies.length === 1) throw expired;
+  };
+  await assert.rejects(store.delete('x', undefined, beforeAttempt), expired);
 });
 
 test('put() sends a plain body, without checksum headers', async (t) => {

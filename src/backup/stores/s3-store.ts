@@ -55,6 +55,7 @@ interface Call {
   readonly action: S3Action;
   readonly signal: AbortSignal | undefined;
   readonly retryMs?: number;
+  readonly beforeAttempt?: (() => void) | undefined;
 }
 
 export class S3Store implements ObjectStore {
@@ -129,9 +130,9 @@ export class S3Store implements ObjectStore {
     } while (token !== undefined);
   }
 
-  async delete(name: string, signal?: AbortSignal): Promise<void> {
+  async delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
     const object = this.#address(name);
-    await this.#retry({ action: 'DeleteObject', signal }, async (options) => {
+    await this.#retry({ action: 'DeleteObject', signal, beforeAttempt }, async (options) => {
       try {
         await this.#client.send(new DeleteObjectCommand(object), options);
       } catch (error) {
@@ -189,13 +190,14 @@ export class S3Store implements ObjectStore {
   }
 
   async #retry<Result>(
-    { action, signal, retryMs = this.#limits.retryMs }: Call,
+    { action, signal, retryMs = this.#limits.retryMs, beforeAttempt }: Call,
     attempt: (options: { abortSignal?: AbortSignal }) => Promise<Result>,
   ): Promise<Result> {
     const { settings, clock, random, onRetry } = this.#options;
     let deadline: number | undefined;
     for (let round = 0; ; round += 1) {
       signal?.throwIfAborted();
+      beforeAttempt?.();
       try {
         return await attempt(signal === undefined ? {} : { abortSignal: signal });
       } catch (cause) {

@@ -156,9 +156,9 @@ export class BackupWorld {
         await before({ method: 'list', name });
         yield* store.list(name, signal);
       },
-      async delete(name, signal) {
+      async delete(name, signal, beforeAttempt) {
         await before({ method: 'delete', name });
-        return store.delete(name, signal);
+        return store.delete(name, signal, beforeAttempt);
       },
       close() {},
     };

@@ -35,8 +35,9 @@ export class MemoryStore implements ObjectStore {
     }
   }
 
-  async delete(name: string, signal?: AbortSignal): Promise<void> {
+  async delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
     throwIfCancelled(signal);
+    beforeAttempt?.();
     this.objects.delete(name);
   }
 

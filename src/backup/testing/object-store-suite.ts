@@ -33,6 +33,13 @@ export function describeObjectStore(
       }
     });
 
+    test('delete() keeps the object if its check fails', async (store) => {
+      await store.put('a/b', utf8('x'));
+      const deleting = store.delete('a/b', undefined, () => assert.fail('Too late'));
+      await assert.rejects(deleting, /Too late/);
+      assert.equal((await store.get('a/b', 1))?.length, 1);
+    });
+
     test('an empty location has no objects', async (store) => {
       assert.equal(await store.get('backups/a.json', 10), undefined);
       assert.deepEqual(await listed(store, 'backups/'), []);
