@@ -35,6 +35,8 @@ export function s3Error(
 }
 
 export const CHECK_ENDPOINT = 'Check --s3-endpoint or AWS_ENDPOINT_URL';
+export const UNDO_ARCHIVING =
+  'Remove the lifecycle rule or archive tier, restore the archived objects, and copy them onto themselves with the storage class STANDARD';
 
 /** The optional fields that the SDK and Node add to an error. */
 interface SdkFailure extends Error {
@@ -82,6 +84,8 @@ function explainRejection(failure: SdkFailure, request: S3Request): Explanation 
     case 'IllegalLocationConstraintException':
     case 'InvalidRegion':
       return ['INVALID_ARGUMENT', explainRegion(failure)];
+    case 'InvalidObjectState':
+      return ['UNSUPPORTED', `an object is archived. ${UNDO_ARCHIVING}`];
     case 'RequestTimeTooSkewed':
       // The SDK has adopted the server's time for the next attempt.
       return ['UNAVAILABLE', "this machine's clock differs from the server's. Synchronize it"];
@@ -159,7 +163,7 @@ function describe({ name, message }: Error): string {
 }
 
 /** The server chooses the text, and it ends up in a terminal. */
-function printable(text: string): string {
+export function printable(text: string): string {
   const [line = ''] = text.split('\n');
   return line.replaceAll(/\p{Cc}/gu, ' ').slice(0, 200);
 }

@@ -149,6 +149,20 @@ test('list() follows a token without IsTruncated, and rejects one that repeats',
   await assert.rejects(Readable.from(looping.list('x/')).toArray(), { text: /same page/ });
 });
 
+test('list() and get() name the remedy for an archived object', async (t) => {
+  const inClass = (name: string): Reply =>
+    listing(
+      `<Contents><Key>a/x/1</Key><StorageClass>${name}</StorageClass></Contents><IsTruncated>false</IsTruncated>`,
+    );
+  const archived = [inClass('GLACIER'), inClass('DEEP_ARCHIVE'), reject(403, 'InvalidObjectState')];
+  const store = await open(t, [listing(), inClass('GLACIER_IR'), ...archived]);
+  const list = (): Promise<unknown[]> => Readable.from(store.list('x/')).toArray();
+  assert.equal((await list()).length, 1);
+  for (const call of [list, list, () => store.get('x/1', 4)]) {
+    await assert.rejects(call(), { code: 'UNSUPPORTED', text: /is archived.*lifecycle rule/ });
+  }
+});
+
 test('open() names the remedy for each wrong setting', async (t) => {
   const moved = '<Error><Code>PermanentRedirect</Code></Error>';
   const cases: [Reply, RegExp, Partial<S3Settings>?][] = [

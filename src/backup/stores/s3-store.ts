@@ -21,7 +21,14 @@ import type { MatrixError } from '../../kernel/errors.ts';
 import type { Random } from '../../kernel/random.ts';
 import { nextBackoffMs } from '../../retry/backoff.ts';
 import type { ObjectStore, StoredObject } from '../api/object-store.ts';
-import { CHECK_ENDPOINT, type S3Action, s3Error, translateS3Error } from './s3-errors.ts';
+import {
+  CHECK_ENDPOINT,
+  printable,
+  type S3Action,
+  s3Error,
+  translateS3Error,
+  UNDO_ARCHIVING,
+} from './s3-errors.ts';
 import { formatS3Location, type S3Settings } from './s3-settings.ts';
 
 export interface S3StoreOptions {
@@ -114,9 +121,14 @@ export class S3Store implements ObjectStore {
     let token: string | undefined;
     do {
       const page = await this.#listPage({ ...request, ContinuationToken: token }, { signal });
-      for (const { Key, Size, LastModified } of page.Contents ?? []) {
+      for (const { Key, Size, LastModified, StorageClass } of page.Contents ?? []) {
         // Web consoles create an empty object that ends in a slash for each folder.
         if (Key === undefined || Key.endsWith('/')) continue;
+        // A backup reuses listed chunks without reading them, and could then not be restored.
+        if (StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE') {
+          const reason = `${printable(Key)} is archived in ${StorageClass}. ${UNDO_ARCHIVING}`;
+          throw s3Error('UNSUPPORTED', { settings: this.#options.settings, reason });
+        }
         // An object of unknown age counts as new, which protects it from pruning.
         const modifiedAt = LastModified?.getTime() ?? this.#options.clock.wallNow();
         yield { name: Key.slice(root.length), sizeBytes: Size ?? 0, modifiedAt };
