@@ -233,6 +233,11 @@ describe('restore into a new cluster', () => {
     assertFails(await live.mkv(['get', 'b/1'], alice), { code: 8, notes: /alice/ });
   });
 
+  test('--prefix asks for a backup if the user may not read the id of the cluster', async () => {
+    const result = await live.mkv(['restore', location, '--prefix', 'a/'], { MKV_TOKEN: token });
+    assertFails(result, { code: 2, notes: /several clusters: choose one with --backup/ });
+  });
+
   test('a version from after the backup matches no key', async () => {
     await using kv = await live.connect();
     for await (const { version } of kv.scan()) assert.ok(version > versionAfterBackup);

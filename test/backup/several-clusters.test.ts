@@ -54,3 +54,18 @@ test('create --keep prunes only its own cluster, and prune covers all', async ()
   const { kept, deleted } = await json('backup', 'prune', location, '--keep=1');
   assert.deepEqual({ kept, deleted }, { kept: [lost[1], newest], deleted: [lost[0]] });
 });
+
+test('restore does not guess the cluster, and --prefix prefers the live one', async () => {
+  const byPrefix = ['restore', location, '--prefix', 'key'];
+  const lost = await backUp('lost');
+  assert.equal((await json(...byPrefix))['name'], lost);
+  const other = await backUp('other');
+  for (const args of [['restore', location], byPrefix]) {
+    const { code, notes } = await mkv(...args);
+    assert.match(notes, new RegExp(`--backup.*${lost}.*${other}`));
+    assert.equal(code, 2);
+  }
+  const own = await backUp(LIVE);
+  await backUp('other');
+  assert.equal((await json(...byPrefix))['name'], own);
+});

@@ -112,6 +112,31 @@ describe('restoreBackup()', () => {
       assert.deepEqual(target.entries(), expected);
     }));
 
+  it('needs a name to begin, but not to resume, if several clusters have backups', () =>
+    inWorld(async (world) => {
+      await world.create();
+      const { name } = (await world.create()).backup;
+      const unfinished = await interrupt(world, 4);
+      const recreated = world.newCluster();
+      recreated.clusterId = 'recreated';
+      const empty = (await world.create({ snapshots: recreated.snapshots })).backup.name;
+      const target = world.newCluster();
+      await assert.rejects(world.restoreInto(target), {
+        code: 'INVALID_ARGUMENT',
+        text: new RegExp(`--backup.*: ${name} \\(cluster demo, 300 keys\\), ${empty} .*0 keys\\)$`),
+      });
+      await world.restoreInto(target, { name });
+      assert.equal((await world.restoreInto(unfinished)).backup.name, name);
+    }));
+
+  it('does not fall back to an older backup if the newest is unreadable', () =>
+    inWorld(async (world) => {
+      await world.create();
+      await world.create();
+      world.forgeManifest((text) => text.replace('"format":1', '"format":2'));
+      await assert.rejects(world.restored(), { reason: 'newer-format' });
+    }));
+
   it('only opens the shards if the restore was finishing', () =>
     inWorld(async (world) => {
       const { backupId } = (await world.create()).backup;

@@ -5,6 +5,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { type RestoreService, type RestoreStatus, SPLIT_KEYS_MAX } from '../api/restore-service.ts';
 import { withAdvice } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
+import { defaultBackupName } from '../default-backup.ts';
 import { type BackupSummary, chunksOf } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent } from '../location/chunks.ts';
@@ -18,7 +19,7 @@ import { chooseVersionFloor } from './version-floor.ts';
 const ALL_SHARDS_TIMEOUT_MS = 120_000;
 
 export interface RestoreOptions extends BackupContext {
-  /** By default the backup that the cluster has begun to restore, or else the newest. */
+  /** By default the backup that the cluster has begun to restore, or else `defaultBackupName`. */
   readonly name?: string | undefined;
   readonly restore: RestoreService;
   /** All new versions are above this number. It is required if the clock is wrong. */
@@ -44,7 +45,9 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
       call: (call) => restore.status(call),
     });
     const begun = await nameOfBegun(options, status);
-    const manifest = await openBackup({ ...options, name: options.name ?? begun });
+    const name =
+      options.name ?? (status.state === 'empty' ? await defaultBackupName(options) : begun);
+    const manifest = await openBackup({ ...options, name });
     const backup = manifest.summary;
     const job = { ...options, manifest };
     const rejection = rejectionOf(job, { status, begun });

@@ -45,6 +45,9 @@ complete. After an interruption, the same command resumes. It needs the permissi
 With --prefix, the cluster keeps serving. The needed data is verified first. Keys that exist are kept
 unless you pass --overwrite, and no key is deleted. It needs write on the prefix.
 
+If the location holds backups of several clusters, name one with --backup. With --prefix, the default
+is then the newest backup of the live cluster.
+
 Examples:
   mkv restore /var/backups/matrixkv -e new-node0:8080
   mkv restore s3://backups/prod --key-file backup.key -e new-node0:8080

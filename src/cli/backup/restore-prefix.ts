@@ -1,13 +1,17 @@
 // Runs `mkv restore --prefix`: writes a part of a backup into a live cluster, like any client.
 
 import type { Entry } from '../../backup/api/entries.ts';
+import { defaultBackupName } from '../../backup/default-backup.ts';
 import type { BackupSummary } from '../../backup/format/manifest.ts';
 import { readBackupRange } from '../../backup/read-backup-range.ts';
 import type { Client } from '../../client/connect.ts';
 import { prefixEnd, utf8 } from '../../kernel/bytes.ts';
+import { stringIn } from '../../kernel/json-reader.ts';
 import { counted } from '../../kernel/quantity.ts';
-import { type CommandContext, printJson } from '../command-context.ts';
+import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError, EXIT_CODES } from '../exit-codes.ts';
+import { Api, decode } from '../http/api.ts';
+import { HttpCaller } from '../http/http-caller.ts';
 import { withClient } from '../key-client.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
@@ -33,14 +37,18 @@ export async function restorePrefix(
   context: CommandContext,
 ): Promise<CommandResult> {
   const { terminal } = context;
-  const result = await withStorage({ options, context, label: 'Verifying' }, (session) =>
-    withClient(options, context, (kv) =>
+  const result = await withStorage({ options, context, label: 'Verifying' }, async (session) => {
+    const backup =
+      options.backup ?? (await defaultBackupName(session, () => liveClusterId(options, context)));
+    return await withClient(options, context, (kv) =>
       // `withClient` would attribute a failure of the storage to the cluster.
-      copyRange(session, { kv, options, terminal }).catch((error: unknown) => {
-        throw toCliError(error, session.signal);
-      }),
-    ),
-  );
+      copyRange(session, { kv, options: { ...options, backup }, terminal }).catch(
+        (error: unknown) => {
+          throw toCliError(error, session.signal);
+        },
+      ),
+    );
+  });
   const { backup, written, kept } = result;
   if (written + kept === 0) {
     throw new CliError(
@@ -55,6 +63,23 @@ export async function restorePrefix(
     if (kept > 0) terminal.note('Pass --overwrite to replace existing keys too');
   }
   return result;
+}
+
+/** Undefined without the permission `monitor`, which the restore itself does not need. */
+async function liveClusterId(
+  options: PrefixOptions,
+  context: CommandContext,
+): Promise<string | undefined> {
+  const target = await endpointsOf(options, context);
+  try {
+    const cluster = await new Api(
+      new HttpCaller({ ...target, timeoutMs: options.timeout }),
+    ).cluster();
+    return decode(() => stringIn(cluster, 'clusterId'));
+  } catch (error) {
+    if (CliError.from(error).code === 'PERMISSION_DENIED') return undefined;
+    throw error;
+  }
 }
 
 async function copyRange(

@@ -2,6 +2,7 @@
 
 import type { RestoreService } from '../../backup/api/restore-service.ts';
 import { BackupError } from '../../backup/backup-error.ts';
+import { defaultBackupName } from '../../backup/default-backup.ts';
 import { openBackup } from '../../backup/location/manifests.ts';
 import { type RestoreResult, restoreBackup } from '../../backup/restore/restore-backup.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
@@ -101,7 +102,8 @@ async function requireNewClusterId(
   const { clock, signal } = session;
   const { state } = await service.status({ deadline: clock.now() + options.timeout, signal });
   if (state !== 'empty') return;
-  const { clusterId } = (await openBackup({ ...session, name: options.backup })).summary;
+  const name = options.backup ?? (await defaultBackupName(session));
+  const { clusterId } = (await openBackup({ ...session, name })).summary;
   const cluster = await api.cluster();
   if (decode(() => stringIn(cluster, 'clusterId')) !== clusterId) return;
   throw new MatrixError(
