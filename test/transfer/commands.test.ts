@@ -146,6 +146,35 @@ test('export does not resume a corrupt file, and --force starts again', async ()
   assert.equal(await readFile(file, 'utf8'), linesOf('a'));
 });
 
+test('export does not touch the file of a running export', async () => {
+  await fill({ a: 'new' });
+  const scan = node.kv.scan.bind(node.kv);
+  const [scanning, proceed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  node.kv.scan = async (request, context) => {
+    node.kv.scan = scan;
+    scanning.resolve();
+    await proceed.promise;
+    return await scan(request, context);
+  };
+  const first = mkv(['export', file, '--timeout', '60s']);
+  await Promise.race([scanning.promise, first]);
+  const others = [await mkv(['export', file, '--force']), await mkv(['export', file, '--resume'])];
+  proceed.resolve();
+  assert.equal((await first).code, 0);
+  for (const { notes } of others) assert.match(notes, /Another export is writing/);
+  assert.equal(await readFile(file, 'utf8'), linesOf('a'));
+  assert.deepEqual(await readdir(directory), ['keys.jsonl']);
+});
+
+test('export resumes after a kill, which leaves its lock file behind', async () => {
+  await fill({ a: 'new', b: 'new' });
+  await writeFile(`${file}.partial`, linesOf('a'));
+  await writeFile(`${file}.partial.lock`, '');
+  assert.equal((await mkv(['export', file, '--resume'])).code, 0);
+  assert.equal(await readFile(file, 'utf8'), linesOf('a', 'b'));
+  assert.deepEqual(await readdir(directory), ['keys.jsonl']);
+});
+
 test('import stops at a bad line, says what is written, and resumes', async () => {
   assert.deepEqual(await mkv(['import'], linesOf('b', 'a', '', 'c')), {
     code: 2,

@@ -82,10 +82,6 @@ export function cannotWrite(directory: string, error: unknown): CliError {
   );
 }
 
-export function isExisting(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'EEXIST';
-}
-
 /** Returns undefined if the directory is missing or empty. */
 async function readExisting(directory: string): Promise<LocalCluster | undefined> {
   const entries = await listEntries(directory);

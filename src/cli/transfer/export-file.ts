@@ -1,11 +1,13 @@
 // The file of an export. It has a temporary name until it is complete. That name depends on the
-// prefix, so that an export never continues one that selected other keys.
+// prefix, so that an export never continues one that selected other keys. A lock keeps two
+// running exports from sharing it.
 
 import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
 import { compareBytes } from '../../kernel/bytes.ts';
 import { CliError } from '../exit-codes.ts';
+import { type FileLock, tryLockFile } from '../file-lock.ts';
 import { InputError } from './input-error.ts';
 import { JsonLinesReader } from './json-lines.ts';
 
@@ -23,6 +25,11 @@ export interface EarlierPart {
   readonly lastKey: Uint8Array | undefined;
 }
 
+interface OpenPartial {
+  readonly handle: FileHandle;
+  readonly earlier: EarlierPart;
+}
+
 export const NO_EARLIER_PART: EarlierPart = { keys: 0, bytes: 0, lastKey: undefined };
 
 /** Values may be secrets. */
@@ -32,34 +39,33 @@ const PREFIX_HASH_LENGTH = 8;
 export class ExportFile implements AsyncDisposable {
   readonly #options: ExportFileOptions;
   readonly #handle: FileHandle;
+  readonly #lock: FileLock;
   readonly earlier: EarlierPart;
 
   private constructor(
     options: ExportFileOptions,
-    opened: { readonly handle: FileHandle; readonly earlier: EarlierPart },
+    opened: OpenPartial & { readonly lock: FileLock },
   ) {
     this.#options = options;
     this.#handle = opened.handle;
+    this.#lock = opened.lock;
     this.earlier = opened.earlier;
   }
 
   static async open(options: ExportFileOptions): Promise<ExportFile> {
-    const { resume = false, force = false } = options;
-    const partial = partialPathOf(options);
     await checkReplaceable(options);
-    const hasPartial = (await statsOf(partial)) !== undefined;
-    if (resume && !hasPartial) {
-      const text = `There is no incomplete export with this prefix to resume: ${partial} does not exist`;
+    const partial = partialPathOf(options);
+    const lock = await tryLockFile(`${partial}.lock`);
+    if (lock === undefined) {
+      const text = `Another export is writing ${partial}: wait for it, or name another file`;
       throw new CliError('usage', text);
     }
-    if (hasPartial && !resume) {
-      const text = `${partial} is an incomplete export: continue it with --resume, or start again with --force`;
-      if (!force) throw new CliError('usage', text);
-      await rm(partial);
+    try {
+      return new ExportFile(options, { ...(await openPartial(options)), lock });
+    } catch (error) {
+      await lock.release();
+      throw error;
     }
-    const earlier = resume ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
-    const handle = await open(partial, resume ? 'a' : 'ax', OWNER_ONLY);
-    return new ExportFile(options, { handle, earlier });
   }
 
   get partialPath(): string {
@@ -80,8 +86,26 @@ export class ExportFile implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#handle.close();
+    await this.#handle.close().finally(() => this.#lock.release());
   }
+}
+
+async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
+  const { resume = false, force = false } = options;
+  const partial = partialPathOf(options);
+  const hasPartial = (await statsOf(partial)) !== undefined;
+  if (resume && !hasPartial) {
+    const text = `There is no incomplete export with this prefix to resume: ${partial} does not exist`;
+    throw new CliError('usage', text);
+  }
+  if (hasPartial && !resume) {
+    const text = `${partial} is an incomplete export: continue it with --resume, or start again with --force`;
+    if (!force) throw new CliError('usage', text);
+    await rm(partial);
+  }
+  const earlier = resume ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
+  const handle = await open(partial, resume ? 'a' : 'ax', OWNER_ONLY);
+  return { handle, earlier };
 }
 
 function partialPathOf({ path, prefix }: ExportFileOptions): string {
