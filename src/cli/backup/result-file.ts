@@ -3,6 +3,7 @@
 
 import { writeFile } from 'node:fs/promises';
 import type { BackupSummary } from '../../backup/format/manifest.ts';
+import type { RestoreResult } from '../../backup/restore/restore-backup.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import { CliError } from '../exit-codes.ts';
 
@@ -10,9 +11,10 @@ import { CliError } from '../exit-codes.ts';
 const RESULT_BYTES_MAX = 2_000;
 
 export interface CommandResult {
-  readonly backup: BackupSummary;
+  readonly backup: Pick<BackupSummary, 'name' | 'backupId' | 'takenAt' | 'keys' | 'sizeBytes'>;
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
+  readonly outcome?: RestoreResult['outcome'];
 }
 
 export async function withResultFile(
@@ -30,9 +32,9 @@ export async function withResultFile(
     throw error;
   }
   const { name, backupId, takenAt, keys, sizeBytes } = result.backup;
-  const { uploadedBytes, pauseMs } = result;
+  const { uploadedBytes, pauseMs, outcome } = result;
   const summary = { name, backupId, takenAt: formatTime(takenAt), keys, sizeBytes };
-  await write(path, `${JSON.stringify({ ...summary, uploadedBytes, pauseMs })}\n`);
+  await write(path, `${JSON.stringify({ ...summary, uploadedBytes, pauseMs, outcome })}\n`);
 }
 
 function formatError(message: string): string {

@@ -80,6 +80,14 @@ export function describeSuccess({ job, name, keys }: Success): string {
   return name === undefined ? `Job ${job} completed` : `backup ${name} with ${keys} keys`;
 }
 
+/** Undefined until mkv has exited. */
+export function exitOf(
+  pod: Pod,
+): { readonly code: number; readonly result: JsonObject } | undefined {
+  const terminated = stateOf(pod)?.terminated;
+  return terminated && { code: terminated.exitCode, result: resultIn(terminated.message ?? '') };
+}
+
 function causeOf(pod: Pod, now: number): Cause | undefined {
   const { terminated, waiting, running } = stateOf(pod) ?? {};
   const time = terminated?.finishedAt ?? createdAt(pod);

@@ -8,7 +8,13 @@ import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { acceptsRestore } from '../status/restore-status.ts';
 import { describeSuccess, outcomeOf } from './job-outcome.ts';
-import { type MatrixKVRestore, type RestoreStatus, readRestoreSpec } from './resources.ts';
+import {
+  type MatrixKVRestore,
+  type RestoreStatus,
+  readRestoreSpec,
+  type Success,
+} from './resources.ts';
+import { hadNoEffect } from './restore-effect.ts';
 import {
   blockerOf,
   ownWorkloadOf,
@@ -20,13 +26,17 @@ import { restoreJob } from './workloads.ts';
 
 type World = TransferWorld<MatrixKVRestore>;
 type Plan = TransferPlan<MatrixKVRestore>;
+type Progress = RestoreStatus & { readonly complete: Finding };
 
 export function planRestore(world: World): Plan {
   const { resource, cluster } = world;
   const { status = {} } = resource;
   if (isFinal(status)) return { status, requeueAfterMs: undefined };
   const job = ownWorkloadOf(world);
-  if (job !== undefined) return followJob(job, world);
+  if (job !== undefined) {
+    const startedAt = status.startedAt ?? job.metadata.creationTimestamp;
+    return planWith(world, { ...(startedAt && { startedAt }), ...followJob(job, world) });
+  }
   const blocker = blockerOf(world) ?? (cluster && waitFor(cluster));
   // An error of the API server hides the Job, which may well be running.
   const phase = (world.obstacle === '' ? undefined : status.phase) ?? 'Pending';
@@ -39,23 +49,34 @@ export function planRestore(world: World): Plan {
 
 const STARTING = no('Starting', 'the Job is being created');
 
-function followJob(job: Job, world: World): Plan {
+function followJob(job: Job, world: World): Progress {
   const outcome = outcomeOf(job, world);
   if (outcome.state === 'succeeded') {
+    if (hadNoEffect(job, world)) return alreadyRestored(outcome.success);
     const complete = yes('Restored', describeSuccess(outcome.success));
-    return planWith(world, { phase: 'Completed', restored: outcome.success, complete });
+    return { phase: 'Completed', restored: outcome.success, complete };
   }
   const { state, failure } = outcome;
   const failed = failure && { lastFailure: failure };
   if (state === 'failed') {
     const complete = no('RestoreFailed', failure?.message ?? '');
-    return planWith(world, { phase: 'Failed', ...failed, complete });
+    return { phase: 'Failed', ...failed, complete };
   }
   const complete =
     failure === undefined
       ? no('Running', `Job ${job.metadata.name} is running`)
       : no('Retrying', `Job ${job.metadata.name} keeps trying after: ${failure.message}`);
-  return planWith(world, { phase: 'Running', ...failed, complete });
+  return { phase: 'Running', ...failed, complete };
+}
+
+function alreadyRestored({ job, name, completedAt: time }: Success): Progress {
+  const reason = 'AlreadyRestored';
+  const message = `nothing was changed, because the cluster had already been restored from backup ${name}: restore into a new cluster, or copy keys into this one with \`mkv restore --prefix\``;
+  return {
+    phase: 'Failed',
+    lastFailure: { job, time, reason, message },
+    complete: no(reason, message),
+  };
 }
 
 /** A Job that started earlier would use up its retries, and might not know about TLS yet. */
@@ -66,10 +87,7 @@ function waitFor(cluster: MatrixKVCluster): Finding | undefined {
   return no('WaitingForCluster', `MatrixKVCluster ${cluster.metadata.name}: ${cause}`);
 }
 
-function planWith(
-  { resource, now }: World,
-  { complete, ...fields }: RestoreStatus & { readonly complete: Finding },
-): Plan {
+function planWith({ resource, now }: World, { complete, ...fields }: Progress): Plan {
   const status = {
     ...resource.status,
     ...fields,

@@ -12,7 +12,7 @@ import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.
 import { backupGaugesOf } from './backup-gauges.ts';
 import { planBackup } from './plan-backup.ts';
 import { planRestore } from './plan-restore.ts';
-import type { BackupStatus, MatrixKVBackup } from './resources.ts';
+import type { BackupStatus, MatrixKVBackup, MatrixKVRestore } from './resources.ts';
 import type { TransferWorld } from './transfer-world.ts';
 
 type World = TransferWorld<MatrixKVBackup>;
@@ -208,4 +208,43 @@ test('a failed restore reports its cause, and does not run again without its Job
     status: final,
     requeueAfterMs: undefined,
   });
+});
+
+function exited(exitCode: number, result?: object): Pod {
+  return podOf({ terminated: { exitCode, message: JSON.stringify(result) } });
+}
+
+/** The Job was created at minute 5, and its last pod found the cluster restored. */
+function alreadyRestored(failed: number, earlier: readonly Pod[] = []): TransferWorld {
+  const { status } = jobOf(5, { Complete: [6] });
+  const job: Job = { ...objectOf(KINDS.job, 'run', RESTORE, 5), status: { ...status, failed } };
+  const pods = [...earlier, exited(0, { ...GOOD, outcome: 'already-restored' })];
+  return { ...worldAt(7, { workload: job, pods }), resource: RESTORE };
+}
+
+const error = { error: 'No' };
+const ALREADY_RESTORED: readonly (readonly [earlier: string, TransferWorld, reason: string])[] = [
+  ['no other pod', alreadyRestored(0), 'AlreadyRestored'],
+  ['rejected pods', alreadyRestored(2, [exited(3, error), exited(8, error)]), 'AlreadyRestored'],
+  ['a pod with an unknown outcome', alreadyRestored(1, [exited(4, error)]), 'Restored'],
+  ['a killed pod', alreadyRestored(1, [exited(137)]), 'Restored'],
+  ['a rejected and a deleted pod', alreadyRestored(2, [exited(3, error)]), 'Restored'],
+];
+
+for (const [earlier, world, reason] of ALREADY_RESTORED) {
+  test(`a restore that finds its backup restored after ${earlier} ends as ${reason}`, () => {
+    const { status } = planRestore(world);
+    assert.equal(conditionOf({ status }, 'Complete')?.reason, reason);
+    const expected = reason === 'Restored' ? ['Completed', 'a'] : ['Failed', undefined];
+    assert.deepEqual([status.phase, status.restored?.name], expected);
+  });
+}
+
+test('a restore completes if its deleted Job may have done the work', () => {
+  const world = alreadyRestored(0);
+  let resource: MatrixKVRestore = RESTORE;
+  for (const workload of [objectOf(KINDS.job, 'run', RESTORE), undefined, world.workload]) {
+    resource = { ...RESTORE, status: planRestore({ ...world, resource, workload }).status };
+  }
+  assert.equal(resource.status?.phase, 'Completed');
 });

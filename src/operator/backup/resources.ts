@@ -85,6 +85,8 @@ export interface BackupStatus extends TransferStatus {
 
 export interface RestoreStatus extends TransferStatus {
   readonly phase?: 'Pending' | 'Running' | 'Completed' | 'Failed';
+  /** When the first Job was created. A Job that is younger replaces a deleted one. */
+  readonly startedAt?: string;
   readonly restored?: Success;
 }
 

@@ -222,6 +222,7 @@ spec:
               properties:
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes.}
                 phase: {type: string, enum: [Pending, Running, Completed, Failed], description: Completed and Failed are final.}
+                startedAt: {type: string, format: date-time, description: When the first Job was created.}
                 restored:
                   type: object
                   description: The backup that was restored.
@@ -238,7 +239,7 @@ spec:
                   properties:
                     job: {type: string, maxLength: 253, description: The name of the Job.}
                     time: {type: string, format: date-time, description: When it failed.}
-                    reason: {type: string, maxLength: 1024, description: 'CommandFailed, PodNotStarted, or the reason of the Job, such as DeadlineExceeded.'}
+                    reason: {type: string, maxLength: 1024, description: 'AlreadyRestored, CommandFailed, PodNotStarted, or the reason of the Job, such as DeadlineExceeded.'}
                     message: {type: string, maxLength: 32768, description: The cause.}
                 conditions:
                   type: array

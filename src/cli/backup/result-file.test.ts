@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { withResultFile } from './result-file.ts';
+
+test('the result file tells a skipped restore from one that was done', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'matrixkv-result-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const file = join(directory, 'result');
+  const backup = { name: 'a', backupId: 'b', takenAt: 0, keys: 1, sizeBytes: 2 };
+  await withResultFile(file, async () => ({ backup, outcome: 'already-restored' }));
+  assert.equal(JSON.parse(await readFile(file, 'utf8')).outcome, 'already-restored');
+});
