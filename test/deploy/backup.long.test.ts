@@ -141,8 +141,8 @@ async function followChanges(t: TestContext): Promise<void> {
   await untilHas('nodeSelector', false);
   await s.patch(KINDS.cronJob, `${name}-backup`, { spec: { suspend: false } });
   await untilHas('"suspend":true', true);
-  await s.changeSpec({ version: '0.2.0' });
-  await untilHas('matrixkv/matrixkv:0.2.0', true);
+  await s.changeSpec({ image: { repository: 'mirror/matrixkv' } });
+  await untilHas('mirror/matrixkv:0.1.0', true);
   await s.deleteCluster();
   await untilReason(s, { kind: KINDS.backup, name, type: 'Ready', reason: 'ClusterNotFound' });
 }

@@ -45,6 +45,8 @@ export function mkvPod(input: MkvPodInput): JsonObject {
   const { location, pod } = spec;
   const clusterSpec = readSpec(cluster);
   const { pullPolicy, pullSecrets } = clusterSpec.image;
+  // The version in the spec may be mistyped, and a pod without an image blocks the schedule.
+  const version = cluster.status?.version ?? clusterSpec.version;
   const accesses = [
     location.type === 's3' ? bucketAccess(location) : volumeAccess(location, input),
     keyAccess(spec),
@@ -54,7 +56,7 @@ export function mkvPod(input: MkvPodInput): JsonObject {
   const mounts = accesses.flatMap((access) => access.mounts ?? []);
   const container = {
     name: MKV_CONTAINER,
-    image: imageOf(clusterSpec, input.imageRepository),
+    image: imageOf({ ...clusterSpec, version }, input.imageRepository),
     imagePullPolicy: pullPolicy,
     command: ['mkv'],
     args: [...args, '--result-file=/dev/termination-log'].map(literal),

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import type { JsonObject } from '../../kernel/json-reader.ts';
+import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import { selectorOf } from '../cluster/names.ts';
 import { hasLabels, referenceTo } from '../cluster/ownership.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
@@ -167,6 +168,15 @@ test("the user's text is one argument, in which the kubelet expands no variable"
     ],
   );
   assert.ok(JSON.stringify(env).includes('"http://$$(HOME)"'));
+});
+
+test('the pod runs the version of the nodes, and that of the spec only until they report one', () => {
+  const imageWith = (status: ClusterStatus): string => {
+    const cluster = { ...clusterOf({ version: '9.9.9' }), status };
+    return templateOf(worldAt(0, { cluster })).spec.containers[0].image;
+  };
+  assert.equal(imageWith({ version: '0.1.0' }), 'matrixkv:0.1.0');
+  assert.equal(imageWith({}), 'matrixkv:9.9.9');
 });
 
 test('no selector of the cluster matches the pod, whatever labels the user sets', () => {

@@ -87,11 +87,16 @@ function runningVersion(world: World): string | undefined {
   const versions = new Set(
     pods.map((pod) => {
       const node = pod.spec?.containers?.find(({ name }) => name === CONTAINER);
-      return isReady(pod) ? node?.image?.split(':').at(-1) : undefined;
+      return isReady(pod) ? tagOf(node?.image) : undefined;
     }),
   );
   const [version] = versions;
   return versions.size === 1 && version !== undefined ? version : cluster.status?.version;
+}
+
+/** An admission webhook may have added a digest, or put one in place of the tag. */
+function tagOf(image = ''): string | undefined {
+  return /^[^@]*:([^:/@]+)(?:@|$)/.exec(image)?.[1];
 }
 
 function clusterVersionOf(world: World): number | undefined {
