@@ -105,11 +105,13 @@ async function settledReplica(
 function dataOf({
   type,
   machine,
-}: ReplicaMachine): Pick<ReplicaReport, 'lastVersion' | 'restoredFrom'> {
+}: ReplicaMachine): Pick<ReplicaReport, 'lastVersion' | 'restoredFrom' | 'awaiting'> {
   if (type !== 'data') return { lastVersion: 0 };
   const { counters, phase: state } = machine;
-  const restored = state.phase === 'finished' && { restoredFrom: state.backupId };
-  return { lastVersion: counters.lastVersion, ...restored };
+  const { lastVersion } = counters;
+  if (state.phase === 'finished') return { lastVersion, restoredFrom: state.backupId };
+  if (state.phase === 'written') return { lastVersion };
+  return { lastVersion, awaiting: state.phase === 'unwritten' ? 'begin' : 'finish' };
 }
 
 async function prophetReport(settled: SettledReport): Promise<ProphetReport | undefined> {

@@ -3,11 +3,17 @@
 import { formatTable } from '../cli/output/table.ts';
 import { PolicyState } from '../node/prophet/state/policy-state.ts';
 import { describeStore } from './inventory.ts';
+import type { OpenedShard } from './opened-shards.ts';
 import type { Plan } from './plan.ts';
 import type { ProphetPlan } from './prophet-plan.ts';
 import { describeRange, type EmptyShard, type Restart } from './shard-plan.ts';
 
 const HEADS = ['SHARD', 'KEYS', 'GOES ON FROM', 'VOTERS LEFT', 'LOST WRITES'];
+const OPENED_CAUSES: Readonly<Record<OpenedShard['cause'], string>> = {
+  begin: 'it was never written',
+  finish: 'its survivor missed the end of the restore, so KEYS MAY BE MISSING',
+  empty: 'it is recreated empty',
+};
 
 export function describePlan(plan: Plan): string {
   const { before, decision, survivors, lost, untouched, prophet } = plan;
@@ -21,6 +27,7 @@ export function describePlan(plan: Plan): string {
   ];
   const rows = [...plan.restarts.map(restartRow), ...plan.empties.map(emptyRow)];
   if (rows.length > 0) lines.push('', formatTable(HEADS, rows).trimEnd());
+  lines.push(...describeOpened(plan));
   return `${lines.join('\n')}\n`;
 }
 
@@ -44,6 +51,18 @@ function describePolicy(prophet: ProphetPlan | undefined): readonly string[] {
     return ['Access policy: none survived; create users and tokens again if you had any'];
   return [
     `Access policy: revision ${revision}; later changes are lost, so REVOKED ACCESS MAY BE VALID AGAIN`,
+  ];
+}
+
+function describeOpened({ opened = [] }: Plan): readonly string[] {
+  if (opened.length === 0) return [];
+  return [
+    '',
+    'These shards will serve clients, also with --await-restore, and no restore can fill them:',
+    ...opened.map(
+      (shard) => `  shard ${shard.shardId}, ${describeRange(shard)}: ${OPENED_CAUSES[shard.cause]}`,
+    ),
+    'If they should hold the keys of a backup, restore the backup into a new cluster instead',
   ];
 }
 

@@ -158,6 +158,7 @@ function pendingChildrenOf({ newest, canElect, voters, votersLeft }: Group): rea
       last: FIRST_ENTRY,
       settled: meta,
       created: [],
+      ...(replica.awaiting && { awaiting: replica.awaiting }),
     };
     const survivor = { report, replica: child };
     return {

@@ -34,6 +34,8 @@ export interface ReplicaReport {
   readonly lastVersion?: number;
   /** The backup id, if the shard has finished a restore. */
   readonly restoredFrom?: string;
+  /** The step of a restore that the shard lacks: `begin` if it was never written. */
+  readonly awaiting?: 'begin' | 'finish';
 }
 
 /** A corrupt replica. It cannot vote, and the recovery cannot use it. */

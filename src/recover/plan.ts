@@ -10,6 +10,7 @@ import type { Epoch } from '../node/shard/model/shard-meta.ts';
 import { assessGroups } from './groups.ts';
 import { checkReports, type LostStore } from './inventory.ts';
 import type { NodeReport } from './node-report.ts';
+import { type OpenedShard, openedShards } from './opened-shards.ts';
 import { NO_PROPHET, type ProphetPlan, planProphet } from './prophet-plan.ts';
 import { describeRange, planShards, type ShardPlan } from './shard-plan.ts';
 import { firstVersionOf, UnusedNumbers } from './unused-numbers.ts';
@@ -29,6 +30,8 @@ export interface Plan extends ShardPlan {
   readonly firstVersion: number;
   /** The backup id of a restore that any survivor has finished, and that all others finish too. */
   readonly restoredFrom?: string;
+  /** The plan of an older release does not list them. */
+  readonly opened?: readonly OpenedShard[];
 }
 
 export interface PlanRequest {
@@ -83,6 +86,7 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
     epoch: unused.epoch,
     firstVersion: firstVersionOf(reports, request.now),
     ...(restoredFrom !== undefined && { restoredFrom }),
+    opened: openedShards(shards.plan, { groups, restoredFrom }),
   };
 }
 

@@ -9,6 +9,7 @@ import { engineReader } from '../../src/node/shard/testing/machine-harness.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
 import { applyPlan } from '../../src/recover/apply.ts';
 import { collectReport } from '../../src/recover/collect.ts';
+import { describePlan } from '../../src/recover/describe-plan.ts';
 import { makePlan, type Plan } from '../../src/recover/plan.ts';
 import { BACKUP, entriesOf, RestoreCluster } from '../node/restore-cluster.ts';
 
@@ -33,10 +34,22 @@ async function survivorOf(cluster: RestoreCluster): Promise<MemoryEngine> {
   return new MemoryEngine({ state });
 }
 
+async function planFor(engine: MemoryEngine): Promise<Plan> {
+  const request = { lost: ['n1', 'n2'], acceptsEmpty: false, now: RECOVERED_AT };
+  return makePlan([await collectReport(engine)], request);
+}
+
+/** The lines of the plan that name the shards which it opens to clients. */
+async function openedIn(engine: MemoryEngine): Promise<readonly string[]> {
+  const text = describePlan(await planFor(engine));
+  const lines = text.match(/(?<=^ {2}shard \d+, ).*/gm) ?? [];
+  assert.equal(text.includes('restore the backup into a new cluster'), lines.length > 0, text);
+  return lines;
+}
+
 /** Returns the state machines of the recovered shards. */
 async function recover(engine: MemoryEngine, edit = (plan: Plan) => plan): Promise<KvMachine[]> {
-  const request = { lost: ['n1', 'n2'], acceptsEmpty: false, now: RECOVERED_AT };
-  const plan = edit(makePlan([await collectReport(engine)], request));
+  const plan = edit(await planFor(engine));
   await applyPlan(engine, { plan, now: RECOVERED_AT });
   const shards = (await collectReport(engine)).replicas.filter(({ meta }) => meta.id !== 0);
   assert.equal(shards.length, 2);
@@ -57,6 +70,7 @@ for (const [name, floor, edit] of [
     const cluster = await restoring(floor);
     await cluster.finish();
     const engine = await survivorOf(cluster);
+    assert.deepEqual(await openedIn(engine), []);
     const put = { key: utf8('a'), value: utf8('lost') };
     const lost = await cluster.call(({ kv }, options) => kv.put(put, options));
     for (const { counters, phase } of await recover(engine, edit)) {
@@ -70,15 +84,37 @@ for (const [name, floor, edit] of [
 }
 
 test('a recovery keeps the shards of an unfinished restore closed', async () => {
-  for (const { phase } of await recover(await survivorOf(await restoring(1)))) {
+  const engine = await survivorOf(await restoring(1));
+  assert.deepEqual(await openedIn(engine), []);
+  for (const { phase } of await recover(engine)) {
     assert.deepEqual(phase, { phase: 'loading', backupId: BACKUP });
   }
 });
 
-test('a recovery opens a survivor that missed the end of the restore', async () => {
+test('a recovery opens a survivor that missed the end of the restore, and its plan says so', async () => {
   const cluster = await restoring(1);
   await cluster.step('z', { action: 'finish', backupId: BACKUP });
-  for (const { phase } of await recover(await survivorOf(cluster))) {
+  const engine = await survivorOf(cluster);
+  assert.match(
+    (await openedIn(engine)).join('\n'),
+    /^\(first key\) to \S+: .*KEYS MAY BE MISSING$/,
+  );
+  for (const { phase } of await recover(engine)) {
     assert.deepEqual(phase, { phase: 'finished', backupId: BACKUP });
   }
+});
+
+test('a plan names the unwritten shards, which can no longer await a restore', async () => {
+  const cluster = await RestoreCluster.start();
+  await cluster.nodes.run(5_000);
+  const engine = await survivorOf(cluster);
+  assert.deepEqual(await openedIn(engine), ['(first key) to (no end): it was never written']);
+});
+
+test('a plan names a range that it recreates empty during a restore', async () => {
+  const report = await collectReport(await survivorOf(await restoring(1)));
+  const replicas = report.replicas.filter(({ meta }) => meta.start.length === 0);
+  const request = { lost: ['n1', 'n2'], acceptsEmpty: true, now: RECOVERED_AT };
+  const text = describePlan(makePlan([{ ...report, replicas }], request));
+  assert.match(text, /^ {2}shard \d+, \S+ to \(no end\): it is recreated empty$/m);
 });
