@@ -207,7 +207,8 @@ async function restoreOnce(t: TestContext): Promise<void> {
   assert.match(await run(s, 'get', 'mkvrestore'), /once +demo +Completed +Restored +first +12 /);
 
   await s.stopOperator();
-  await run(s, 'delete', 'job', 'once-restore', '--cascade=background');
+  // This is the operator's client, which must not orphan the pods.
+  await s.delete(KINDS.job, 'once-restore');
   await s.untilEqual(() => podsOf(s, 'once-restore'), []);
   const pods = await s.uids(KINDS.pod);
   await s.changeSpec({ awaitRestore: null });

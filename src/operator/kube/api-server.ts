@@ -8,6 +8,7 @@ import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
 import type { Credentials } from './credentials.ts';
 import { Connections, type Exchange, readLines, readText } from './http-exchange.ts';
 import {
+  KINDS,
   type Kind,
   type KubeClient,
   KubeError,
@@ -148,7 +149,9 @@ class HttpApiServer implements ApiServer {
   }
 
   async delete(kind: Kind, key: ObjectKey, { uid }: { readonly uid: string }): Promise<boolean> {
-    const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid } };
+    // Unlike the other kinds, a Job orphans its pods by default.
+    const cascade = kind === KINDS.job && { propagationPolicy: 'Background' };
+    const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid }, ...cascade };
     try {
       await this.#call({ method: 'DELETE', path: pathOf(kind, key), body });
       return true;

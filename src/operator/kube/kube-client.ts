@@ -93,7 +93,7 @@ export interface KubeClient {
 
   /**
    * Deletes the object only if it has this uid, so that a successor with the same name is safe.
-   * Returns false if the object is already gone or was replaced.
+   * Garbage collection deletes its dependents. Returns false if it is gone or was replaced.
    */
   delete(kind: Kind, key: ObjectKey, options: { readonly uid: string }): Promise<boolean>;
 }
