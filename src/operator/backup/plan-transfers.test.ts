@@ -258,3 +258,13 @@ test('a restore completes if its deleted Job may have done the work', () => {
   }
   assert.equal(resource.status?.phase, 'Completed');
 });
+
+test('a restore passes its options to mkv', () => {
+  const spec = { ...SPEC, backup: 'a', skipUsers: true, versionsAbove: 2 ** 52 };
+  const world = { ...worldAt(0, { workload: undefined }), resource: { ...RESTORE, spec } };
+  const [{ args }] = Object(planRestore(world).write).spec.template.spec.containers;
+  assert.deepEqual(args.slice(2, -1), [
+    ...['--skip-if-restored', '--backup=a'],
+    ...['--versions-above=4503599627370496', '--skip-users'],
+  ]);
+});

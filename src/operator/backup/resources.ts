@@ -53,6 +53,7 @@ export interface BackupSpec extends TransferSpec {
 
 export interface RestoreSpec extends TransferSpec {
   readonly backup: string | undefined;
+  readonly versionsAbove: number | undefined;
   readonly skipsUsers: boolean;
 }
 
@@ -114,6 +115,7 @@ export function readRestoreSpec({ spec = {} }: MatrixKVRestore): RestoreSpec {
   return {
     ...readTransferSpec(spec, 'source'),
     backup: text(spec, 'backup'),
+    versionsAbove: count(spec, 'versionsAbove'),
     skipsUsers: spec['skipUsers'] === true,
   };
 }

@@ -47,6 +47,7 @@ export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
     // A pod may be lost between the end of the restore and its own exit.
     '--skip-if-restored',
     ...(spec.backup === undefined ? [] : [`--backup=${spec.backup}`]),
+    ...(spec.versionsAbove === undefined ? [] : [`--versions-above=${spec.versionsAbove}`]),
     ...(spec.skipsUsers ? ['--skip-users'] : []),
   ];
   const template = mkvPod({ ...input, spec, command: ['restore'], options, isReadOnly: true });

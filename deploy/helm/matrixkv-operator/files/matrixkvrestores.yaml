@@ -162,6 +162,12 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[-._a-zA-Z0-9]+$')
                           message: 'must be the name of an entry of the Secret, not its value'
+                versionsAbove:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                  description: All restored keys get a version above this one. Required if the clock is behind the backup.
                 skipUsers: {type: boolean, default: false, description: 'Restores only the keys, without the users, roles and tokens.'}
                 pod:
                   type: object
