@@ -138,7 +138,7 @@ spec:
                 backup:
                   type: string
                   maxLength: 128
-                  description: The name of the backup. Defaults to the one that the cluster has begun to restore, or else the newest.
+                  description: The name of the backup. Defaults to the one that the cluster has begun to restore, or else the newest. Required if the location holds backups of several cluster IDs.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9][-A-Za-z0-9._:]*$')
                       message: 'must be a name from `mkv backup list`'
