@@ -95,6 +95,20 @@ function testScaling(): void {
     assert.deepEqual(await s.uids(PVC), claims);
   });
 
+  scenario('kubectl scale deletes no PVC of a paused cluster', async (s) => {
+    await s.runCluster();
+    const claims = await s.uids(PVC);
+    await s.changeSpec({ paused: true });
+    await s.untilReason('Paused');
+    await s.patch(SET, 'demo-data', { spec: { replicas: 0 } });
+    await untilPodCount(s, 3);
+    await s.reconcile();
+    assert.deepEqual([await ownerKinds(s), await s.uids(PVC)], [[], claims]);
+    await s.changeSpec({ paused: false });
+    await untilPodCount(s, 7);
+    assert.deepEqual(await s.uids(PVC), claims);
+  });
+
   scenario('a scale-in deletes the drained PVC, also after an operator restart', async (s) => {
     await s.runCluster();
     await s.create(PVC, 'copy-of-data-demo-data-3', {
