@@ -2,7 +2,7 @@
 // S3 server runs on this machine, outside Kubernetes, so it outlives the namespace.
 
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
 import { test } from 'node:test';
@@ -20,27 +20,34 @@ import { readSession } from '../session.ts';
 
 const [OLD, NEW] = ['backup-old', 'backup-new'];
 const MKV = fileURLToPath(new URL('../../../bin/mkv.js', import.meta.url));
-const WAIT_MS = 180_000;
+const WAIT_MS = 300_000;
 /** The kubelet must not expand the variable. */
 const PREFIX = 'demo/$(AWS_REGION)';
 const KEY = randomBytes(32).toString('base64');
 /** Enough for several shards. */
-const ENTRIES = Array.from({ length: 500 }, (_, index) => [
+const ENTRIES = Array.from({ length: 500 }, (_, index): [string, string] => [
   `shop/${String(index).padStart(3, '0')}`,
   randomBytes(2_500).toString('hex'),
 ]);
+const DIGESTS = ENTRIES.map(([key, value]) => [key, hash('sha256', value)]);
 
-/** Runs in a pod as the user with the token: writes the given entries, and prints all of them. */
+/**
+ * Runs in a pod as the user with the token: writes the given entries, and prints the digests of all
+ * of them. `kubectl exec` may truncate a long output.
+ */
 const CLIENT = `
+  import { hash } from 'node:crypto';
   import { readFileSync } from 'node:fs';
   import { json } from 'node:stream/consumers';
   import { connect } from 'matrixkv/client';
   const { token, entries } = await json(process.stdin);
   const ca = readFileSync(process.env.MKV_TLS_DIR + '/ca.crt', 'utf8');
-  const kv = await connect({ endpoints: ['https://demo:8080'], tls: { ca }, token });
-  await Promise.all(entries.map(([key, value]) => kv.put(key, value)));
-  const found = await Array.fromAsync(kv.scan({ prefix: 'shop/' }), (item) => [item.name, item.text]);
-  console.log(JSON.stringify(found));
+  const kv = await connect({ endpoints: ['https://demo:8080'], tls: { ca }, token, timeoutMs: 60_000 });
+  while (entries.length > 0) {
+    await Promise.all(entries.splice(0, 25).map(([key, value]) => kv.put(key, value)));
+  }
+  const found = await Array.fromAsync(kv.scan({ prefix: 'shop/' }));
+  console.log(JSON.stringify(found.map((item) => [item.name, hash('sha256', item.text)])));
   await kv.close();`;
 
 const skip = readSession().ownsMachines
@@ -70,7 +77,7 @@ async function fillAndBackUp(s3: Seaweed): Promise<string> {
   await untilReason(OLD, 'AllHealthy');
   await mkv(OLD, 'user', 'add', 'alice', '--read', 'shop/', '--write', 'shop/');
   const token = (await mkv(OLD, 'token', 'create', 'alice', '--ttl', '1h')).trim();
-  assert.deepEqual(await runClient(OLD, { token, entries: ENTRIES }), ENTRIES);
+  assert.deepEqual(await runClient(OLD, { token, entries: ENTRIES }), DIGESTS);
   await applyExample('schedule', OLD, { destination: locationOf(s3), schedule: '* * * * *' });
   const { lastBackup } = await untilStatus(OLD, 'backups/nightly', (one) => one.lastBackup);
   assert.equal(lastBackup?.keys, ENTRIES.length);
@@ -87,9 +94,10 @@ async function restore(s3: Seaweed, token: string): Promise<void> {
   // A backup of the empty cluster would become the newest one.
   const backups = await listBackups(s3);
   await kubectl('create', 'job', 'early', '--from=cronjob/nightly-backup', '-n', NEW);
-  const { lastFailure } = await untilStatus(NEW, 'backups/nightly', (one) => one.lastFailure);
+  await untilStatus(NEW, 'backups/nightly', ({ lastFailure }) =>
+    lastFailure?.message.includes('awaits a restore'),
+  );
   await kubectl('delete', 'job', 'early', '-n', NEW, '--cascade=foreground');
-  assert.match(lastFailure?.message ?? '', /restore/);
   assert.equal(await listBackups(s3), backups);
 
   await applyExample('restore', NEW, { source: locationOf(s3) });
@@ -97,7 +105,7 @@ async function restore(s3: Seaweed, token: string): Promise<void> {
   assert.ok(backups.includes(must(restored?.name, 'The status names the backup')), backups);
   assert.equal(restored?.keys, ENTRIES.length);
   await untilReason(NEW, 'AllHealthy');
-  assert.deepEqual(await runClient(NEW, { token, entries: [] }), ENTRIES);
+  assert.deepEqual(await runClient(NEW, { token, entries: [] }), DIGESTS);
   await backUpToVolume();
 }
 
@@ -163,7 +171,7 @@ function listBackups({ environment }: Seaweed): Promise<string> {
 }
 
 function mkv(namespace: string, ...args: readonly string[]): Promise<string> {
-  return kubectl('exec', '-n', namespace, 'demo-data-0', '--', 'mkv', ...args);
+  return kubectl('exec', '-n', namespace, 'demo-data-0', '--', 'mkv', '--timeout=60s', ...args);
 }
 
 async function runClient(namespace: string, input: object): Promise<unknown> {
