@@ -76,6 +76,20 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     }
   });
 
+  test('measures a backup, a restore and the write pause', async () => {
+    const options = ['--backup', '--data', '1MB', '--shards', '1', '--rounds', '1'];
+    const { backupCosts } = await reportOf(startProgram([BENCH, ...options, '--output', 'json']));
+    assert.ok(isObject(backupCosts));
+    const { backup, secondBackup, restore, pauses } = backupCosts;
+    for (const figures of [backup, secondBackup, restore, pauses].flat()) {
+      assert.ok(isObject(figures));
+      for (const figure of Object.values(figures)) {
+        assert.ok(Number(figure) > 0, JSON.stringify(figures));
+      }
+    }
+    assert.ok(isObject(backup) && Number(backup['uploadedBytes']) > 1e6, 'The data was compressed');
+  });
+
   test('measures a cluster that grows', async () => {
     const options = ['--grow', '--data', '1MB,2MB', '--seconds', '0.2', '--output', 'json'];
     const stages = objectsIn(await reportOf(startProgram([BENCH, ...options])), 'growth');

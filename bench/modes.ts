@@ -2,6 +2,8 @@
 
 import { unreachable } from '../src/kernel/assert.ts';
 import { makeDirectory, removeDirectory } from '../test/process/temporary-directory.ts';
+import { measureBackups } from './backup/backup-costs.ts';
+import { formatBackupCosts } from './backup/backup-table.ts';
 import { type ComparisonPlan, compare } from './compare/comparison.ts';
 import { formatComparison } from './compare/summary.ts';
 import { cellsOf } from './compare/workloads.ts';
@@ -35,6 +37,13 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
       return {
         text: formatRecovery(recovery),
         data: { versions: versionsOf([MATRIXKV]), recovery },
+      };
+    }
+    case 'backup': {
+      const backupCosts = await measureBackups(options.backup, stop);
+      return {
+        text: formatBackupCosts(backupCosts),
+        data: { versions: versionsOf([MATRIXKV]), backupCosts },
       };
     }
     case 'grow': {

@@ -23,6 +23,8 @@ test('each mode has its own measure of time and data where nothing else is said'
   assert.equal(parse().comparison.seconds, 1.5);
   assert.deepEqual(parse('--grow').growth, { sizes: [1e8, 1e9, 4e9], seconds: 5 });
   assert.deepEqual(parse('--grow', '--data', '2GB,5MB').growth.sizes, [5e6, 2e9]);
+  assert.deepEqual(parse('--backup').backup, { dataBytes: 5e8, shards: 1_000, rounds: 3 });
+  assert.equal(parse('--backup', '--shards', '20').backup.shards, 20);
   assert.deepEqual(parse('--shards', '5000').shards, { shards: 5_000, seconds: 30 });
 });
 

@@ -3,6 +3,7 @@
 import { parseArgs } from 'node:util';
 import { parseSize } from '../src/kernel/quantity.ts';
 import { orUsageError, readNumber, UsageError } from '../test/usage-error.ts';
+import type { BackupPlan } from './backup/backup-costs.ts';
 import type { ComparisonPlan } from './compare/comparison.ts';
 import { isWorkload, WORKLOADS, type WorkloadName } from './compare/workloads.ts';
 import type { GrowthPlan } from './grow/growth.ts';
@@ -18,6 +19,7 @@ export interface BenchOptions {
   readonly output: 'table' | 'json';
   readonly comparison: ComparisonPlan;
   readonly recovery: RecoveryPlan;
+  readonly backup: BackupPlan;
   readonly growth: GrowthPlan;
   readonly shards: ShardsPlan;
 }
@@ -27,8 +29,14 @@ const APIS = ['client', 'http', 'grpc'] as const;
 export type Api = (typeof APIS)[number];
 
 /** Each of these modes is selected by its own option. */
-const SPECIAL_MODES = ['etcd', 'http', 'recover', 'grow', 'shards'] as const;
-const SECONDS = { load: '1.5', etcd: '1.5', http: '1.5', recover: '1.5', grow: '5', shards: '30' };
+const SPECIAL_MODES = ['etcd', 'http', 'recover', 'backup', 'grow', 'shards'] as const;
+/** The defaults that differ between modes. */
+const DEFAULTS = { seconds: '1.5', data: '1GB', shards: '1' };
+const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULTS>>> = {
+  backup: { data: '500MB', shards: '1000' },
+  grow: { seconds: '5', data: '100MB,1GB,4GB' },
+  shards: { seconds: '30' },
+};
 const ALL_WORKLOADS = Object.keys(WORKLOADS).filter(isWorkload);
 const CLIENTS_MAX = 4_096;
 const ROUNDS_MAX = 100;
@@ -52,6 +60,9 @@ Use an idle machine: check the load average that the benchmark prints first.
       --ask leader|all                        with --api: send requests of both systems to the leader, or to all members
   npm run bench -- --http [options]           the HTTP API, driven by autocannon
   npm run bench -- --recover [options]        time to fail over, to restart a node, and to re-replicate a lost node
+  npm run bench -- --backup [options]         speed and memory of a backup and a restore, and the size of a second backup.
+                                              Needs free disk space of five times the data
+      --shards N                              the number of shards for measuring the write pause (default 1000)
   npm run bench -- --grow [options]           throughput, maximum latency, memory, disk usage and shards at 100 MB, 1 GB
                                               and 4 GB of data, with a JavaScript heap of 512 MiB. About 10 minutes
   npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
@@ -61,7 +72,7 @@ Use an idle machine: check the load average that the benchmark prints first.
   --clients NUMBERS   concurrent clients, each with one operation in flight (default 1,64,256)
   --keys N            number of keys (default 10000)
   --seconds N         duration of each measurement, excluding warm-up (default 1.5; 5 with --grow, 30 with --shards)
-  --data SIZE         data size for --recover (default 1GB); a list for --grow, such as 100MB,1GB
+  --data SIZE         data size for --recover (default 1GB) and --backup (500MB); a list for --grow, such as 100MB,1GB
   --rounds N          number of repetitions; the median is reported (default 3)
   --quick             default to one round, values of 128 B and 100MB of data
   --output KIND       table, or json with every measurement, the machine and the options (default table)
@@ -85,9 +96,13 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     max: ROUNDS_MAX,
   });
   const mode = readMode(values);
-  const seconds = readSeconds(values.seconds ?? SECONDS[mode]);
+  const defaults = defaultsOf(mode);
+  const seconds = readSeconds(values.seconds ?? defaults.seconds);
   const sizes = readData(values, mode);
-  const shards = readNumber('shards', values.shards ?? '1', { min: 1, max: SHARDS_MAX });
+  const shards = readNumber('shards', values.shards ?? defaults.shards, {
+    min: 1,
+    max: SHARDS_MAX,
+  });
   const api = readApi(values.api, mode);
   return {
     mode,
@@ -96,20 +111,29 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     ask: readAsk(values.ask, api),
     comparison: { ...readGrid(values), rounds, seconds },
     recovery: { rounds, dataBytes: Math.max(...sizes) },
+    backup: { rounds, dataBytes: Math.max(...sizes), shards },
     growth: { sizes, seconds },
     shards: { shards, seconds },
   };
+}
+
+function defaultsOf(mode: BenchOptions['mode']): typeof DEFAULTS {
+  return { ...DEFAULTS, ...MODE_DEFAULTS[mode] };
 }
 
 function readMode({ against, shards, ...flags }: Values): BenchOptions['mode'] {
   if (against !== undefined && against !== 'etcd') {
     throw new UsageError(`--against ${against} is not known: use etcd`);
   }
-  const asked = { ...flags, etcd: against === 'etcd', shards: shards !== undefined };
+  const asked = {
+    ...flags,
+    etcd: against === 'etcd',
+    shards: shards !== undefined && !flags.backup,
+  };
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --grow and --shards measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow and --shards measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -132,7 +156,7 @@ function readAsk(text: string | undefined, api: Api): Asked | undefined {
 
 /** Returns the sizes in ascending order. Only `--grow` accepts more than one. */
 function readData(values: Values, mode: BenchOptions['mode']): readonly number[] {
-  const usual = mode === 'grow' ? '100MB,1GB,4GB' : '1GB';
+  const usual = defaultsOf(mode).data;
   const sizes = listOf(values.data ?? (values.quick ? '100MB' : usual)).map(readDataSize);
   if (mode === 'grow' || sizes.length === 1) return sizes.sort((a, b) => a - b);
   throw new UsageError(`--data ${values.data} lists several sizes: only --grow accepts a list`);
@@ -155,6 +179,7 @@ function parse(argv: readonly string[]) {
       ask: { type: 'string' },
       http: { type: 'boolean', default: false },
       recover: { type: 'boolean', default: false },
+      backup: { type: 'boolean', default: false },
       grow: { type: 'boolean', default: false },
       shards: { type: 'string' },
       data: { type: 'string' },

@@ -2,7 +2,7 @@
 
 import { formatTable } from '../../src/cli/output/table.ts';
 import { formatSize } from '../../src/kernel/quantity.ts';
-import { median } from '../compare/figures.ts';
+import { seconds, timesOf } from '../durations.ts';
 import type { Recovery } from './recovery.ts';
 
 export const RECOVERY_HEADS = ['what', 'median', 'all', 'goal'];
@@ -20,12 +20,4 @@ export function recoveryRows(recovery: Recovery): readonly (readonly string[])[]
     [`restart of a killed node, ${size} of data`, ...timesOf(restartMs), 'below 3 s'],
     [`re-replication of a lost node, ${size}`, speed, seconds(replicationMs), 'above 100 MB/s'],
   ];
-}
-
-function timesOf(times: readonly number[]): readonly [string, string] {
-  return [seconds(median(times)), times.map(seconds).join(', ')];
-}
-
-function seconds(milliseconds: number): string {
-  return `${(milliseconds / 1_000).toFixed(2)} s`;
 }

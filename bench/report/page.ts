@@ -1,6 +1,7 @@
 // Renders a result as tables and charts for a documentation page.
 
 import { counted, formatSize } from '../../src/kernel/quantity.ts';
+import { BACKUP_HEADS, backupRows } from '../backup/backup-table.ts';
 import type { Measurement } from '../compare/comparison.ts';
 import type { Figures } from '../compare/figures.ts';
 import { formatMemory, formatNumber, mediansIn } from '../compare/summary.ts';
@@ -37,9 +38,10 @@ const CHARTS = [
 
 /** `chartsAt` is the directory of the charts, relative to the page. */
 export function describeResult(result: Result, { chartsAt }: { readonly chartsAt: string }): Page {
-  const { measurements = [], recovery, growth, idleShards, options } = result;
+  const { measurements = [], recovery, backupCosts, growth, idleShards, options } = result;
   const parts = [describeMachine(result)];
   if (recovery !== undefined) parts.push(markdownTable(RECOVERY_HEADS, recoveryRows(recovery)));
+  if (backupCosts !== undefined) parts.push(markdownTable(BACKUP_HEADS, backupRows(backupCosts)));
   if (growth !== undefined) parts.push(markdownTable(GROWTH_HEADS, growthRows(growth)));
   if (idleShards !== undefined) parts.push(markdownTable(SHARDS_HEADS, shardsRows(idleShards)));
   const charts: ChartFile[] = [];

@@ -1,5 +1,6 @@
 // The result file that `--output json` writes.
 
+import type { BackupCosts } from '../backup/backup-costs.ts';
 import type { Measurement } from '../compare/comparison.ts';
 import type { GrowthStage } from '../grow/growth.ts';
 import type { Machine } from '../machine.ts';
@@ -18,6 +19,7 @@ export interface Result {
   readonly versions: Readonly<Record<string, string>>;
   readonly measurements?: readonly Measurement[];
   readonly recovery?: Recovery;
+  readonly backupCosts?: BackupCosts;
   readonly growth?: readonly GrowthStage[];
   readonly idleShards?: IdleShards;
 }

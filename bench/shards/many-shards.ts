@@ -14,6 +14,8 @@ import { startMembers } from '../systems/matrixkv.ts';
 
 /** The smallest capacity that a node accepts. One value of this size fills a shard. */
 const CAPACITY_BYTES = 512;
+/** The node flags that `createShards` needs. */
+export const SMALL_SHARDS = ['--shard-capacity', String(CAPACITY_BYTES), '--log-level', 'warn'];
 /**
  * The number of shards created at a time. New shards are awake, and the Raft traffic of thousands
  * would overload the nodes.
@@ -43,24 +45,14 @@ export async function measureShards(
   { shards, seconds }: ShardsPlan,
   stop: AbortSignal,
 ): Promise<IdleShards> {
-  const progress = new Progress(Math.ceil(shards / PORTION) + 2);
-  const nodes = await PlainNodes.prepare({
-    nodes: MEMBERS,
-    flags: ['--shard-capacity', String(CAPACITY_BYTES), '--log-level', 'warn'],
-  });
+  const progress = new Progress(stepsToCreate(shards) + 2);
+  const nodes = await PlainNodes.prepare({ nodes: MEMBERS, flags: SMALL_SHARDS });
   const system = await startMembers(nodes);
   try {
     const start = performance.now();
-    for (let made = 1; made < shards; ) {
-      progress.step(`${made} of ${shards} shards created`);
-      const next = Math.min(made + PORTION, shards);
-      await addShards(nodes, { from: made, to: next }, stop);
-      await untilThere(nodes, { shards: next, awakeMax: PORTION }, stop);
-      made = next;
-    }
+    await createShards(nodes, { shards, progress, stop });
     progress.step('waiting for all shards to hibernate');
-    const awakeMax = AWAKE_MAX + Math.ceil(shards * AWAKE_SHARE_MAX);
-    await untilThere(nodes, { shards, awakeMax }, stop);
+    await untilAsleep(nodes, { shards, stop });
     const madeMs = performance.now() - start;
     progress.step(`measuring the idle nodes for ${seconds} s`);
     return { shards, madeMs, nodes: await watchIdle(system.pids, seconds * 1_000) };
@@ -68,6 +60,34 @@ export async function measureShards(
     progress.close();
     await system.close();
   }
+}
+
+interface Wanted {
+  readonly shards: number;
+  readonly stop: AbortSignal;
+}
+
+/** The number of progress steps that `createShards` takes. */
+export function stepsToCreate(shards: number): number {
+  return Math.ceil(shards / PORTION);
+}
+
+export async function createShards(
+  nodes: PlainNodes,
+  { shards, progress, stop }: Wanted & { readonly progress: Progress },
+): Promise<void> {
+  for (let made = 1; made < shards; ) {
+    progress.step(`${made} of ${shards} shards created`);
+    const next = Math.min(made + PORTION, shards);
+    await addShards(nodes, { from: made, to: next }, stop);
+    await untilThere(nodes, { shards: next, awakeMax: PORTION }, stop);
+    made = next;
+  }
+}
+
+export async function untilAsleep(nodes: PlainNodes, { shards, stop }: Wanted): Promise<void> {
+  const awakeMax = AWAKE_MAX + Math.ceil(shards * AWAKE_SHARE_MAX);
+  await untilThere(nodes, { shards, awakeMax }, stop);
 }
 
 /**

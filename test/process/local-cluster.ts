@@ -10,7 +10,7 @@ import { type Ended, isAlive, kill, type Started, startProgram } from './started
 import { makeDirectory, removeDirectory } from './temporary-directory.ts';
 import { until } from './until.ts';
 
-const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
+export const MKV = fileURLToPath(new URL('../../bin/mkv.js', import.meta.url));
 const START_MS_MAX = 90_000;
 const STOP_MS_MAX = 60_000;
 
