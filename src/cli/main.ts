@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
 import { parseObject, stringIn } from '../kernel/json-reader.ts';
 import { SystemRandom } from '../kernel/random.ts';
+import { collectBuffersWithHeap } from '../node/storage/buffer-garbage.ts';
 import { ProcessOutput } from './output/process-output.ts';
 import type { Terminal } from './output/terminal.ts';
 import { runProgram } from './program.ts';
@@ -28,6 +29,8 @@ const terminal: Terminal = {
 };
 
 if (isOlderNode) await import('./older-node.ts');
+// A backup or restore would otherwise spend a third of its CPU time in full GCs.
+collectBuffersWithHeap(process.versions.v8);
 const manifest = parseObject(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 process.exitCode = await runProgram(process.argv.slice(2), {
   terminal,

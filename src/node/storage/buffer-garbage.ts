@@ -35,19 +35,22 @@ const V8: BufferMemory = {
   },
 };
 
+/** The returned callback triggers early collections, unless the heap limit is large. */
+export function paceBufferCollection(v8Version: string): (writtenBytes: number) => void {
+  return collectBuffersWithHeap(v8Version) ? () => {} : collectBuffersEarly();
+}
+
 /**
  * With a large heap limit, makes V8 count buffers as part of the heap and collect when their sum
- * has grown. Otherwise the returned callback triggers early collections.
+ * has grown. Returns false if it changed nothing.
  */
-export function paceBufferCollection(v8Version: string): (writtenBytes: number) => void {
+export function collectBuffersWithHeap(v8Version: string): boolean {
   const hasLargeHeap = getHeapStatistics().heap_size_limit >= LARGE_HEAP_BYTES;
-  if (!hasLargeHeap || !v8Version.startsWith(V8_WITH_GLOBAL_LIMIT)) {
-    return collectBuffersEarly();
-  }
+  if (!hasLargeHeap || !v8Version.startsWith(V8_WITH_GLOBAL_LIMIT)) return false;
   setFlagsFromString('--external-memory-accounted-in-global-limit');
   // The same factor as for the heap (`runtime-flags.ts`). V8's default for buffers is 1.3.
   setFlagsFromString('--external-memory-max-growing-factor=2');
-  return () => {};
+  return true;
 }
 
 /**
