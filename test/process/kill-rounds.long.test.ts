@@ -1,7 +1,7 @@
-// Fifty times, random nodes die by kill -9 under load and are started again. Whatever the clients
+// In each round, random nodes die by kill -9 under load and are started again. Whatever the clients
 // were told in all that time must be explained by one order of events for each key.
 //
-// MATRIXKV_SEED=<number> repeats a plan; the operating system's timing stays its own.
+// KILL_ROUNDS sets the number of rounds. MATRIXKV_SEED repeats a plan, but not the timing.
 
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
@@ -12,7 +12,7 @@ import { PlainNodes } from './plain-nodes.ts';
 import { RecordedClients } from './recorded-clients.ts';
 import { pause, until } from './until.ts';
 
-const ROUNDS = 50;
+const ROUNDS = Number(process.env['KILL_ROUNDS'] ?? 50);
 const NODES = 4;
 const PATIENCE_MS = 30_000;
 /** Successes that show that the cluster serves again before the next round. */
@@ -48,7 +48,7 @@ describe('kill -9 of random nodes', () => {
     await nodes?.close();
   });
 
-  test('fifty rounds leave a linearizable history', { timeout: 600_000 }, async (t) => {
+  test(`${ROUNDS} rounds leave a linearizable history`, { timeout: 600_000 }, async (t) => {
     const seed = Number(process.env['MATRIXKV_SEED'] ?? Date.now() % 1_000_000);
     const random = new SeededRandom(seed);
     const plan = drawPlan(random);
