@@ -89,7 +89,7 @@ async function restore(s3: Seaweed, token: string): Promise<void> {
   await applyExample('schedule', NEW, { destination: locationOf(s3), suspend: true, keep: 1 });
   await untilReason(NEW, 'AwaitingRestore');
   await assert.rejects(mkv(NEW, 'get', 'shop/000'), /awaits a restore/);
-  await assert.rejects(mkv(NEW, 'put', 'shop/000', 'early'), /awaits a restore/);
+  await assert.rejects(mkv(NEW, 'set', 'shop/000', 'early'), /awaits a restore/);
 
   // A backup of the empty cluster would become the newest one.
   const backups = await listBackups(s3);
