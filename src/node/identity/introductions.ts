@@ -4,7 +4,7 @@
 // a VM snapshot, even if Prophet has no leader (ADR 0008).
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
-import { copiedStore } from '../../kernel/incarnation.ts';
+import { copiedStore, type Start } from '../../kernel/incarnation.ts';
 import type { AddressBook } from '../cluster/address-book.ts';
 import type { Transport } from '../transport/transport.ts';
 import { introduce } from './member-history.ts';
@@ -25,8 +25,6 @@ export interface IntroductionsOptions {
   readonly onLeftBehind: (error: unknown) => void;
 }
 
-/** A live member responds immediately, but a call to a dead machine hangs. */
-const FIRST_ROUND_MS = 1_000;
 const RETRY_MS = 1_000;
 
 export class Introductions {
@@ -45,10 +43,15 @@ export class Introductions {
    * a member knows a newer incarnation.
    */
   async begin(): Promise<void> {
+    const { start } = this.#options.identity;
+    const [previous, ...earlier] = start.earlier;
     // A new data directory cannot be a copy.
-    if (this.#options.identity.start.earlier.length === 0) return;
+    if (previous === undefined) return;
     try {
-      await Promise.race([this.#announce(), sleep(this.#options.clock, FIRST_ROUND_MS)]);
+      // The previous start reveals a copy just as well, and the original descends from it too. A
+      // member that recorded the new start of a rejected copy would lock the original out.
+      const responded = await this.#introduce({ incarnation: previous, earlier }, this.#pending());
+      await this.#announce(responded);
     } catch (error) {
       await this.#options.identity.withdraw();
       throw error;
@@ -68,32 +71,44 @@ export class Introductions {
 
   async #announceUntilClosed(): Promise<void> {
     while (!this.#isClosed) {
-      await this.#announce();
+      await this.#announce(this.#pending());
       await sleep(this.#options.clock, RETRY_MS);
     }
   }
 
-  async #announce(): Promise<void> {
-    const { identity, name, isMember, addressBook } = this.#options;
-    const { start, nonce } = identity;
-    const member = { name: isMember() ? name : '', nonce, start };
-    const announced = `${start.incarnation}/${addressBook.membership?.revision}`;
+  /** The addresses of the members that have not seen the current incarnation. */
+  #pending(): readonly string[] {
+    const { identity, name, addressBook } = this.#options;
+    const announced = `${identity.start.incarnation}/${addressBook.membership?.revision}`;
     if (announced !== this.#announced) this.#done.clear();
     this.#announced = announced;
     // A node that missed the replacement of every member finds the new ones by its configuration.
     const others = [...addressBook.members, ...addressBook.configured].filter(
       (other) => other.name !== name && !this.#done.has(other.address),
     );
-    const addresses = [...new Set(others.map(({ address }) => address))];
+    return [...new Set(others.map(({ address }) => address))];
+  }
+
+  async #announce(addresses: readonly string[]): Promise<void> {
+    const { identity, addressBook } = this.#options;
+    const responded = await this.#introduce(identity.start, addresses);
+    for (const address of addresses) {
+      const isListed = addressBook.members.some((other) => other.address === address);
+      if (responded.includes(address) || !isListed) this.#done.add(address);
+    }
+  }
+
+  /** Returns the addresses that responded. */
+  async #introduce(start: Start, addresses: readonly string[]): Promise<readonly string[]> {
+    const { identity, name, isMember } = this.#options;
+    const { incarnation } = identity.start;
+    const member = { name: isMember() ? name : '', nonce: identity.nonce, start };
     const verdicts = await Promise.all(
       addresses.map((address) => introduce(this.#options, { address, member })),
     );
-    // A response about an earlier incarnation may be outdated.
-    const isCurrent = identity.start.incarnation === start.incarnation;
+    // The responses may be outdated if the incarnation has been renewed meanwhile.
+    const isCurrent = identity.start.incarnation === incarnation;
     if (isCurrent && verdicts.includes('left-behind')) throw copiedStore(`of ${name}`);
-    for (const [at, address] of addresses.entries()) {
-      const isListed = addressBook.members.some((other) => other.address === address);
-      if (verdicts[at] !== 'unknown' || !isListed) this.#done.add(address);
-    }
+    return addresses.filter((_, at) => verdicts[at] !== 'unknown');
   }
 }
