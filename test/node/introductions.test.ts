@@ -1,62 +1,98 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { sleep } from '../../src/kernel/clock.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
-import type { Start } from '../../src/kernel/incarnation.ts';
+import { NO_FACTS } from '../../src/kernel/membership.ts';
+import { SeededRandom } from '../../src/kernel/random.ts';
 import { AddressBook } from '../../src/node/cluster/address-book.ts';
 import { Introductions } from '../../src/node/identity/introductions.ts';
 import { MemberDisks } from '../../src/node/identity/member-disks.ts';
-import type { DiskVerdict } from '../../src/node/identity/member-history.ts';
+import { OwnIdentity } from '../../src/node/identity/own-identity.ts';
 import { MemoryEngine } from '../../src/node/storage/testing/memory-engine.ts';
-import type { PeerRequestInit, PeerResponse } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { PeerRequestInit } from '../../src/wire/gen/matrixkv/v1/peer_pb.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
 
+type Member = 'remembers' | 'knows better' | 'refuses' | 'silent' | MemberDisks;
+
 const NONCE = Buffer.alloc(16, 1);
 
-/** The members b and c, with their records of member a. */
-class Members {
-  readonly #disks = new Map(['b', 'c'].map((name) => [name, newDisks()]));
-  /** Calls to this member time out. */
-  hanging = '';
+/** Node a, which starts again, and what the members b and c do when they are asked. */
+class Start {
+  readonly scheduler = new Scheduler();
+  readonly clock = new SimulatedClock({ scheduler: this.scheduler });
+  readonly asked: string[] = [];
+  readonly fatal: unknown[] = [];
+  readonly identity: OwnIdentity;
+  readonly introductions: Introductions;
+  members: Readonly<Record<string, Member>>;
 
-  /** Starts member a, and returns `started` or the error code. */
-  async start(start: Start): Promise<string> {
-    const scheduler = new Scheduler();
-    const clock = new SimulatedClock({ scheduler });
-    const call = (address: string, { request }: PeerRequestInit, { deadline = 0 }) => {
-      if (address !== this.hanging) return this.#respond(address, request);
-      return new Promise<PeerResponse>((_, reject) => {
-        clock.after(deadline - clock.now(), () =>
-          reject(new MatrixError('TIMEOUT', 'No response')),
-        );
-      });
+  constructor(members: Readonly<Record<string, Member>>, earlier = [3], incarnation = 4) {
+    this.members = members;
+    const names = ['a', 'b', 'c'];
+    const ident = {
+      clusterId: 'c',
+      name: 'a',
+      nonce: NONCE,
+      facts: NO_FACTS,
+      storeId: 1,
     };
-    const introductions = new Introductions({
-      ...{ clock, transport: { call }, name: 'a', isMember: () => true, onLeftBehind: () => {} },
-      addressBook: new AddressBook(['a', 'b', 'c'].map((name) => ({ name, address: name }))),
-      identity: { nonce: NONCE, start, withdraw: async () => {} },
+    this.identity = new OwnIdentity({
+      ident: { ...ident, incarnation, earlier },
+      clock: this.clock,
+      random: new SeededRandom(1),
+      transport: { identify: () => {} },
+      write: async () => {},
     });
-    const outcome = introductions.begin().then(
-      () => 'started',
-      (error) => error.code,
+    this.introductions = new Introductions({
+      clock: this.clock,
+      transport: {
+        call: (address, { request }, { deadline }) => this.#answer(address, request, deadline),
+      },
+      addressBook: new AddressBook(names.map((name) => ({ name, address: name }))),
+      identity: this.identity,
+      name: 'a',
+      isMember: () => true,
+      onLeftBehind: (error) => this.fatal.push(error),
+    });
+  }
+
+  /** How the first round ends within so much time. */
+  async begin(withinMs: number): Promise<string> {
+    let end = 'waits';
+    this.introductions.begin().then(
+      () => {
+        end = 'takes part';
+      },
+      (error: unknown) => {
+        end = error instanceof MatrixError ? error.code : String(error);
+      },
     );
-    await scheduler.run({ untilMs: 1_500 });
-    return Promise.race([outcome, 'waiting']);
+    await this.scheduler.run({ untilMs: this.scheduler.now() + withinMs });
+    return end;
   }
 
-  introduce(to: string, start: Start): Promise<DiskVerdict> {
-    const disks = this.#disks.get(to) ?? assert.fail(to);
-    return disks.remember({ name: 'a', nonce: NONCE, start }, { isAtOwnAddress: true });
-  }
-
-  async #respond(address: string, request: PeerRequestInit['request']): Promise<PeerResponse> {
+  async #answer(
+    address: string,
+    request: PeerRequestInit['request'],
+    deadline: number,
+  ): Promise<never> {
     assert.ok(request?.case === 'probeReplica');
-    const { incarnation = 0, earlierIncarnations: earlier = [] } = request.value;
+    this.asked.push(address);
+    const member = this.members[address];
+    if (member === 'silent') {
+      await sleep(this.clock, deadline - this.clock.now());
+      throw new MatrixError('TIMEOUT', 'No response');
+    }
+    if (member === 'refuses') throw new MatrixError('UNAVAILABLE', 'Nobody listens');
+    const nothing = { hasHistory: true, hasOtherDisk: false, shard: undefined };
+    const { incarnation = 0, earlierIncarnations = [] } = request.value;
     const isLeftBehind =
-      (await this.introduce(address, { incarnation, earlier })) === 'left-behind';
-    const rest = { shard: undefined, supportedVersion: 0, clusterVersion: 0 };
-    const value = { hasHistory: true, hasOtherDisk: false, isLeftBehind, ...rest };
-    return { response: { case: 'probeReplica', value } };
+      member instanceof MemberDisks
+        ? (await record(member, incarnation, earlierIncarnations)) === 'left-behind'
+        : member === 'knows better';
+    const value = { ...nothing, isLeftBehind };
+    return { response: { case: 'probeReplica', value } } as never;
   }
 }
 
@@ -65,17 +101,55 @@ function newDisks(): MemberDisks {
   return new MemberDisks({ clusterId: 'c', engine, write: (all) => engine.write(all) });
 }
 
+function record(disks: MemberDisks, incarnation: number, earlier: readonly number[]) {
+  const member = { name: 'a', nonce: NONCE, start: { incarnation, earlier } };
+  return disks.remember(member, { isAtOwnAddress: true });
+}
+
+test('a node takes part as soon as all members of Prophet have answered, or are not there', async () => {
+  assert.equal(await new Start({ b: 'remembers', c: 'refuses' }).begin(1), 'takes part');
+  const slow = new Start({ b: 'remembers', c: 'silent' });
+  assert.equal(await slow.begin(500), 'waits');
+  assert.equal(await new Start({ b: 'remembers', c: 'silent' }).begin(1_100), 'takes part');
+});
+
+test('a new data directory is nobody’s copy, and waits for nobody', async () => {
+  const start = new Start({ b: 'silent', c: 'silent' }, []);
+  assert.equal(await start.begin(1), 'takes part');
+  assert.deepEqual(start.asked, []);
+});
+
+test('a node that one member knows from a later start does not take part', async () => {
+  assert.equal(await new Start({ b: 'remembers', c: 'knows better' }).begin(1), 'LEFT_BEHIND');
+});
+
 test('a rejected copy does not lock out the original at a member that was down', async () => {
-  const members = new Members();
-  await members.introduce('b', { incarnation: 10, earlier: [] });
-  await members.introduce('c', { incarnation: 20, earlier: [10] });
-  assert.equal(await members.start({ incarnation: 25, earlier: [10] }), 'LEFT_BEHIND');
-  assert.equal(await members.start({ incarnation: 30, earlier: [20, 10] }), 'started');
+  const members = { b: newDisks(), c: newDisks() };
+  await record(members.b, 10, []);
+  await record(members.c, 20, [10]);
+  assert.equal(await new Start(members, [10], 25).begin(1), 'LEFT_BEHIND');
+  assert.equal(await new Start(members, [20, 10], 30).begin(1), 'takes part');
 });
 
 test('the members that respond record a start before the node participates', async () => {
-  const members = new Members();
-  members.hanging = 'c';
-  assert.equal(await members.start({ incarnation: 20, earlier: [10] }), 'started');
-  assert.equal(await members.introduce('b', { incarnation: 25, earlier: [10] }), 'left-behind');
+  const b = newDisks();
+  assert.equal(await new Start({ b, c: 'silent' }, [10], 20).begin(1_100), 'takes part');
+  assert.equal(await record(b, 25, [10]), 'left-behind');
+});
+
+test('members that were away are asked again, and all of them when the node has its next number', async () => {
+  const start = new Start({ b: 'remembers', c: 'refuses' });
+  await start.begin(1);
+  assert.deepEqual(start.asked.splice(0), ['b', 'c', 'b']);
+  start.members = { b: 'remembers', c: 'remembers' };
+  start.identity.startRenewing();
+  start.introductions.start();
+  await start.scheduler.run({ untilMs: 30_000 });
+  assert.deepEqual(start.asked.splice(0), ['c']);
+  start.members = { b: 'knows better', c: 'remembers' };
+  await start.scheduler.run({ untilMs: 70_000 });
+  assert.deepEqual(start.asked, ['b', 'c']);
+  assert.equal(start.fatal.length, 1);
+  start.introductions.close();
+  start.identity.close();
 });
