@@ -60,5 +60,5 @@ test('encodeResult() keeps what a refusal says of each write, and an applied bat
 });
 
 test('decodeResult() takes an unknown kind for a bug', () => {
-  assert.throws(() => decodeResult(Uint8Array.of(9)), AssertionError);
+  assert.throws(() => decodeResult(Uint8Array.of(255)), AssertionError);
 });
