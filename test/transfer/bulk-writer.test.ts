@@ -52,16 +52,13 @@ test('a value that the cluster rejects leaves no other entry in doubt', async ()
   assert.deepEqual(await contentOf('c'), { c3: 'v' });
 });
 
-test('an aborted write first finishes the entries that it has read', async () => {
+test('an aborted write sends no more batches, although it has read all entries', async () => {
   const abort = new AbortController();
-  function* pages(): Generator<Entry[]> {
-    yield [entry('d1', 'v')];
-    abort.abort(new Error('Stopped'));
-    yield [entry('d2', 'v')];
-    yield [entry('d3', 'v')];
-  }
-  await assert.rejects(cluster.settle(new BulkWriter(kv).write(pages(), abort.signal)), /Stopped/);
-  assert.deepEqual(await contentOf('d'), { d1: 'v', d2: 'v' });
+  const onProgress = (): void => abort.abort(new Error('Stopped'));
+  const writer = new BulkWriter(kv, { windowEntriesMax: 1, onProgress });
+  const pages = [[entry('d1', 'v'), entry('d2', 'v')]];
+  await assert.rejects(cluster.settle(writer.write(pages, abort.signal)), /Stopped/);
+  assert.deepEqual(await contentOf('d'), { d1: 'v' });
 });
 
 test('lost responses leave one window in doubt, and reading stops one window later', async () => {

@@ -75,9 +75,10 @@ export class BulkWriter<Item extends Entry = Entry> {
   }
 
   /**
-   * Settles only when no batch is in flight. If `pages` throws or `signal` is aborted, the entries
-   * that were read until then are written first. A batch with an unknown outcome is not sent again,
-   * because the first copy could still be applied after a later entry for the same key.
+   * Settles only when no batch is in flight. If `pages` throws, the entries that were read until
+   * then are written first, whereas `signal` stops before the next batch. A batch with an unknown
+   * outcome is not sent again, because the first copy could still be applied after a later entry
+   * for the same key.
    */
   async write(
     pages: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>,
@@ -86,9 +87,9 @@ export class BulkWriter<Item extends Entry = Entry> {
     const entriesMax = this.#options.windowEntriesMax ?? WINDOW_ENTRIES_MAX;
     let writing: Promise<void> = Promise.resolve();
     try {
-      for await (const window of windowsOf(pages, { entriesMax, signal })) {
+      for await (const window of windowsOf(pages, entriesMax)) {
         await writing;
-        writing = this.#writeWindow(window);
+        writing = this.#writeWindow(window, signal);
         // The failure is thrown where `writing` is awaited.
         writing.catch(() => {});
       }
@@ -98,14 +99,17 @@ export class BulkWriter<Item extends Entry = Entry> {
     return this.state;
   }
 
-  async #writeWindow(window: readonly Item[]): Promise<void> {
+  async #writeWindow(window: readonly Item[], signal: AbortSignal | undefined): Promise<void> {
     if (this.#areBoundariesStale) await this.#refreshBoundaries();
     const { onlyAbsent = false, onProgress } = this.#options;
     const distinct = sortDistinct(window, onlyAbsent ? 'first' : 'last');
     const batches = batchesOf(distinct, this.#boundaries);
     const errors: unknown[] = [];
     const work = async (): Promise<void> => {
-      for (const batch of batches) await sendSplitting(batch, (part) => this.#writeBatch(part));
+      for (const batch of batches) {
+        signal?.throwIfAborted();
+        await sendSplitting(batch, (part) => this.#writeBatch(part));
+      }
     };
     this.#mayHaveChangedKeys = false;
     // A worker that fails closes the shared generator, which stops the others.
@@ -161,7 +165,7 @@ export class BulkWriter<Item extends Entry = Entry> {
 /** Yields the incomplete last window also if `pages` throws. */
 async function* windowsOf<Item extends Entry>(
   pages: AsyncIterable<readonly Item[]> | Iterable<readonly Item[]>,
-  { entriesMax, signal }: { readonly entriesMax: number; readonly signal: AbortSignal | undefined },
+  entriesMax: number,
 ): AsyncGenerator<readonly Item[]> {
   let window: Item[] = [];
   let bytes = 0;
@@ -181,7 +185,6 @@ async function* windowsOf<Item extends Entry>(
         bytes += sizeOf(entry);
         if (isAlone || window.length >= entriesMax || bytes >= WINDOW_BYTES_MAX) yield take();
       }
-      signal?.throwIfAborted();
     }
   } catch (error) {
     if (window.length > 0) yield take();
