@@ -215,6 +215,22 @@ test('an interrupted import writes what it has read, and prints the position', a
   assert.deepEqual(await stored(), { a: 'new', b: 'new' });
 });
 
+test('an interrupted delete of a range says that it may have deleted keys', async () => {
+  await fill({ a: 'old' });
+  const proceed = Promise.withResolvers<void>();
+  const scan = node.kv.scan.bind(node.kv);
+  node.kv.scan = async (request, context) => {
+    node.kv.scan = scan;
+    process.emit('SIGHUP');
+    await proceed.promise;
+    return await scan(request, context);
+  };
+  const { code, notes } = await mkv(['delete', '--all']).finally(proceed.resolve);
+  assert.equal(code, 5);
+  assert.match(notes, /Interrupted. Some keys may be deleted already/);
+  assert.deepEqual(await stored(), { a: 'old' });
+});
+
 test('import selects by prefix, keeps existing keys, and writes nothing in a dry run', async () => {
   await fill({ a1: 'old' });
   const input = linesOf('a1', 'a2', 'b');

@@ -4,6 +4,7 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { counted } from '../../kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
+import { interruptibly } from '../interrupts.ts';
 import { withClient } from '../key-client.ts';
 
 export interface DeleteRangeOptions extends GlobalOptions {
@@ -22,15 +23,21 @@ export async function runDeleteRange(
   }
   const count = await withClient(options, context, (kv) => {
     if (dryRun) return kv.count({ prefix: prefix ?? '' });
-    return kv.deleteRange(prefix === undefined ? { all: true } : { prefix }).catch(throwWithAdvice);
+    const range = prefix === undefined ? ({ all: true } as const) : { prefix };
+    return interruptibly((signal) =>
+      kv.deleteRange({ ...range, signal }).catch((error: unknown) => {
+        throw withAdvice(error, signal);
+      }),
+    );
   });
   const keys = counted(count, 'key');
   if (options.output === 'json') printJson(context.terminal, { count, dryRun });
   else context.terminal.out(dryRun ? `Would delete ${keys}\n` : `OK, deleted ${keys}\n`);
 }
 
-function throwWithAdvice(error: unknown): never {
-  if (!(error instanceof MatrixError) || error.outcome !== 'unknown') throw error;
-  const text = `${error.text}. Some keys may be deleted already: run the command again for the rest`;
-  throw new CliError('outcomeUnknown', text, error.code);
+function withAdvice(error: unknown, signal: AbortSignal): unknown {
+  const advice = 'Some keys may be deleted already: run the command again for the rest';
+  if (signal.aborted) return new CliError('failed', `Interrupted. ${advice}`, 'CANCELLED');
+  if (!(error instanceof MatrixError) || error.outcome !== 'unknown') return error;
+  return new CliError('outcomeUnknown', `${error.text}. ${advice}`, error.code);
 }
