@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
 import { type Result, type RunOptions, runMkv } from '../../src/cli/testing/run-mkv.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
@@ -181,13 +182,24 @@ test('import stops at a bad line, says what is written, and resumes', async () =
     out: '',
     notes:
       'mkv: Line 3 is invalid: its key is empty. Everything through line 2 is written (2 keys), ' +
-      'and nothing after it. To continue, run the command with --resume-after 2.',
+      'and nothing after it. To continue, correct that line and run the command with --resume-after 2.',
   });
   assert.deepEqual(await stored(), { a: 'new', b: 'new' });
   await fill({ a: 'changed' });
   const resumed = await mkv(['import', '--resume-after', '2'], linesOf('b', 'a', 'd', 'c'));
   assert.equal(resumed.out, 'Imported 2 keys\n');
   assert.deepEqual(await stored(), { a: 'changed', b: 'new', c: 'new', d: 'new' });
+});
+
+test('a position past the end of the input is not reported as written', async () => {
+  const { notes } = await mkv(['import', '--resume-after', '99'], linesOf('a'));
+  assert.match(notes, /it ends at line 1, .* Nothing was written/);
+});
+
+test('export and import leave compression to gzip, and say so', async () => {
+  assert.match((await mkv(['export', `${file}.GZ`])).notes, /mkv export \| gzip/);
+  assert.deepEqual(await readdir(directory), []);
+  assert.match((await mkv(['import'], [gzipSync(linesOf('a'))])).notes, /compressed with gzip/);
 });
 
 test('import names the line that the cluster rejects, and the lines in doubt', async () => {

@@ -43,6 +43,9 @@ export async function runExport(options: ExportOptions, context: CommandContext)
 async function exportToFile(options: ExportOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
   const { file: path } = options;
+  if (/\.gz$/i.test(path)) {
+    throw new CliError('usage', 'An export is not compressed: run `mkv export | gzip > FILE`');
+  }
   const totals = await withClient(options, context, async (kv) => {
     await using file = await ExportFile.open({ ...options, path }).catch((error: unknown) => {
       if (error instanceof CliError) throw error;
@@ -136,5 +139,6 @@ function failureOf(
 ): CliError {
   if (signal.aborted) return new CliError('failed', `Interrupted. ${advice}`, 'CANCELLED');
   const { kind, message, code } = CliError.from(error);
-  return new CliError(kind, `${message}. ${advice}`, code);
+  const hint = code === 'PERMISSION_DENIED' ? '. To export only some keys, pass --prefix' : '';
+  return new CliError(kind, `${message}. ${advice}${hint}`, code);
 }

@@ -125,13 +125,14 @@ class Import {
     if (inDoubtThrough !== undefined) {
       const certain = done === 0 ? 'The' : `Everything through ${unit} ${done} is written. The`;
       written = `${certain} keys from ${unit} ${done + 1} through ${inDoubtThrough} may be written, and later ones are not`;
-    } else if (done === 0) {
+    } else if (state.doneThrough === undefined) {
       written = 'Nothing was written';
     }
     const parts = [cause.message, written];
     // After a fault of the whole input, its replacement may have other positions.
     const isResumable = done > 0 && !(error instanceof InputError && !error.isInEntry);
-    if (isResumable) parts.push(`To continue, run the command with --resume-after ${done}`);
+    const step = cause.kind === 'usage' ? `correct that ${unit} and run` : 'run';
+    if (isResumable) parts.push(`To continue, ${step} the command with --resume-after ${done}`);
     this.#printWarnings();
     if (this.#options.output === 'json') {
       const resumeAfter = isResumable ? done : 0;

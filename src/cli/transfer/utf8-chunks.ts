@@ -10,6 +10,7 @@ type Encoding = ReturnType<typeof encodingOf>;
 
 const UTF8_BOM = utf8('\ufeff');
 const UTF16_BOM_BYTES = 2;
+const GZIP_MAGIC = [0x1f, 0x8b];
 const NOT_UTF16 = 'it is not valid UTF-16';
 
 export async function* utf8Chunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -40,6 +41,10 @@ export function withoutBom(bytes: Buffer): Buffer {
 }
 
 function detect(head: Uint8Array): Encoding {
+  if (GZIP_MAGIC.every((byte, index) => head[index] === byte)) {
+    const problem = 'it is compressed with gzip, so run `gunzip < FILE | mkv import`';
+    throw new InputError(problem, { isInEntry: false });
+  }
   try {
     return encodingOf(head);
   } catch (error) {
