@@ -136,7 +136,7 @@ const POSITIONAL_EXAMPLES: ReadonlyMap<string, string> = new Map([
 ]);
 
 function hintFor(error: string): string {
-  const name = /^error: unknown option '--(\w+)/.exec(error)?.[1] ?? '';
+  const name = /^error: unknown option '--([\w-]+)/.exec(error)?.[1] ?? '';
   if (name === 'token') return '(Pass a token with --token-file or MKV_TOKEN)\n';
   const example = POSITIONAL_EXAMPLES.get(name);
   return example === undefined ? '' : `(The ${name} is a positional argument: ${example})\n`;

@@ -133,8 +133,9 @@ test('a failed export cannot pass for a complete one, and resumes with the same 
 
   const piped = await withSecondPageFailing(() => mkv(['export']));
   node.kv.failure = new MatrixError('UNAVAILABLE', 'No quorum', { retry: 'no' });
-  for (const { code, out } of [piped, await mkv(['export'])]) {
+  for (const { code, out, notes } of [piped, await mkv(['export'])]) {
     assert.equal(code, 3);
+    assert.doesNotMatch(notes, /npm start/);
     assert.match((await mkv(['import', '--dry-run'], out)).notes, /the export is incomplete/);
   }
 });

@@ -30,10 +30,12 @@ export async function callWithRetries<Result>(
     } catch (error) {
       throwIfCancelled(context.signal);
       if (!(error instanceof MatrixError)) throw error;
+      // The node's message may name the action too.
+      const reason = error.text.replace(`Cannot ${action}: `, '');
       if (isFinal(error) || round + 1 === ATTEMPTS_MAX) {
-        throw new MatrixError(error.code, `Cannot ${action}: ${error.text}`, { cause: error });
+        throw new MatrixError(error.code, `Cannot ${action}: ${reason}`, { cause: error });
       }
-      notify(context, `Cannot ${action} yet, retrying: ${error.text}`);
+      notify(context, `Cannot ${action} yet, retrying: ${reason}`);
     }
     await backOff(context, round);
   }

@@ -58,7 +58,7 @@ export function unreachableError(
 
 /** The advice that follows "No node is reachable". A TLS failure already includes its own. */
 export function unreachableRemedy(text: string): string {
-  if (/\b(?:TLS|[Cc]ertificate)\b/.test(text)) return '';
+  if (!text.includes('No node is reachable') || /\b(?:TLS|[Cc]ertificate)\b/.test(text)) return '';
   return ': start a local cluster with `npm start`, or specify a node with --endpoint';
 }
 
