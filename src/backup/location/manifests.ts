@@ -53,7 +53,12 @@ export async function openBackup(choice: BackupChoice): Promise<Manifest> {
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
   return readManifest(choice, name).catch((error: unknown) => {
-    if (!(error instanceof BackupError) || error.reason !== 'missing') throw error;
+    if (!(error instanceof BackupError)) throw error;
+    if (error.reason === 'corrupt') {
+      const advice = 'Choose another backup from `mkv backup list` with --backup';
+      throw new BackupError(`${error.text}. ${advice}`, error);
+    }
+    if (error.reason !== 'missing') throw error;
     throw new BackupError(`${location} has no backup ${name}: see \`mkv backup list\``, error);
   });
 }

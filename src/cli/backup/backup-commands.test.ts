@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
@@ -89,6 +89,10 @@ test('wrong options are usage errors', async () => {
 
 test('an empty location can be listed, but fails verification', async () => {
   const empty = join(directory, 'empty');
+  const missing = await mkv('backup', 'list', empty);
+  assert.deepEqual(missing, { code: 1, out: '', notes: `mkv: ${empty} does not exist.` });
+  assert.match((await mkv('backup', 'list', import.meta.filename)).notes, /is a file.*mkv import/);
+  await mkdir(empty);
   const listed = await mkv('backup', 'list', empty);
   assert.deepEqual(listed, { code: 0, out: '', notes: `No backups in ${empty}` });
   for (const options of [[], ['--all'], ['--backup', '20260101T000000.000Z-00000000']]) {

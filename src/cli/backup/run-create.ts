@@ -29,7 +29,8 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
   const { terminal } = context;
   await withResultFile(options.resultFile, async () => {
     const target = await endpointsOf(options, context);
-    return await withStorage({ options, context, label: 'Backing up' }, async (session) => {
+    const invocation = { options, context, label: 'Backing up', creates: true };
+    return await withStorage(invocation, async (session) => {
       const created = await createBackup({
         ...session,
         snapshots: httpSnapshotService(target, session.clock),

@@ -1,6 +1,7 @@
 // What every backup command needs while it runs: the open location, the key, a progress display,
 // and a signal for Ctrl-C.
 
+import { stat } from 'node:fs/promises';
 import type { ObjectStore } from '../../backup/api/object-store.ts';
 import { BackupError } from '../../backup/backup-error.ts';
 import type { BackupContext, ProgressEvent } from '../../backup/context.ts';
@@ -29,6 +30,8 @@ export interface Invocation {
   readonly context: CommandContext;
   /** The activity, for the progress display. */
   readonly label: string;
+  /** Whether the command creates a directory that is missing. */
+  readonly creates?: boolean;
 }
 
 /** Retries and concurrent requests repeat a notice, and one line is enough for all. */
@@ -105,14 +108,19 @@ function reportTo(progress: Progress, clock: Clock): (event: ProgressEvent) => v
 }
 
 async function openStore(
-  { options, context }: Invocation,
+  { options, context, creates = false }: Invocation,
   { clock, random, signal, onProgress }: Omit<StorageSession, 'store'>,
 ): Promise<ObjectStore> {
   const location = parseLocation(options.location);
   if (location.type === 'directory') {
-    if (options.s3Endpoint === undefined)
-      return new DirectoryStore({ path: location.path, random });
-    throw new CliError('usage', '--s3-endpoint needs a location of the form s3://BUCKET[/PREFIX]');
+    if (options.s3Endpoint !== undefined) {
+      throw new CliError(
+        'usage',
+        '--s3-endpoint needs a location of the form s3://BUCKET[/PREFIX]',
+      );
+    }
+    if (!creates) await requireDirectory(location.path);
+    return new DirectoryStore({ path: location.path, random });
   }
   const { bucket, prefix } = location;
   const settings = {
@@ -124,4 +132,16 @@ async function openStore(
     onProgress?.({ type: 'notice', message: `Warning: ${text}. Retrying` });
   const { S3Store } = await import('../../backup/stores/s3-store.ts');
   return await S3Store.open({ settings, clock, random, onRetry }, signal);
+}
+
+/** A typo or an unmounted disk must not look like a location that has lost its backups. */
+async function requireDirectory(path: string): Promise<void> {
+  const stats = await stat(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') throw new CliError('notFound', `${path} does not exist`);
+    // The store explains other failures.
+    return undefined;
+  });
+  if (stats?.isFile() !== true) return;
+  const text = `${path} is a file, not a directory of backups. To load an export, use \`mkv import\``;
+  throw new CliError('usage', text);
 }
