@@ -77,6 +77,11 @@ export class ProxyNetwork implements Network {
     }
   }
 
+  /** Delays one direction of one link. */
+  delay(line: Line, delayMs: number): void {
+    gateOf(this.#gates, line).spoil({ delayMs, lossPercent: 0 });
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.#proxies.map((proxy) => proxy.close()));
   }
