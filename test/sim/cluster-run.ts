@@ -1,20 +1,36 @@
 // One run of a cluster of real nodes. The tests, the command line and the seed search share it, so
 // that a seed means the same run everywhere.
 
+import { RESTORE_VERSION } from '../../src/kernel/cluster-version.ts';
 import { between, chance, type Random, SeededRandom } from '../../src/kernel/random.ts';
 import { AccessAdministrator } from './auth/access-administrator.ts';
 import { foreignPeer } from './auth/foreign-peer.ts';
 import { POLICY_MAX_AGE_MS } from './auth/grant.ts';
+import { BackupAdministrator } from './backup/backup-administrator.ts';
+import { BACKUP_KEYS, BACKUP_SHARD_BYTES, runLostCluster } from './backup/lost-cluster.ts';
+import { RestoreAdministrator } from './backup/restore-administrator.ts';
 import { drawBatchPercent, drawLoad, drawRestMs } from './clients/load.ts';
 import { maySpareDisk, maySpareRecords } from './faults/disk-losses.ts';
 import type { MayLose } from './faults/fault-injector.ts';
 import type { FaultKind, PlannedFault } from './faults/faults.ts';
 import { maySpareMember, maySpareProphetRecords } from './faults/member-losses.ts';
-import { type DrawnRun, type Reduction, reducePlan, reduceRun } from './faults/reduction.ts';
+import {
+  type Additions,
+  type DrawnRun,
+  type Reduction,
+  reducePlan,
+  reduceRun,
+} from './faults/reduction.ts';
 import { inspectDisks } from './invariants/disk-inspection.ts';
-import { type ActorContext, type SimulationReport, simulate } from './simulation.ts';
+import {
+  type ActorContext,
+  type CreateActor,
+  type SimulationReport,
+  simulate,
+} from './simulation.ts';
 import type { Deployment } from './world/deployment.ts';
 import {
+  type ClusterSettings,
   drawQuietTicks,
   drawSettings,
   drawZones,
@@ -44,12 +60,31 @@ const MEMBER_CHANGES_MS = 40_000;
 /** Clients take most of a run's time, and Prophet's members do not serve them. */
 const MEMBER_CHANGES_CLIENTS = 3;
 const AUTH_CLIENTS = 2;
+/** A restore is over within seconds, so longer runs would add nothing. */
+const RESTORE_FAULTS_MS = 10_000;
+const RESTORE_CLIENTS = 4;
 
 /** What a run with `--auth` adds to the nodes' settings, and to its participants. */
 export const AUTH = {
   settings: { auth: { maxAgeMs: POLICY_MAX_AGE_MS } },
   actors: [(context: ActorContext) => new AccessAdministrator(context), foreignPeer],
 };
+
+/** The participants that these additions need. Throws SimulationFailure. */
+export async function actorsOf(
+  seed: number,
+  additions: Additions,
+): Promise<readonly CreateActor[]> {
+  const actors: CreateActor[] = additions.auth === true ? [...AUTH.actors] : [];
+  const backUp: CreateActor = (context) => new BackupAdministrator(context);
+  // With two administrators, snapshots overlap.
+  if (additions.backups === true) actors.push(backUp, backUp);
+  if (additions.restores === true) {
+    const lost = await runLostCluster(seed);
+    actors.push((context) => new RestoreAdministrator(context, lost));
+  }
+  return actors;
+}
 
 /** The options that all runs share. */
 export const EVERY_RUN = {
@@ -59,9 +94,11 @@ export const EVERY_RUN = {
   inspect: inspectDisks({ maxReplicas: MAX_REPLICAS }),
 };
 
-/** Decides which disks may be lost, depending on whether the run also drains stores. */
-export function lossesOf({ drains }: { readonly drains: boolean }): MayLose {
-  return maySpareDisk({ prophets: PROPHETS, maxReplicas: MAX_REPLICAS, drains });
+/** Decides which disks may be lost, depending on whether the run also drains or restores. */
+export function lossesOf(settings: Pick<ClusterSettings, 'drains' | 'awaitsRestore'>): MayLose {
+  const { drains, awaitsRestore = false } = settings;
+  const clusterVersionMin = awaitsRestore ? RESTORE_VERSION : 0;
+  return maySpareDisk({ prophets: PROPHETS, maxReplicas: MAX_REPLICAS, drains, clusterVersionMin });
 }
 
 /** Decides which records may be corrupted. */
@@ -69,8 +106,12 @@ export const DAMAGE = maySpareRecords({ prophets: PROPHETS, maxReplicas: MAX_REP
 
 /** Runs a seed, optionally reduced. Throws SimulationFailure. */
 export function runCluster(seed: number, reduction: Reduction = {}): Promise<SimulationReport> {
-  const drawn = reduction.wipes === true ? withWipes(drawRun(seed)) : drawRun(seed);
-  return runDrawn(seed, reduction.auth === true ? withAuth(drawn) : drawn, reduction);
+  let drawn = drawRun(seed);
+  if (reduction.wipes === true) drawn = withWipes(drawn);
+  if (reduction.auth === true) drawn = withAuth(drawn);
+  if (reduction.backups === true) drawn = withBackups(drawn);
+  if (reduction.restores === true) drawn = withRestore(drawn);
+  return runDrawn(seed, drawn, reduction);
 }
 
 /** Runs a seed with changes of Prophet's membership. Throws SimulationFailure. */
@@ -85,7 +126,11 @@ export function runManualSplits(seed: number): Promise<SimulationReport> {
   return runDrawn(seed, { ...drawn, errands }, {});
 }
 
-function runDrawn(seed: number, drawn: DrawnRun, reduction: Reduction): Promise<SimulationReport> {
+async function runDrawn(
+  seed: number,
+  drawn: DrawnRun,
+  reduction: Reduction,
+): Promise<SimulationReport> {
   const run = reduceRun(drawn, reduction);
   const { settings, errands, founders, nodes, clients, keys, load, programs, faultsMs } = run;
   const deployment = founders === undefined ? undefined : deploymentOf(nodes, founders);
@@ -114,10 +159,14 @@ function runDrawn(seed: number, drawn: DrawnRun, reduction: Reduction): Promise<
       const faults = [...plan.faults, ...wipes].filter(
         ({ fault }) => deployment === undefined || !DISK_LOSSES.includes(fault.type),
       );
-      return reducePlan({ ...plan, faults }, { reduction, nodes });
+      const lossiness = {
+        ...plan.lossiness,
+        ...(reduction.backups && { delaysBackupCalls: true }),
+      };
+      return reducePlan({ ...plan, faults, lossiness }, { reduction, nodes });
     },
     errands,
-    actors: reduction.auth === true ? AUTH.actors : [],
+    actors: await actorsOf(seed, reduction),
     settings: JSON.stringify({
       ...settings,
       ...errands,
@@ -164,6 +213,20 @@ function withWipes(run: DrawnRun): DrawnRun {
 function withAuth(run: DrawnRun): DrawnRun {
   const settings = { ...run.settings, ...AUTH.settings, releases: USUAL_SETTINGS.releases };
   return { ...run, settings, programs: false, clients: AUTH_CLIENTS };
+}
+
+/** Only a backup of several shards can be torn. Both the nodes and an administrator split them. */
+function withBackups(run: DrawnRun): DrawnRun {
+  const settings = { ...run.settings, shardCapacityBytes: BACKUP_SHARD_BYTES };
+  const errands = { ...run.errands, splitsAmongKeys: BACKUP_KEYS };
+  return { ...run, settings, errands, keys: BACKUP_KEYS };
+}
+
+/** A restore needs the current cluster version. */
+function withRestore(run: DrawnRun): DrawnRun {
+  const settings = { ...run.settings, awaitsRestore: true, releases: USUAL_SETTINGS.releases };
+  const load = { keys: BACKUP_KEYS, clients: RESTORE_CLIENTS, faultsMs: RESTORE_FAULTS_MS };
+  return { ...run, ...load, settings, founders: undefined };
 }
 
 /** Uses a separate random generator, so that the rest of the run stays the same. */

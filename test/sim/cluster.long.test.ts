@@ -6,11 +6,26 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { runCluster, runManualSplits } from './cluster-run.ts';
+import type { Additions } from './faults/reduction.ts';
 
 const SEEDS = Number(process.env['SIM_SEEDS'] ?? 300);
 const FROM = Number(process.env['SIM_FROM'] ?? 1);
 /** A failing seed is easier to find among few. */
 const SEEDS_PER_TEST = 10;
+/** Independent of SIM_SEEDS, because fewer runs may lack an event that their tests require. */
+const AUTH_SEEDS = 10;
+const BACKUP_SEEDS = 5;
+const RESTORE_SEEDS = 5;
+
+/** Runs seeds, and returns the kinds of events that they counted. */
+async function eventsOf(additions: Additions, seeds: number): Promise<ReadonlySet<string>> {
+  const seen = new Set<string>();
+  for (let seed = FROM; seed < FROM + seeds; seed += 1) {
+    const { faults } = await runCluster(seed, additions);
+    for (const event of Object.keys(faults)) seen.add(event);
+  }
+  return seen;
+}
 
 describe('a simulated cluster of real nodes', () => {
   for (let first = FROM; first < FROM + SEEDS; first += SEEDS_PER_TEST) {
@@ -28,15 +43,30 @@ describe('a simulated cluster of real nodes', () => {
   });
 
   test('enforces permissions and revocations, and rejects a peer of another cluster', async () => {
-    const seen = new Set<string>();
-    for (let seed = FROM; seed < FROM + Math.ceil(SEEDS / 30); seed += 1) {
-      const { faults } = await runCluster(seed, { auth: true });
-      for (const event of Object.keys(faults)) seen.add(event);
-    }
+    const seen = await eventsOf({ auth: true }, AUTH_SEEDS);
     assert.ok(seen.has('served with a token'));
     assert.ok(seen.has('denied outside the prefix'));
     assert.ok(seen.has('denied after a revocation'));
     assert.ok(seen.has('foreign peer rejected'));
+  });
+
+  test('creates backups that are the state of one instant', async () => {
+    const seen = await eventsOf({ backups: true }, BACKUP_SEEDS);
+    assert.ok(seen.has('backup of several shards'));
+    assert.ok(seen.has('backup that skipped a shard'));
+    assert.ok(seen.has('backup killed'));
+  });
+
+  test('serves only the complete backup after a restore, with new versions', async () => {
+    const seen = await eventsOf({ restores: true }, RESTORE_SEEDS);
+    assert.ok(seen.has('restore: resumed'));
+    assert.ok(seen.has('late call of a command'));
+  });
+
+  test('repeats a backup and a restore exactly with the same seed', async () => {
+    // Such a run includes the backups of the first cluster.
+    const first = await runCluster(FROM, { restores: true });
+    assert.deepEqual(await runCluster(FROM, { restores: true }), first);
   });
 
   test('does the same again with the same seed, and something else with another', async () => {

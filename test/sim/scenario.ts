@@ -4,17 +4,19 @@
 import type { ProphetState } from '../../src/node/prophet/state/command-checks.ts';
 import type { Operation } from '../../src/verify/history.ts';
 import { STEADY } from './clients/load.ts';
-import { AUTH, DAMAGE, EVERY_RUN, lossesOf } from './cluster-run.ts';
+import { AUTH, actorsOf, DAMAGE, EVERY_RUN, lossesOf } from './cluster-run.ts';
+import type { Errands } from './faults/administrator.ts';
 import { findAllDamage } from './faults/disk-corruption.ts';
 import { CALM_NETWORK, NOTHING_LOST } from './faults/fault-plan.ts';
 import type { Fault, PlannedFault } from './faults/faults.ts';
+import type { Additions } from './faults/reduction.ts';
 import { readProphet } from './invariants/disk-inspection.ts';
 import { type RunSeen, type SimulationReport, simulate } from './simulation.ts';
 import type { Lossiness } from './world/lossy-transport.ts';
 import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
 import { THREE } from './world/topologies.ts';
 
-export interface Scene {
+export interface Scene extends Omit<Additions, 'wipes'> {
   /** The seed for all delays. Defaults to 1. */
   readonly seed?: number;
   readonly nodes?: readonly string[];
@@ -33,8 +35,6 @@ export interface Scene {
   readonly oneByOne?: boolean;
   /** See ClusterSettings. */
   readonly releases?: ClusterSettings['releases'];
-  /** Turns on authentication, and grants and revokes access. */
-  readonly auth?: boolean;
   readonly keys?: number;
   readonly clients?: number;
   /** Longest pause of a client between two calls. */
@@ -53,6 +53,8 @@ export interface Scene {
   readonly faults?: readonly PlannedFault[];
   /** Loses, delays or duplicates individual Raft messages. Off by default. */
   readonly lossiness?: Lossiness;
+  /** What the administrator does besides drains. Nothing by default. */
+  readonly errands?: Omit<Errands, 'drains'>;
   /** The duration of the fault phase. */
   readonly faultsMs?: number;
   /** Called at the start of the run, to attach an observer. */
@@ -92,8 +94,9 @@ export async function runScene(scene: Scene): Promise<SceneSeen> {
 }
 
 /** Like `runScene`, but returns only the report. */
-export function simulateScene(scene: Scene): Promise<SimulationReport> {
+export async function simulateScene(scene: Scene): Promise<SimulationReport> {
   const {
+    seed = 1,
     nodes = THREE,
     keys = KEYS,
     faultsMs = FAULTS_MS,
@@ -102,10 +105,10 @@ export function simulateScene(scene: Scene): Promise<SimulationReport> {
   } = scene;
   return simulate({
     ...EVERY_RUN,
-    mayLose: lossesOf({ drains }),
+    mayLose: lossesOf({ drains, awaitsRestore: scene.restores ?? false }),
     mayDamage: DAMAGE,
-    errands: { transfers: false, drains },
-    seed: scene.seed ?? 1,
+    errands: { transfers: false, ...scene.errands, drains },
+    seed,
     faultsMs,
     clients,
     called: scene.called,
@@ -123,8 +126,9 @@ export function simulateScene(scene: Scene): Promise<SimulationReport> {
       oneByOne: scene.oneByOne ?? false,
       releases: scene.releases ?? 'current',
       ...(scene.auth === true && AUTH.settings),
+      awaitsRestore: scene.restores ?? false,
     }),
-    actors: scene.auth === true ? AUTH.actors : [],
+    actors: await actorsOf(seed, scene),
     keys,
     scanPercent: scene.scanPercent ?? 0,
     load: { ...STEADY, batchPercent: scene.batchPercent ?? 0 },

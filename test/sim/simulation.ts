@@ -40,6 +40,8 @@ export interface SimulationOptions {
   /** The nodes that clients call. Defaults to all. */
   readonly called?: readonly string[] | undefined;
   readonly keys: number;
+  /** See WorkloadOptions. */
+  readonly valuePrefix?: string;
   /** The percentage of calls that are scans, 0 by default. */
   readonly scanPercent?: number;
   /** Defaults to a steady load. */
@@ -52,7 +54,7 @@ export interface SimulationOptions {
   /** The deployment that `makeNode` uses. If set, an administrator changes Prophet's members. */
   readonly deployment?: Deployment | undefined;
   /** Further participants, which have their own random generator. */
-  readonly actors?: readonly ((context: ActorContext) => Actor)[] | undefined;
+  readonly actors?: readonly CreateActor[] | undefined;
   /** Reduces or replaces the plan that the seed generated. */
   readonly plan?: (drawn: RunPlan) => RunPlan;
   /** The other random settings of this run, printed with the plan. */
@@ -78,9 +80,13 @@ export interface Actor {
   /** Called when the faults end. */
   leave(): void;
   isDone(): boolean;
+  /** Called once the history is complete and linearizable. Throws InvariantViolation. */
+  check?(): void;
 }
 
-export interface ActorContext extends Omit<RunSeen, 'history'> {
+export type CreateActor = (context: ActorContext) => Actor;
+
+export interface ActorContext extends RunSeen {
   readonly clock: SimulatedClock;
   readonly random: Random;
 }
@@ -196,7 +202,7 @@ class Simulation {
     const called = targets.filter(({ name }) => options.called?.includes(name) ?? true);
     const programs = options.programs === true ? this.#world.startPrograms(fork(random)) : [];
     for (const create of options.actors ?? []) {
-      this.#actors.push(create({ scheduler, world: this.#world, clock, random: fork(random) }));
+      this.#actors.push(create({ ...this.#seen(), clock, random: fork(random) }));
     }
     this.#workload = new Workload({
       random: calls,
@@ -205,6 +211,7 @@ class Simulation {
       targets: [...called, ...programs],
       clients,
       keys,
+      valuePrefix: options.valuePrefix,
       scanPercent: options.scanPercent ?? 0,
       load: options.load ?? STEADY,
       pauseMsMax: options.pauseMsMax ?? PAUSE_MS_MAX,
@@ -231,8 +238,7 @@ class Simulation {
   }
 
   async run(): Promise<SimulationReport> {
-    const seen = { scheduler: this.#scheduler, world: this.#world, history: this.#history };
-    this.#options.onBegin?.(seen);
+    this.#options.onBegin?.(this.#seen());
     this.#world.start();
     this.#workload.start();
     for (const actor of this.#actors) actor.start();
@@ -243,10 +249,14 @@ class Simulation {
     const until = (): boolean =>
       this.#workload.isDone() && this.#actors.every((one) => one.isDone());
     const isDone = await this.#advance({ untilMs: endMs, until });
-    if (!isDone) throw this.#failure('not-live', 'A client never got an end of its call');
+    if (!isDone) throw this.#failure('not-live', 'A client or an administrator never finished');
     this.#judge();
     await this.#inspect();
     return this.#report(recoveryMs);
+  }
+
+  #seen(): RunSeen {
+    return { scheduler: this.#scheduler, world: this.#world, history: this.#history };
   }
 
   async #recover(): Promise<number> {
@@ -294,6 +304,11 @@ class Simulation {
     if (verdict.type === 'undecided') {
       const text = `Key ${verdict.key} is undecided after ${verdict.steps} steps`;
       throw this.#failure('undecided', text);
+    }
+    try {
+      for (const actor of this.#actors) actor.check?.();
+    } catch (error) {
+      throw error instanceof InvariantViolation ? this.#failure('unsafe', error.message) : error;
     }
   }
 

@@ -13,6 +13,8 @@ export interface WorkloadOptions extends ClientOptions {
   readonly clients: number;
   /** Longest pause of a client between two calls. */
   readonly pauseMsMax: number;
+  /** Keeps the values of two clusters distinct. */
+  readonly valuePrefix?: string | undefined;
   /** Called with any error that a service must not throw, which indicates a bug. */
   readonly onBug: (error: unknown) => void;
   /** Called with each outcome, for the trace. */
@@ -75,7 +77,7 @@ export class Workload {
 
   async #runClient(random: Random): Promise<void> {
     const client = new SimulatedClient(random, this.#options);
-    const { clock, pauseMsMax, targets, onEnding } = this.#options;
+    const { clock, pauseMsMax, targets, onEnding, valuePrefix = 'v' } = this.#options;
     let process = this.#takeProcess();
     let pace = CALM;
     while (!this.#isStopped) {
@@ -93,7 +95,8 @@ export class Workload {
       }
       this.#values += 1;
       const isAgain = pace.again !== undefined;
-      const ending = await client.call({ endpoint, process, value: `v${this.#values}`, isAgain });
+      const value = `${valuePrefix}${this.#values}`;
+      const ending = await client.call({ endpoint, process, value, isAgain });
       const streak = ending === 'ok' ? (this.#streaks.get(target.name) ?? 0) + 1 : 0;
       this.#streaks.set(target.name, streak);
       onEnding?.(`process ${process} at ${target.name}: ${ending}`);

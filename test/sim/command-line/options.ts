@@ -1,20 +1,23 @@
 // Parses the arguments of `npm run sim`, and formats a reduced run as a command.
 
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { PARTS, type Part, type Reduction } from '../faults/reduction.ts';
+import {
+  type Additions,
+  additionsWhere,
+  flagsOf,
+  PARTS,
+  type Part,
+  type Reduction,
+} from '../faults/reduction.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 import { MUTANTS, mutantNamed } from '../mutants/mutants.ts';
 
-export interface SimulatorOptions {
+export interface SimulatorOptions extends Additions {
   readonly seed?: number;
   readonly shrink: boolean;
   readonly seeds: number;
   readonly from: number;
   readonly jobs: number;
-  /** Wipes disks in every run, regardless of the seed. */
-  readonly wipes: boolean;
-  /** Turns on authentication in every run. */
-  readonly auth: boolean;
   /** Planted bugs to search for instead of real ones. */
   readonly mutants?: readonly Mutant[];
   readonly reduction: Reduction;
@@ -51,18 +54,16 @@ Exit codes: 0 all passed, 1 a violation or an undetected planted bug, 2 usage er
 export function readOptions(args: readonly string[]): SimulatorOptions {
   const program = command().exitOverride().parse(args, { from: 'user' });
   const { keep, without, clients, keys, nodes, until, mutants, ...rest } = program.opts<Parsed>();
-  const reduction = {
+  const reduced = {
     ...(keep && { keep }),
     ...(without && { without }),
     ...(clients !== undefined && { clients }),
     ...(keys !== undefined && { keys }),
     ...(nodes !== undefined && { nodes }),
     ...(until !== undefined && { faultsMs: until }),
-    ...(rest.wipes && { wipes: true }),
-    ...(rest.auth && { auth: true }),
   };
-  const isReduced = Object.keys(reduction).some((key) => key !== 'wipes' && key !== 'auth');
-  if (rest.shrink || isReduced) {
+  const reduction = { ...reduced, ...additionsWhere((name) => rest[name]) };
+  if (rest.shrink || Object.keys(reduced).length > 0) {
     if (rest.seed === undefined) {
       program.error('error: --shrink and options that reduce a run need --seed', { exitCode: 2 });
     }
@@ -76,7 +77,7 @@ export function readOptions(args: readonly string[]): SimulatorOptions {
 
 /** The command that replays this run. */
 export function commandOf(seed: number, reduction: Reduction = {}): string {
-  const { keep, without, clients, keys, nodes, faultsMs, wipes, auth } = reduction;
+  const { keep, without, clients, keys, nodes, faultsMs } = reduction;
   const words: [string, string | number | undefined][] = [
     ['seed', seed],
     ['keep', keep?.length === 0 ? 'none' : keep?.join()],
@@ -87,8 +88,8 @@ export function commandOf(seed: number, reduction: Reduction = {}): string {
     ['until', faultsMs],
   ];
   const given = words.filter(([, value]) => value !== undefined);
-  const command = given.map(([name, value]) => `--${name} ${value}`).join(' ');
-  return `npm run sim -- ${command}${wipes === true ? ' --wipes' : ''}${auth === true ? ' --auth' : ''}`;
+  const options = given.map(([name, value]) => `--${name} ${value}`);
+  return ['npm run sim --', ...options, ...flagsOf(reduction)].join(' ');
 }
 
 function command(): Command {
@@ -110,6 +111,12 @@ function command(): Command {
     '--auth',
     'turn on authentication, and grant and revoke access in every run',
     false,
+  );
+  program.option('--backups', 'create and check backups throughout every run', false);
+  program.addOption(
+    new Option('--restores', 'restore a backup of another cluster in every run')
+      .default(false)
+      .conflicts(['auth', 'backups']),
   );
   program.option(
     '--mutants [names]',

@@ -3,17 +3,14 @@
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
+import { type Additions, flagsOf } from '../faults/reduction.ts';
 import type { SeedOutcome } from './seed-outcome.ts';
 import { runIn } from './seed-process.ts';
 
-export interface SearchOptions {
+export interface SearchOptions extends Additions {
   readonly from: number;
   readonly seeds: number;
   readonly jobs: number;
-  /** Wipes disks in every run. */
-  readonly wipes: boolean;
-  /** Turns on authentication in every run. */
-  readonly auth?: boolean;
   /** Called in order of completion. */
   readonly onOutcome: (outcome: SeedOutcome) => void;
   readonly signal: AbortSignal;
@@ -36,7 +33,6 @@ export async function search(options: SearchOptions): Promise<void> {
 
 async function work(take: () => number | undefined, options: SearchOptions): Promise<void> {
   const { onOutcome, signal } = options;
-  const flags = (['wipes', 'auth'] as const).flatMap((name) => (options[name] ? `--${name}` : []));
   let worker: ChildProcess | undefined;
   const stop = (): void => {
     worker?.kill('SIGKILL');
@@ -44,7 +40,7 @@ async function work(take: () => number | undefined, options: SearchOptions): Pro
   signal.addEventListener('abort', stop);
   try {
     for (let seed = take(); seed !== undefined; seed = take()) {
-      worker ??= fork(WORKER, flags, { execArgv: [] });
+      worker ??= fork(WORKER, flagsOf(options), { execArgv: [] });
       const outcome = await runIn(worker, seed);
       if (signal.aborted) return;
       onOutcome(outcome);

@@ -1,8 +1,8 @@
-// A worker process that runs the seeds it receives. `--wipes` and `--auth` apply to every run.
+// A worker process that runs the seeds it receives. Its flags apply to every run.
 
+import { additionsWhere } from '../faults/reduction.ts';
 import { runSeed } from './seed-outcome.ts';
 import { answerSeeds } from './seed-process.ts';
 
-const wipes = process.argv.includes('--wipes');
-const auth = process.argv.includes('--auth');
-answerSeeds((seed) => runSeed(seed, { wipes, auth }));
+const additions = additionsWhere((name) => process.argv.includes(`--${name}`));
+answerSeeds((seed) => runSeed(seed, additions));

@@ -19,6 +19,8 @@ export interface Errands {
   readonly drains: boolean;
   /** Splits at the workload's keys and between them, if it has this many keys. */
   readonly splitsAmongKeys?: number;
+  /** The longest pause between two actions. */
+  readonly pauseMsMax?: number;
 }
 
 export interface AdministratorOptions {
@@ -61,7 +63,7 @@ export class Administrator {
   async #run(): Promise<void> {
     const { clock, random, errands } = this.#options;
     while (!this.#isLeaving || this.#drained.size > 0) {
-      await sleep(clock, between(random, 1, PAUSE_MS_MAX));
+      await sleep(clock, between(random, 1, errands.pauseMsMax ?? PAUSE_MS_MAX));
       if (this.#isLeaving)
         await this.#try('cancel', (admin, context) => this.#cancelDrains(admin, context));
       else if (errands.splitsAmongKeys !== undefined && chance(random, 1, 2))

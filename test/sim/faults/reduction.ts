@@ -7,8 +7,18 @@ import type { Errands } from './administrator.ts';
 import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from './fault-plan.ts';
 import type { Fault } from './faults.ts';
 
+/**
+ * The flags that add to every run, regardless of its seed:
+ * - `wipes`: disks are wiped.
+ * - `auth`: users gain and lose access, and a peer of another cluster calls.
+ * - `backups`: administrators create backups.
+ * - `restores`: the cluster is restored from a backup of another one.
+ */
+export const ADDITIONS = ['wipes', 'auth', 'backups', 'restores'] as const;
+export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
+
 /** An omitted field keeps the value that the seed chose. */
-export interface Reduction {
+export interface Reduction extends Additions {
   /** The zero-based positions in the plan of the faults to keep. */
   readonly keep?: readonly number[];
   readonly without?: readonly Part[];
@@ -18,10 +28,6 @@ export interface Reduction {
   readonly nodes?: number;
   /** Simulated time with clients and faults. */
   readonly faultsMs?: number;
-  /** Adds to the run: it wipes disks regardless of the seed. */
-  readonly wipes?: boolean;
-  /** Adds to the run: users gain and lose access, and a peer of another cluster calls. */
-  readonly auth?: boolean;
 }
 
 /** The choices of a seed other than the fault plan. */
@@ -71,6 +77,16 @@ export const PARTS: readonly Part[] = [
   ...(Object.keys(RATES) as Rate[]),
   ...(Object.keys(MOVES) as Move[]),
 ];
+
+/** The command-line flags of the additions that are on. */
+export function flagsOf(additions: Additions): readonly string[] {
+  return ADDITIONS.filter((name) => additions[name] === true).map((name) => `--${name}`);
+}
+
+/** Keeps only the additions that `isOn` selects. */
+export function additionsWhere(isOn: (name: keyof Additions) => boolean | undefined): Additions {
+  return Object.fromEntries(ADDITIONS.filter(isOn).map((name) => [name, true]));
+}
 
 export function reduceRun(drawn: DrawnRun, reduction: Reduction): DrawnRun {
   const { without = [], nodes = drawn.nodes.length, ...rest } = reduction;

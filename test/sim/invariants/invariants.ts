@@ -2,6 +2,7 @@
 // The world reports every durable write and every outgoing Raft message. The checkers never query a
 // node's own view, and throw InvariantViolation.
 
+import type { Entry } from '../../../src/backup/api/entries.ts';
 import { EMPTY } from '../../../src/kernel/bytes.ts';
 import type { WriteOperation } from '../../../src/node/storage/engine.ts';
 import type { SortedMap } from '../../../src/node/storage/sorted-map.ts';
@@ -53,6 +54,10 @@ export class Invariants {
     this.#coverage.written(seen);
     this.#removals.written(seen);
     this.#effects.written(seen);
+  }
+
+  allowRepeats(entry: Entry): void {
+    this.#effects.allowRepeats(entry);
   }
 
   /** Called when the machine gets an empty disk. */

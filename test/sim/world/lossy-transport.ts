@@ -2,7 +2,7 @@
 // their order and lose nothing unless they break, but Raft must tolerate more, because the
 // `Transport` interface allows lost, late and duplicated messages.
 
-import type { Clock } from '../../../src/kernel/clock.ts';
+import { type Clock, sleep } from '../../../src/kernel/clock.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
 import type { Envelope, Transport } from '../../../src/node/transport/transport.ts';
 
@@ -12,7 +12,15 @@ export interface Lossiness {
   /** Later messages overtake the delayed ones. */
   readonly delayedPerMille: number;
   readonly delayMsMax: number;
+  /**
+   * Delays some peer calls of cluster snapshots, so that the stores reach each phase at different
+   * times while clients keep writing. Off by default.
+   */
+  readonly delaysBackupCalls?: boolean;
 }
+
+const BACKUP_CALLS_PER_DELAYED = 4;
+const BACKUP_DELAY_MS_MAX = 200;
 
 export interface LossyOptions {
   readonly clock: Clock;
@@ -33,7 +41,12 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
   };
   return {
     start: (handlers) => inner.start(handlers),
-    call: (address, request, callOptions) => inner.call(address, request, callOptions),
+    call: (address, request, callOptions) => {
+      const call = (): ReturnType<Transport['call']> => inner.call(address, request, callOptions);
+      const mayDelay = request.request?.case === 'backup' && options.lossiness().delaysBackupCalls;
+      if (mayDelay !== true || !chance(random, 1, BACKUP_CALLS_PER_DELAYED)) return call();
+      return sleep(clock, between(random, 1, BACKUP_DELAY_MS_MAX)).then(call);
+    },
     sendSnapshot: (address, snapshotOptions) => inner.sendSnapshot(address, snapshotOptions),
     identify: (identity) => inner.identify(identity),
     learn: (stores) => inner.learn(stores),

@@ -14,7 +14,7 @@ import { processWire } from './process-wire.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 import { type DiskSpeed, SimulatedDisk } from './simulated-disk.ts';
-import type { Endpoint } from './targets.ts';
+import type { BackupServices, Endpoint } from './targets.ts';
 
 /** The dependencies of a node. Only the contents of the disk outlive the process. */
 export interface NodePorts {
@@ -49,6 +49,7 @@ export interface SimulatedNode {
   /** Undefined until the node listens. */
   readonly admin?: AdminService | undefined;
   readonly policy?: PolicyService | undefined;
+  readonly backup?: BackupServices | undefined;
   start(): Promise<void>;
   /** Shuts down gracefully and resolves on exit. Without this method, a stop is a crash. */
   stop?(): Promise<void>;
@@ -70,6 +71,7 @@ export interface MachineOptions {
   readonly lossiness: () => Lossiness;
   readonly onSend: (envelope: Envelope) => void;
   readonly onSnapshot: (address: string) => void;
+  readonly onWrite: (operations: readonly WriteOperation[]) => void;
   readonly onDurable: (operations: readonly WriteOperation[]) => void;
   /** Called when the process reports a fatal error. It is still running at that point. */
   readonly onEnded: (error: unknown) => void;
@@ -88,12 +90,13 @@ export class Machine {
   #isLost = false;
 
   constructor(options: MachineOptions) {
-    const { random, diskSpeed: speed, scheduler, onDurable } = options;
+    const { random, diskSpeed: speed, scheduler, onWrite, onDurable } = options;
     this.#options = options;
     this.disk = new SimulatedDisk({
       random: fork(random),
       speed,
       now: () => scheduler.now(),
+      onWrite,
       onDurable,
       onWriteFailed: () => this.#expectEnd(),
     });
@@ -125,7 +128,7 @@ export class Machine {
   endpoint(): Endpoint | undefined {
     if (this.#process === undefined) return undefined;
     const { node, clock } = this.#process;
-    return { kv: node.kv, admin: node.admin, policy: node.policy, clock };
+    return { kv: node.kv, admin: node.admin, policy: node.policy, backup: node.backup, clock };
   }
 
   start(): void {

@@ -18,6 +18,7 @@ import type { Deployment } from './deployment.ts';
 import { lossyTransport } from './lossy-transport.ts';
 import type { MakeNode, NodePorts, SimulatedNode } from './machine.ts';
 import { recordingObserver } from './recording-observer.ts';
+import type { BackupServices } from './targets.ts';
 import { PROPHETS } from './topologies.ts';
 import { watchedTransport } from './watched-transport.ts';
 
@@ -45,6 +46,8 @@ export interface ClusterSettings {
   readonly releases: 'current' | 'upgraded' | 'reverted';
   /** Turns on `--auth`, with this `--auth-max-age`. */
   readonly auth?: { readonly maxAgeMs: number };
+  /** Turns on `--await-restore`. */
+  readonly awaitsRestore?: boolean;
   /** Overrides the cluster id and Prophet's members after a recovery. */
   readonly cluster?: { readonly clusterId: string; readonly prophets: readonly string[] };
 }
@@ -178,6 +181,10 @@ class RealNode implements SimulatedNode {
     return this.#isStarted ? this.#node?.policyAdmin : undefined;
   }
 
+  get backup(): BackupServices | undefined {
+    return this.#isStarted && !this.#isClosing ? this.#node : undefined;
+  }
+
   /**
    * Follows the real shutdown order: leaderships, calls in flight, then the rest. A node that is
    * still starting just exits.
@@ -259,6 +266,7 @@ function configOf(
     quietTicks: settings.quietTicks,
     labels: labelsOf(names.indexOf(name), settings.zones),
     ...(settings.auth && { auth: settings.auth }),
+    ...(settings.awaitsRestore && { awaitsRestore: true }),
     requestsMax: 8192,
     valueBytesMax: 2 ** 20,
     version,

@@ -36,6 +36,8 @@ export interface SimulatedDiskOptions {
   readonly speed: DiskSpeed;
   /** The global simulated time. */
   readonly now: () => number;
+  /** Called when the node starts a write, which may never become durable. */
+  readonly onWrite?: (operations: readonly WriteOperation[]) => void;
   /** Called for every durable write, even if the process never learns that it completed. */
   readonly onDurable?: (operations: readonly WriteOperation[]) => void;
   /** Called when a write fails. */
@@ -158,6 +160,7 @@ export class SimulatedDisk {
       get: (key) => engine.get(key),
       scan: (options) => engine.scan(options),
       write: (operations, survives) => {
+        this.#options.onWrite?.(operations);
         unfinished.push({ number: engine.writes + 1, operations });
         return engine.write(operations, survives);
       },

@@ -1,6 +1,8 @@
 // A node as its callers see it.
 
 import type { PolicyService } from '../../../src/auth/policy-service.ts';
+import type { RestoreService } from '../../../src/backup/api/restore-service.ts';
+import type { SnapshotService } from '../../../src/backup/api/snapshot-service.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
 import type { AdminService, KvService } from '../../../src/node/routing/services.ts';
 
@@ -16,6 +18,12 @@ export interface Endpoint {
   readonly kv: KvService;
   readonly admin: AdminService | undefined;
   readonly policy?: PolicyService | undefined;
+  readonly backup?: BackupServices | undefined;
   /** Deadlines use the clock of the called node. */
   readonly clock: Clock;
+}
+
+export interface BackupServices {
+  readonly snapshots: SnapshotService;
+  readonly restore: RestoreService;
 }

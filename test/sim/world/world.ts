@@ -1,8 +1,9 @@
 // The world of a run: the machines, the network between them, and their faults until healing.
 
+import type { Entry } from '../../../src/backup/api/entries.ts';
 import type { Dial } from '../../../src/client/ports.ts';
 import { between, fork, type Random } from '../../../src/kernel/random.ts';
-import type { Engine } from '../../../src/node/storage/engine.ts';
+import type { Engine, WriteOperation } from '../../../src/node/storage/engine.ts';
 import { MemoryNetwork } from '../../../src/node/transport/testing/memory-wire.ts';
 import type { Wire } from '../../../src/node/transport/wire-port.ts';
 import { Program, programOn } from '../clients/program.ts';
@@ -48,6 +49,7 @@ export class World {
   readonly #faults: FaultInjector;
   readonly #invariants = new Invariants();
   readonly #plan: RunPlan;
+  readonly #writeWatchers: ((operation: WriteOperation) => void)[] = [];
   #lossiness: Lossiness;
 
   constructor(options: WorldOptions) {
@@ -115,6 +117,16 @@ export class World {
   /** Counts an event of this kind among the faults. */
   count(kind: string): void {
     this.#faults.count(kind);
+  }
+
+  /** Reports everything that a node passes to its engine, durable or not. */
+  watchWrites(watcher: (operation: WriteOperation) => void): void {
+    this.#writeWatchers.push(watcher);
+  }
+
+  /** Permits the nodes to store this value under several versions. */
+  allowRepeats(entry: Entry): void {
+    this.#invariants.allowRepeats(entry);
   }
 
   start(): void {
@@ -215,6 +227,9 @@ export class World {
         this.#watch(() => this.#invariants.sent(name, envelope));
       },
       onSnapshot: (address) => this.lookout.hearSnapshot(name, address),
+      onWrite: (operations) => {
+        for (const watcher of this.#writeWatchers) this.#watch(() => operations.forEach(watcher));
+      },
       onDurable: (operations) => this.#watch(() => this.#invariants.written(name, operations)),
       onEnded: (error) => this.#faults.takeEnd(name, error),
       onRetired: (error) => this.#faults.takeRetirement(name, error),
