@@ -1,6 +1,7 @@
 // The list of all mutants, and lookup by name.
 
 import { AUTH } from './auth.ts';
+import { BACKUPS } from './backups.ts';
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
@@ -19,6 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CLIENTS,
   ...MEMBERS,
   ...AUTH,
+  ...BACKUPS,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

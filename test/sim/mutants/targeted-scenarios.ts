@@ -3,6 +3,7 @@
 
 import { between, type Random, SeededRandom } from '../../../src/kernel/random.ts';
 import { runCluster, runMemberChanges } from '../cluster-run.ts';
+import { NOTHING_LOST } from '../faults/fault-plan.ts';
 import type { Fault, PlannedFault } from '../faults/faults.ts';
 import { type Scene, simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
@@ -287,6 +288,22 @@ const SCENARIOS = {
     strikes: [[{ type: 'partition', nodes: THREE, forMs: 20_000 }]],
     fromMs: 5_000,
     gapMsMax: 20_000,
+  },
+  /** Leaders change and messages are late while snapshots of a few shards are taken. */
+  backups: {
+    scene: {
+      ...{ backups: true, splits: true, keys: 5, clients: 6, pauseMsMax: 20, faultsMs: 5_000 },
+      lossiness: { ...NOTHING_LOST, delaysBackupCalls: true },
+      errands: { transfers: true, pauseMsMax: 60 },
+    },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 5_000,
+  },
+  /** Connections break during a restore, and clients write as soon as it has finished. */
+  restores: {
+    scene: { restores: true, keys: 12, clients: 4, faultsMs: 8_000 },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 2_000,
   },
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
