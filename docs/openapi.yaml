@@ -614,6 +614,7 @@ paths:
       description: |
         Writes wait while the snapshot is taken. The request makes one attempt, and responds with 503 if a shard has no leader or
         changes during the pause. A store keeps at most 8 snapshots, each for 60 s after it was last renewed, and none across a restart.
+        At that limit, a new snapshot replaces one that has not been renewed for 15 s.
       requestBody:
         content:
           application/json:

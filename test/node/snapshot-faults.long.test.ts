@@ -155,6 +155,20 @@ test('a store limits its snapshots, and frees those whose lease expires', async 
   await cluster.create();
 });
 
+test('at the limit, a new snapshot replaces an abandoned one before its lease expires', async () => {
+  const cluster = await SnapshotCluster.start(KEYS);
+  const renewed = await cluster.create();
+  const abandoned = await cluster.create();
+  const younger = await cluster.create();
+  for (let open = 3; open < OPEN_SNAPSHOTS_MAX; open += 1) await cluster.create();
+  await cluster.nodes.run(SNAPSHOT_LEASE_MS / 3);
+  const { node, context } = cluster.at('n2');
+  await cluster.nodes.settle(node.snapshots.renew(renewed.id, [], context));
+  await cluster.create();
+  await assert.rejects(cluster.content(abandoned), { code: 'NOT_FOUND' });
+  for (const kept of [renewed, younger]) assert.deepEqual(await cluster.content(kept), UNCHANGED);
+});
+
 test('a pin outlives the removal of its replica', async () => {
   const cluster = await SnapshotCluster.start(['a'], { nodes: 4 });
   const snapshot = await cluster.create();

@@ -24,12 +24,15 @@ export interface Pin {
 interface OpenSnapshot {
   readonly pins: Map<ShardId, Pin>;
   lease: Timer | undefined;
+  renewedAt: number;
   /** A snapshot pauses writes only once, so that a repeated or late call cannot extend that. */
   mayPause: boolean;
 }
 
 /** Each snapshot makes a checkpoint save the old values of the keys that it writes (ADR 0036). */
 export const OPEN_SNAPSHOTS_MAX = 8;
+/** A running backup renews every 10 s. */
+const ABANDONED_MS = 15_000;
 
 export class OpenSnapshots {
   readonly #options: OpenSnapshotsOptions;
@@ -39,15 +42,16 @@ export class OpenSnapshots {
     this.#options = options;
   }
 
-  /** Idempotent. Throws OVERLOADED at the limit. */
+  /** Idempotent. Throws OVERLOADED at the limit, unless another snapshot seems abandoned. */
   open(id: string, leaseMs: number): void {
-    if (this.#open.size >= OPEN_SNAPSHOTS_MAX && !this.#open.has(id)) {
+    if (this.#open.size >= OPEN_SNAPSHOTS_MAX && !this.#open.has(id) && !this.#evict()) {
       const text =
         `Store ${this.#options.storeId()} has ${OPEN_SNAPSHOTS_MAX} open snapshots, which is the ` +
         'limit: wait until another backup has finished';
       throw new MatrixError('OVERLOADED', text);
     }
-    const open = this.#open.get(id) ?? { pins: new Map(), lease: undefined, mayPause: true };
+    const fresh = { pins: new Map(), lease: undefined, renewedAt: 0, mayPause: true };
+    const open = this.#open.get(id) ?? fresh;
     this.#open.set(id, open);
     this.#publish();
     // A late call must not shorten the lease of pins.
@@ -58,6 +62,7 @@ export class OpenSnapshots {
   renew(id: string, leaseMs: number): void {
     const { clock, observer } = this.#options;
     const open = this.#require(id);
+    open.renewedAt = clock.now();
     open.lease?.cancel();
     open.lease = clock.after(leaseMs, () => {
       observer.log.warn({ snapshot: id }, 'Cluster snapshot was freed because its lease expired');
@@ -110,6 +115,17 @@ export class OpenSnapshots {
 
   releaseAll(): void {
     for (const id of this.#open.keys()) this.release(id);
+  }
+
+  /** Killed commands would otherwise block all backups until their leases expire. */
+  #evict(): boolean {
+    const { clock, observer } = this.#options;
+    const [oldest] = [...this.#open].sort(([, a], [, b]) => a.renewedAt - b.renewedAt);
+    if (oldest === undefined || clock.now() - oldest[1].renewedAt < ABANDONED_MS) return false;
+    const [id] = oldest;
+    observer.log.warn({ snapshot: id }, 'Abandoned cluster snapshot was freed for a new one');
+    this.release(id);
+    return true;
   }
 
   #require(id: string): OpenSnapshot {
