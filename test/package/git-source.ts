@@ -2,24 +2,18 @@
 // installs all dev dependencies before it compiles, so the copy lists only those that compilation
 // needs.
 
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { objectIn, parseObject, stringIn } from '../../src/kernel/json-reader.ts';
 import { mustRun } from '../chaos/tools.ts';
+import { copyWorkTree } from './work-tree.ts';
 
-const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 const COMPILING = ['@types/node', 'esbuild', 'preact', 'typescript', 'uplot'];
 const AUTHOR = ['-c', 'user.name=test', '-c', 'user.email=test@localhost'];
 
 /** Creates the repository in a new directory, and returns its URL for npm. */
 export async function makeGitSource(directory: string): Promise<string> {
-  const list = ['git', '-C', REPOSITORY, 'ls-files', '-z', '--cached', '--others'];
-  const names = await mustRun([...list, '--exclude-standard']);
-  for (const name of names.split('\0').filter((found) => found !== '')) {
-    // Git still lists a file whose deletion is not yet committed.
-    await cp(join(REPOSITORY, name), join(directory, name)).catch(() => {});
-  }
+  await copyWorkTree(directory);
   const file = join(directory, 'package.json');
   const manifest = parseObject(await readFile(file, 'utf8'));
   const all = objectIn(manifest, 'devDependencies');

@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { objectIn, parseObject, stringIn } from '../../src/kernel/json-reader.ts';
 import { mustRun } from '../chaos/tools.ts';
 import {
@@ -18,8 +17,8 @@ import { makeDirectory, removeDirectory } from '../process/temporary-directory.t
 import { takeFirstSteps } from './first-steps.ts';
 import { makeGitSource } from './git-source.ts';
 import { installNode } from './other-nodes.ts';
+import { packWorkTree, REPOSITORY } from './work-tree.ts';
 
-const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 /**
  * The first is the oldest that package.json names; on the one that runs the tests all others do.
  */
@@ -57,9 +56,7 @@ describe('The package', PATIENCE, () => {
   test('works on every Node that it names when it is packed', PATIENCE, async (context) => {
     const manifest = parseObject(await readFile(join(REPOSITORY, 'package.json'), 'utf8'));
     assert.equal(stringIn(objectIn(manifest, 'engines'), 'node'), `>=${OLDER_NODES[0]}`);
-    const pack = ['npm', 'pack', REPOSITORY, '--silent', '--pack-destination', directory];
-    const file = (await mustRun(pack)).trim().split('\n').at(-1) ?? '';
-    const project = await install('packed', join(directory, file));
+    const project = await install('packed', await packWorkTree(directory));
     for (const major of OLDER_NODES) {
       await context.test(`Node ${major}`, async () => {
         const node = await installNode(major, directory);

@@ -3,11 +3,9 @@
 
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { objectIn, parseObject } from '../../src/kernel/json-reader.ts';
 import { mustRun } from '../chaos/tools.ts';
-
-const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
+import { packWorkTree, REPOSITORY } from './work-tree.ts';
 
 export interface InstalledPackage {
   /** The `mkv` program of the package. */
@@ -16,10 +14,9 @@ export interface InstalledPackage {
   readonly files: readonly string[];
 }
 
-/** Packs the work tree as `npm publish` does, and creates the project in `directory`. */
+/** Packs the work tree, and creates the project in `directory`. */
 export async function installPackage(directory: string): Promise<InstalledPackage> {
-  const pack = ['npm', 'pack', REPOSITORY, '--silent', '--pack-destination', directory];
-  const tarball = join(directory, (await mustRun(pack)).trim());
+  const tarball = await packWorkTree(directory);
   const home = join(directory, 'node_modules', 'matrixkv');
   await mkdir(home, { recursive: true });
   const files = await mustRun(['tar', '-xvzf', tarball, '-C', home, '--strip-components=1']);
