@@ -1,7 +1,7 @@
 // Finds and reads the manifests of a location.
 
 import { MatrixError } from '../../kernel/errors.ts';
-import { BackupError } from '../backup-error.ts';
+import { BackupError, withAdvice } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import {
   type BackupSummary,
@@ -55,8 +55,7 @@ export async function openBackup(choice: BackupChoice): Promise<Manifest> {
   return readManifest(choice, name).catch((error: unknown) => {
     if (!(error instanceof BackupError)) throw error;
     if (error.reason === 'corrupt') {
-      const advice = 'Choose another backup from `mkv backup list` with --backup';
-      throw new BackupError(`${error.text}. ${advice}`, error);
+      withAdvice('Choose another backup from `mkv backup list` with --backup')(error);
     }
     if (error.reason !== 'missing') throw error;
     throw new BackupError(`${location} has no backup ${name}: see \`mkv backup list\``, error);
