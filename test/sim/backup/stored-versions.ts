@@ -5,6 +5,7 @@ import type { Entry } from '../../../src/backup/api/entries.ts';
 import { view } from '../../../src/kernel/bytes.ts';
 import { decodeValue } from '../../../src/node/shard/kv/record.ts';
 import { isDataKey, userKeyOf } from '../../../src/node/storage/keys.ts';
+import { nameOf } from '../invariants/single-effects.ts';
 import type { World } from '../world/world.ts';
 import type { AtomicRead } from './atomic-read.ts';
 
@@ -30,8 +31,4 @@ export class StoredVersions {
       }),
     );
   }
-}
-
-function nameOf({ key, value }: Entry): string {
-  return `${view(key)}=${view(value)}`;
 }

@@ -30,6 +30,6 @@ export class SingleEffects {
   }
 }
 
-function nameOf({ key, value }: Entry): string {
+export function nameOf({ key, value }: Entry): string {
   return `${toMapKey(key)}=${toMapKey(value)}`;
 }
