@@ -167,8 +167,9 @@ paths:
       x-permission: read
       summary: Scans keys in order, page by page
       description: |
-        The range is the intersection of `prefix`, `start` and `end`. Each page is linearizable, but several
-        pages do not form one snapshot. A page can have fewer items than `limit`, or none, and still be followed
+        The range is the intersection of `prefix`, `start` and `end`. A page shows each shard at one point in time.
+        Several shards or pages do not form one snapshot, and can show part of a batch.
+        A page can have fewer items than `limit`, or none, and still be followed
         by another. The scan is complete only when `next` is absent.
       parameters:
         - $ref: '#/components/parameters/prefix'
@@ -209,9 +210,11 @@ paths:
       summary: Applies several writes atomically
       description: |
         All preconditions are evaluated against the state before the batch, and all writes get the same version.
-        All keys must belong to one shard. Otherwise the batch fails with `INVALID_ARGUMENT`, and the message names
-        the keys. Shards split as they grow, so be prepared to fall back to single writes. Keys and values
-        together may be as large as one value.
+        A check is a precondition on a key that the batch does not write. The keys may be in any shards, and applied
+        batches are strictly serializable. Keys and values together may be as large as one value.
+
+        A check needs `read` on its key, and a batch of only checks also needs `write` on some prefix. Below cluster
+        version 5, a batch across shards fails with `INVALID_ARGUMENT`, and a check with `UNSUPPORTED`.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
@@ -228,12 +231,16 @@ paths:
                   type: array
                   minItems: 1
                   maxItems: 1024
-                  description: Each write must have a different key.
-                  items: { $ref: '#/components/schemas/BatchedWrite' }
+                  description: Each entry must have a different key. Put the most contended key first.
+                  items:
+                    oneOf:
+                      - $ref: '#/components/schemas/BatchedWrite'
+                      - $ref: '#/components/schemas/BatchedCheck'
             example:
               writes:
                 - { type: put, key: job/7, value: done, if: 17 }
                 - { type: delete, key: queue/7 }
+                - { type: check, key: worker/3, if: present }
       responses:
         '200':
           description: All writes were applied.
@@ -241,7 +248,7 @@ paths:
             application/json:
               schema: { $ref: '#/components/schemas/BatchResult' }
         '412':
-          description: A precondition failed, and nothing was written. The results contain the current versions.
+          description: A precondition failed, and nothing was written. The results contain the current versions, which may be from different points in time.
           content:
             application/json:
               schema:
@@ -260,7 +267,7 @@ paths:
       summary: Counts keys
       description: |
         The range is the intersection of `prefix`, `start` and `end`. One request counts about 100,000 keys, or for
-        one second. If the response has `next`, continue from there. Each shard is counted at a single point in time.
+        one second. If the response has `next`, continue from there. The count is not a snapshot.
       parameters:
         - $ref: '#/components/parameters/prefix'
         - $ref: '#/components/parameters/start'
@@ -1781,11 +1788,26 @@ components:
           enum: [text, base64]
           default: text
           description: The encoding of the key and the value.
-        if:
-          description: The key must be absent, be present, or have this version.
-          oneOf:
-            - { type: string, enum: [absent, present] }
-            - { type: integer, minimum: 1 }
+        if: { $ref: '#/components/schemas/BatchCondition' }
+    BatchedCheck:
+      type: object
+      description: A precondition on a key that the batch does not write.
+      required: [type, key, if]
+      unevaluatedProperties: false
+      properties:
+        type: { type: string, const: check }
+        key: { type: string }
+        encoding:
+          type: string
+          enum: [text, base64]
+          default: text
+          description: The encoding of the key.
+        if: { $ref: '#/components/schemas/BatchCondition' }
+    BatchCondition:
+      description: The key must be absent, be present, or have this version.
+      oneOf:
+        - { type: string, enum: [absent, present] }
+        - { type: integer, minimum: 1 }
     BatchResult:
       type: object
       required: [applied, results]
@@ -1793,13 +1815,13 @@ components:
         applied: { type: boolean }
         results:
           type: array
-          description: One result per write, in request order.
+          description: One result per entry, in request order. That of a check has the key's current version.
           items:
             type: object
             required: [conditionHeld, existed, version]
             unevaluatedProperties: false
             properties:
-              conditionHeld: { type: boolean, description: Whether the precondition of this write held. True if it had none. }
+              conditionHeld: { type: boolean, description: Whether the precondition of this entry held. True if it had none. }
               existed: { type: boolean, description: Whether the key existed before the batch. }
               version: { $ref: '#/components/schemas/Version' }
     Page:

@@ -14,7 +14,7 @@ import { Retry, type RetryPolicy } from '../retry/retry.ts';
 import { MESSAGE_BYTES_MAX } from '../wire/streams/frame-reader.ts';
 import type { CredentialCache } from './credentials.ts';
 import { type CallOptions, toNumber } from './item.ts';
-import type { ClientLimits } from './limits.ts';
+import { type ClientLimits, TIMER_MS_MAX } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';
 import type { Nodes } from './nodes.ts';
 import type { TypedRequest } from './requests.ts';
@@ -40,8 +40,6 @@ interface Operation {
   readonly signal: AbortSignal | undefined;
 }
 
-/** The longest delay that timers support. Longer timeouts are clamped to it. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 /** Upper bounds of what the encoding adds to keys and values. */
 const CALL_OVERHEAD_BYTES = 256;
 const BATCH_WRITE_OVERHEAD_BYTES = 64;

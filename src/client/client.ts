@@ -20,9 +20,11 @@ import { CredentialCache } from './credentials.ts';
 import {
   type Bytes,
   type CallOptions,
+  type Check,
   type DeletedRange,
   type Item,
   type Range,
+  toBatchEntry,
   toBytes,
   toDeletedRange,
   toKeyRange,
@@ -44,6 +46,7 @@ import {
   writeRequest,
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
+import { runTransaction, type Transaction, type TransactionPorts } from './transaction.ts';
 
 export interface ClientOptions {
   /**
@@ -125,6 +128,7 @@ const PARTS_DEFAULT = 4;
 export class Client implements AsyncDisposable {
   readonly #calls: Calls;
   readonly #pageItems: number;
+  readonly #forTransactions: Omit<TransactionPorts, 'kv'>;
 
   /** @internal Takes injected dependencies. Applications call `connect`. */
   constructor(ports: ClientPorts, options: ClientOptions, given: Partial<ClientLimits> = {}) {
@@ -142,6 +146,7 @@ export class Client implements AsyncDisposable {
     const timers = new SharedTimers(clock);
     this.#calls = new Calls({ clock, timers, random, limits, nodes, credentials, waitForReady });
     this.#pageItems = limits.scanPage;
+    this.#forTransactions = { clock, random, timeoutMs: limits.timeoutMs };
   }
 
   /** Resolves when a node has responded. */
@@ -187,19 +192,29 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Applies up to 1,024 writes to distinct keys atomically. If any condition fails, nothing is
-   * written and the result has `applied: false`. The result also reports the previous state of each
-   * key.
-   *
-   * All keys must belong to the same shard; otherwise the call fails with INVALID_ARGUMENT.
+   * Applies up to 1,024 writes and checks on distinct keys atomically. If any condition fails,
+   * nothing is written and the result has `applied: false`. The result also reports the previous
+   * state of each key.
    */
-  async batch(writes: readonly Write[], options: CallOptions = {}): Promise<BatchResult> {
-    return await this.#calls.send(batchRequest(Array.from(writes, toKeyWrite)), options, true);
+  async batch(writes: readonly (Write | Check)[], options: CallOptions = {}): Promise<BatchResult> {
+    return await this.#calls.send(batchRequest(Array.from(writes, toBatchEntry)), options, true);
   }
 
   /**
-   * Iterates over a range in key order, fetching pages on demand. Each page is linearizable, but
-   * the scan as a whole is not a snapshot. `timeoutMs` applies to each page.
+   * Calls `work`, and then applies its writes atomically if no key that it read has changed.
+   * Otherwise it calls `work` again, so `work` must have no other side effects. Resolves with the
+   * value of the call that committed. `timeoutMs` applies to all attempts together.
+   */
+  transaction<Value>(
+    work: (tx: Transaction) => Value | Promise<Value>,
+    options: CallOptions = {},
+  ): Promise<Value> {
+    return runTransaction({ ...this.#forTransactions, kv: this }, work, options);
+  }
+
+  /**
+   * Iterates over a range in key order, fetching pages on demand. Each key is read linearizably,
+   * but the scan is not a snapshot. `timeoutMs` applies to each page.
    */
   scan(options: Range & ScanOptions = {}): AsyncIterableIterator<Item> {
     const { limit = Number.POSITIVE_INFINITY, reverse = false, keysOnly = false } = options;
@@ -229,8 +244,8 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Counts the keys in a range without fetching them. A large range is counted in parts. Each part
-   * is linearizable, and `timeoutMs` applies to each part.
+   * Counts the keys in a range without fetching them. A large range is counted in parts. They are
+   * not one snapshot, and `timeoutMs` applies to each part.
    */
   async count(options: Range & CallOptions = {}): Promise<number> {
     let keys = 0;

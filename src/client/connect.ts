@@ -24,7 +24,8 @@ export type {
   TlsOptions,
   WriteOptions,
 } from './client.ts';
-export type { Bytes, CallOptions, DeletedRange, Item, Range, Write } from './item.ts';
+export type { Bytes, CallOptions, Check, DeletedRange, Item, Range, Write } from './item.ts';
+export type { Transaction } from './transaction.ts';
 export type { Client };
 export { MatrixError };
 

@@ -3,7 +3,7 @@
 import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import type { KeyWrite, Precondition } from '../kernel/kv-types.ts';
+import type { BatchEntry, KeyWrite, Precondition } from '../kernel/kv-types.ts';
 import { rejectMisnamedBounds, rejectMisnamedCondition } from './misnamed-fields.ts';
 
 export interface CallOptions {
@@ -64,6 +64,13 @@ export type Write = {
   readonly onlyIf?: Precondition | undefined;
 } & ({ readonly type: 'put'; readonly value: Bytes } | { readonly type: 'delete' });
 
+/** A condition on a key that the batch does not write. */
+export interface Check {
+  readonly type: 'check';
+  readonly key: Bytes;
+  readonly onlyIf: Precondition;
+}
+
 /**
  * Throws INVALID_ARGUMENT unless given a string or bytes. JavaScript callers can pass anything.
  *
@@ -88,11 +95,20 @@ export function toNumber(name: string, value: number): number {
   throw invalid(`${name} is ${describe(value)}, but must be a number`);
 }
 
+/** Throws INVALID_ARGUMENT for an invalid write or check. */
+export function toBatchEntry(entry: Write | Check): BatchEntry {
+  if (entry?.type !== 'check') return toKeyWrite(entry);
+  rejectMisnamedCondition(entry);
+  if ('value' in entry) throw invalid('A check cannot compare a value: check its version instead');
+  return { type: 'check', key: toBytes(entry.key), precondition: toPrecondition(entry.onlyIf) };
+}
+
 /** Throws INVALID_ARGUMENT for an invalid write. */
 export function toKeyWrite(write: Write): KeyWrite {
   const type = write?.type;
   if (type !== 'put' && type !== 'delete') {
-    const remedy = "use { type: 'put', key, value } or { type: 'delete', key }";
+    const remedy =
+      "use { type: 'put', key, value }, { type: 'delete', key } or { type: 'check', key, onlyIf }";
     throw invalid(`${describe(write)} is not a valid write: ${remedy}`);
   }
   rejectMisnamedCondition(write);

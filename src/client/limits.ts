@@ -42,6 +42,9 @@ export interface ClientLimits {
   readonly scanPage: number;
 }
 
+/** The longest delay that timers support. Longer timeouts are clamped to it. */
+export const TIMER_MS_MAX = 2 ** 31 - 1;
+
 const MIB = 1024 * 1024;
 
 export const CLIENT_LIMITS: ClientLimits = {

@@ -4,6 +4,7 @@ import { bytesOf } from '../kernel/batches.ts';
 import { EMPTY, type KeyRange } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type {
+  BatchEntry,
   BatchResult,
   CountResult,
   KeyWrite,
@@ -60,7 +61,7 @@ export function writeRequest(write: KeyWrite): TypedRequest<WriteResult> {
   };
 }
 
-export function batchRequest(writes: readonly KeyWrite[]): TypedRequest<BatchResult> {
+export function batchRequest(writes: readonly BatchEntry[]): TypedRequest<BatchResult> {
   return {
     key: writes[0]?.key ?? EMPTY,
     request: { case: 'batch', value: toBatchRequest(writes) },

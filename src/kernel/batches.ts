@@ -4,13 +4,18 @@
 import { must } from './assert.ts';
 import { describeBytes } from './bytes.ts';
 import { BytesMap } from './bytes-map.ts';
-import type { BatchResult, KeyWrite, WriteResult } from './kv-types.ts';
+import {
+  type BatchEntry,
+  type BatchResult,
+  describeVersion,
+  type WriteResult,
+} from './kv-types.ts';
 
 export const BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
 
 /** The first key that occurs twice. */
-export function repeatedKey(writes: readonly KeyWrite[]): Uint8Array | undefined {
+export function repeatedKey(writes: readonly Pick<BatchEntry, 'key'>[]): Uint8Array | undefined {
   const seen = new BytesMap<true>();
   return writes.find(({ key }) => {
     const isRepeated = seen.get(key) === true;
@@ -28,6 +33,13 @@ export function describeKey(key: Uint8Array): string {
     : `${describeBytes(key.subarray(0, KEY_BYTES_SHOWN))}...`;
 }
 
+/** Names the first failed precondition of a batch that was not applied. */
+export function describeRejection({ results }: BatchResult): string {
+  const at = results.findIndex(({ conditionHeld }) => !conditionHeld);
+  const now = describeVersion(results[at]?.version ?? 0);
+  return `Nothing was written because the precondition of write ${at + 1} failed: ${now}`;
+}
+
 /** A single write runs as a batch of one. This extracts its result. */
 export function onlyResult({ applied, results }: BatchResult): WriteResult {
   const only = must(results[0], 'A write must have a result');
@@ -35,7 +47,7 @@ export function onlyResult({ applied, results }: BatchResult): WriteResult {
 }
 
 /** Total size of the keys and values. */
-export function bytesOf(writes: readonly KeyWrite[]): number {
+export function bytesOf(writes: readonly BatchEntry[]): number {
   return writes.reduce(
     (sum, write) => sum + write.key.length + (write.type === 'put' ? write.value.length : 0),
     0,

@@ -13,8 +13,11 @@ export const AUTH_VERSION = 3;
 /** Shards know the commands of a restore, and Prophet merges policies. */
 export const RESTORE_VERSION = 4;
 
+/** Shards hold locks, so a batch may span shards and contain checks. */
+export const TRANSACTION_VERSION = 5;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 4;
+export const SUPPORTED_CLUSTER_VERSION = 5;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

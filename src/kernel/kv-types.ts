@@ -18,6 +18,15 @@ export type KeyWrite =
   | ({ readonly type: 'put'; readonly value: Uint8Array } & KeyFields)
   | ({ readonly type: 'delete' } & KeyFields);
 
+/** A condition on a key that the batch does not write. */
+export interface KeyCheck {
+  readonly type: 'check';
+  readonly key: Uint8Array;
+  readonly precondition: Precondition;
+}
+
+export type BatchEntry = KeyWrite | KeyCheck;
+
 export type GetResult =
   | { readonly found: true; readonly value: Uint8Array; readonly version: number }
   | { readonly found: false };
@@ -47,8 +56,8 @@ export interface BatchedResult {
   /** Whether the key existed before the batch. */
   readonly existed: boolean;
   /**
-   * If the batch was applied, the new version, which all its writes share. Otherwise the current
-   * version of the key, or 0 if the key is absent.
+   * If the batch was applied, the new version, which all its puts and deletes share. Otherwise, and
+   * for a check, the current version of the key, or 0 if the key is absent.
    */
   readonly version: number;
 }
@@ -66,8 +75,8 @@ export interface CountResult {
   /** The number of keys from the start of the range up to `next`, or to its end without `next`. */
   readonly count: number;
   /**
-   * If keys remain to be counted, the `start` of the next request. Each partial count is
-   * linearizable on its own.
+   * If keys remain to be counted, the `start` of the next request. The counts do not form one
+   * snapshot.
    */
   readonly next?: Uint8Array;
 }
@@ -83,8 +92,8 @@ export interface ScanResult {
   readonly items: readonly ScanItem[];
   /**
    * If there are more items, the cursor for the next page: use it as `start` (inclusive) in a
-   * forward scan, or as `end` (exclusive) in a reverse scan. Each page is linearizable on its own,
-   * but the pages of a scan do not form one snapshot.
+   * forward scan, or as `end` (exclusive) in a reverse scan. Each key is read linearizably, but
+   * several pages or shards do not form one snapshot.
    */
   readonly next?: Uint8Array;
 }

@@ -1,6 +1,6 @@
-// Sends writes that need not be atomic in as few batches as the cluster accepts. A batch must lie
-// in one shard, and shards split at any time, so a rejected batch is split in half and retried.
-// That finds a boundary in a few steps, and the rejection of a single write is final.
+// Sends writes that need not be atomic in as few batches as the cluster accepts. A batch may be
+// too large, or span shards below cluster version 5, so a rejected batch is split in half and
+// retried. That finds the limit in a few steps, and the rejection of a single write is final.
 
 import { MatrixError } from './errors.ts';
 

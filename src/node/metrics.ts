@@ -13,11 +13,13 @@ import { REQUEST_METRICS } from './metrics/requests.ts';
 import { STORAGE_METRICS } from './metrics/storage.ts';
 import { STORE_METRICS } from './metrics/store.ts';
 import { TLS_METRICS } from './metrics/tls.ts';
+import { TRANSACTION_METRICS } from './metrics/transactions.ts';
 
 /** By the heading of the area in the reference. */
 export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Requests: REQUEST_METRICS,
   'Raft and shards': RAFT_METRICS,
+  Transactions: TRANSACTION_METRICS,
   Store: STORE_METRICS,
   Storage: STORAGE_METRICS,
   Prophet: PROPHET_METRICS,

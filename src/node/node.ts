@@ -41,7 +41,7 @@ import { ProphetRole } from './prophet-role.ts';
 import { RestoreCoordinator } from './restore/restore-coordinator.ts';
 import { Admin } from './routing/admin.ts';
 import { type LocalReports, localReports } from './routing/cluster-reports.ts';
-import { Router } from './routing/router.ts';
+import { Router, type RouterOptions } from './routing/router.ts';
 import type { AdminService, KvService, PlaceService, TlsHealth } from './routing/services.ts';
 import { Admission } from './server/admission.ts';
 import { ClientStream, type ClientStreamOptions } from './server/grpc/client-stream.ts';
@@ -102,7 +102,7 @@ function supportedBy(config: NodeConfig): number {
 
 export class Node {
   /** The services for clients and administrators. Every node provides them. */
-  readonly kv: KvService & PlaceService;
+  readonly kv: KvService & PlaceService & Pick<Router, 'resolver'>;
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
@@ -178,8 +178,7 @@ export class Node {
     const localStore = (): LocalStore | undefined => this.#localStore();
     const shared = { clock, random, observer, localStore, transport, addressBook, prophet };
     // Session ids must never repeat, so the router gets real randomness, not a forked generator.
-    const limits = { requestsInFlight: config.requestsMax };
-    const router = new Router({ ...shared, random: ports.random, limits });
+    const router = this.#buildRouter({ ...shared, random: ports.random });
     this.kv = router;
     const { policyAdmin } = this;
     this.restore = new RestoreCoordinator({ ...shared, router, policyAdmin, config });
@@ -433,6 +432,7 @@ export class Node {
         onMaybeStale: (shardId) => this.#stale.suspect(shardId),
         onFatal: (error) => this.#fatal(error),
       },
+      resolver: () => this.kv.resolver,
       send: (envelope) => this.#send(envelope),
       streamSnapshot: async (to, snapshot) => {
         const address = this.#addressOf(to.shardId, to.replica);
@@ -480,6 +480,14 @@ export class Node {
         this.#health.draining(isDraining);
       },
       onFatal: (error) => this.#storeEnded(error),
+    });
+  }
+
+  #buildRouter(options: RouterOptions): Router {
+    return new Router({
+      ...options,
+      limits: { requestsInFlight: this.#config.requestsMax },
+      clusterVersion: () => this.#identity.facts.clusterVersion,
     });
   }
 

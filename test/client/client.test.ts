@@ -163,14 +163,11 @@ describe('Client', () => {
     assert.equal(await cluster.settle(kv.count()), 152);
     assert.equal(await cluster.settle(kv.count({ prefix: 'k' })), 150);
     assert.equal(await cluster.settle(kv.count({ start: 'k', end: 'a' })), 0);
-    const apart = kv.batch(all.map((key) => ({ type: 'put', key, value: '2' })));
-    await assert.rejects(cluster.settle(apart), (error: unknown) => {
-      assert.ok(error instanceof MatrixError);
-      assert.equal(error.code, 'INVALID_ARGUMENT');
-      assert.match(error.text, /"a" is in shard \d+, "\w+" is not/);
-      return true;
-    });
-    assert.equal((await cluster.settle(kv.get('a')))?.text, value);
+    const across = kv.batch(all.map((key) => ({ type: 'put', key, value: '2' })));
+    assert.equal((await cluster.settle(across)).applied, true);
+    assert.ok((await cluster.settle(kv.shardStarts())).length > 1);
+    const items = await cluster.settle(kv.getMany(all));
+    assert.deepEqual(new Set(items.map((item) => item?.text)), new Set(['2']));
     const few = names.filter((name) => name < 'k3').length;
     assert.equal(await cluster.settle(kv.deleteRange({ start: 'b', end: 'k3' })), few);
     assert.equal(await cluster.settle(kv.count({ start: 'b' })), 151 - few);

@@ -11,6 +11,7 @@ import { keyAfter, utf8, view } from '../../src/kernel/bytes.ts';
 import type { ShardView } from '../../src/node/routing/services.ts';
 import type { Wire } from '../../src/node/transport/wire-port.ts';
 import type { BackupRequest } from '../../src/wire/gen/matrixkv/v1/backup_pb.ts';
+import { interceptingWire } from './intercepting-wire.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 
 export type Content = Record<string, string>;
@@ -173,30 +174,12 @@ export class SnapshotCluster {
 }
 
 function interferingWire(wire: Wire, interference: Interference): Wire {
-  return {
-    listen: (address, acceptor) => wire.listen(address, acceptor),
-    openSnapshot: (target, events) => wire.openSnapshot(target, events),
-    close: () => wire.close(),
-    openExchange: (target, events) => {
-      const link = wire.openExchange(target, events);
-      const write: typeof link.write = (frame) => {
-        const calls = frame.calls?.flatMap((call) => {
-          const request = call.request?.request;
-          if (request?.case !== 'backup') return [call];
-          if (target.address === interference.older) return [{ ...call, request: {} }];
-          if (request.value.call?.case !== interference.heldPhase) return [call];
-          interference.held.push(() => link.write({ calls: [call] }));
-          return [];
-        });
-        return link.write({ ...frame, calls });
-      };
-      return {
-        write,
-        end: () => link.end(),
-        destroy: (error) => link.destroy(error),
-        pause: () => link.pause(),
-        resume: () => link.resume(),
-      };
-    },
-  };
+  return interceptingWire(wire, (call, { address, send }) => {
+    const request = call.request?.request;
+    if (request?.case !== 'backup') return [call];
+    if (address === interference.older) return [{ ...call, request: {} }];
+    if (request.value.call?.case !== interference.heldPhase) return [call];
+    interference.held.push(() => send(call));
+    return [];
+  });
 }

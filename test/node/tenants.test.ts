@@ -109,3 +109,26 @@ test('the key-value service rejects a call that has no credential', async () => 
   const kv = authorizedKv({ kv: node.kv, access, clock });
   await assert.rejects(kv.get(utf8('a/secret'), context()), /has bypassed authentication/);
 });
+
+test('a check needs to read its key, and a batch of checks needs some write permission', async () => {
+  const read = { type: 'read', prefix: utf8('a/') } as const;
+  const both = await addUser('checker', read, { type: 'write', prefix: utf8('d/') });
+  const reader = await addUser('only-reader', read);
+  const check = (key: string) => {
+    const precondition = { condition: { case: 'absent', value: true } } as const;
+    return { write: { case: 'check', value: { key: utf8(key), precondition } } } as const;
+  };
+  const put = (key: string) => ({ write: { case: 'put', value: { key: utf8(key) } } }) as const;
+  const cases = [
+    [both, [put('d/1'), check('a/1')], 'OK'],
+    [both, [check('a/1')], 'OK'],
+    [both, [put('d/1'), check('c/1')], 'PERMISSION_DENIED'],
+    [both, [put('a/2'), check('a/1')], 'PERMISSION_DENIED'],
+    [reader, [check('a/1')], 'PERMISSION_DENIED'],
+  ] as const;
+  for (const [token, writes, expected] of cases) {
+    const stream = await streamTo('n1', token);
+    const sent = stream.send({ case: 'batch', value: { writes } });
+    assert.equal((await cluster.settle(sent))[0]?.split(':')[0], expected);
+  }
+});

@@ -60,7 +60,6 @@ export class BulkWriter<Item extends Entry = Entry> {
   };
   /** The first keys of the shards, in order. */
   #boundaries: readonly Uint8Array[] = [];
-  #areBoundariesStale = true;
   /** Whether a batch of the current window was applied, or has an unknown outcome. */
   #mayHaveChangedKeys = false;
 
@@ -100,7 +99,8 @@ export class BulkWriter<Item extends Entry = Entry> {
   }
 
   async #writeWindow(window: readonly Item[], signal: AbortSignal | undefined): Promise<void> {
-    if (this.#areBoundariesStale) await this.#refreshBoundaries();
+    // A batch that spans shards takes twice the work, and an import causes splits.
+    await this.#refreshBoundaries();
     const { onlyAbsent = false, onProgress } = this.#options;
     const distinct = sortDistinct(window, onlyAbsent ? 'first' : 'last');
     const batches = batchesOf(distinct, this.#boundaries);
@@ -140,7 +140,6 @@ export class BulkWriter<Item extends Entry = Entry> {
         rest = rest.filter((_, index) => results[index]?.existed !== true);
       }
     } catch (error) {
-      this.#areBoundariesStale = true;
       const { code, outcome } = MatrixError.from(error);
       this.#mayHaveChangedKeys ||= outcome === 'unknown';
       const isInvalid = code === 'INVALID_ARGUMENT' || code === 'TOO_LARGE';
@@ -153,7 +152,6 @@ export class BulkWriter<Item extends Entry = Entry> {
   }
 
   async #refreshBoundaries(): Promise<void> {
-    this.#areBoundariesStale = false;
     try {
       this.#boundaries = await this.#kv.shardStarts({ timeoutMs: BOUNDARIES_TIMEOUT_MS });
     } catch {

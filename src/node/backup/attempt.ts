@@ -9,15 +9,23 @@
 // committed before the first confirmation began, and was still current after that. Versions only
 // grow, so all shards were in these states at that moment. The pause only makes success likely.
 //
+// A lock counts as written if any report has the commit record of its transaction. A record
+// outlives all its locks, so the snapshot holds each batch across shards entirely or not at all.
+//
 // A per-shard snapshot neither pauses nor confirms.
 
 import type { CallOptions } from '../../backup/api/call-options.ts';
 import type { SnapshotRequest, SnapshotShard } from '../../backup/api/snapshot-service.ts';
-import { describeBytes } from '../../kernel/bytes.ts';
+import { describeBytes, toHex } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
-import type { ShardReports, ShardState, SnapshotParticipant } from '../store/backup/participant.ts';
+import type {
+  ShardReports,
+  ShardState,
+  SnapshotParticipant,
+  WantedState,
+} from '../store/backup/participant.ts';
 import { Coverage, type ReportedShard } from './coverage.ts';
 import { checkListSize } from './list-size.ts';
 import { type Poll, pollStores, type StoreFailures } from './poll-stores.ts';
@@ -65,6 +73,8 @@ export class Attempt {
   readonly #processIds = new Map<StoreId, string>();
   /** The stores that have pinned each shard's reported state. */
   readonly #pins = new Map<ShardId, Set<StoreId>>();
+  /** The ids of all transactions that a report has shown as committed, in hex. */
+  readonly #commits = new Set<string>();
 
   constructor(options: AttemptOptions) {
     this.#options = options;
@@ -99,10 +109,14 @@ export class Attempt {
       isPerShard ? undefined : Math.max(0, Math.floor(pauseEnd - clock.now()));
     const report = (storeId: StoreId): Promise<ShardReports> =>
       this.#participant(storeId).report(id, pauseLeftMs());
-    const shards = await this.#collect(report, { deadline });
+    const reported = await this.#collect(report, { deadline });
     const takenAt = Math.floor(clock.wallNow());
+    // Decided now, because a late report may show a commit that follows the confirmation.
+    const shards = reported.map((shard) => {
+      return { ...shard, committed: shard.lockedBy.filter((one) => this.#commits.has(toHex(one))) };
+    });
     const states = shards.map(stateOf);
-    await this.#pin(states);
+    await this.#pin(shards.map((shard) => ({ ...stateOf(shard), committed: shard.committed })));
     if (isPerShard) return { takenAt, pauseMs: 0, shards: this.#describe(shards) };
     await this.#confirm(states, deadline);
     const pauseMs = Math.min(Math.ceil(clock.now() - startedAt), pauseMaxMs);
@@ -123,6 +137,7 @@ export class Attempt {
         const { processId, shards } = await ask(storeId);
         this.#processIds.set(storeId, processId);
         coverage.add(storeId, shards);
+        for (const id of shards.flatMap(({ commits }) => commits)) this.#commits.add(toHex(id));
       },
       isDone: () => coverage.walk().gap === undefined,
     });
@@ -133,7 +148,7 @@ export class Attempt {
   }
 
   /** A response that arrives during a later phase still counts. */
-  async #pin(states: readonly ShardState[]): Promise<void> {
+  async #pin(states: readonly WantedState[]): Promise<void> {
     const { id, clock } = this.#options;
     const deadline = clock.now() + PIN_MS;
     for (const { shardId } of states) this.#pins.set(shardId, new Set());
@@ -173,16 +188,24 @@ export class Attempt {
     await this.#poll({ call: (storeId) => this.#participant(storeId).resume(id), deadline });
   }
 
-  #describe(shards: readonly ReportedShard[]): SnapshotShard[] {
+  #describe(shards: readonly (ReportedShard & WantedState)[]): SnapshotShard[] {
     const { localStoreId } = this.#options;
     return shards.map((shard) => {
       const { shardId, start, end, lastVersion, sizeBytes, storeId: leader } = shard;
       // The local store saves a hop, and the leader is busy with clients.
       const rank = (storeId: StoreId): number =>
         storeId === localStoreId ? -1 : Number(storeId === leader);
-      const pinned = new Set([leader, ...(this.#pins.get(shardId) ?? [])]);
+      // Only a store that has responded to the pin knows which locks count as written.
+      const hasCommitted = shard.committed.length > 0;
+      const pinned = new Set([
+        ...(hasCommitted ? [] : [leader]),
+        ...(this.#pins.get(shardId) ?? []),
+      ]);
+      if (pinned.size === 0) throw unavailable(`no store has pinned shard ${shardId}`, new Map());
       const storeIds = [...pinned].sort((a, b) => rank(a) - rank(b));
-      const tags = storeIds.map((storeId) => tagOf(shard, this.#processIds.get(storeId) ?? ''));
+      // The state of such a shard does not determine its content, so no backup may reuse it.
+      const tagged = hasCommitted ? [] : storeIds;
+      const tags = tagged.map((storeId) => tagOf(shard, this.#processIds.get(storeId) ?? ''));
       return { shardId, start, end, lastVersion, sizeBytes, storeIds, tags };
     });
   }

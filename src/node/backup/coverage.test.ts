@@ -9,7 +9,8 @@ import { checkListSize } from './list-size.ts';
 function reportOf(text: string): ShardReport {
   const [start = '', end = '', version = '1'] = text.split(/[-@]/);
   const range = { start: utf8(start), end: utf8(end) };
-  return { ...range, shardId: 1, generation: 1, lastVersion: Number(version), sizeBytes: 0 };
+  const state = { shardId: 1, generation: 1, lastVersion: Number(version) };
+  return { ...range, ...state, sizeBytes: 0, lockedBy: [], commits: [] };
 }
 
 const CASES = [

@@ -4,6 +4,7 @@
 // response. A failed assertion also terminates the process.
 
 import { AssertionError } from '../../kernel/assert.ts';
+import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
   PeerRequest,
@@ -35,6 +36,13 @@ import {
   type LocalReports,
 } from '../routing/cluster-reports.ts';
 import { transferLocally } from '../routing/leader-transfer.ts';
+import { encodeResult } from '../shard/kv/results.ts';
+import {
+  decodeShardCommand,
+  entriesOf,
+  routingKeyOf,
+  type ShardCommand,
+} from '../shard/kv/shard-command.ts';
 import type { SnapshotParticipant } from '../store/backup/participant.ts';
 import type { ReplicaHashes } from '../store/hashes/hash-checks.ts';
 import type { LocalStore } from '../store/local-store.ts';
@@ -149,7 +157,8 @@ async function execute(
     case 'scan': {
       const scan = checkedScan(operation.value);
       const read = () => store.scan({ ...address, scan, budget }, deadline);
-      return { result: { case: 'scan', value: await (budget?.run(read, call) ?? read()) } };
+      const value = await (budget?.run(read, call) ?? read());
+      return { result: { case: value.endsAtLock === true ? 'scanToLock' : 'scan', value } };
     }
     case 'count': {
       const { backupId } = request;
@@ -179,6 +188,11 @@ async function execute(
       const value = await store.writeBatch({ shardId, command }, deadline);
       return { result: { case: 'batch', value } };
     }
+    case 'transact': {
+      const command = checkedCommand(operation.value.command);
+      const result = encodeResult(await store.transact({ shardId, command }, deadline));
+      return { result: { case: 'transact', value: { result } } };
+    }
     case 'restore': {
       const value = await handleRestoreCall(operation.value, { store, address, deadline });
       return { result: { case: 'restore', value } };
@@ -192,6 +206,21 @@ async function execute(
       throw new MatrixError('UNSUPPORTED', 'This node does not support the requested operation', {
         outcome: 'not-applied',
       });
+  }
+}
+
+function checkedCommand(bytes: Uint8Array): ShardCommand {
+  try {
+    const command = decodeShardCommand(bytes);
+    if (command.type !== 'batch' && !('transaction' in command)) {
+      throw new DecodeError(`a ${command.type} has a call of its own`);
+    }
+    checkedKey(routingKeyOf(command));
+    for (const { key } of entriesOf(command)) checkedKey(key);
+    return command;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new MatrixError('INVALID_ARGUMENT', `Command is malformed: ${error.message}`);
   }
 }
 

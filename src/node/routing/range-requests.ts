@@ -14,6 +14,7 @@ import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { CountResult, ScanItem, ScanRequest, ScanResult } from '../../kernel/kv-types.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
+import type { ShardPage } from '../store/local-store.ts';
 import type { RoutingLimits } from './routing-limits.ts';
 import { countCall, type ShardCall, scanCall } from './shard-call.ts';
 
@@ -36,7 +37,7 @@ export interface RangeContext<Result> {
  */
 export async function scanRange(
   request: ScanRequest,
-  context: RangeContext<ScanResult>,
+  context: RangeContext<ShardPage>,
 ): Promise<ScanResult> {
   const { scanBytes, scanShards } = context.limits;
   const items: ScanItem[] = [];
@@ -44,7 +45,7 @@ export async function scanRange(
   let bytes = 0;
   for (let page = 0; rest !== undefined && page < scanShards; page += 1) {
     const wanted: ScanRequest = { ...rest, limit: request.limit - items.length };
-    const found: Part<ScanRequest, ScanResult> | MatrixError = await readFirstPart(wanted, {
+    const found: Part<ScanRequest, ShardPage> | MatrixError = await readFirstPart(wanted, {
       find: context.find,
       send: (key, part) => context.send(scanCall(key, part, context.budget)),
     });
@@ -62,6 +63,8 @@ export async function scanRange(
       bytes += sizeOf(item);
     }
     if (items.length >= request.limit || bytes >= scanBytes) break;
+    // Waiting for the lock would show the rest of the shard at another point in time.
+    if (found.result.endsAtLock === true) break;
   }
   if (rest === undefined) return { items };
   return { items, next: request.reverse ? rest.end : rest.start };

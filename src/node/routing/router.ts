@@ -3,14 +3,15 @@
 // That store never forwards the request again, so forwarding loops are impossible.
 
 import type { KeyRange } from '../../kernel/bytes.ts';
-import type { Clock } from '../../kernel/clock.ts';
+import { type Clock, sleep } from '../../kernel/clock.ts';
+import { FIRST_CLUSTER_VERSION, TRANSACTION_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
 import type {
+  BatchEntry,
   BatchResult,
   CountResult,
   GetResult,
-  KeyWrite,
   Place,
   ScanRequest,
   ScanResult,
@@ -39,6 +40,10 @@ import type {
   PutRequest,
 } from './services.ts';
 import { batchCall, getCall, type ShardCall, splitCall, writeCall } from './shard-call.ts';
+import { BatchCoordinator } from './transactions/batch-coordinator.ts';
+import { LockResolver } from './transactions/lock-resolver.ts';
+import { transactCall } from './transactions/transact-call.ts';
+import type { TransactionContext } from './transactions/transaction-context.ts';
 
 export interface RouterOptions {
   readonly clock: Clock;
@@ -49,11 +54,21 @@ export interface RouterOptions {
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
   readonly prophet: Pick<ProphetService, 'routes'>;
+  /** The highest version that this node has learned. Defaults to the first. */
+  readonly clusterVersion?: () => number;
   readonly limits?: Partial<RoutingLimits>;
 }
 
+/** A new cluster reaches its version moments after it has started to serve (ADR 0040). */
+const VERSION_WAIT_MS = 5000;
+const VERSION_POLL_MS = 50;
+
 export class Router implements KvService, PlaceService {
+  /** For the local store, whose leaders finish transactions. */
+  readonly resolver: LockResolver;
   readonly #context: RoutingContext;
+  readonly #transactions: TransactionContext;
+  readonly #clusterVersion: () => number;
   readonly #session: WriteSession;
   readonly #prophet: Pick<ProphetService, 'routes'>;
   #inFlight = 0;
@@ -81,6 +96,13 @@ export class Router implements KvService, PlaceService {
       outstandingMax: limits.writesOutstanding,
       spanMax: limits.sessionSpan,
     });
+    this.#clusterVersion = options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION);
+    this.#transactions = {
+      ...{ clock, random, observer, session: this.#session },
+      known: (key) => this.#context.finder.known(key),
+      send: (command, context) => this.#attempts(transactCall(command), context),
+    };
+    this.resolver = new LockResolver(this.#transactions);
   }
 
   /** The number of requests in progress. */
@@ -96,20 +118,30 @@ export class Router implements KvService, PlaceService {
 
   put(request: PutRequest, context: CallContext): Promise<WriteResult> {
     return this.#admit(() =>
-      this.#write((session) => writeCall({ type: 'put', ...request, session }), context),
+      this.#write(
+        (session) => this.#attempts(writeCall({ type: 'put', ...request, session }), context),
+        context,
+      ),
     );
   }
 
   delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
     return this.#admit(() =>
-      this.#write((session) => writeCall({ type: 'delete', ...request, session }), context),
+      this.#write(
+        (session) => this.#attempts(writeCall({ type: 'delete', ...request, session }), context),
+        context,
+      ),
     );
   }
 
-  batch(writes: readonly KeyWrite[], context: CallContext): Promise<BatchResult> {
-    return this.#admit(() =>
-      this.#write((session) => batchCall({ type: 'batch', writes, session }), context),
-    );
+  batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
+    const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
+      this.#hasTransactions
+        ? new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call: context })
+        : this.#attempts(batchCall({ type: 'batch', writes, session: stamp }), context);
+    const write = (): Promise<BatchResult> => this.#write(attemptsWith, context);
+    const mustWait = !this.#hasTransactions && writes.some(({ type }) => type === 'check');
+    return this.#admit(() => (mustWait ? this.#awaitTransactions(context).then(write) : write()));
   }
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
@@ -163,15 +195,27 @@ export class Router implements KvService, PlaceService {
     return result;
   }
 
+  get #hasTransactions(): boolean {
+    return this.#clusterVersion() >= TRANSACTION_VERSION;
+  }
+
+  async #awaitTransactions({ deadline }: CallContext): Promise<void> {
+    const { clock } = this.#context;
+    // Half of the time remains for the call itself, or for the explanation.
+    const untilMs = clock.now() + Math.min(VERSION_WAIT_MS, (deadline - clock.now()) / 2);
+    while (!this.#hasTransactions && clock.now() < untilMs) await sleep(clock, VERSION_POLL_MS);
+    if (this.#hasTransactions) return;
+    const text = `A check needs cluster version ${TRANSACTION_VERSION}: upgrade all nodes; \`mkv status\` shows which are missing`;
+    throw new MatrixError('UNSUPPORTED', text);
+  }
+
   #write<Result>(
-    callOf: (session: SessionStamp) => ShardCall<Result>,
+    attemptsWith: (session: SessionStamp) => Attempts<Result>,
     context: CallContext,
   ): Promise<Result> {
     // Use the caller's own session if it has one, because it may retry the write on another node.
-    if (context.session !== undefined) {
-      return this.#attempts(callOf(context.session), context).run();
-    }
-    return this.#session.write((session) => this.#attempts(callOf(session), context));
+    if (context.session !== undefined) return attemptsWith(context.session).run();
+    return this.#session.write(attemptsWith);
   }
 
   #attempts<Result>(call: ShardCall<Result>, context: CallContext): Attempts<Result> {

@@ -6,10 +6,10 @@ import type { Credential } from '../../auth/credential.ts';
 import type { ReadBudget } from '../../kernel/budget.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
 import type {
+  BatchEntry,
   BatchResult,
   CountResult,
   GetResult,
-  KeyWrite,
   Place,
   Precondition,
   ScanRequest,
@@ -45,8 +45,8 @@ export interface KvService {
   get(key: Uint8Array, context: CallContext): Promise<GetResult>;
   put(request: PutRequest, context: CallContext): Promise<WriteResult>;
   delete(request: DeleteRequest, context: CallContext): Promise<WriteResult>;
-  /** Applies 1 to 1,024 writes atomically. The keys must be distinct and in one shard. */
-  batch(writes: readonly KeyWrite[], context: CallContext): Promise<BatchResult>;
+  /** Applies 1 to 1,024 entries atomically. The keys must be distinct. */
+  batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult>;
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult>;
   /** Counts the keys in a range. One call covers about 100,000 keys or one second of work. */
   count(range: KeyRange, context: CallContext): Promise<CountResult>;

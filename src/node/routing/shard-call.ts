@@ -9,7 +9,6 @@ import type {
   CountResult,
   GetResult,
   ScanRequest,
-  ScanResult,
   WriteResult,
 } from '../../kernel/kv-types.ts';
 import type { ShardResponse } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
@@ -23,7 +22,7 @@ import {
 } from '../../wire/protobuf/kv-codec.ts';
 import type { PeerQuestion } from '../../wire/protobuf/peer-messages.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
-import type { LocalStore, SplitOutcome } from '../store/local-store.ts';
+import type { LocalStore, ShardPage, SplitOutcome } from '../store/local-store.ts';
 
 /** The shard as the caller knows it. A shard with a different generation rejects the request. */
 export interface ShardAddress {
@@ -104,7 +103,7 @@ export function scanCall(
   key: Uint8Array,
   scan: ScanRequest,
   budget?: ReadBudget,
-): ShardCall<ScanResult> {
+): ShardCall<ShardPage> {
   return {
     key,
     isWrite: false,
@@ -113,8 +112,11 @@ export function scanCall(
       case: 'shard',
       value: { ...address, operation: { case: 'scan', value: scan } },
     }),
-    read: (result) =>
-      result.case === 'scan' ? claimPage(fromScanResponse(result.value), budget) : undefined,
+    read: (result) => {
+      if (result.case !== 'scan' && result.case !== 'scanToLock') return undefined;
+      const page = claimPage(fromScanResponse(result.value), budget);
+      return result.case === 'scan' ? page : { ...page, endsAtLock: true };
+    },
   };
 }
 

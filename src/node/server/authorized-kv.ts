@@ -10,7 +10,13 @@ import { describeKey } from '../../kernel/batches.ts';
 import { intersectRanges, type KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { Place, ScanRequest, ScanResult, WriteResult } from '../../kernel/kv-types.ts';
+import type {
+  BatchEntry,
+  Place,
+  ScanRequest,
+  ScanResult,
+  WriteResult,
+} from '../../kernel/kv-types.ts';
 import { promised } from '../../kernel/promised.ts';
 import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
 import type {
@@ -71,7 +77,11 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
     }),
     batch: guarded('batch', {
       check: (call, writes) => {
-        for (const write of writes) checkWrite(call, write);
+        // A batch of checks also locks keys, so it is not for a user who may only read.
+        if (writes.every(isCheck)) call.credential.authorize('write', call.action);
+        for (const write of writes) {
+          checkKey(call, { access: isCheck(write) ? 'read' : 'write', key: write.key });
+        }
       },
       run: (writes, context) => kv.batch(writes, context),
     }),
@@ -116,6 +126,10 @@ function authenticate(action: string, { credential }: CallContext): Call {
   throw new MatrixError('INTERNAL', `Operation ${action} has bypassed authentication`, {
     outcome: 'not-applied',
   });
+}
+
+function isCheck({ type }: BatchEntry): boolean {
+  return type === 'check';
 }
 
 function checkWrite(call: Call, { key }: { readonly key: Uint8Array }): void {

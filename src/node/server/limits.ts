@@ -5,7 +5,7 @@ import { assert } from '../../kernel/assert.ts';
 import { BATCH_WRITES_MAX, bytesOf, describeKey, repeatedKey } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { KEY_BYTES_MAX, VALUE_BYTES_CEILING, VALUE_BYTES_DEFAULT } from '../../kernel/kv-limits.ts';
-import type { KeyWrite } from '../../kernel/kv-types.ts';
+import type { BatchEntry } from '../../kernel/kv-types.ts';
 
 const MIB = 1024 * 1024;
 
@@ -153,7 +153,7 @@ export function checkValue(value: Uint8Array, limits: ServerLimits): void {
 /**
  * A batch has the same total size limit as a single write, because it is replicated as one entry.
  */
-export function checkBatch(writes: readonly KeyWrite[], limits: ServerLimits): void {
+export function checkBatch(writes: readonly BatchEntry[], limits: ServerLimits): void {
   if (writes.length === 0 || writes.length > BATCH_WRITES_MAX) {
     // Decoders stop at the first write past the limit, so the total is unknown.
     const count = writes.length === 0 ? '0 writes' : `${writes.length} writes or more`;

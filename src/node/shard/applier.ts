@@ -105,6 +105,9 @@ export class Applier {
       if (this.#isRemoved) return;
       if (isHashWanted(entry)) break;
     }
+    if (this.machine.type === 'data' && this.machine.machine.transactions.takeChanged()) {
+      turn.effect({ type: 'transactions-changed', shardId: this.#meta.id });
+    }
   }
 
   /** Returns one result per command in the entry. */
@@ -182,6 +185,7 @@ export class Applier {
       sizeBytes: Math.max(0, before.sizeBytes - sum((part) => part.sizeBytes)),
       keys: Math.max(0, before.keys - sum((part) => part.keys)),
     });
+    machine.transactions.keepOnly(result.rest);
     this.#meta = result.rest;
     this.#putMeta(turn);
     const wasLeader = this.#raft.role === 'leader';

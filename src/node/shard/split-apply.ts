@@ -48,6 +48,7 @@ export function writeCreated(options: CreatedShards): readonly ShardMeta[] {
       { lastVersion, sizeBytes: part.sizeBytes, keys: part.keys },
       turn.batch,
     );
+    machine.transactions.copyTo(meta, turn.batch);
     return true;
   });
 }

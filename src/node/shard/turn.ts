@@ -32,6 +32,8 @@ export type Effect =
     }
   /** Applied commands deleted this many bytes of keys and values. */
   | { readonly type: 'data-deleted'; readonly shardId: ShardId; readonly bytes: number }
+  /** Applied commands added or deleted locks or commit records. */
+  | { readonly type: 'transactions-changed'; readonly shardId: ShardId }
   /** The leader, members or range changed, which must be reported to Prophet. */
   | { readonly type: 'changed'; readonly shardId: ShardId };
 

@@ -15,6 +15,8 @@
 //                                         the replica if the first copy is corrupt
 //   0x02 | shard | 0x05 | client id       one client session (16 bytes of client id)
 //   0x02 | shard | 0x06                   shard-wide state of the state machine
+//   0x02 | shard | 0x07 | transaction     the locks that a transaction holds in the shard
+//   0x02 | shard | 0x08 | transaction     the commit record of a transaction
 //   0x03 | shard                          shard metadata, apart from the logs so that one scan at
 //                                         startup finds every shard
 //   0x04 | shard                          a removed replica whose state is not deleted yet
@@ -50,7 +52,9 @@ const APPLY_STATE = 0x03;
 const META_COPY = 0x04;
 const SESSION = 0x05;
 const MACHINE_STATE = 0x06;
-const AFTER_MACHINE = 0x07;
+const LOCKS = 0x07;
+const COMMIT = 0x08;
+const AFTER_MACHINE = 0x09;
 
 const NUMBERED_BYTES = 9;
 const PART_BYTES = 10;
@@ -151,7 +155,23 @@ export function machineStateKey(shardId: ShardId): Uint8Array {
   return shardPart(shardId, MACHINE_STATE);
 }
 
-/** The sessions and the machine state, which a Raft snapshot copies along with the user data. */
+export function locksKey(shardId: ShardId, transactionId: Uint8Array): Uint8Array {
+  return Buffer.concat([shardPart(shardId, LOCKS), transactionId]);
+}
+
+export function locksRange(shardId: ShardId): KeyRange {
+  return { start: shardPart(shardId, LOCKS), end: shardPart(shardId, COMMIT) };
+}
+
+export function commitKey(shardId: ShardId, transactionId: Uint8Array): Uint8Array {
+  return Buffer.concat([shardPart(shardId, COMMIT), transactionId]);
+}
+
+export function commitRange(shardId: ShardId): KeyRange {
+  return { start: shardPart(shardId, COMMIT), end: shardPart(shardId, AFTER_MACHINE) };
+}
+
+/** The state machine's own records, which a Raft snapshot copies along with the user data. */
 export function machineRange(shardId: ShardId): KeyRange {
   return { start: shardPart(shardId, SESSION), end: shardPart(shardId, AFTER_MACHINE) };
 }

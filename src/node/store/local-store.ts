@@ -18,6 +18,9 @@ import type { ConfChange } from '../shard/conf-change.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
 import type { RestoreChange } from '../shard/kv/restore-commands.ts';
 import type { ShardPhase } from '../shard/kv/restore-state.ts';
+import type { CommandResult } from '../shard/kv/results.ts';
+import type { ShardCommand } from '../shard/kv/shard-command.ts';
+import type { CommitRecord, Transaction } from '../shard/kv/transaction.ts';
 import type { Epoch, ShardMeta } from '../shard/model/shard-meta.ts';
 
 /** A local replica's routing information for its shard. */
@@ -87,6 +90,14 @@ export interface StoreListener {
   onFatal(error: unknown): void;
 }
 
+/** Reaches the other shards of a transaction. The calls are idempotent. Errors are MatrixErrors. */
+export interface TransactionResolver {
+  /** Resolves all locks of a committed transaction, and then deletes its record. */
+  finish(record: CommitRecord): Promise<void>;
+  /** Aborts the transaction unless it has committed, and resolves its locks on these keys. */
+  settle(transaction: Transaction, keys: readonly Uint8Array[]): Promise<void>;
+}
+
 export interface ShardGet {
   readonly shardId: ShardId;
   readonly generation: number;
@@ -100,6 +111,11 @@ export interface ShardScan {
   readonly generation: number;
   readonly scan: ScanRequest;
   readonly budget?: ReadBudget | undefined;
+}
+
+export interface ShardPage extends ScanResult {
+  /** The next key is locked by a transaction. */
+  readonly endsAtLock?: true;
 }
 
 export interface ShardCount {
@@ -159,9 +175,11 @@ export interface LocalStore {
   write(request: ShardWrite, deadline: number): Promise<WriteResult>;
   /** Fails with INVALID_ARGUMENT if the first key is in the shard but another key is not. */
   writeBatch(request: ShardWrite<BatchCommand>, deadline: number): Promise<BatchResult>;
+  /** Proposes a batch or a command of a transaction, and returns the state machine's result. */
+  transact(request: ShardWrite<ShardCommand>, deadline: number): Promise<CommandResult>;
   get(request: ShardGet, deadline: number): Promise<GetResult>;
   /** Reads one page of one shard. `next` is set if the page or shard ends before the range does. */
-  scan(request: ShardScan, deadline: number): Promise<ScanResult>;
+  scan(request: ShardScan, deadline: number): Promise<ShardPage>;
   /** Counts a bounded number of keys in one shard. `next` has the same meaning as in `scan`. */
   count(request: ShardCount, deadline: number): Promise<CountResult>;
   /** Splits the shard at the key, unless it starts there. Resolves once the split is applied. */

@@ -27,6 +27,7 @@ import { StoreParticipant } from './backup/store-participant.ts';
 import { WritePause } from './backup/write-pause.ts';
 import { openReplicas } from './boot.ts';
 import { describeShard } from './describe-shard.ts';
+import { failStopEngine } from './fail-stop-engine.ts';
 import { HashChecks, type ReplicaHashes } from './hashes/hash-checks.ts';
 import { Hibernation, type IsLost } from './hibernation.ts';
 import type {
@@ -35,6 +36,7 @@ import type {
   LocalStore,
   StoreListener,
   StoreStep,
+  TransactionResolver,
 } from './local-store.ts';
 import { RaftMessages } from './raft-messages.ts';
 import { establishFence } from './replicas/forgotten-replicas.ts';
@@ -56,6 +58,8 @@ import { Splitter } from './splits/splitter.ts';
 import type { StoreContext } from './store-context.ts';
 import { sampleStore } from './store-gauges.ts';
 import { type StepResult, takeStep } from './take-step.ts';
+import { LockWaits } from './transactions/lock-waits.ts';
+import { TransactionCleaner } from './transactions/transaction-cleaner.ts';
 import { TurnLoop } from './turn-loop.ts';
 
 export interface StoreOptions {
@@ -76,6 +80,8 @@ export interface StoreOptions {
   readonly awaitsRestore?: boolean | undefined;
   readonly prophetMachine?: StateMachine;
   readonly listener: StoreListener;
+  /** A function, because routing is built after the store. */
+  readonly resolver?: () => TransactionResolver;
   /** Passes an envelope to the transport, which resolves the store's address. */
   readonly send: (envelope: Envelope) => void;
   readonly streamSnapshot: SnapshotStream;
@@ -103,6 +109,8 @@ export class Store implements LocalStore {
   readonly #splitter: Splitter;
   readonly #admission: WriteAdmission;
   readonly #appends: AppendAdmission;
+  readonly #lockWaits: LockWaits;
+  readonly #cleaner: TransactionCleaner;
   readonly #requests: Requests;
   readonly #sender: SnapshotSender;
   readonly #incoming: SnapshotAdmission;
@@ -158,7 +166,12 @@ export class Store implements LocalStore {
     this.#splitter = splitter;
     this.#admission = admission;
     const awaitsRestore = options.awaitsRestore === true;
-    this.#requests = new Requests({ ...context, awaitsRestore, limits, admission, splitter, loop });
+    this.#lockWaits = new LockWaits(context);
+    this.#cleaner = new TransactionCleaner({ ...context, resolver: options.resolver });
+    this.#requests = new Requests({
+      ...{ ...context, awaitsRestore, limits, admission, splitter, loop },
+      ...{ lockWaits: this.#lockWaits, cleaner: this.#cleaner },
+    });
 
     // Snapshots, consistency checks and space management.
     this.#sender = new SnapshotSender({ ...context, lifecycle, stream: options.streamSnapshot });
@@ -220,6 +233,8 @@ export class Store implements LocalStore {
     this.#receiver.stop();
     this.backups.stop();
     const error = new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
+    this.#cleaner.stop();
+    this.#lockWaits.stop(error);
     for (const replica of this.#host.all()) replica.close(error);
     await Promise.all([this.#hashes.stop(), this.#loop.stop()]);
   }
@@ -231,8 +246,10 @@ export class Store implements LocalStore {
   readonly count: LocalStore['count'] = (...args) => this.#requests.count(...args);
   readonly split: LocalStore['split'] = (...args) => this.#requests.split(...args);
   readonly restore: LocalStore['restore'] = (...args) => this.#requests.restore(...args);
-  readonly write: LocalStore['write'] = (...args) => this.#requests.write(...args);
-  readonly writeBatch: LocalStore['writeBatch'] = (...args) => this.#requests.writeBatch(...args);
+  readonly write: LocalStore['write'] = (...args) => this.#requests.writes.write(...args);
+  readonly writeBatch: LocalStore['writeBatch'] = (...args) =>
+    this.#requests.writes.writeBatch(...args);
+  readonly transact: LocalStore['transact'] = (...args) => this.#requests.writes.transact(...args);
 
   shards(): readonly LocalShard[] {
     return this.#host.ordered().map((replica) => this.#describe(replica));
@@ -398,6 +415,12 @@ export class Store implements LocalStore {
       case 'changed':
         host.rangesChanged();
         this.#context.shardChanged(effect.shardId);
+        this.#lockWaits.forget(effect.shardId);
+        this.#cleaner.update(effect.shardId);
+        return;
+      case 'transactions-changed':
+        this.#lockWaits.locksChanged(effect.shardId);
+        this.#cleaner.update(effect.shardId);
         return;
       case 'split':
         host.rangesChanged();
@@ -451,7 +474,8 @@ export class Store implements LocalStore {
       maybeStale: (shardId) => listener.onMaybeStale(shardId),
       replicaDropped: (shardId) => {
         const parts = [this.#logs, this.#splitter, this.#hibernation, this.#hashes];
-        for (const part of [...parts, this.#appends, this.#incoming]) part.forget(shardId);
+        const more = [this.#appends, this.#incoming, this.#lockWaits, this.#cleaner];
+        for (const part of [...parts, ...more]) part.forget(shardId);
       },
       replicaCorrupted: (replica, found) => this.#lifecycle.quarantine(replica, found),
       recordCorrupted: (shardId, error) => this.#lifecycle.recordCorrupted(shardId, error),
@@ -468,32 +492,4 @@ export class Store implements LocalStore {
     const now = this.#options.clock.now();
     return describeShard(replica, { now, lastContactAt: (id) => this.#messages.lastContactAt(id) });
   }
-}
-
-/**
- * Wraps the engine so that a read error is fatal, like a write error. The unreadable data could be
- * a vote, an entry or a value, and continuing without it is unsafe. Corruption is different: the
- * read succeeds, and the caller detects the checksum mismatch.
- */
-function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engine {
-  const rethrow = (error: unknown): never => {
-    // A closed engine throws UNAVAILABLE, which is not fatal because the node is already stopping.
-    if (error instanceof MatrixError && error.code === 'INTERNAL') failed(error);
-    throw error;
-  };
-  return {
-    get: (key) => {
-      try {
-        return engine.get(key);
-      } catch (error) {
-        return rethrow(error);
-      }
-    },
-    scan: (options) => engine.scan(options).catch(rethrow),
-    write: (operations, survives) => engine.write(operations, survives),
-    snapshot: (ranges) => engine.snapshot(ranges),
-    compact: (range) => engine.compact(range),
-    stats: () => engine.stats(),
-    close: () => engine.close(),
-  };
 }

@@ -5,9 +5,9 @@
 import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
+  BatchEntry,
   CountResult,
   GetResult,
-  KeyWrite,
   Precondition,
   ScanRequest,
   ScanResult,
@@ -55,7 +55,7 @@ export function fromPutRequest(request: PutRequest): WriteFields & { readonly va
   return { ...fromWriteRequest(request), value: request.value };
 }
 
-/** Converts the fields that puts and deletes share. */
+/** Converts the fields that puts, deletes and checks share. */
 export function fromWriteRequest(request: PutRequest | DeleteRequest): WriteFields {
   const precondition = fromPrecondition(request.precondition);
   return precondition === undefined ? { key: request.key } : { key: request.key, precondition };
@@ -66,18 +66,18 @@ export function checkedScan(scan: ScanRequest): ScanRequest {
   throw new MatrixError('INVALID_ARGUMENT', `Scan limit ${scan.limit} is out of range`);
 }
 
-export function toBatchRequest(writes: readonly KeyWrite[]): BatchRequestInit {
+export function toBatchRequest(writes: readonly BatchEntry[]): BatchRequestInit {
   return {
     writes: writes.map((write) => ({
       write:
         write.type === 'put'
           ? { case: 'put', value: toPutRequest(write) }
-          : { case: 'delete', value: toDeleteRequest(write) },
+          : { case: write.type, value: toDeleteRequest(write) },
     })),
   };
 }
 
-export function fromBatchRequest({ writes }: BatchRequest): readonly KeyWrite[] {
+export function fromBatchRequest({ writes }: BatchRequest): readonly BatchEntry[] {
   if (writes.length === 0 || writes.length > BATCH_WRITES_MAX) {
     const text = `A batch must have 1 to ${BATCH_WRITES_MAX} writes, not ${writes.length}`;
     throw new MatrixError('INVALID_ARGUMENT', text);
@@ -85,10 +85,13 @@ export function fromBatchRequest({ writes }: BatchRequest): readonly KeyWrite[] 
   return writes.map(fromBatchWrite);
 }
 
-export function fromBatchWrite({ write }: BatchWrite): KeyWrite {
+export function fromBatchWrite({ write }: BatchWrite): BatchEntry {
   if (write.case === 'put') return { type: 'put', ...fromPutRequest(write.value) };
   if (write.case === 'delete') return { type: 'delete', ...fromWriteRequest(write.value) };
-  throw invalid('A write in the batch is neither a put nor a delete');
+  if (write.case === undefined) throw invalid('A write in the batch is not a put, delete or check');
+  const { key, precondition } = fromWriteRequest(write.value);
+  if (precondition === undefined) throw invalid('A check in the batch has no precondition');
+  return { type: 'check', key, precondition };
 }
 
 export function fromScanResponse({ items, next }: ScanResponse): ScanResult {

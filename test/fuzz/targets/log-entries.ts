@@ -27,7 +27,18 @@ import {
   encodeRestoreCommand,
 } from '../../../src/node/shard/kv/restore-commands.ts';
 import type { CommandResult } from '../../../src/node/shard/kv/results.ts';
-import { decodeResult, encodeResult } from '../../../src/node/shard/kv/results.ts';
+import {
+  decodeRemoteResult,
+  decodeResult,
+  encodeResult,
+} from '../../../src/node/shard/kv/results.ts';
+import { decodeShardCommand } from '../../../src/node/shard/kv/shard-command.ts';
+import { transactionIdOf } from '../../../src/node/shard/kv/transaction.ts';
+import {
+  decodeTransactionCommand,
+  encodeTransactionCommand,
+  type TransactionCommand,
+} from '../../../src/node/shard/kv/transaction-commands.ts';
 import type { StateMachine } from '../../../src/node/shard/model/state-machine.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import type { Target } from '../target.ts';
@@ -55,6 +66,33 @@ const WRITES: readonly Command[] = [
     ],
   },
 ];
+const transaction = {
+  ...{ id: transactionIdOf({ ...session, sequence: 9 }), primaryKey: utf8('key') },
+  ...{ acknowledgedBelow: 5, startedAt: 1000, lockTimeoutMs: 1000 },
+};
+const step = { transaction, generation: EPOCH.generation };
+const held = { conditionHeld: true, existed: true, version: 2 };
+
+const TRANSACTION_STEPS: readonly Uint8Array[] = (
+  [
+    {
+      ...{ type: 'prepare', ...step, session: { ...session, sequence: 8 } },
+      writes: [
+        { type: 'put', key: utf8('l'), value: utf8('value') },
+        { type: 'check', key: utf8('ll'), precondition: { type: 'absent' } },
+      ],
+    },
+    {
+      ...{ type: 'commit', ...step, session, versionFloor: 4 },
+      writes: [{ type: 'delete', key: utf8('key') }],
+      prepared: [{ position: 1, key: utf8('l'), isCheck: false, ...held }],
+    },
+    { type: 'abort', ...step },
+    { type: 'resolve', ...step, key: utf8('l'), version: 5 },
+    { type: 'forget', ...step },
+  ] satisfies TransactionCommand[]
+).map(encodeTransactionCommand);
+
 const SPLIT: Command = {
   type: 'split',
   epoch: EPOCH,
@@ -153,6 +191,32 @@ export const LOG_ENTRIES: readonly Target[] = [
     decode: applierOf(() => new KvMachine(META.id, () => META), [BEGIN]),
     isRejection: () => false,
   }),
+  bytesDecoder('transaction-command', {
+    samples: TRANSACTION_STEPS,
+    decode: decodeTransactionCommand,
+    encode: encodeTransactionCommand,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('shard-command', {
+    samples: [...TRANSACTION_STEPS, ...WRITES.map(encodeCommand)],
+    decode: decodeShardCommand,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('applied-transaction-command', {
+    samples: TRANSACTION_STEPS,
+    decode: applierOf(() => new KvMachine(META.id, () => META), TRANSACTION_STEPS.slice(0, 1)),
+    isRejection: () => false,
+  }),
+  bytesDecoder('remote-result', {
+    samples: [
+      ...RESULTS.map(encodeResult),
+      encodeResult({ type: 'prepared', results: [held], lastVersion: 3 }),
+      encodeResult({ type: 'committed', applied: true, results: [held, { ...held, version: 9 }] }),
+      encodeResult({ type: 'resolved', start: utf8('a'), end: utf8('b') }),
+    ],
+    decode: decodeRemoteResult,
+    isRejection: isDecodeError,
+  }),
   bytesDecoder('hash-result', {
     samples: [encodeHashResult(9)],
     decode: decodeHashResult,
@@ -163,7 +227,7 @@ export const LOG_ENTRIES: readonly Target[] = [
     samples: RESULTS.map(encodeResult),
     decode: decodeResult,
     encode: encodeResult,
-    // Results are created or checksummed locally and never come from a peer, so garbage is a bug.
+    // These results are created or checksummed locally, so garbage is a bug.
     isRejection: (error) => isDecodeError(error) || error instanceof AssertionError,
   }),
   bytesDecoder('prophet-command', {

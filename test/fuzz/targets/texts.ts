@@ -15,7 +15,7 @@ import {
   parseSize,
 } from '../../../src/kernel/quantity.ts';
 import { parseConfig } from '../../../src/node/config/config.ts';
-import { parseBatch } from '../../../src/node/server/routes/batch-routes.ts';
+import { parseBatch } from '../../../src/node/server/routes/batch-json.ts';
 import { parseJsonObject, stringField } from '../../../src/node/server/routes/json-body.ts';
 import * as policyJson from '../../../src/node/server/routes/policy-json.ts';
 import {

@@ -43,7 +43,11 @@ export function libraryKv({ client, clock, onLate }: LibraryKvOptions): KvServic
     delete: ({ key, precondition }, context) =>
       inTime(client().delete(key, { ...timeOf(context), ...onlyIf(precondition) }), context),
     batch: (writes, context) => {
-      const conditional = writes.map((write) => ({ ...write, ...onlyIf(write.precondition) }));
+      const conditional = writes.map((write) =>
+        write.type === 'check'
+          ? { ...write, onlyIf: write.precondition }
+          : { ...write, ...onlyIf(write.precondition) },
+      );
       return inTime(client().batch(conditional, timeOf(context)), context);
     },
     scan: async (request, context) => {

@@ -18,6 +18,8 @@ const OF_SHARD = {
   4: 'meta-copy',
   5: 'session',
   6: 'machine-state',
+  7: 'locks',
+  8: 'commit',
 } as const;
 
 type ByNumber = Readonly<Record<number, RecordKind>>;

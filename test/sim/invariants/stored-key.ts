@@ -56,7 +56,10 @@ function partNamedBy(bytes: DataView): StoredKey {
       return { type: 'apply-state', shardId };
     case 0x05:
       return { type: 'session', shardId };
+    // The counters, the locks and the commit records.
     case 0x06:
+    case 0x07:
+    case 0x08:
       return { type: 'machine-state', shardId };
     default:
       return { type: 'other' };

@@ -55,8 +55,8 @@ export const AUTH: readonly Mutant[] = [
     edits: [
       {
         file: 'node/server/authorized-kv.ts',
-        replace: 'for (const write of writes) checkWrite',
-        by: 'for (const write of writes.slice(0, 1)) checkWrite',
+        replace: 'for (const write of writes) {',
+        by: 'for (const write of writes.slice(0, 1)) {',
       },
     ],
     scenario: 'revocations',

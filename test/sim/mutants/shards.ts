@@ -119,7 +119,7 @@ export const SHARDS: readonly Mutant[] = [
     text: 'Preconditions of writes are ignored',
     edits: [
       {
-        file: 'node/shard/kv/kv-machine.ts',
+        file: 'node/shard/kv/shard-values.ts',
         replace: 'holds(write.precondition, current) }',
         by: 'true }',
       },
@@ -139,7 +139,7 @@ export const SHARDS: readonly Mutant[] = [
   {
     name: 'heads-outlive-state',
     text: 'The value metadata cache survives a snapshot installation',
-    edits: [{ file: 'node/shard/kv/kv-machine.ts', replace: 'this.#metadata.clear();', by: '' }],
+    edits: [{ file: 'node/shard/kv/shard-values.ts', replace: 'this.#metadata.clear();', by: '' }],
     scenario: 'moves',
     runsMax: 12,
   },
@@ -148,9 +148,9 @@ export const SHARDS: readonly Mutant[] = [
     text: 'The first write of a batch is skipped',
     edits: [
       {
-        file: 'node/shard/kv/kv-machine.ts',
-        replace: 'if (applied) this.#write(one);',
-        by: 'if (applied && (found.length === 1 || one !== found[0])) this.#write(one);',
+        file: 'node/shard/kv/shard-values.ts',
+        replace: 'this.#write(one, version);',
+        by: 'if (found.length === 1 || one !== found[0]) this.#write(one, version);',
       },
     ],
     scenario: 'batches',

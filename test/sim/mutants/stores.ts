@@ -115,8 +115,8 @@ export const STORES: readonly Mutant[] = [
     text: 'Epoch and range are not checked when a read is executed',
     edits: [
       {
-        file: 'node/store/requests/requests.ts',
-        replace: '          this.#checkAddress(address);',
+        file: 'node/store/requests/shard-access.ts',
+        replace: '          this.check(address);',
         by: '',
       },
     ],
@@ -162,7 +162,7 @@ export const STORES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/requests/requests.ts',
-        replace: 'return isDone ? undefined : meta.end;',
+        replace: 'return isDone ? undefined : read.end;',
         by: 'return undefined;',
       },
     ],

@@ -239,6 +239,10 @@ export class TestStore implements LocalStore {
     this.#cluster = cluster;
   }
 
+  /** The routers of these tests stay at the first cluster version. */
+  readonly transact: LocalStore['transact'] = () =>
+    Promise.reject(new MatrixError('UNSUPPORTED', 'This store has no transactions'));
+
   freeze(group: Group): void {
     const { meta, leaderStoreId, term } = group;
     this.frozen.set(meta.id, { meta, leaderStoreId, term });
@@ -396,7 +400,7 @@ export class TestStore implements LocalStore {
     const applied = found.every(({ conditionHeld }) => conditionHeld);
     if (applied) {
       group.applied += 1;
-      for (const write of writes) this.#write(write, group.applied);
+      for (const write of writes) if (write.type !== 'check') this.#write(write, group.applied);
     }
     const results = applied ? found.map((one) => ({ ...one, version: group.applied })) : found;
     group.sessions.set(stamp, { applied, results });

@@ -14,10 +14,10 @@ import type { Clock, Timer } from '../../../kernel/clock.ts';
 import { SystemClock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type {
+  BatchEntry,
   BatchResult,
   CountResult,
   GetResult,
-  KeyWrite,
   Precondition,
   ScanRequest,
   ScanResult,
@@ -118,7 +118,7 @@ export class MemoryKv implements KvService {
     return onlyResult(this.#write([{ type: 'delete', ...request }]));
   }
 
-  async batch(writes: readonly KeyWrite[], context: CallContext): Promise<BatchResult> {
+  async batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
     await this.#enter('batch', context);
     return this.#write(writes);
   }
@@ -146,7 +146,7 @@ export class MemoryKv implements KvService {
     return { items, next: reverse ? (items.at(-1)?.key ?? end) : following.key };
   }
 
-  #write(writes: readonly KeyWrite[]): BatchResult {
+  #write(writes: readonly BatchEntry[]): BatchResult {
     const found = writes.map(({ key, precondition }) => {
       const stored = this.#keys.get(toMapKey(key));
       const conditionHeld = holds(precondition, stored);
@@ -159,9 +159,13 @@ export class MemoryKv implements KvService {
     for (const write of writes) {
       const name = toMapKey(write.key);
       if (write.type === 'delete') this.#keys.delete(name);
-      else this.#keys.set(name, { key: write.key.slice(), value: write.value.slice(), version });
+      if (write.type === 'put')
+        this.#keys.set(name, { key: write.key.slice(), value: write.value.slice(), version });
     }
-    return { applied: true, results: found.map((one) => ({ ...one, version })) };
+    return {
+      applied: true,
+      results: found.map((one, at) => (writes[at]?.type === 'check' ? one : { ...one, version })),
+    };
   }
 
   async #enter(call: string, context: CallContext): Promise<void> {

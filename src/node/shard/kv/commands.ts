@@ -3,7 +3,7 @@
 //
 // A replica that does not know a kind returns `bad-command` while the others apply it, and so
 // diverges. One release must therefore learn to decode a new kind before the next may propose it.
-// All releases know the kinds in this file.
+// All releases know the kinds in this file, except that a check needs cluster version 5.
 //
 // A command carries everything needed to apply it: the generation it was addressed to, and the
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
@@ -11,11 +11,11 @@
 import { bytesOf, describeKey, repeatedKey } from '../../../kernel/batches.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { ReplicaId, ShardId } from '../../../kernel/ids.ts';
-import type { KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
+import type { BatchEntry, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
 import type { Epoch } from '../model/shard-meta.ts';
 
-interface WriteHeader {
+export interface WriteHeader {
   readonly generation: number;
   readonly session: SessionStamp;
 }
@@ -25,7 +25,7 @@ export type WriteCommand = WriteHeader & KeyWrite;
 /** An atomic set of writes to distinct keys. They take effect together and share one version. */
 export interface BatchCommand extends WriteHeader {
   readonly type: 'batch';
-  readonly writes: readonly KeyWrite[];
+  readonly writes: readonly BatchEntry[];
 }
 
 /** A -> B1, B2, …, A'. Each new shard ends at its split key, and the last part keeps the old id. */
@@ -50,21 +50,21 @@ export interface SplitPart {
 export type Command = WriteCommand | BatchCommand | SplitCommand;
 
 export const COMMAND_VERSION = 1;
-export const KIND = { put: 1, delete: 2, split: 3, batch: 4 } as const;
+/** Restores and transactions use the kinds 5 and 6. A check occurs only inside another command. */
+export const KIND = { put: 1, delete: 2, split: 3, batch: 4, check: 7 } as const;
 export const PRECONDITION = { none: 0, absent: 1, present: 2, version: 3 } as const;
 
 export function encodeCommand(command: Command): Uint8Array {
   const writer = new ByteWriter(estimate(command)).u8(COMMAND_VERSION).u8(KIND[command.type]);
   if (command.type === 'split') return encodeSplit(writer, command);
-  writer.u64(command.generation).raw(command.session.clientId);
-  writer.u64(command.session.sequence).u64(command.session.acknowledgedBelow);
+  encodeHeader(writer, command);
   if (command.type === 'batch') encodeWrites(writer, command.writes);
   else encodeWrite(writer, command);
   return writer.finish();
 }
 
 /** The writes of a single-key command or a batch. */
-export function writesOf(command: WriteCommand | BatchCommand): readonly KeyWrite[] {
+export function writesOf(command: WriteCommand | BatchCommand): readonly BatchEntry[] {
   return command.type === 'batch' ? command.writes : [command];
 }
 
@@ -83,17 +83,21 @@ function decodeKind(reader: ByteReader, kind: number): Command {
   switch (kind) {
     case KIND.put:
     case KIND.delete:
-      return withHeader(decodeHeader(reader), decodeWrite(reader, kind));
+      return withHeader(readHeader(reader), decodeWrite(reader, kind));
     case KIND.split:
       return decodeSplit(reader);
     case KIND.batch:
-      return { type: 'batch', ...decodeHeader(reader), writes: decodeWrites(reader) };
+      return { type: 'batch', ...readHeader(reader), writes: readWrites(reader) };
     default:
       throw new DecodeError(`Unknown command kind ${kind}`);
   }
 }
 
-function decodeHeader(reader: ByteReader): WriteHeader {
+export function encodeHeader(writer: ByteWriter, { generation, session }: WriteHeader): void {
+  writer.u64(generation).raw(session.clientId).u64(session.sequence).u64(session.acknowledgedBelow);
+}
+
+export function readHeader(reader: ByteReader): WriteHeader {
   const generation = reader.u64();
   const session = {
     clientId: reader.raw(CLIENT_ID_BYTES),
@@ -115,7 +119,7 @@ function withHeader({ generation, session }: WriteHeader, write: KeyWrite): Writ
   return { ...write, generation, session };
 }
 
-function encodeWrite(writer: ByteWriter, write: KeyWrite): void {
+function encodeWrite(writer: ByteWriter, write: BatchEntry): void {
   encodePrecondition(writer, write.precondition);
   writer.bytes(write.key);
   if (write.type === 'put') writer.bytes(write.value);
@@ -130,16 +134,24 @@ function decodeWrite(reader: ByteReader, kind: number): KeyWrite {
   throw new DecodeError(`Unknown write kind ${kind} in a batch`);
 }
 
-function encodeWrites(writer: ByteWriter, writes: readonly KeyWrite[]): void {
+function decodeEntry(reader: ByteReader): BatchEntry {
+  const kind = reader.u8();
+  if (kind !== KIND.check) return decodeWrite(reader, kind);
+  const precondition = decodePrecondition(reader);
+  if (precondition === undefined) throw new DecodeError('A check must have a precondition');
+  return { type: 'check', precondition, key: reader.bytes() };
+}
+
+export function encodeWrites(writer: ByteWriter, writes: readonly BatchEntry[]): void {
   writer.u32(writes.length);
   for (const write of writes) encodeWrite(writer.u8(KIND[write.type]), write);
 }
 
 /** Rejects duplicate keys, because the writes of a batch have no defined order. */
-function decodeWrites(reader: ByteReader): readonly KeyWrite[] {
-  const writes: KeyWrite[] = [];
+export function readWrites(reader: ByteReader): readonly BatchEntry[] {
+  const writes: BatchEntry[] = [];
   const count = reader.u32();
-  for (let read = 0; read < count; read += 1) writes.push(decodeWrite(reader, reader.u8()));
+  for (let read = 0; read < count; read += 1) writes.push(decodeEntry(reader));
   if (count === 0) throw new DecodeError('A batch must have at least one write');
   const repeated = repeatedKey(writes);
   if (repeated === undefined) return writes;

@@ -1,7 +1,7 @@
 // The state machine for user data: conditional puts and deletes, single or batched, with each call
 // applied at most once. A single write is treated as a batch of one.
 //
-// The order is fixed: check epoch and range, then session, then preconditions, then execute. A
+// The order is fixed: check epoch and range, then session, locks and preconditions, then execute. A
 // rejected call is not recorded in its session, because a retry may still apply it. For a batch,
 // the range check uses only the first key. The other keys are checked after the session, so that
 // the retry of an applied batch still gets its result after a split has separated its keys.
@@ -11,18 +11,16 @@ import { onlyResult } from '../../../kernel/batches.ts';
 import { ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
-import type { BatchResult, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
+import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
 import { checksummedRecord, readRecord } from '../../storage/checksum.ts';
-import { dataKey, machineStateKey, sessionRange } from '../../storage/keys.ts';
+import { machineRange, machineStateKey, sessionRange } from '../../storage/keys.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
 import { stateRangesOf } from '../model/state-ranges.ts';
-import { type BatchCommand, decodeCommand, type WriteCommand, writesOf } from './commands.ts';
 import { type FastPut, readFastPut } from './fast-put.ts';
 import { decodeLoad } from './loaded-entries.ts';
 import { LoadedRanges } from './loaded-ranges.ts';
-import { decodeValue } from './record.ts';
 import { decodeRestoreCommand, isRestoreCommand } from './restore-commands.ts';
 import {
   accepts,
@@ -34,46 +32,37 @@ import {
 } from './restore-state.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions.ts';
-import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
-import { type ValueMetadata, ValueMetadataCache } from './value-metadata-cache.ts';
-
-/** The replicated counters of a shard. All parts of a split inherit the version counter. */
-export interface KvCounters {
-  /** The version of the latest write. Each applied write or batch increments it. */
-  readonly lastVersion: number;
-  /** Total size of keys and values, updated on every apply. */
-  readonly sizeBytes: number;
-  readonly keys: number;
-}
-
-interface FoundKey {
-  readonly write: KeyWrite;
-  readonly current: ValueMetadata | undefined;
-  readonly conditionHeld: boolean;
-}
+import {
+  decodeShardCommand,
+  entriesOf,
+  routingKeyOf,
+  type StampedCommand,
+} from './shard-command.ts';
+import { type KvCounters, resultOfKey, ShardValues } from './shard-values.ts';
+import { TransactionTable } from './transaction-table.ts';
+import { TwoPhaseCommit } from './two-phase-commit.ts';
+import type { UnflushedValue } from './unflushed-values.ts';
+import { ValueMetadataCache } from './value-metadata-cache.ts';
 
 const RECORD_VERSION = 1;
 /** Adds the restore state. Other shards keep version 1, because older releases hash the record. */
 const RESTORED_RECORD_VERSION = 2;
 const UNWRITTEN: ShardPhase = { phase: 'unwritten' };
 const WRITTEN: ShardPhase = { phase: 'written' };
-const SESSION_REJECTIONS: Readonly<Record<string, CommandResult>> = {
+const SESSION_REJECTIONS: Readonly<Record<'stale' | 'full', CommandResult>> = {
   stale: { type: 'stale-duplicate' },
   full: { type: 'session-full' },
 };
 
 export class KvMachine implements StateMachine {
+  /** Other components read it. Only applied entries change it. */
+  readonly transactions: TransactionTable;
   readonly #shardId: ShardId;
   readonly #meta: () => ShardMeta;
   readonly #sessions: SessionTable;
-  readonly #metadata: ValueMetadataCache;
-  /** Indexed by user key. */
-  readonly #unflushed = new UnflushedValues();
+  readonly #values: ShardValues;
+  readonly #twoPhase: TwoPhaseCommit;
   readonly #loaded = new LoadedRanges();
-  #lastVersion = 0;
-  #sizeBytes = 0;
-  #keys = 0;
-  #deletedBytes = 0;
   #restore: RestoreState | undefined;
   #isDirty = false;
 
@@ -85,25 +74,28 @@ export class KvMachine implements StateMachine {
     this.#shardId = shardId;
     this.#meta = meta;
     this.#sessions = new SessionTable(shardId);
-    this.#metadata = metadata;
+    this.#values = new ShardValues(metadata);
+    this.transactions = new TransactionTable(shardId);
+    const parts = { values: this.#values, sessions: this.#sessions, table: this.transactions };
+    this.#twoPhase = new TwoPhaseCommit({ ...parts, range: meta });
   }
 
   get counters(): KvCounters {
-    return { lastVersion: this.#lastVersion, sizeBytes: this.#sizeBytes, keys: this.#keys };
+    return this.#values.counters;
   }
 
   get phase(): ShardPhase {
-    return this.#restore ?? (this.#lastVersion === 0 ? UNWRITTEN : WRITTEN);
+    return this.#restore ?? (this.#values.lastVersion === 0 ? UNWRITTEN : WRITTEN);
   }
 
   /** An upper bound on the key and value bytes that a flush would write. */
   get unflushedBytes(): number {
-    return this.#unflushed.bytes;
+    return this.#values.unflushedBytes;
   }
 
   /** The latest write to this key, if it has not been flushed to the engine yet. */
   unflushed(key: Uint8Array): UnflushedValue | undefined {
-    return this.#unflushed.get(key);
+    return this.#values.unflushed(key);
   }
 
   /** The result of an applied call, if its session is in memory. */
@@ -113,25 +105,25 @@ export class KvMachine implements StateMachine {
 
   /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
   takeDeletedBytes(): number {
-    const bytes = this.#deletedBytes;
-    this.#deletedBytes = 0;
-    return bytes;
+    return this.#values.takeDeletedBytes();
   }
 
   async load(reader: StateReader): Promise<void> {
-    this.#metadata.clear();
-    this.#unflushed.clear();
     this.#loaded.forget();
     const key = machineStateKey(this.#shardId);
     const record = reader.get(key);
     const state = record === undefined ? undefined : decodeMachineState(key, record);
-    this.#lastVersion = state?.lastVersion ?? 0;
-    this.#sizeBytes = state?.sizeBytes ?? 0;
-    this.#keys = state?.keys ?? 0;
+    this.#values.reset(state);
     this.#restore = state?.restore;
     this.#isDirty = false;
-    const sessions = await reader.list(sessionRange(this.#shardId));
-    this.#sessions.load(sessions, state?.floor ?? this.#sessions.floor);
+    // One scan for all kinds of records, because a store may open thousands of shards.
+    const records = await reader.list(machineRange(this.#shardId));
+    const sessions = sessionRange(this.#shardId);
+    this.#sessions.load(
+      records.filter((one) => rangeContains(sessions, one.key)),
+      state?.floor ?? this.#sessions.floor,
+    );
+    this.transactions.load(records);
   }
 
   apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
@@ -148,27 +140,38 @@ export class KvMachine implements StateMachine {
     if (generation !== meta.epoch.generation || !rangeContains(meta, key)) return undefined;
     const session = this.#sessions.findLoaded(clientId);
     if (session?.results.isNew(sequence, acknowledgedBelow) !== true) return undefined;
-    const current = this.#metadataOf(key, batch);
-    this.#lastVersion += 1;
-    this.#put(key, value, current);
-    const existed = current !== undefined;
-    const result = encodeWritten({ applied: true, existed, version: this.#lastVersion });
+    if (this.transactions.isLocked(key)) return undefined;
+    const current = this.#values.metadataOf(key, batch);
+    const version = this.#values.nextVersion();
+    this.#values.put(key, { version, value }, current);
+    const result = encodeWritten({ applied: true, existed: current !== undefined, version });
     this.#sessions.remember(session, put, result);
     this.#isDirty = true;
     return result;
   }
 
   #applyAny(bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
-    const command = decodeOrUndefined(bytes, decodeCommand);
+    const command = decodeOrUndefined(bytes, decodeShardCommand);
     if (command === undefined || command.type === 'split') {
       return encodeResult({ type: 'bad-command' });
     }
+    const meta = this.#meta();
+    const isInRange = rangeContains(meta, routingKeyOf(command));
+    if (command.generation !== meta.epoch.generation || !isInRange) {
+      return encodeResult({ type: 'epoch-not-match' });
+    }
+    if (!('session' in command)) {
+      this.#isDirty = true;
+      return encodeResult(this.#twoPhase.cleanUp(command, batch));
+    }
     const early = this.#precheck(command, batch);
     if (early !== undefined) return early;
-    const result = encodeResult(resultOf(command, this.#execute(writesOf(command), batch)));
-    this.#sessions.record(command.session, result, batch);
+    const result = this.#execute(command, batch);
+    const stored = resultOfDuplicates(result);
+    const encoded = encodeResult(stored);
+    this.#sessions.record(command.session, encoded, batch);
     this.#isDirty = true;
-    return result;
+    return stored === result ? encoded : encodeResult(result);
   }
 
   #applyRestore(
@@ -211,17 +214,19 @@ export class KvMachine implements StateMachine {
     if (![first, last].every(({ key }) => rangeContains(this.#meta(), key))) return false;
     if (this.#restore?.phase === 'begun') this.#loaded.startEmpty();
     const areNew = this.#loaded.add({ start: first.key, end: keyAfter(last.key) });
-    this.#lastVersion += 1;
+    const version = this.#values.nextVersion();
     for (const { key, value } of entries) {
-      this.#put(key, value, areNew ? undefined : this.#metadataOf(key, batch));
+      const current = areNew ? undefined : this.#values.metadataOf(key, batch);
+      this.#values.put(key, { version, value }, current);
     }
     return true;
   }
 
   flush(batch: ApplyBatch): void {
     if (!this.#isDirty) return;
-    this.#unflushed.flush(batch, this.#metadata);
+    this.#values.flush(batch);
     this.#sessions.flush(batch);
+    this.transactions.flush(batch);
     this.#writeState(this.#shardId, this.counters, batch);
     this.#isDirty = false;
   }
@@ -243,85 +248,53 @@ export class KvMachine implements StateMachine {
 
   /** Sets the counters to what remains after a split. The next `flush` persists them. */
   shrinkTo(counters: Pick<KvCounters, 'sizeBytes' | 'keys'>): void {
-    this.#sizeBytes = counters.sizeBytes;
-    this.#keys = counters.keys;
+    this.#values.resize(counters);
     this.#isDirty = true;
   }
 
   /** Skips the versions that lost writes may have used, in a recovery (ADR 0017) or restore. */
   raiseVersion(to: number): void {
-    this.#lastVersion = Math.max(this.#lastVersion, to);
+    this.#values.raiseVersion(to);
     this.#isDirty = true;
   }
 
   /** Returns a rejection or a duplicate's stored result, or undefined if the command must run. */
-  #precheck(command: WriteCommand | BatchCommand, batch: ApplyBatch): Uint8Array | undefined {
-    const meta = this.#meta();
-    const writes = writesOf(command);
-    const isInRange = writes[0] !== undefined && rangeContains(meta, writes[0].key);
-    if (command.generation !== meta.epoch.generation || !isInRange) {
-      return encodeResult({ type: 'epoch-not-match' });
-    }
+  #precheck(command: StampedCommand, batch: ApplyBatch): Uint8Array | undefined {
     const check = this.#sessions.check(command.session, batch);
-    if (check.type === 'new') {
-      const areAllInRange =
-        writes.length === 1 || writes.every(({ key }) => rangeContains(meta, key));
-      return areAllInRange ? undefined : encodeResult({ type: 'keys-apart' });
-    }
     if (check.type === 'duplicate') return check.result;
     if (check.type === 'expired') {
       return encodeResult({ type: 'session-expired', floor: this.#sessions.floor });
     }
-    return encodeResult(SESSION_REJECTIONS[check.type] ?? { type: 'bad-command' });
+    if (check.type !== 'new') return encodeResult(SESSION_REJECTIONS[check.type]);
+    const meta = this.#meta();
+    const writes = entriesOf(command);
+    const areAllInRange =
+      writes.length === 1 || writes.every(({ key }) => rangeContains(meta, key));
+    if (!areAllInRange) return encodeResult({ type: 'keys-apart' });
+    const rejection = this.#twoPhase.rejectionOf(command, batch);
+    return rejection && encodeResult(rejection);
   }
 
-  /** Atomic: evaluates all preconditions before it writes anything. */
-  #execute(writes: readonly KeyWrite[], batch: ApplyBatch): BatchResult {
-    const found = writes.map((write): FoundKey => {
-      const current = this.#metadataOf(write.key, batch);
-      return { write, current, conditionHeld: holds(write.precondition, current) };
-    });
-    const applied = found.every(({ conditionHeld }) => conditionHeld);
-    if (applied) this.#lastVersion += 1;
-    const results = found.map((one) => {
-      const { current, conditionHeld } = one;
-      if (applied) this.#write(one);
-      const version = applied ? this.#lastVersion : (current?.version ?? 0);
-      return { conditionHeld, existed: current !== undefined, version };
-    });
-    return { applied, results };
-  }
-
-  #metadataOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
-    const unflushed = this.#unflushed.get(key);
-    if (unflushed === undefined)
-      return this.#metadata.get(key) ?? readMetadata(dataKey(key), batch);
-    const { version, value } = unflushed;
-    return value === undefined ? undefined : { version, valueBytes: value.length };
-  }
-
-  #write({ write, current }: FoundKey): void {
-    const { key } = write;
-    if (write.type === 'put') {
-      this.#put(key, write.value, current);
-    } else if (current !== undefined) {
-      const freedBytes = key.length + current.valueBytes;
-      this.#count(-1, freedBytes);
-      this.#unflushed.set(key, { version: this.#lastVersion, value: undefined });
-      this.#deletedBytes += freedBytes;
+  #execute(command: StampedCommand, batch: ApplyBatch): CommandResult {
+    switch (command.type) {
+      case 'prepare':
+        return this.#twoPhase.prepare(command, batch);
+      case 'commit':
+        return this.#twoPhase.commit(command, batch);
+      case 'batch':
+        return { type: 'batch-written', ...this.#write(command.writes, batch) };
+      default:
+        return { type: 'written', ...onlyResult(this.#write([command], batch)) };
     }
   }
 
-  #put(key: Uint8Array, value: Uint8Array, current: ValueMetadata | undefined): void {
-    if (current !== undefined) this.#count(-1, key.length + current.valueBytes);
-    this.#count(1, key.length + value.length);
-    this.#unflushed.set(key, { version: this.#lastVersion, value });
-  }
-
-  /** Clamps at zero, because a split divides the counters by an estimate. */
-  #count(sign: 1 | -1, bytes: number): void {
-    this.#keys = Math.max(0, this.#keys + sign);
-    this.#sizeBytes = Math.max(0, this.#sizeBytes + sign * bytes);
+  /** Atomic: evaluates all preconditions before it writes anything. */
+  #write(writes: readonly BatchEntry[], batch: ApplyBatch): BatchResult {
+    const found = this.#values.find(writes, batch);
+    const applied = found.every(({ conditionHeld }) => conditionHeld);
+    const version = applied ? this.#values.nextVersion() : undefined;
+    if (version !== undefined) this.#values.writeAll(found, version);
+    return { applied, results: found.map((one) => resultOfKey(one, version)) };
   }
 
   #writeState(shardId: ShardId, counters: KvCounters, batch: ApplyBatch): void {
@@ -334,34 +307,10 @@ export class KvMachine implements StateMachine {
   }
 }
 
-function resultOf({ type }: WriteCommand | BatchCommand, result: BatchResult): CommandResult {
-  if (type === 'batch') return { type: 'batch-written', ...result };
-  const { applied, existed, version } = onlyResult(result);
-  return { type: 'written', applied, existed, version };
-}
-
-/** Whether the precondition holds for the current value. */
-function holds(
-  precondition: Precondition | undefined,
-  current: ValueMetadata | undefined,
-): boolean {
-  switch (precondition?.type) {
-    case undefined:
-      return true;
-    case 'absent':
-      return current === undefined;
-    case 'present':
-      return current !== undefined;
-    case 'version':
-      return current?.version === precondition.version;
-  }
-}
-
-function readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
-  const record = batch.get(key);
-  if (record === undefined) return undefined;
-  const { version, value } = decodeValue(key, record);
-  return { version, valueBytes: value.length };
+function resultOfDuplicates(result: CommandResult): CommandResult {
+  if (result.type === 'prepared') return { type: 'prepared-before' };
+  // The duplicate may belong to another transaction of the same call.
+  return result.type === 'committed' ? { ...result, type: 'batch-written' } : result;
 }
 
 function decodeOrUndefined<Value>(

@@ -2,7 +2,8 @@
 // is also a result, and means that this command was NOT applied.
 
 import { assert } from '../../../kernel/assert.ts';
-import { ByteReader, ByteWriter, writeU64 } from '../../../kernel/byte-codec.ts';
+import { ByteReader, ByteWriter, DecodeError, writeU64 } from '../../../kernel/byte-codec.ts';
+import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { BatchedResult, BatchResult, WriteResult } from '../../../kernel/kv-types.ts';
 
 export type CommandResult =
@@ -24,8 +25,30 @@ export type CommandResult =
   /** A client's write reached a shard that is being restored. */
   | { readonly type: 'restoring' }
   /** The shard executed a restore command, or ignored it because of its phase. */
-  | { readonly type: 'restore-done' };
+  | { readonly type: 'restore-done' }
+  /** Another transaction holds a lock on one of the keys. */
+  | { readonly type: 'locked' }
+  /** The shard holds as many locks and commit records as it may. */
+  | { readonly type: 'transactions-full' }
+  /** The keys are locked if all conditions held. `lastVersion` is the shard's version counter. */
+  | {
+      readonly type: 'prepared';
+      readonly results: readonly BatchedResult[];
+      readonly lastVersion: number;
+    }
+  /** A duplicate of a prepare. Its results are not stored, because they would fill the session. */
+  | { readonly type: 'prepared-before' }
+  /** This very command committed the transaction. Its duplicates get `batch-written`. */
+  | ({ readonly type: 'committed' } & BatchResult)
+  /** The transaction can never commit. `floor` is the shard's session floor. */
+  | { readonly type: 'aborted'; readonly floor: Uint8Array }
+  /** The version of a committed transaction, or `NOT_COMMITTED`. */
+  | { readonly type: 'outcome'; readonly version: number }
+  /** The transaction holds no lock in this range any more. */
+  | ({ readonly type: 'resolved' } & KeyRange)
+  | { readonly type: 'forgotten' };
 
+/** The position in this list is stored, so new entries go at the end. */
 const KINDS = [
   'written',
   'epoch-not-match',
@@ -38,6 +61,15 @@ const KINDS = [
   'keys-apart',
   'restoring',
   'restore-done',
+  'locked',
+  'transactions-full',
+  'prepared',
+  'prepared-before',
+  'committed',
+  'aborted',
+  'outcome',
+  'resolved',
+  'forgotten',
 ] as const;
 
 /** The size of `written`, by far the most common result: a kind, two flags and a version. */
@@ -45,6 +77,7 @@ const WRITTEN_BYTES = 11;
 /** Per-write flags in the result of a batch. */
 const HELD = 1;
 const EXISTED = 2;
+const HAS_OWN_VERSION = 4;
 
 /** The fast path of `encodeResult` for `written`. */
 export function encodeWritten({ applied, existed, version }: WriteResult): Uint8Array {
@@ -59,8 +92,26 @@ export function encodeWritten({ applied, existed, version }: WriteResult): Uint8
 export function encodeResult(result: CommandResult): Uint8Array {
   if (result.type === 'written') return encodeWritten(result);
   const writer = new ByteWriter().u8(KINDS.indexOf(result.type));
-  if (result.type === 'batch-written') writeBatchResult(writer, result);
-  if (result.type === 'session-expired') writer.raw(result.floor);
+  switch (result.type) {
+    case 'batch-written':
+    case 'committed':
+      writeBatchResult(writer, result);
+      break;
+    case 'prepared':
+      writeBatchResult(writer.u64(result.lastVersion), { applied: false, results: result.results });
+      break;
+    case 'session-expired':
+    case 'aborted':
+      writer.raw(result.floor);
+      break;
+    case 'outcome':
+      writer.u64(result.version);
+      break;
+    case 'resolved':
+      writer.bytes(result.start).bytes(result.end);
+      break;
+    default:
+  }
   return writer.finish();
 }
 
@@ -78,33 +129,50 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
         version: reader.u64(),
       };
     case 'batch-written':
+    case 'committed':
       return { type: kind, ...readBatchResult(reader) };
+    case 'prepared':
+      return { type: kind, lastVersion: reader.u64(), results: readBatchResult(reader).results };
     case 'session-expired':
+    case 'aborted':
       return { type: kind, floor: reader.rest() };
+    case 'outcome':
+      return { type: kind, version: reader.u64() };
+    case 'resolved':
+      return { type: kind, start: reader.bytes(), end: reader.bytes() };
     default:
       return { type: kind };
   }
 }
 
+/** For a result from another node. Throws DecodeError. */
+export function decodeRemoteResult(bytes: Uint8Array): CommandResult {
+  if ((bytes[0] ?? KINDS.length) >= KINDS.length) throw new DecodeError('Unknown kind of result');
+  return decodeResult(bytes);
+}
+
 /**
  * Compact, because the session stores it until the client acknowledges it: one flag byte per write,
- * then one shared version if the batch was applied, or else the version of every key.
+ * then one shared version if the batch was applied, then the version of every key that differs.
  */
 function writeBatchResult(writer: ByteWriter, { applied, results }: BatchResult): void {
+  const highest = results.reduce((max, { version }) => Math.max(max, version), 0);
+  const shared = applied && results.length > 0 ? highest : undefined;
   writer.bool(applied).u32(results.length);
-  for (const { conditionHeld, existed } of results) {
-    writer.u8((conditionHeld ? HELD : 0) + (existed ? EXISTED : 0));
+  for (const { conditionHeld, existed, version } of results) {
+    const own = applied && version !== shared ? HAS_OWN_VERSION : 0;
+    writer.u8((conditionHeld ? HELD : 0) + (existed ? EXISTED : 0) + own);
   }
-  const versions = results.map(({ version }) => version);
-  for (const version of applied ? versions.slice(0, 1) : versions) writer.u64(version);
+  if (shared !== undefined) writer.u64(shared);
+  for (const { version } of results) if (version !== shared) writer.u64(version);
 }
 
 function readBatchResult(reader: ByteReader): BatchResult {
   const applied = reader.bool();
   const flags = [...reader.raw(reader.u32())];
-  const common = applied && flags.length > 0 ? reader.u64() : undefined;
+  const shared = applied && flags.length > 0 ? reader.u64() : undefined;
   const results = flags.map((flag): BatchedResult => {
-    const version = common ?? reader.u64();
+    const version = shared === undefined || (flag & HAS_OWN_VERSION) !== 0 ? reader.u64() : shared;
     return { conditionHeld: (flag & HELD) !== 0, existed: (flag & EXISTED) !== 0, version };
   });
   return { applied, results };

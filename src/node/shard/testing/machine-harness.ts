@@ -2,7 +2,7 @@
 // store loop, and provides builders for commands.
 
 import { EMPTY, utf8 } from '../../../kernel/bytes.ts';
-import type { KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
+import type { BatchEntry, Precondition } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
 import type { Engine, EngineEntry } from '../../storage/engine.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
@@ -15,6 +15,7 @@ import {
 } from '../kv/commands.ts';
 import { KvMachine } from '../kv/kv-machine.ts';
 import { type CommandResult, decodeResult } from '../kv/results.ts';
+import { encodeShardCommand, type ShardCommand } from '../kv/shard-command.ts';
 import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateReader } from '../model/state-machine.ts';
 
@@ -55,7 +56,7 @@ export function deleteOf(key: string, options: WriteOptions): WriteCommand {
   return { type: 'delete', generation: 1, key: utf8(key), ...options };
 }
 
-export function batchOf(session: SessionStamp, ...writes: readonly KeyWrite[]): BatchCommand {
+export function batchOf(session: SessionStamp, ...writes: readonly BatchEntry[]): BatchCommand {
   return { type: 'batch', generation: 1, session, writes };
 }
 
@@ -74,6 +75,11 @@ export async function contentOf(engine: Engine): Promise<string[]> {
   return entries.map(
     ({ key, value }) => `${Buffer.from(key).toString('hex')}=${Buffer.from(value).toString('hex')}`,
   );
+}
+
+function encode(command: Command | ShardCommand | Uint8Array): Uint8Array {
+  if (command instanceof Uint8Array) return command;
+  return command.type === 'split' ? encodeCommand(command) : encodeShardCommand(command);
 }
 
 /** One shard's state machine, whose turns become durable immediately. */
@@ -99,10 +105,12 @@ export class MachineRig {
   }
 
   /** Applies commands in one turn and makes them durable. */
-  async turn(...commands: readonly (Command | Uint8Array)[]): Promise<CommandResult[]> {
+  async turn(
+    ...commands: readonly (Command | ShardCommand | Uint8Array)[]
+  ): Promise<CommandResult[]> {
     const batch = new OverlayBatch(this.engine);
     const results = commands.map((command) => {
-      const bytes = command instanceof Uint8Array ? command : encodeCommand(command);
+      const bytes = encode(command);
       this.#index += 1;
       return decodeResult(this.machine.apply({ term: 5, index: this.#index }, bytes, batch));
     });
@@ -112,7 +120,7 @@ export class MachineRig {
   }
 
   /** One command in a turn of its own. */
-  async one(command: Command | Uint8Array): Promise<CommandResult> {
+  async one(command: Command | ShardCommand | Uint8Array): Promise<CommandResult> {
     const [result] = await this.turn(command);
     if (result === undefined) throw new Error('A command has a result');
     return result;

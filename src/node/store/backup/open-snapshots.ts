@@ -2,13 +2,16 @@
 // snapshot of one shard's data. It does not depend on the replica, so it outlives splits and the
 // replica's removal. Nothing is stored, so a restart frees everything.
 
+import { toHex } from '../../../kernel/bytes.ts';
 import type { Timer } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import type { BatchEntry } from '../../../kernel/kv-types.ts';
+import { type Locks, nameOf } from '../../shard/kv/transaction.ts';
 import type { EngineSnapshot } from '../../storage/engine.ts';
 import { dataRange } from '../../storage/keys.ts';
 import type { StoreContext } from '../store-context.ts';
-import type { ShardReport } from './participant.ts';
+import type { ShardReport, WantedState } from './participant.ts';
 import type { WritePause } from './write-pause.ts';
 
 export interface OpenSnapshotsOptions
@@ -19,6 +22,9 @@ export interface OpenSnapshotsOptions
 export interface Pin {
   readonly shard: ShardReport;
   readonly snapshot: EngineSnapshot;
+  readonly locks: readonly Locks[];
+  /** The locked entries of committed transactions, which the engine does not have yet. */
+  committed: readonly BatchEntry[];
 }
 
 interface OpenSnapshot {
@@ -91,10 +97,19 @@ export class OpenSnapshots {
   }
 
   /** The engine must hold exactly this state. A pin never changes, because it may be reported. */
-  pin(id: string, shard: ShardReport): void {
+  pin(id: string, shard: ShardReport, locks: readonly Locks[]): void {
     const { pins } = this.#require(id);
     if (pins.has(shard.shardId)) return;
-    pins.set(shard.shardId, { shard, snapshot: this.#options.engine.snapshot([dataRange(shard)]) });
+    const snapshot = this.#options.engine.snapshot([dataRange(shard)]);
+    pins.set(shard.shardId, { shard, snapshot, locks, committed: [] });
+  }
+
+  includeCommitted(id: string, { shardId, committed }: WantedState): void {
+    const pin = this.#require(id).pins.get(shardId);
+    if (pin === undefined) return;
+    const names = new Set(committed.map(toHex));
+    const locks = pin.locks.filter(({ transaction }) => names.has(nameOf(transaction)));
+    pin.committed = locks.flatMap(({ writes }) => writes);
   }
 
   unpin(id: string, shardId: ShardId): void {

@@ -4,9 +4,16 @@
 
 import { type Entry, encodedSize, encodeEntries } from '../../../backup/api/entries.ts';
 import type { SnapshotPage } from '../../../backup/api/snapshot-service.ts';
-import { describeBytes, keyAfter, rangeContains } from '../../../kernel/bytes.ts';
+import {
+  compareBytes,
+  describeBytes,
+  keyAfter,
+  rangeContains,
+  toMapKey,
+} from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import type { BatchEntry } from '../../../kernel/kv-types.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
 import { decodeValue } from '../../shard/kv/record.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
@@ -60,23 +67,28 @@ export class PageReader {
     let bytes = 0;
     for (;;) {
       // The pin may have been closed during the last await.
-      const { shard, snapshot } = this.#requirePin(id, shardId);
+      const { shard, snapshot, committed } = this.#requirePin(id, shardId);
       const { entries: records, hasMore } = await this.#options.engine.scan({
         ...dataRange({ start, end: shard.end }),
         ...{ limit: SCAN_ENTRIES, bytesMax: PAGE_BYTES - bytes, snapshot },
       });
-      for (const { key, value: record } of records) {
-        const entry = { key: userKeyOf(key), value: decodeValue(key, record).value };
+      const stored = records.map(({ key, value: record }): Entry => {
+        return { key: userKeyOf(key), value: decodeValue(key, record).value };
+      });
+      const last = hasMore ? stored.at(-1) : undefined;
+      const end = last === undefined ? shard.end : keyAfter(last.key);
+      const writes = committed.filter(({ key }) => rangeContains({ start, end }, key));
+      for (const entry of withWrites(stored, writes)) {
+        if (bytes >= PAGE_BYTES) return { entries: encodeEntries(entries), hasMore: true };
         entries.push(entry);
         bytes += encodedSize(entry);
       }
-      const last = entries.at(-1);
       const isFull =
         records.length < SCAN_ENTRIES || bytes >= PAGE_BYTES || entries.length >= PAGE_ENTRIES_MAX;
-      if (!hasMore || isFull || last === undefined) {
+      if (last === undefined || (isFull && entries.length > 0)) {
         return { entries: encodeEntries(entries), hasMore };
       }
-      start = keyAfter(last.key);
+      start = end;
     }
   }
 
@@ -104,6 +116,17 @@ export class PageReader {
     const text = `Store ${storeId()} has lost shard ${shardId} of snapshot ${id}: ${reason}`;
     return new MatrixError('NOT_FOUND', text, { cause: error });
   }
+}
+
+/** The entries in key order after these writes. */
+function withWrites(stored: readonly Entry[], writes: readonly BatchEntry[]): readonly Entry[] {
+  if (writes.length === 0) return stored;
+  const entries = new Map(stored.map((entry) => [toMapKey(entry.key), entry]));
+  for (const write of writes) {
+    if (write.type === 'put') entries.set(toMapKey(write.key), write);
+    if (write.type === 'delete') entries.delete(toMapKey(write.key));
+  }
+  return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));
 }
 
 function checkStart({ shard }: Pin, start: Uint8Array): void {

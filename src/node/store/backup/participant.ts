@@ -14,7 +14,7 @@ export interface SnapshotParticipant {
    */
   report(id: string, pauseMs: number | undefined): Promise<ShardReports>;
   /** Pins the local replicas that are in these states, or reach them soon. */
-  pin(id: string, states: readonly ShardState[]): Promise<PinnedShards>;
+  pin(id: string, states: readonly WantedState[]): Promise<PinnedShards>;
   /** Compares each local leader with its state, by a linearizable read, and resumes its writes. */
   confirm(id: string, states: readonly ShardState[]): Promise<Confirmation>;
   /** Resumes all writes. The snapshot cannot pause them again. */
@@ -26,7 +26,7 @@ export interface SnapshotParticipant {
 
 /**
  * Determines the range and the content of a shard: each split raises the generation, and each
- * applied write raises the version.
+ * change of its values or locks raises the version.
  */
 export interface ShardState {
   readonly shardId: ShardId;
@@ -34,8 +34,17 @@ export interface ShardState {
   readonly lastVersion: number;
 }
 
+export interface WantedState extends ShardState {
+  /** The ids of the transactions whose locks in this shard count as written. */
+  readonly committed: readonly Uint8Array[];
+}
+
 export interface ShardReport extends ShardState, KeyRange {
   readonly sizeBytes: number;
+  /** The ids of the transactions that hold locks in the shard. */
+  readonly lockedBy: readonly Uint8Array[];
+  /** The ids of the transactions whose commit records the shard holds. */
+  readonly commits: readonly Uint8Array[];
 }
 
 export interface ShardReports {

@@ -11,6 +11,7 @@ import { generateBytes, type Random } from '../../../kernel/random.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { isClosed } from '../requests/restore-requests.ts';
 import type { StoreContext } from '../store-context.ts';
+import { transactionsOf } from '../transactions/lock-waits.ts';
 import { OpenSnapshots } from './open-snapshots.ts';
 import { PageReader } from './page-reader.ts';
 import {
@@ -22,6 +23,7 @@ import {
   type ShardReports,
   type ShardState,
   type SnapshotParticipant,
+  type WantedState,
 } from './participant.ts';
 import type { WritePause } from './write-pause.ts';
 
@@ -90,7 +92,7 @@ export class StoreParticipant implements SnapshotParticipant {
     return { processId: this.#ownProcessId(), shards };
   }
 
-  async pin(id: string, states: readonly ShardState[]): Promise<PinnedShards> {
+  async pin(id: string, states: readonly WantedState[]): Promise<PinnedShards> {
     this.#snapshots.renew(id, SNAPSHOT_LEASE_MS);
     await this.#untilEach(states, (wanted) => {
       const replica = this.#options.host.userShard(wanted.shardId);
@@ -104,8 +106,9 @@ export class StoreParticipant implements SnapshotParticipant {
       const pin = pins.get(wanted.shardId);
       return pin !== undefined && isSameState(pin.shard, wanted);
     };
-    const shardIds = states.filter(isPinned).map(({ shardId }) => shardId);
-    return { processId: this.#ownProcessId(), shardIds };
+    const pinned = states.filter(isPinned);
+    for (const wanted of pinned) this.#snapshots.includeCommitted(id, wanted);
+    return { processId: this.#ownProcessId(), shardIds: pinned.map(({ shardId }) => shardId) };
   }
 
   async confirm(id: string, states: readonly ShardState[]): Promise<Confirmation> {
@@ -174,7 +177,7 @@ export class StoreParticipant implements SnapshotParticipant {
     // A restore may have begun since `prepare`.
     if (!isInService || isClosed(replica, this.#options) || !this.#snapshots.has(id)) return true;
     if (replica.isFlushed) {
-      this.#snapshots.pin(id, reportOf(replica));
+      this.#snapshots.pin(id, reportOf(replica), transactionsOf(replica)?.allLocks() ?? []);
       return true;
     }
     replica.requestFlush();
@@ -238,10 +241,16 @@ export class StoreParticipant implements SnapshotParticipant {
 }
 
 /** The applied state, which is always committed. */
-function reportOf({ shardId, meta, machine, sizeBytes }: Replica): ShardReport {
+function reportOf(replica: Replica): ShardReport {
+  const { shardId, meta, machine, sizeBytes } = replica;
   const lastVersion = machine.type === 'data' ? machine.machine.counters.lastVersion : 0;
   const { start, end, epoch } = meta;
-  return { shardId, generation: epoch.generation, lastVersion, start, end, sizeBytes };
+  const table = transactionsOf(replica);
+  return {
+    ...{ shardId, generation: epoch.generation, lastVersion, start, end, sizeBytes },
+    lockedBy: table?.allLocks().map(({ transaction }) => transaction.id) ?? [],
+    commits: table?.allCommits().map(({ transaction }) => transaction.id) ?? [],
+  };
 }
 
 function isBehind(current: ShardState, wanted: ShardState): boolean {

@@ -6,7 +6,7 @@ import { bytesOf } from '../../../kernel/batches.ts';
 import { type DiskLevel, rejectsWrites, type SpaceAccount } from '../../../kernel/disk-level.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { StoreId } from '../../../kernel/ids.ts';
-import { type BatchCommand, type WriteCommand, writesOf } from '../../shard/kv/commands.ts';
+import type { BatchEntry } from '../../../kernel/kv-types.ts';
 import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { ReplicaHealth } from '../local-store.ts';
@@ -64,9 +64,8 @@ export class WriteAdmission {
   }
 
   /** Throws DISK_FULL or OVERLOADED if the write cannot be admitted now. */
-  check(replica: Replica, command: WriteCommand | BatchCommand): void {
-    const writes = writesOf(command);
-    if (writes.every(({ type }) => type === 'delete')) {
+  check(replica: Replica, writes: readonly BatchEntry[]): void {
+    if (writes.every(({ type }) => type !== 'put')) {
       if (this.#isOutOfSpace) throw this.#exhausted(replica);
       return;
     }

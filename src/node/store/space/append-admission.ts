@@ -9,8 +9,8 @@ import { DecodeError } from '../../../kernel/byte-codec.ts';
 import type { SpaceAccount, SpaceUse } from '../../../kernel/disk-level.ts';
 import { type LogIndex, PROPHET_SHARD, type ShardId, type Term } from '../../../kernel/ids.ts';
 import type { AppendRequest, Entry } from '../../raft/messages.ts';
-import { decodeCommand, writesOf } from '../../shard/kv/commands.ts';
 import { commandsOf } from '../../shard/kv/entry-batch.ts';
+import { decodeShardCommand, entriesOf } from '../../shard/kv/shard-command.ts';
 import type { Envelope } from '../../transport/transport.ts';
 import type { StoreContext } from '../store-context.ts';
 
@@ -95,8 +95,8 @@ function addsData(entry: Entry): boolean {
 
 function hasPut(bytes: Uint8Array): boolean {
   try {
-    const command = decodeCommand(bytes);
-    return command.type !== 'split' && writesOf(command).some(({ type }) => type === 'put');
+    const command = decodeShardCommand(bytes);
+    return command.type !== 'split' && entriesOf(command).some(({ type }) => type === 'put');
   } catch (error) {
     // Other commands, such as hash checks, store no user data.
     if (error instanceof DecodeError) return false;

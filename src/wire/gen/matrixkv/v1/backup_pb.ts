@@ -329,12 +329,15 @@ export interface BackupState {
   shardId: number;
   generation: number;
   lastVersion: number;
+  /** For pin: the transactions whose locks in this shard count as written. */
+  committed: Uint8Array[];
 }
 
 export interface BackupStateInit {
   readonly shardId?: number | undefined;
   readonly generation?: number | undefined;
   readonly lastVersion?: number | undefined;
+  readonly committed?: readonly Uint8Array[] | undefined;
 }
 
 export const BackupState: MessageCodec<BackupStateInit, BackupState> = messageCodec(
@@ -343,6 +346,7 @@ export const BackupState: MessageCodec<BackupStateInit, BackupState> = messageCo
 );
 
 export function writeBackupState(writer: MessageWriter, message: BackupStateInit): void {
+  writer.bytesList(4, message.committed);
   writer.uint64(3, message.lastVersion);
   writer.uint64(2, message.generation);
   writer.uint64(1, message.shardId);
@@ -351,7 +355,7 @@ export function writeBackupState(writer: MessageWriter, message: BackupStateInit
 export function readBackupState(
   reader: MessageReader,
   end: number,
-  message: BackupState = { shardId: 0, generation: 0, lastVersion: 0 },
+  message: BackupState = { shardId: 0, generation: 0, lastVersion: 0, committed: [] },
 ): BackupState {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -363,6 +367,9 @@ export function readBackupState(
         break;
       case 3:
         message.lastVersion = reader.uint64();
+        break;
+      case 4:
+        reader.bytesList(message.committed);
         break;
       default:
         reader.skip();
@@ -532,6 +539,10 @@ export interface BackupShard {
   start: Uint8Array;
   end: Uint8Array;
   sizeBytes: number;
+  /** The transactions that hold locks in the shard. */
+  lockedBy: Uint8Array[];
+  /** The transactions whose commit records the shard holds. */
+  commits: Uint8Array[];
 }
 
 export interface BackupShardInit {
@@ -541,6 +552,8 @@ export interface BackupShardInit {
   readonly start?: Uint8Array | undefined;
   readonly end?: Uint8Array | undefined;
   readonly sizeBytes?: number | undefined;
+  readonly lockedBy?: readonly Uint8Array[] | undefined;
+  readonly commits?: readonly Uint8Array[] | undefined;
 }
 
 export const BackupShard: MessageCodec<BackupShardInit, BackupShard> = messageCodec(
@@ -549,6 +562,8 @@ export const BackupShard: MessageCodec<BackupShardInit, BackupShard> = messageCo
 );
 
 export function writeBackupShard(writer: MessageWriter, message: BackupShardInit): void {
+  writer.bytesList(8, message.commits);
+  writer.bytesList(7, message.lockedBy);
   writer.uint64(6, message.sizeBytes);
   writer.bytes(5, message.end);
   writer.bytes(4, message.start);
@@ -567,6 +582,8 @@ export function readBackupShard(
     start: EMPTY,
     end: EMPTY,
     sizeBytes: 0,
+    lockedBy: [],
+    commits: [],
   },
 ): BackupShard {
   while (reader.isBefore(end)) {
@@ -588,6 +605,12 @@ export function readBackupShard(
         break;
       case 6:
         message.sizeBytes = reader.uint64();
+        break;
+      case 7:
+        reader.bytesList(message.lockedBy);
+        break;
+      case 8:
+        reader.bytesList(message.commits);
         break;
       default:
         reader.skip();
@@ -764,6 +787,6 @@ export function readBackupPage(
 
 export const BACKUP_PROTO: ProtoFile = {
   descriptor:
-    'ChhtYXRyaXhrdi92MS9iYWNrdXAucHJvdG8SC21hdHJpeGt2LnYxItkDCg1CYWNrdXBSZXF1ZXN0Eh8KC3NuYXBzaG90X2lkGAEgASgJUgpzbmFwc2hvdElkEjYKB3ByZXBhcmUYAiABKAsyGi5tYXRyaXhrdi52MS5CYWNrdXBQcmVwYXJlSABSB3ByZXBhcmUSMwoGcmVwb3J0GAMgASgLMhkubWF0cml4a3YudjEuQmFja3VwUmVwb3J0SABSBnJlcG9ydBItCgNwaW4YBCABKAsyGS5tYXRyaXhrdi52MS5CYWNrdXBTdGF0ZXNIAFIDcGluEjUKB2NvbmZpcm0YBSABKAsyGS5tYXRyaXhrdi52MS5CYWNrdXBTdGF0ZXNIAFIHY29uZmlybRIzCgZyZXN1bWUYBiABKAsyGS5tYXRyaXhrdi52MS5CYWNrdXBSZXN1bWVIAFIGcmVzdW1lEi0KBHJlYWQYByABKAsyFy5tYXRyaXhrdi52MS5CYWNrdXBSZWFkSABSBHJlYWQSMAoFcmVuZXcYCCABKAsyGC5tYXRyaXhrdi52MS5CYWNrdXBSZW5ld0gAUgVyZW5ldxI2CgdyZWxlYXNlGAkgASgLMhoubWF0cml4a3YudjEuQmFja3VwUmVsZWFzZUgAUgdyZWxlYXNlQgYKBGNhbGwi9wEKDkJhY2t1cFJlc3BvbnNlEjYKB3JlcG9ydHMYASABKAsyGi5tYXRyaXhrdi52MS5CYWNrdXBSZXBvcnRzSABSB3JlcG9ydHMSLQoEcGlucxgCIAEoCzIXLm1hdHJpeGt2LnYxLkJhY2t1cFBpbnNIAFIEcGlucxJFCgxjb25maXJtYXRpb24YAyABKAsyHy5tYXRyaXhrdi52MS5CYWNrdXBDb25maXJtYXRpb25IAFIMY29uZmlybWF0aW9uEi0KBHBhZ2UYBCABKAsyFy5tYXRyaXhrdi52MS5CYWNrdXBQYWdlSABSBHBhZ2VCCAoGcmVzdWx0Ig8KDUJhY2t1cFByZXBhcmUiOwoMQmFja3VwUmVwb3J0Eh4KCHBhdXNlX21zGAEgASgNSABSB3BhdXNlTXOIAQFCCwoJX3BhdXNlX21zImsKC0JhY2t1cFN0YXRlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KCmdlbmVyYXRpb24YAiABKARSCmdlbmVyYXRpb24SIQoMbGFzdF92ZXJzaW9uGAMgASgEUgtsYXN0VmVyc2lvbiJACgxCYWNrdXBTdGF0ZXMSMAoGc3RhdGVzGAEgAygLMhgubWF0cml4a3YudjEuQmFja3VwU3RhdGVSBnN0YXRlcyIOCgxCYWNrdXBSZXN1bWUiPQoKQmFja3VwUmVhZBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIUCgVzdGFydBgCIAEoDFIFc3RhcnQiMwoLQmFja3VwUmVuZXcSJAoOZG9uZV9zaGFyZF9pZHMYASADKARSDGRvbmVTaGFyZElkcyIPCg1CYWNrdXBSZWxlYXNlIrIBCgtCYWNrdXBTaGFyZBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgpnZW5lcmF0aW9uGAIgASgEUgpnZW5lcmF0aW9uEiEKDGxhc3RfdmVyc2lvbhgDIAEoBFILbGFzdFZlcnNpb24SFAoFc3RhcnQYBCABKAxSBXN0YXJ0EhAKA2VuZBgFIAEoDFIDZW5kEh0KCnNpemVfYnl0ZXMYBiABKARSCXNpemVCeXRlcyJgCg1CYWNrdXBSZXBvcnRzEh0KCnByb2Nlc3NfaWQYASABKAlSCXByb2Nlc3NJZBIwCgZzaGFyZHMYAiADKAsyGC5tYXRyaXhrdi52MS5CYWNrdXBTaGFyZFIGc2hhcmRzIkgKCkJhY2t1cFBpbnMSHQoKcHJvY2Vzc19pZBgBIAEoCVIJcHJvY2Vzc0lkEhsKCXNoYXJkX2lkcxgCIAMoBFIIc2hhcmRJZHMicAoSQmFja3VwQ29uZmlybWF0aW9uEi4KE3VuY2hhbmdlZF9zaGFyZF9pZHMYASADKARSEXVuY2hhbmdlZFNoYXJkSWRzEioKEWNoYW5nZWRfc2hhcmRfaWRzGAIgAygEUg9jaGFuZ2VkU2hhcmRJZHMiQQoKQmFja3VwUGFnZRIYCgdlbnRyaWVzGAEgASgMUgdlbnRyaWVzEhkKCGhhc19tb3JlGAIgASgIUgdoYXNNb3JlYgZwcm90bzM=',
+    'ChhtYXRyaXhrdi92MS9iYWNrdXAucHJvdG8SC21hdHJpeGt2LnYxItkDCg1CYWNrdXBSZXF1ZXN0Eh8KC3NuYXBzaG90X2lkGAEgASgJUgpzbmFwc2hvdElkEjYKB3ByZXBhcmUYAiABKAsyGi5tYXRyaXhrdi52MS5CYWNrdXBQcmVwYXJlSABSB3ByZXBhcmUSMwoGcmVwb3J0GAMgASgLMhkubWF0cml4a3YudjEuQmFja3VwUmVwb3J0SABSBnJlcG9ydBItCgNwaW4YBCABKAsyGS5tYXRyaXhrdi52MS5CYWNrdXBTdGF0ZXNIAFIDcGluEjUKB2NvbmZpcm0YBSABKAsyGS5tYXRyaXhrdi52MS5CYWNrdXBTdGF0ZXNIAFIHY29uZmlybRIzCgZyZXN1bWUYBiABKAsyGS5tYXRyaXhrdi52MS5CYWNrdXBSZXN1bWVIAFIGcmVzdW1lEi0KBHJlYWQYByABKAsyFy5tYXRyaXhrdi52MS5CYWNrdXBSZWFkSABSBHJlYWQSMAoFcmVuZXcYCCABKAsyGC5tYXRyaXhrdi52MS5CYWNrdXBSZW5ld0gAUgVyZW5ldxI2CgdyZWxlYXNlGAkgASgLMhoubWF0cml4a3YudjEuQmFja3VwUmVsZWFzZUgAUgdyZWxlYXNlQgYKBGNhbGwi9wEKDkJhY2t1cFJlc3BvbnNlEjYKB3JlcG9ydHMYASABKAsyGi5tYXRyaXhrdi52MS5CYWNrdXBSZXBvcnRzSABSB3JlcG9ydHMSLQoEcGlucxgCIAEoCzIXLm1hdHJpeGt2LnYxLkJhY2t1cFBpbnNIAFIEcGlucxJFCgxjb25maXJtYXRpb24YAyABKAsyHy5tYXRyaXhrdi52MS5CYWNrdXBDb25maXJtYXRpb25IAFIMY29uZmlybWF0aW9uEi0KBHBhZ2UYBCABKAsyFy5tYXRyaXhrdi52MS5CYWNrdXBQYWdlSABSBHBhZ2VCCAoGcmVzdWx0Ig8KDUJhY2t1cFByZXBhcmUiOwoMQmFja3VwUmVwb3J0Eh4KCHBhdXNlX21zGAEgASgNSABSB3BhdXNlTXOIAQFCCwoJX3BhdXNlX21zIokBCgtCYWNrdXBTdGF0ZRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgpnZW5lcmF0aW9uGAIgASgEUgpnZW5lcmF0aW9uEiEKDGxhc3RfdmVyc2lvbhgDIAEoBFILbGFzdFZlcnNpb24SHAoJY29tbWl0dGVkGAQgAygMUgljb21taXR0ZWQiQAoMQmFja3VwU3RhdGVzEjAKBnN0YXRlcxgBIAMoCzIYLm1hdHJpeGt2LnYxLkJhY2t1cFN0YXRlUgZzdGF0ZXMiDgoMQmFja3VwUmVzdW1lIj0KCkJhY2t1cFJlYWQSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSFAoFc3RhcnQYAiABKAxSBXN0YXJ0IjMKC0JhY2t1cFJlbmV3EiQKDmRvbmVfc2hhcmRfaWRzGAEgAygEUgxkb25lU2hhcmRJZHMiDwoNQmFja3VwUmVsZWFzZSLpAQoLQmFja3VwU2hhcmQSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoKZ2VuZXJhdGlvbhgCIAEoBFIKZ2VuZXJhdGlvbhIhCgxsYXN0X3ZlcnNpb24YAyABKARSC2xhc3RWZXJzaW9uEhQKBXN0YXJ0GAQgASgMUgVzdGFydBIQCgNlbmQYBSABKAxSA2VuZBIdCgpzaXplX2J5dGVzGAYgASgEUglzaXplQnl0ZXMSGwoJbG9ja2VkX2J5GAcgAygMUghsb2NrZWRCeRIYCgdjb21taXRzGAggAygMUgdjb21taXRzImAKDUJhY2t1cFJlcG9ydHMSHQoKcHJvY2Vzc19pZBgBIAEoCVIJcHJvY2Vzc0lkEjAKBnNoYXJkcxgCIAMoCzIYLm1hdHJpeGt2LnYxLkJhY2t1cFNoYXJkUgZzaGFyZHMiSAoKQmFja3VwUGlucxIdCgpwcm9jZXNzX2lkGAEgASgJUglwcm9jZXNzSWQSGwoJc2hhcmRfaWRzGAIgAygEUghzaGFyZElkcyJwChJCYWNrdXBDb25maXJtYXRpb24SLgoTdW5jaGFuZ2VkX3NoYXJkX2lkcxgBIAMoBFIRdW5jaGFuZ2VkU2hhcmRJZHMSKgoRY2hhbmdlZF9zaGFyZF9pZHMYAiADKARSD2NoYW5nZWRTaGFyZElkcyJBCgpCYWNrdXBQYWdlEhgKB2VudHJpZXMYASABKAxSB2VudHJpZXMSGQoIaGFzX21vcmUYAiABKAhSB2hhc01vcmViBnByb3RvMw==',
   imports: [],
 };

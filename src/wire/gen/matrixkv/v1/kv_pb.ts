@@ -480,10 +480,53 @@ export function readScanResponse(
   return message;
 }
 
+/** A condition on a key that the batch does not write. */
+export interface CheckRequest {
+  key: Uint8Array;
+  /** Required. */
+  precondition: Precondition | undefined;
+}
+
+export interface CheckRequestInit {
+  readonly key?: Uint8Array | undefined;
+  readonly precondition?: PreconditionInit | undefined;
+}
+
+export const CheckRequest: MessageCodec<CheckRequestInit, CheckRequest> = messageCodec(
+  'matrixkv.v1.CheckRequest',
+  { write: writeCheckRequest, read: readCheckRequest },
+);
+
+export function writeCheckRequest(writer: MessageWriter, message: CheckRequestInit): void {
+  writer.message(2, message.precondition, writePrecondition);
+  writer.bytes(1, message.key);
+}
+
+export function readCheckRequest(
+  reader: MessageReader,
+  end: number,
+  message: CheckRequest = { key: EMPTY, precondition: undefined },
+): CheckRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.key = reader.bytes();
+        break;
+      case 2:
+        message.precondition = readPrecondition(reader, reader.end(), message.precondition);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export interface BatchWrite {
   write:
     | { case: 'put'; value: PutRequest }
     | { case: 'delete'; value: DeleteRequest }
+    | { case: 'check'; value: CheckRequest }
     | { case: undefined; value?: undefined };
 }
 
@@ -491,6 +534,7 @@ export interface BatchWriteInit {
   readonly write?:
     | { readonly case: 'put'; readonly value: PutRequestInit }
     | { readonly case: 'delete'; readonly value: DeleteRequestInit }
+    | { readonly case: 'check'; readonly value: CheckRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -507,6 +551,9 @@ export function writeBatchWrite(writer: MessageWriter, message: BatchWriteInit):
       break;
     case 'delete':
       writer.message(2, message.write.value, writeDeleteRequest);
+      break;
+    case 'check':
+      writer.message(3, message.write.value, writeCheckRequest);
       break;
   }
 }
@@ -538,6 +585,16 @@ export function readBatchWrite(
           ),
         };
         break;
+      case 3:
+        message.write = {
+          case: 'check',
+          value: readCheckRequest(
+            reader,
+            reader.end(),
+            message.write.case === 'check' ? message.write.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -550,8 +607,7 @@ export function readBatchWrite(
  * the state before the batch.
  */
 export interface BatchRequest {
-  /** 1 to 1,024 writes to distinct keys. All keys must belong to the same shard. */
-  writes: BatchWrite[];
+  /** 1 to 1,024 writes and checks, on distinct keys. */ writes: BatchWrite[];
 }
 
 export interface BatchRequestInit {
@@ -590,8 +646,8 @@ export interface BatchResult {
   /** Whether the key existed before the batch. */
   existed: boolean;
   /**
-   * The new version, which is the same for the whole batch. If the batch was not applied, the key's
-   * current version (0 for a missing key).
+   * The new version, which is the same for the whole batch. For a check, or if the batch was not
+   * applied, the key's current version (0 for a missing key).
    */
   version: number;
 }
@@ -762,7 +818,7 @@ export function readCountResponse(
 
 export const KV_PROTO: ProtoFile = {
   descriptor:
-    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSJTCgtHZXRSZXNwb25zZRIUCgVmb3VuZBgBIAEoCFIFZm91bmQSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24ibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24icwoKUHV0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSPQoMcHJlY29uZGl0aW9uGAMgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24iWwoLUHV0UmVzcG9uc2USGAoHYXBwbGllZBgBIAEoCFIHYXBwbGllZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iYAoNRGVsZXRlUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRI9CgxwcmVjb25kaXRpb24YAiABKAsyGS5tYXRyaXhrdi52MS5QcmVjb25kaXRpb25SDHByZWNvbmRpdGlvbiJeCg5EZWxldGVSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKCAQoLU2NhblJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdBIYCgdyZXZlcnNlGAQgASgIUgdyZXZlcnNlEhsKCWtleXNfb25seRgFIAEoCFIIa2V5c09ubHkiTAoIU2Nhbkl0ZW0SEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iXQoMU2NhblJlc3BvbnNlEisKBWl0ZW1zGAEgAygLMhUubWF0cml4a3YudjEuU2Nhbkl0ZW1SBWl0ZW1zEhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCJ4CgpCYXRjaFdyaXRlEisKA3B1dBgBIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgCIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlQgcKBXdyaXRlIj8KDEJhdGNoUmVxdWVzdBIvCgZ3cml0ZXMYASADKAsyFy5tYXRyaXhrdi52MS5CYXRjaFdyaXRlUgZ3cml0ZXMiaAoLQmF0Y2hSZXN1bHQSJQoOY29uZGl0aW9uX2hlbGQYASABKAhSDWNvbmRpdGlvbkhlbGQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uIl0KDUJhdGNoUmVzcG9uc2USGAoHYXBwbGllZBgBIAEoCFIHYXBwbGllZBIyCgdyZXN1bHRzGAIgAygLMhgubWF0cml4a3YudjEuQmF0Y2hSZXN1bHRSB3Jlc3VsdHMiNgoMQ291bnRSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZCJHCg1Db3VudFJlc3BvbnNlEhQKBWNvdW50GAEgASgNUgVjb3VudBIXCgRuZXh0GAIgASgMSABSBG5leHSIAQFCBwoFX25leHQy+AIKAktWEjgKA0dldBIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3QaGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZRI4CgNQdXQSFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0GhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2USQQoGRGVsZXRlEhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdBobLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlEj4KBUJhdGNoEhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZRI7CgRTY2FuEhgubWF0cml4a3YudjEuU2NhblJlcXVlc3QaGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2USPgoFQ291bnQSGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3QaGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlYgZwcm90bzM=',
+    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSJTCgtHZXRSZXNwb25zZRIUCgVmb3VuZBgBIAEoCFIFZm91bmQSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24ibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24icwoKUHV0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSPQoMcHJlY29uZGl0aW9uGAMgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24iWwoLUHV0UmVzcG9uc2USGAoHYXBwbGllZBgBIAEoCFIHYXBwbGllZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iYAoNRGVsZXRlUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRI9CgxwcmVjb25kaXRpb24YAiABKAsyGS5tYXRyaXhrdi52MS5QcmVjb25kaXRpb25SDHByZWNvbmRpdGlvbiJeCg5EZWxldGVSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKCAQoLU2NhblJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdBIYCgdyZXZlcnNlGAQgASgIUgdyZXZlcnNlEhsKCWtleXNfb25seRgFIAEoCFIIa2V5c09ubHkiTAoIU2Nhbkl0ZW0SEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iXQoMU2NhblJlc3BvbnNlEisKBWl0ZW1zGAEgAygLMhUubWF0cml4a3YudjEuU2Nhbkl0ZW1SBWl0ZW1zEhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCJfCgxDaGVja1JlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSPQoMcHJlY29uZGl0aW9uGAIgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24iqwEKCkJhdGNoV3JpdGUSKwoDcHV0GAEgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAIgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSMQoFY2hlY2sYAyABKAsyGS5tYXRyaXhrdi52MS5DaGVja1JlcXVlc3RIAFIFY2hlY2tCBwoFd3JpdGUiPwoMQmF0Y2hSZXF1ZXN0Ei8KBndyaXRlcxgBIAMoCzIXLm1hdHJpeGt2LnYxLkJhdGNoV3JpdGVSBndyaXRlcyJoCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iXQoNQmF0Y2hSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEjIKB3Jlc3VsdHMYAiADKAsyGC5tYXRyaXhrdi52MS5CYXRjaFJlc3VsdFIHcmVzdWx0cyI2CgxDb3VudFJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kIkcKDUNvdW50UmVzcG9uc2USFAoFY291bnQYASABKA1SBWNvdW50EhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dDL4AgoCS1YSOAoDR2V0EhcubWF0cml4a3YudjEuR2V0UmVxdWVzdBoYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlEjgKA1B1dBIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3QaGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZRJBCgZEZWxldGUSGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0GhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2USPgoFQmF0Y2gSGS5tYXRyaXhrdi52MS5CYXRjaFJlcXVlc3QaGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlEjsKBFNjYW4SGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdBoZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZRI+CgVDb3VudBIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdBoaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2ViBnByb3RvMw==',
   imports: [],
 };
 

@@ -1,0 +1,46 @@
+// The call that proposes a batch or one step of a transaction in one shard.
+
+import { DecodeError } from '../../../kernel/byte-codec.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import { type CommandResult, decodeRemoteResult } from '../../shard/kv/results.ts';
+import {
+  encodeShardCommand,
+  routingKeyOf,
+  type ShardCommand,
+} from '../../shard/kv/shard-command.ts';
+import type { ShardCall } from '../shard-call.ts';
+
+/** A command without its generation, which each attempt fills in. */
+export type Unaddressed<Command = ShardCommand> = Command extends ShardCommand
+  ? Omit<Command, 'generation'>
+  : never;
+
+export function transactCall(command: Unaddressed): ShardCall<CommandResult> {
+  const at = (generation: number): ShardCommand => ({ ...command, generation });
+  return {
+    key: routingKeyOf(at(0)),
+    // Only these two decide the client's call, so only they can make its outcome unknown.
+    isWrite: command.type === 'batch' || command.type === 'commit',
+    runLocally: (store, { shardId, generation }, deadline) =>
+      store.transact({ shardId, command: at(generation) }, deadline),
+    toRequest: (address) => {
+      const value = { command: encodeShardCommand(at(address.generation)) };
+      return { case: 'shard', value: { ...address, operation: { case: 'transact', value } } };
+    },
+    read: (result) => (result.case === 'transact' ? readResult(result.value.result) : undefined),
+  };
+}
+
+/** For a result that the command cannot have. */
+export function unexpected({ type }: CommandResult): MatrixError {
+  return new MatrixError('INTERNAL', `A shard responded to a transaction with ${type}`);
+}
+
+function readResult(bytes: Uint8Array): CommandResult | undefined {
+  try {
+    return decodeRemoteResult(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

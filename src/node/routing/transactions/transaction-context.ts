@@ -1,0 +1,54 @@
+// What the coordinator and the resolver of transactions need from the router.
+
+import { rangeContains } from '../../../kernel/bytes.ts';
+import type { Clock } from '../../../kernel/clock.ts';
+import type { Observer } from '../../../kernel/observer.ts';
+import type { Random } from '../../../kernel/random.ts';
+import type { Attempts, WriteSession } from '../../../kernel/write-session.ts';
+import type { CommandResult } from '../../shard/kv/results.ts';
+import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import type { CallContext } from '../services.ts';
+import type { Unaddressed } from './transact-call.ts';
+
+export interface TransactionContext {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly observer: Observer;
+  /** The node's own session. */
+  readonly session: WriteSession;
+  /** The key's shard if its route is cached. The route may be stale. */
+  known(key: Uint8Array): ShardMeta | undefined;
+  /** Delivers the command to the leader of its shard. */
+  send(command: Unaddressed, call: CallContext): Attempts<CommandResult>;
+}
+
+/** Bounds the calls and session stamps that one wide batch has in flight. */
+const SHARDS_AT_ONCE = 64;
+
+/**
+ * Groups items by their shards as far as they are known, in the order of each group's first item.
+ * A group may still span shards. The shard of its first key then says so, and reaching that shard
+ * has cached its current range.
+ */
+export function groupByShard<Item extends { readonly key: Uint8Array }>(
+  { known }: Pick<TransactionContext, 'known'>,
+  items: readonly Item[],
+): readonly (readonly Item[])[] {
+  const first = items[0] && known(items[0].key);
+  if (first !== undefined && items.every(({ key }) => rangeContains(first, key))) return [items];
+  // The last part of a split keeps the id, while the cache may hold the old route for the others.
+  const nameOf = (shard: ShardMeta | undefined): string =>
+    `${shard?.id}/${shard?.epoch.generation}`;
+  return [...Map.groupBy(items, ({ key }) => nameOf(known(key))).values()];
+}
+
+/** Visits the groups concurrently. After a failure, it rejects once no visit is running. */
+export async function visitAll<Group>(
+  groups: readonly Group[],
+  visit: (group: Group) => Promise<void>,
+): Promise<void> {
+  for (let from = 0; from < groups.length; from += SHARDS_AT_ONCE) {
+    const visits = await Promise.allSettled(groups.slice(from, from + SHARDS_AT_ONCE).map(visit));
+    for (const one of visits) if (one.status === 'rejected') throw one.reason;
+  }
+}

@@ -1,0 +1,62 @@
+// The JSON form of a batch, which `POST /v1/batch` and `mkv batch` read:
+// `{"writes":[{"type":"put","key":"a","value":"1","if":"absent"}, ...]}`. `if` is "absent",
+// "present" or the version that the key must have. Bytes are encoded as in `byte-text.ts`.
+
+import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { JsonObject } from '../../../kernel/json-reader.ts';
+import type { BatchEntry, Precondition } from '../../../kernel/kv-types.ts';
+import { bytesFromJson } from './byte-text.ts';
+import { allowFields, idField, objectsField, parseJsonObject, stringField } from './json-body.ts';
+
+export function parseBatch(body: Uint8Array): readonly BatchEntry[] {
+  const json = parseJsonObject(body, { listItemsMax: BATCH_WRITES_MAX });
+  allowFields(json, ['writes']);
+  return objectsField(json, 'writes').map((write, at) => {
+    try {
+      return parseWrite(write);
+    } catch (error) {
+      if (!(error instanceof MatrixError)) throw error;
+      const text = `Write ${at + 1} of the batch is invalid: ${error.text}`;
+      throw new MatrixError(error.code, text, { cause: error });
+    }
+  });
+}
+
+function parseWrite(json: JsonObject): BatchEntry {
+  const type = stringField(json, 'type');
+  switch (type) {
+    case 'put':
+      allowFields(json, ['type', 'key', 'value', 'encoding', 'if']);
+      return { type, ...bytesFromJson(json, ['key', 'value']), ...preconditionIn(json) };
+    case 'delete':
+      allowFields(json, ['type', 'key', 'encoding', 'if']);
+      return { type, ...bytesFromJson(json, ['key']), ...preconditionIn(json) };
+    case 'check': {
+      allowFields(json, ['type', 'key', 'encoding', 'if']);
+      const { precondition } = preconditionIn(json);
+      if (precondition === undefined) throw invalid('Field "if" is missing, which a check needs');
+      return { type, ...bytesFromJson(json, ['key']), precondition };
+    }
+    default:
+      throw invalid(`Field "type" is ${JSON.stringify(type)}, expected put, delete or check`);
+  }
+}
+
+function preconditionIn(json: JsonObject): { precondition?: Precondition } {
+  if (!Object.hasOwn(json, 'if')) return {};
+  const condition = json['if'];
+  if (condition === 'absent' || condition === 'present')
+    return { precondition: { type: condition } };
+  if (typeof condition === 'number') {
+    return { precondition: { type: 'version', version: idField(json, 'if') } };
+  }
+  // JSON.stringify of older Node versions overflows the stack on a deeply nested value.
+  const isNested = typeof condition === 'object' && condition !== null;
+  const found = isNested ? 'a list or an object' : JSON.stringify(condition);
+  throw invalid(`Field "if" is ${found}, expected absent, present or a version`);
+}
+
+function invalid(text: string): MatrixError {
+  return new MatrixError('INVALID_ARGUMENT', text);
+}

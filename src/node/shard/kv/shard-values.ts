@@ -1,0 +1,166 @@
+// The keys of one shard and their counters, as its state machine reads and writes them.
+
+import type { BatchEntry, BatchedResult, Precondition } from '../../../kernel/kv-types.ts';
+import { dataKey } from '../../storage/keys.ts';
+import type { ApplyBatch } from '../model/state-machine.ts';
+import { decodeValue, type StoredValue } from './record.ts';
+import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
+import type { ValueMetadata, ValueMetadataCache } from './value-metadata-cache.ts';
+
+/** The replicated counters of a shard. All parts of a split inherit the version counter. */
+export interface KvCounters {
+  /** At least the version of every key. Each change of the values or the locks raises it. */
+  readonly lastVersion: number;
+  /** Total size of keys and values, updated on every apply. */
+  readonly sizeBytes: number;
+  readonly keys: number;
+}
+
+/** An entry of a batch, with the state of its key before the batch. */
+export interface FoundKey {
+  readonly write: BatchEntry;
+  readonly current: ValueMetadata | undefined;
+  readonly conditionHeld: boolean;
+}
+
+export class ShardValues {
+  readonly #metadata: ValueMetadataCache;
+  /** Indexed by user key. */
+  readonly #unflushed = new UnflushedValues();
+  #lastVersion = 0;
+  #sizeBytes = 0;
+  #keys = 0;
+  #deletedBytes = 0;
+
+  constructor(metadata: ValueMetadataCache) {
+    this.#metadata = metadata;
+  }
+
+  get counters(): KvCounters {
+    return { lastVersion: this.#lastVersion, sizeBytes: this.#sizeBytes, keys: this.#keys };
+  }
+
+  get lastVersion(): number {
+    return this.#lastVersion;
+  }
+
+  get unflushedBytes(): number {
+    return this.#unflushed.bytes;
+  }
+
+  unflushed(key: Uint8Array): UnflushedValue | undefined {
+    return this.#unflushed.get(key);
+  }
+
+  takeDeletedBytes(): number {
+    const bytes = this.#deletedBytes;
+    this.#deletedBytes = 0;
+    return bytes;
+  }
+
+  /** Drops everything in memory, because the engine has another state. */
+  reset(counters: KvCounters | undefined): void {
+    this.#metadata.clear();
+    this.#unflushed.clear();
+    this.#lastVersion = counters?.lastVersion ?? 0;
+    this.resize(counters ?? { sizeBytes: 0, keys: 0 });
+  }
+
+  resize({ sizeBytes, keys }: Pick<KvCounters, 'sizeBytes' | 'keys'>): void {
+    this.#sizeBytes = sizeBytes;
+    this.#keys = keys;
+  }
+
+  nextVersion(): number {
+    this.#lastVersion += 1;
+    return this.#lastVersion;
+  }
+
+  raiseVersion(to: number): void {
+    this.#lastVersion = Math.max(this.#lastVersion, to);
+  }
+
+  metadataOf(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
+    const unflushed = this.#unflushed.get(key);
+    if (unflushed === undefined)
+      return this.#metadata.get(key) ?? readMetadata(dataKey(key), batch);
+    const { version, value } = unflushed;
+    return value === undefined ? undefined : { version, valueBytes: value.length };
+  }
+
+  /** Evaluates the preconditions, and writes nothing. */
+  find(writes: readonly BatchEntry[], batch: ApplyBatch): readonly FoundKey[] {
+    return writes.map((write): FoundKey => {
+      const current = this.metadataOf(write.key, batch);
+      return { write, current, conditionHeld: holds(write.precondition, current) };
+    });
+  }
+
+  /** Executes the puts and deletes under one version, whatever their preconditions. */
+  writeAll(found: readonly FoundKey[], version: number): void {
+    for (const one of found) this.#write(one, version);
+  }
+
+  put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
+    if (current !== undefined) this.#count(-1, key.length + current.valueBytes);
+    this.#count(1, key.length + stored.value.length);
+    this.#unflushed.set(key, stored);
+  }
+
+  flush(batch: ApplyBatch): void {
+    this.#unflushed.flush(batch, this.#metadata);
+  }
+
+  #write({ write, current }: FoundKey, version: number): void {
+    const { key } = write;
+    if (write.type === 'put') {
+      this.put(key, { version, value: write.value }, current);
+    } else if (write.type === 'delete' && current !== undefined) {
+      const freedBytes = key.length + current.valueBytes;
+      this.#count(-1, freedBytes);
+      this.#unflushed.set(key, { version, value: undefined });
+      this.#deletedBytes += freedBytes;
+    }
+  }
+
+  /** Clamps at zero, because a split divides the counters by an estimate. */
+  #count(sign: 1 | -1, bytes: number): void {
+    this.#keys = Math.max(0, this.#keys + sign);
+    this.#sizeBytes = Math.max(0, this.#sizeBytes + sign * bytes);
+  }
+}
+
+/** `version` is that of the batch, or undefined if the batch has not been applied. */
+export function resultOfKey(found: FoundKey, version: number | undefined): BatchedResult {
+  const { write, current, conditionHeld } = found;
+  const written = write.type === 'check' ? undefined : version;
+  return {
+    conditionHeld,
+    existed: current !== undefined,
+    version: written ?? current?.version ?? 0,
+  };
+}
+
+/** Whether the precondition holds for the current value. */
+function holds(
+  precondition: Precondition | undefined,
+  current: ValueMetadata | undefined,
+): boolean {
+  switch (precondition?.type) {
+    case undefined:
+      return true;
+    case 'absent':
+      return current === undefined;
+    case 'present':
+      return current !== undefined;
+    case 'version':
+      return current?.version === precondition.version;
+  }
+}
+
+function readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
+  const record = batch.get(key);
+  if (record === undefined) return undefined;
+  const { version, value } = decodeValue(key, record);
+  return { version, valueBytes: value.length };
+}

@@ -1,0 +1,211 @@
+// Proposes writes and the commands of transactions on the shard's leader. A command that meets a
+// lock waits here, outside the log, and is proposed again.
+
+import { bytesOf, describeKey } from '../../../kernel/batches.ts';
+import { EMPTY, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { BatchEntry, BatchResult, WriteResult } from '../../../kernel/kv-types.ts';
+import type { Series } from '../../../kernel/observer.ts';
+import type { BatchCommand } from '../../shard/kv/commands.ts';
+import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
+import {
+  encodeShardCommand,
+  entriesOf,
+  routingKeyOf,
+  type ShardCommand,
+} from '../../shard/kv/shard-command.ts';
+import { isOlder } from '../../shard/kv/transaction.ts';
+import type { LogLimits } from '../../shard/log-compaction.ts';
+import type { ShardMeta } from '../../shard/model/shard-meta.ts';
+import type { Waiter } from '../../shard/proposals.ts';
+import type { Replica } from '../../shard/replica.ts';
+import type { ShardWrite } from '../local-store.ts';
+import type { StoreContext } from '../store-context.ts';
+import { type LockWaits, transactionsOf } from '../transactions/lock-waits.ts';
+import type { TransactionCleaner } from '../transactions/transaction-cleaner.ts';
+import { closedError, type RestoreRequests } from './restore-requests.ts';
+import { type Address, pointRange, type ShardAccess, settleInTurn } from './shard-access.ts';
+import type { WriteAdmission } from './write-admission.ts';
+
+export interface WriteRequestsOptions extends Pick<StoreContext, 'host' | 'observer' | 'enqueue'> {
+  readonly limits: Pick<LogLimits, 'messageBytesMax'>;
+  readonly admission: WriteAdmission;
+  readonly lockWaits: LockWaits;
+  readonly cleaner: Pick<TransactionCleaner, 'abortNow'>;
+  readonly access: ShardAccess;
+  readonly restores: Pick<RestoreRequests, 'isClosed'>;
+}
+
+/** A command is large if at most this many fit in a message: 1 KiB or more. */
+const LARGE_PER_MESSAGE = 1024;
+/** The results that the coordinator of a transaction interprets. All others become errors. */
+const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
+  ...(['batch-written', 'keys-apart', 'prepared', 'prepared-before', 'committed'] as const),
+  ...(['aborted', 'outcome', 'resolved', 'forgotten'] as const),
+]);
+
+export class WriteRequests {
+  readonly #options: WriteRequestsOptions;
+  readonly #proposals: Readonly<Record<'applied' | 'refused' | 'unknown', Series>>;
+
+  constructor(options: WriteRequestsOptions) {
+    this.#options = options;
+    const series = (result: string): Series =>
+      options.observer.metrics.series('matrixkv_shard_proposals_total', { result });
+    this.#proposals = {
+      applied: series('applied'),
+      refused: series('refused'),
+      unknown: series('unknown'),
+    };
+  }
+
+  write(request: ShardWrite, deadline: number): Promise<WriteResult> {
+    return this.#execute(request, deadline, (result) => {
+      if (result.type !== 'written') return undefined;
+      return { applied: result.applied, existed: result.existed, version: result.version };
+    });
+  }
+
+  writeBatch(request: ShardWrite<BatchCommand>, deadline: number): Promise<BatchResult> {
+    return this.#execute(request, deadline, (result, { meta }) => {
+      if (result.type === 'keys-apart') throw keysApart(request.command.writes, meta);
+      if (result.type !== 'batch-written') return undefined;
+      return { applied: result.applied, results: result.results };
+    });
+  }
+
+  transact(request: ShardWrite<ShardCommand>, deadline: number): Promise<CommandResult> {
+    return this.#execute(request, deadline, (result) =>
+      TRANSACTION_RESULTS.has(result.type) ? result : undefined,
+    );
+  }
+
+  /** `read` returns undefined for a result that is a rejection. */
+  #execute<Result>(
+    request: ShardWrite<ShardCommand>,
+    deadline: number,
+    read: (result: CommandResult, replica: Replica) => Result | undefined,
+  ): Promise<Result> {
+    const { shardId, command } = request;
+    const { access, admission, enqueue } = this.#options;
+    const range = pointRange(routingKeyOf(command));
+    const address = { shardId, generation: command.generation, range };
+    const retryAfter = (wait: Promise<void>): Promise<Result> =>
+      wait.then(() => this.#execute(request, deadline, read));
+    return new Promise<Result>((resolve, reject) => {
+      const replica = access.leaderAt(address);
+      const wait = this.#obstacle(replica, { command, address, deadline });
+      if (wait !== undefined) {
+        resolve(retryAfter(wait));
+        return;
+      }
+      admission.check(replica, entriesOf(command));
+      this.#propose(replica, command, {
+        deadline,
+        resolve: (bytes) => {
+          this.#count('applied');
+          settleInTurn({ resolve, reject }, () => {
+            const result = decodeResult(bytes);
+            // An entry ahead of this one took the lock. The retry must start outside the turn.
+            if (result.type === 'locked') return retryAfter(Promise.resolve());
+            const response = read(result, replica);
+            if (response !== undefined) return response;
+            throw this.#rejection(result, address);
+          });
+        },
+        reject: (error) => {
+          this.#count(error.outcome === 'unknown' ? 'unknown' : 'refused');
+          reject(error);
+        },
+      });
+      enqueue(replica);
+    });
+  }
+
+  /** What the command must wait for before it is worth proposing. */
+  #obstacle(
+    replica: Replica,
+    call: { readonly command: ShardCommand; readonly address: Address; readonly deadline: number },
+  ): Promise<void> | undefined {
+    const { access, restores, lockWaits, cleaner } = this.#options;
+    const { command, address, deadline } = call;
+    // Only a read proves it, because a new leader may not have applied the end of the restore.
+    if (restores.isClosed(replica)) return access.whenReadable(address, { deadline }, () => {});
+    const own = 'transaction' in command ? command.transaction : undefined;
+    const holder = transactionsOf(replica)?.conflictOf(entriesOf(command), own)?.transaction;
+    if (holder === undefined) return undefined;
+    // Wound-wait. A write outside a transaction holds no locks, so it can always wait.
+    if (own !== undefined && isOlder(own, holder)) cleaner.abortNow(replica.shardId, holder);
+    const locker = command.type === 'prepare' ? own : undefined;
+    const bytes = bytesOf(entriesOf(command));
+    return lockWaits.wait(replica.shardId, holder, { deadline, bytes, locker });
+  }
+
+  /**
+   * Deduplicates attempts of a large write before the log, so that retries do not add to overload.
+   * Commits are exempt, because those of different transactions can share the client's stamp.
+   */
+  #propose(replica: Replica, command: ShardCommand, waiter: Waiter<Uint8Array>): void {
+    const bytes = encodeShardCommand(command);
+    const isSmall = bytes.length * LARGE_PER_MESSAGE < this.#options.limits.messageBytesMax;
+    if (isSmall || !('session' in command) || command.type === 'commit') {
+      replica.propose(bytes, waiter);
+      return;
+    }
+    const { session, generation } = command;
+    const { machine } = replica;
+    const result = machine.type === 'data' ? machine.machine.resultOf(session) : undefined;
+    if (result !== undefined) {
+      waiter.resolve(result);
+      return;
+    }
+    const callId = `${generation}/${session.sequence}/${toMapKey(session.clientId)}`;
+    replica.propose(bytes, waiter, false, callId);
+  }
+
+  #count(result: 'applied' | 'refused' | 'unknown'): void {
+    this.#proposals[result].record(1);
+  }
+
+  /** Converts a rejection by the state machine into an error. */
+  #rejection(result: CommandResult, address: Address): MatrixError {
+    switch (result.type) {
+      case 'epoch-not-match': {
+        const shards = this.#options.host.overlapping(address.range);
+        const text = `Shard ${address.shardId} changed while the write was in flight`;
+        return new MatrixError('EPOCH_NOT_MATCH', text, { hint: { shards } });
+      }
+      case 'session-expired': {
+        const text = 'The session has expired on this shard';
+        return new MatrixError('SESSION_EXPIRED', text, { hint: { sessionFloor: result.floor } });
+      }
+      case 'restoring':
+        return closedError('loading');
+      case 'session-full':
+        return new MatrixError('OVERLOADED', 'The session has too many unacknowledged writes');
+      case 'transactions-full':
+        return new MatrixError('OVERLOADED', `Shard ${address.shardId} has too many transactions`);
+      case 'stale-duplicate': {
+        const text =
+          'The write duplicates a call whose response the client has already acknowledged';
+        return new MatrixError('INVALID_ARGUMENT', text);
+      }
+      default: {
+        const text = 'The shard does not support the command';
+        return new MatrixError('UNSUPPORTED', text, { outcome: 'not-applied' });
+      }
+    }
+  }
+}
+
+/** For a node that does not know cluster version 5 yet, and so starts no transaction. */
+function keysApart(writes: readonly BatchEntry[], meta: ShardMeta): MatrixError {
+  const keyOf = (isInRange: boolean): string => {
+    const found = writes.find(({ key }) => rangeContains(meta, key) === isInRange);
+    return describeKey(found?.key ?? EMPTY);
+  };
+  const text =
+    `All keys of a batch must be in one shard: ${keyOf(true)} is in shard ${meta.id}, ` +
+    `${keyOf(false)} is not; write them individually, or upgrade all nodes`;
+  return new MatrixError('INVALID_ARGUMENT', text);
+}
