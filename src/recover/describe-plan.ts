@@ -27,7 +27,7 @@ export function describePlan(plan: Plan): string {
   ];
   const rows = [...plan.restarts.map(restartRow), ...plan.empties.map(emptyRow)];
   if (rows.length > 0) lines.push('', formatTable(HEADS, rows).trimEnd());
-  lines.push(...describeOpened(plan));
+  lines.push(...describeBatches(plan), ...describeOpened(plan));
   return `${lines.join('\n')}\n`;
 }
 
@@ -52,6 +52,12 @@ function describePolicy(prophet: ProphetPlan | undefined): readonly string[] {
   return [
     `Access policy: revision ${revision}; later changes are lost, so REVOKED ACCESS MAY BE VALID AGAIN`,
   ];
+}
+
+function describeBatches({ restarts, empties }: Plan): readonly string[] {
+  const isComplete = ({ voters, votersLeft }: Restart): boolean => votersLeft * 2 > voters;
+  if (empties.length === 0 && restarts.every(isComplete)) return [];
+  return ['', 'Where writes are lost, a batch across shards may remain APPLIED IN PART'];
 }
 
 function describeOpened({ opened = [] }: Plan): readonly string[] {
