@@ -183,6 +183,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'backup/api',
     'client',
     'kernel',
+    'node/server/routes/batch-json.ts',
     'node/storage/buffer-garbage.ts',
     'telemetry/standard-streams.ts',
     'tls',

@@ -10,6 +10,7 @@ import { addBackupCommands } from './backup/backup-commands.ts';
 import { addRestoreCommand } from './backup/restore-command.ts';
 import { addCertsCommand } from './certs/certs-command.ts';
 import { addGlobalOptions, type CommandContext } from './command-context.ts';
+import { addBatchCommand } from './commands/batch-command.ts';
 import { addClusterCommands } from './commands/cluster-commands.ts';
 import { addEventsCommand } from './commands/events-command.ts';
 import { addKeyCommands } from './commands/key-commands.ts';
@@ -110,6 +111,7 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addServerCommand(program);
   addLocalCommand(program, context);
   addKeyCommands(program, context);
+  addBatchCommand(program, context);
   addScanCommand(program, context);
   addTransferCommands(program, context);
   addClusterCommands(program, context);

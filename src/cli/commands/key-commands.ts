@@ -13,6 +13,7 @@ import {
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';
+import { readLimited } from '../limited-input.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type DeleteRangeOptions, runDeleteRange } from './delete-range.ts';
@@ -128,17 +129,9 @@ async function runSet(
   else terminal.out(`OK, version ${version}${existed ? '' : ' (new key)'}\n`);
 }
 
-async function readValue(terminal: Terminal): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
-  let length = 0;
-  for await (const part of terminal.input()) {
-    length += part.length;
-    if (length > VALUE_BYTES_CEILING) {
-      throw new CliError('usage', 'The value on standard input is larger than 8 MiB', 'TOO_LARGE');
-    }
-    parts.push(part);
-  }
-  return Buffer.concat(parts);
+function readValue(terminal: Terminal): Promise<Uint8Array> {
+  const what = 'The value on standard input';
+  return readLimited(terminal.input(), { bytesMax: VALUE_BYTES_CEILING, what });
 }
 
 async function runGet(key: string, options: GlobalOptions, context: CommandContext): Promise<void> {

@@ -1,0 +1,82 @@
+// `mkv batch`: applies the writes of a JSON file atomically.
+
+import { createReadStream } from 'node:fs';
+import type { Command } from 'commander';
+import type { Check, Write } from '../../client/connect.ts';
+import { describeRejection } from '../../kernel/batches.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { VALUE_BYTES_CEILING } from '../../kernel/kv-limits.ts';
+import type { BatchEntry } from '../../kernel/kv-types.ts';
+import { parseBatch } from '../../node/server/routes/batch-json.ts';
+import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
+import { withClient } from '../key-client.ts';
+import { readLimited } from '../limited-input.ts';
+
+/** Room for the largest batch that a node can accept, with every byte escaped. */
+const INPUT_BYTES_MAX = 7 * VALUE_BYTES_CEILING;
+
+const EXAMPLES = `
+The file has the form of the body of POST /v1/batch. "if" is "absent", "present" or a version.
+If a condition fails, nothing is written and the exit code is 1.
+
+Example:
+  mkv batch - <<'EOF'
+  {"writes": [
+    {"type": "check", "key": "account/1", "if": "present"},
+    {"type": "put", "key": "order/7", "value": "paid", "if": "absent"},
+    {"type": "delete", "key": "cart/1"}
+  ]}
+  EOF`;
+
+export function addBatchCommand(program: Command, context: CommandContext): void {
+  program
+    .command('batch')
+    .description('apply several writes atomically')
+    .argument('<file>', 'a JSON file, or - for standard input')
+    .addHelpText('after', EXAMPLES)
+    .action((file: string, _options: unknown, command: Command) =>
+      runBatch(file, command.optsWithGlobals<GlobalOptions>(), context),
+    );
+}
+
+async function runBatch(
+  file: string,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const entries = await readBatch(file, context);
+  const result = await withClient(options, context, (kv, call) =>
+    kv.batch(entries.map(toWrite), call),
+  );
+  if (!result.applied) throw new MatrixError('PRECONDITION_FAILED', describeRejection(result));
+  const version = result.results[entries.findIndex(({ type }) => type !== 'check')]?.version;
+  if (options.output === 'json') printJson(terminal, result);
+  else terminal.out(version === undefined ? 'OK, all checks passed\n' : `OK, version ${version}\n`);
+}
+
+async function readBatch(
+  file: string,
+  { terminal }: CommandContext,
+): Promise<readonly BatchEntry[]> {
+  const name = file === '-' ? 'standard input' : file;
+  try {
+    const input = file === '-' ? terminal.input() : createReadStream(file);
+    return parseBatch(
+      await readLimited(input, { bytesMax: INPUT_BYTES_MAX, what: `The batch in ${name}` }),
+    );
+  } catch (error) {
+    if (error instanceof CliError) throw error;
+    throw new CliError(
+      'usage',
+      `Cannot read a batch from ${name}: ${MatrixError.from(error).text}`,
+    );
+  }
+}
+
+function toWrite(entry: BatchEntry): Write | Check {
+  if (entry.type === 'check') return { type: 'check', key: entry.key, onlyIf: entry.precondition };
+  const { precondition: onlyIf, ...write } = entry;
+  return { ...write, onlyIf };
+}
