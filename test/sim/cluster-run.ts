@@ -63,6 +63,7 @@ const AUTH_CLIENTS = 2;
 /** A restore is over within seconds, so longer runs would add nothing. */
 const RESTORE_FAULTS_MS = 10_000;
 const RESTORE_CLIENTS = 4;
+const TRANSACTION_KEYS_MIN = 5;
 
 /** What a run with `--auth` adds to the nodes' settings, and to its participants. */
 export const AUTH = {
@@ -111,6 +112,7 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
   if (reduction.auth === true) drawn = withAuth(drawn);
   if (reduction.backups === true) drawn = withBackups(drawn);
   if (reduction.restores === true) drawn = withRestore(drawn);
+  if (reduction.transactions === true) drawn = withTransactions(drawn, reduction);
   return runDrawn(seed, drawn, reduction);
 }
 
@@ -220,6 +222,13 @@ function withBackups(run: DrawnRun): DrawnRun {
   const settings = { ...run.settings, shardCapacityBytes: BACKUP_SHARD_BYTES };
   const errands = { ...run.errands, splitsAmongKeys: BACKUP_KEYS };
   return { ...run, settings, errands, keys: BACKUP_KEYS };
+}
+
+/** The checker of backups would take an unfinished check for a delete, so those runs have none. */
+function withTransactions(run: DrawnRun, { backups }: Additions): DrawnRun {
+  const keys = Math.max(run.keys, TRANSACTION_KEYS_MIN);
+  const load = { ...run.load, batchPercent: 40, checkPercent: backups === true ? undefined : 30 };
+  return { ...run, keys, load, errands: { ...run.errands, splitsAmongKeys: keys } };
 }
 
 /** A restore needs the current cluster version. */

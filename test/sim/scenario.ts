@@ -46,6 +46,7 @@ export interface Scene extends Omit<Additions, 'wipes'> {
   readonly scanPercent?: number;
   /** The percentage of calls that are batches, 0 by default. */
   readonly batchPercent?: number;
+  readonly checkPercent?: number | undefined;
   /** Whether clients also call through the client library. Off by default. */
   readonly programs?: boolean;
   /** The nodes that clients call. Defaults to all. */
@@ -54,7 +55,7 @@ export interface Scene extends Omit<Additions, 'wipes'> {
   /** Loses, delays or duplicates individual Raft messages. Off by default. */
   readonly lossiness?: Lossiness;
   /** What the administrator does besides drains. Nothing by default. */
-  readonly errands?: Omit<Errands, 'drains'>;
+  readonly errands?: Partial<Omit<Errands, 'drains'>>;
   /** The duration of the fault phase. */
   readonly faultsMs?: number;
   /** Called at the start of the run, to attach an observer. */
@@ -131,7 +132,7 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
     actors: await actorsOf(seed, scene),
     keys,
     scanPercent: scene.scanPercent ?? 0,
-    load: { ...STEADY, batchPercent: scene.batchPercent ?? 0 },
+    load: { ...STEADY, batchPercent: scene.batchPercent ?? 0, checkPercent: scene.checkPercent },
     ...(scene.onBegin !== undefined && { onBegin: scene.onBegin }),
     plan: () => ({
       faults: scene.faults ?? [],

@@ -11,6 +11,7 @@ import { Administrator, type Errands } from './faults/administrator.ts';
 import type { MayDamage, MayLose } from './faults/fault-injector.ts';
 import { describePlan, drawPlan, type RunPlan } from './faults/fault-plan.ts';
 import { MemberAdministrator } from './faults/member-administrator.ts';
+import { checkSerializable } from './invariants/serializability.ts';
 import { InvariantViolation } from './invariants/violation.ts';
 import type { Deployment } from './world/deployment.ts';
 import type { MakeNode } from './world/machine.ts';
@@ -306,6 +307,7 @@ class Simulation {
       throw this.#failure('undecided', text);
     }
     try {
+      checkSerializable(this.#history.operations());
       for (const actor of this.#actors) actor.check?.();
     } catch (error) {
       throw error instanceof InvariantViolation ? this.#failure('unsafe', error.message) : error;

@@ -14,6 +14,8 @@ export interface Load {
   readonly restMs: number;
   /** The percentage of calls that are batches. */
   readonly batchPercent: number;
+  /** The percentage of its keys that a batch only checks. If set, they need not be adjacent. */
+  readonly checkPercent?: number | undefined;
 }
 
 export const STEADY: Load = {

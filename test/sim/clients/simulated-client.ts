@@ -150,13 +150,19 @@ export class SimulatedClient {
       number: this.#options.history.operations().length,
       value: this.#sized(value),
       versionOf: (key) => this.#versions.get(key),
+      checkPercent: this.#options.load.checkPercent,
     });
-    const calls = batch.map(({ key, action }) => ({ process, key, action }));
+    const calls = batch.map(({ key, action, write }) => ({
+      process,
+      key,
+      action,
+      isCheck: write.type === 'check',
+    }));
     let isParted = false;
     const ending = await this.#together(calls, endpoint, async (context) => {
       try {
         const writes = batch.map(({ write }) => write);
-        return endingsOfBatch(await endpoint.kv.batch(writes, context));
+        return endingsOfBatch(writes, await endpoint.kv.batch(writes, context));
       } catch (error) {
         isParted = isRejection(error) && isApart(error);
         throw error;
@@ -171,16 +177,18 @@ export class SimulatedClient {
 
   /** Makes one call on several keys. Each key gets its own history entry and outcome. */
   async #together(
-    calls: readonly (Access & { readonly process: number })[],
+    calls: readonly (Access & { readonly process: number; readonly isCheck?: boolean })[],
     endpoint: Endpoint,
     work: (context: CallContext) => Promise<Endings>,
   ): Promise<Ending | Endings> {
     const { history } = this.#options;
-    const ids = calls.map((call) => history.begin(call));
+    const ids = calls.map(({ process, key, action }) => history.begin({ process, key, action }));
     const ending = await this.#perform<Ending | Endings>(endpoint, work);
     ids.forEach((id, position) => {
       const one = must('each' in ending ? ending.each[position] : ending, 'Each key has an ending');
-      history.end(id, one);
+      // A check has no effect, whatever became of its batch.
+      const isVoid = one.type === 'unknown' && calls[position]?.isCheck === true;
+      history.end(id, isVoid ? { type: 'fail' } : one);
     });
     return ending;
   }

@@ -113,6 +113,7 @@ function command(): Command {
     false,
   );
   program.option('--backups', 'create and check backups throughout every run', false);
+  program.option('--transactions', 'send many batches across shards in every run', false);
   program.addOption(
     new Option('--restores', 'restore a backup of another cluster in every run')
       .default(false)

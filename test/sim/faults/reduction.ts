@@ -13,8 +13,9 @@ import type { Fault } from './faults.ts';
  * - `auth`: users gain and lose access, and a peer of another cluster calls.
  * - `backups`: administrators create backups.
  * - `restores`: the cluster is restored from a backup of another one.
+ * - `transactions`: clients send many batches with checks, while shards split between their keys.
  */
-export const ADDITIONS = ['wipes', 'auth', 'backups', 'restores'] as const;
+export const ADDITIONS = ['wipes', 'auth', 'backups', 'restores', 'transactions'] as const;
 export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
 
 /** An omitted field keeps the value that the seed chose. */

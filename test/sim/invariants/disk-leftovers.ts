@@ -60,6 +60,7 @@ export async function findLeftover(disk: Engine): Promise<string | undefined> {
   for (const { key } of records) {
     const kind = kindOfRecord(key);
     const shardId = shardIdIn(key);
+    if (kind === 'locks' || kind === 'commit') return `a transaction has left a record (${kind})`;
     if (shardId !== undefined && there.has(shardId)) continue;
     const isOnlyVote = kind === 'hard-state' && shardId !== undefined && countOf(shardId) === 1;
     if (!isOnlyVote && kind !== 'meta-copy') return `a record (${kind}) of no replica is left`;

@@ -10,6 +10,7 @@ import type { Mutant } from './mutant.ts';
 import { PLACEMENT } from './placement.ts';
 import { SHARDS } from './shards.ts';
 import { STORES } from './stores.ts';
+import { TRANSACTIONS } from './transactions.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...CONSENSUS,
@@ -21,6 +22,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERS,
   ...AUTH,
   ...BACKUPS,
+  ...TRANSACTIONS,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

@@ -24,6 +24,10 @@ interface TargetedScenario {
 
 const BUSIEST = { role: 'busiest-leader' } as const;
 const FROM_MS = 500;
+const TRANSACTIONS = {
+  ...{ keys: 4, clients: 8, pauseMsMax: 20, batchPercent: 60, checkPercent: 50 },
+  errands: { splitsAmongKeys: 4, pauseMsMax: 200 },
+};
 
 const SCENARIOS = {
   /** A paused leader resumes without knowing that it has been replaced. */
@@ -59,6 +63,47 @@ const SCENARIOS = {
     scene: { keys: 4, clients: 8, batchPercent: 60, splits: true, faultsMs: 5_000 },
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 200,
+  },
+  /** Batches contend for keys in several shards, while coordinators die and responses are lost. */
+  transactions: {
+    scene: { ...TRANSACTIONS, programs: true, faultsMs: 4_000 },
+    strikes: [
+      [{ type: 'disconnect', node: BUSIEST }],
+      [{ type: 'disconnect', node: BUSIEST }],
+      [{ type: 'crash', node: BUSIEST, downMs: 100 }],
+      [{ type: 'pause', node: BUSIEST, forMs: 1_500 }],
+    ],
+    gapMsMax: 1_500,
+  },
+  /** Scans meet the locks of transactions. */
+  'transaction-scans': {
+    scene: { ...TRANSACTIONS, scanPercent: 70, batchPercent: 100, faultsMs: 2_000 },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 5_000,
+  },
+  /** The library repeats a committed batch at another node, where its conditions now fail. */
+  'transaction-retries': {
+    scene: {
+      ...{ ...TRANSACTIONS, checkPercent: undefined, clients: 4, pauseMsMax: 5 },
+      ...{ programs: true, called: [], faultsMs: 4_000 },
+    },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 100,
+  },
+  /** Shards split between the commands of transactions. */
+  'transaction-splits': {
+    scene: {
+      ...{ ...TRANSACTIONS, keys: 12, clients: 12, faultsMs: 2_000 },
+      errands: { splitsAmongKeys: 12, pauseMsMax: 50 },
+    },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 1_000,
+  },
+  /** Snapshots are taken while transactions hold locks. */
+  'transaction-backups': {
+    scene: { ...TRANSACTIONS, checkPercent: undefined, backups: true, faultsMs: 3_000 },
+    strikes: [[{ type: 'disconnect', node: BUSIEST }]],
+    gapMsMax: 5_000,
   },
   /** Messages are delayed, duplicated or lost while leaders change. */
   losses: {

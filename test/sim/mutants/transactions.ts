@@ -1,0 +1,188 @@
+// Planted bugs in batches across shards.
+
+import type { Mutant } from './mutant.ts';
+
+export const TRANSACTIONS: readonly Mutant[] = [
+  {
+    name: 'lock-times-out-alone',
+    text: 'A lock that times out is dropped without asking the primary',
+    edits: [
+      {
+        file: 'node/routing/transactions/lock-resolver.ts',
+        replace: "const outcome = await this.#send({ type: 'abort', transaction });",
+        by: "const outcome = { type: 'outcome', version: 0 };",
+      },
+    ],
+    scenario: 'transactions',
+    runsMax: 20,
+  },
+  {
+    name: 'primary-counter-alone',
+    text: "The version of a transaction follows from the primary's counter alone",
+    edits: [
+      {
+        file: 'node/shard/kv/two-phase-commit.ts',
+        replace: 'values.raiseVersion(command.versionFloor);',
+        by: '',
+      },
+    ],
+    scenario: 'transactions',
+    runsMax: 20,
+  },
+  {
+    name: 'reads-pass-locks',
+    text: 'A get does not wait for a lock',
+    edits: [
+      {
+        file: 'node/shard/kv/transaction-table.ts',
+        replace: "return lock?.write.type === 'check' ? undefined : lock;",
+        by: 'return undefined;',
+      },
+    ],
+    scenario: 'transactions',
+    runsMax: 20,
+  },
+  {
+    name: 'scans-pass-locks',
+    text: 'A scan does not stop at a lock',
+    edits: [
+      {
+        file: 'node/shard/kv/transaction-table.ts',
+        replace: '    return first;',
+        by: '    return undefined;',
+      },
+    ],
+    scenario: 'transaction-scans',
+    runsMax: 30,
+  },
+  {
+    name: 'puts-pass-locks',
+    text: 'A single write ignores locks',
+    edits: [
+      {
+        file: 'node/shard/kv/transaction-table.ts',
+        replace: 'if (lock === undefined) continue;',
+        by: 'if (lock === undefined || (own === undefined && writes.length === 1)) continue;',
+      },
+    ],
+    scenario: 'transactions',
+    runsMax: 20,
+  },
+  {
+    name: 'abort-without-fence',
+    text: 'An aborted transaction can still commit',
+    edits: [
+      {
+        file: 'node/shard/kv/two-phase-commit.ts',
+        replace: 'sessions.record(stampOf(transaction), encodeResult(outcome), batch);',
+        by: '',
+      },
+    ],
+    scenario: 'transactions',
+    runsMax: 20,
+  },
+  {
+    name: 'check-without-lock',
+    text: 'A check takes no lock',
+    edits: [
+      {
+        file: 'node/shard/kv/transaction-table.ts',
+        replace: 'for (const write of writes) this.#byKey.set(',
+        by: "for (const write of writes) if (write.type !== 'check') this.#byKey.set(",
+      },
+    ],
+    scenario: 'transactions',
+    runsMax: 20,
+  },
+  {
+    name: 'forget-before-resolve',
+    text: 'A commit record is deleted before its locks are resolved',
+    edits: [
+      {
+        file: 'node/routing/transactions/lock-resolver.ts',
+        replace: 'await this.resolve(record);',
+        by: "await this.#send({ type: 'forget', transaction: record.transaction }); await this.resolve(record);",
+      },
+    ],
+    scenario: 'transactions',
+    runsMax: 20,
+  },
+  {
+    name: 'rejection-without-primary',
+    text: 'A failed condition is reported without asking the primary, where a retry may have committed',
+    edits: [
+      {
+        file: 'node/routing/transactions/batch-coordinator.ts',
+        replace: "const result = await this.#decide({ type: 'commit', ...fields,",
+        by: "const result = await this.#decide({ type: 'commit', ...fields, ...(prepared.some((one) => !one.conditionHeld) && { session: this.#context.session.begin().stamp }),",
+      },
+    ],
+    scenario: 'transaction-retries',
+    runsMax: 30,
+  },
+  {
+    name: 'commit-record-stays',
+    text: 'A split does not move a commit record with its primary key',
+    edits: [
+      {
+        file: 'node/shard/kv/transaction-table.ts',
+        replace: 'if (isPrimaryOf(part, record)) this.#commits.putInto(part.id, record, batch);',
+        by: '',
+      },
+    ],
+    scenario: 'transaction-splits',
+    runsMax: 40,
+  },
+  {
+    name: 'locks-stay',
+    text: 'A split does not move locks with their keys',
+    edits: [
+      {
+        file: 'node/shard/kv/transaction-table.ts',
+        replace: 'if (share.writes.length > 0) this.#locks.putInto(part.id, share, batch);',
+        by: '',
+      },
+    ],
+    scenario: 'transaction-splits',
+    runsMax: 20,
+  },
+  {
+    name: 'resolve-trusts-route',
+    text: 'A resolve is assumed to cover all keys of the cached route',
+    edits: [
+      {
+        file: 'node/routing/transactions/lock-resolver.ts',
+        replace: 'if (rest.length > 0) await',
+        by: 'if (false) await',
+      },
+    ],
+    scenario: 'transaction-splits',
+    runsMax: 100,
+  },
+  {
+    name: 'backup-drops-locks',
+    text: 'A backup omits the locked writes of committed transactions',
+    edits: [
+      {
+        file: 'node/store/backup/open-snapshots.ts',
+        replace: 'names.has(nameOf(transaction))',
+        by: 'false',
+      },
+    ],
+    scenario: 'transaction-backups',
+    runsMax: 20,
+  },
+  {
+    name: 'backup-takes-all-locks',
+    text: 'A backup includes the locked writes of undecided transactions',
+    edits: [
+      {
+        file: 'node/backup/attempt.ts',
+        replace: 'this.#commits.has(toHex(one))',
+        by: 'true',
+      },
+    ],
+    scenario: 'transaction-backups',
+    runsMax: 20,
+  },
+];
