@@ -11,9 +11,14 @@ export type Content = readonly {
 }[];
 
 export async function contentOf(url: string): Promise<Content> {
-  const response = await fetch(`${url}/v1/kv?limit=1000`);
-  const { items } = (await response.json()) as { items: Content };
-  return items;
+  const content: Content[number][] = [];
+  for (let query = ''; ; ) {
+    const response = await fetch(`${url}/v1/kv?limit=1000${query}`);
+    const { items, next } = (await response.json()) as { items: Content; next?: string };
+    content.push(...items);
+    if (next === undefined) return content;
+    query = `&continue=${next}`;
+  }
 }
 
 export async function policyOf(url: string): Promise<unknown> {

@@ -13,11 +13,12 @@ import { must } from '../../src/kernel/assert.ts';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { LocalCluster, mkv } from '../process/local-cluster.ts';
 import { PATIENCE_MS, replaceLost, runProphet, untilVoters } from '../process/prophet-members.ts';
-import { until } from '../process/until.ts';
+import { pause, until } from '../process/until.ts';
 import { contentOf, EXPECTED_FILE, POLICY_FILE, policyOf } from './content.ts';
 
 const [format = '', checkout = '', archive = ''] = process.argv.slice(2);
 const KEYS = 60;
+const COMMITTED = { key: 'x-committed', value: 'locked', version: 2 ** 48 };
 /** The names and paths that differ between these releases. */
 const NAMES = must(
   {
@@ -27,6 +28,7 @@ const NAMES = must(
     4: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     5: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     6: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    7: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -116,10 +118,71 @@ async function changePolicy(url: string): Promise<void> {
   await remove('roles/deleted');
 }
 
+// biome-ignore lint/suspicious/noExplicitAny: the types are those of another release.
+function load(path: string): Promise<Record<string, any>> {
+  return import(pathToFileURL(join(resolve(checkout), 'src', path)).href);
+}
+
+/** Gives the Raft logs the commands of a transaction. */
+async function writeAcrossShards(url: string): Promise<void> {
+  const writes = [
+    { type: 'put', key: 'across', value: 'first' },
+    { type: 'check', key: 'restored-a', if: 'present' },
+    { type: 'put', key: 'the-other', value: 'second' },
+  ];
+  await ask(`${url}/v1/batch`, { method: 'POST', body: JSON.stringify({ writes }) });
+}
+
+/** The ids in key order, once no shard has split for a while. */
+async function settledShardIds(url: string): Promise<readonly number[]> {
+  for (let before = ''; ; await pause(3000)) {
+    const { shards } = (await (await ask(`${url}/v1/shards`)).json()) as {
+      shards: { id: number }[];
+    };
+    const ids = shards.map(({ id }) => id);
+    if (ids.join() === before) return ids;
+    before = ids.join();
+  }
+}
+
+/** Two transactions hold locks in the last shard. The first shard has committed one of them. */
+async function leaveTransactions(directory: string, shardIds: readonly number[]): Promise<void> {
+  const { openStorage } = await load('node/storage/open-storage.ts');
+  const { SystemClock } = await load('kernel/clock.ts');
+  const { NOOP_OBSERVER } = await load('kernel/observer.ts');
+  const { OverlayBatch } = await load('node/storage/overlay-batch.ts');
+  const { TransactionRecords, LOCKS, COMMITS } = await load('node/shard/kv/transaction-records.ts');
+  const engine = await openStorage({
+    directory,
+    clock: new SystemClock(),
+    observer: NOOP_OBSERVER,
+  });
+  const batch = new OverlayBatch(engine);
+  const put = (kind: unknown, shardId: number | undefined, record: object): void =>
+    new TransactionRecords(shardId, kind).putInto(shardId, record, batch);
+  for (const [sequence, name] of [COMMITTED.key, 'x-undecided'].entries()) {
+    const id = new Uint8Array(24).fill(1, 0, 16).fill(sequence, 23);
+    const transaction = {
+      id,
+      acknowledgedBelow: 0,
+      primaryKey: utf8('a'),
+      startedAt: 1,
+      lockTimeoutMs: 1000,
+    };
+    const key = utf8(name);
+    put(LOCKS, shardIds.at(-1), {
+      transaction,
+      writes: [{ type: 'put', key, value: utf8(COMMITTED.value) }],
+    });
+    if (name === COMMITTED.key)
+      put(COMMITS, shardIds[0], { transaction, version: COMMITTED.version, keys: [key] });
+  }
+  await engine.write(batch.operations());
+  await engine.close();
+}
+
 /** Writes transient records with that release's own functions, because they are hard to capture. */
 async function leaveUnfinished(directory: string): Promise<void> {
-  const load = (path: string): Promise<Record<string, never>> =>
-    import(pathToFileURL(join(resolve(checkout), 'src', path)).href);
   const { openStorage } = await load('node/storage/open-storage.ts');
   const { SystemClock } = await load('kernel/clock.ts');
   const { NOOP_OBSERVER } = await load('kernel/observer.ts');
@@ -187,8 +250,16 @@ try {
     writeFileSync(join(cluster.directory, POLICY_FILE), `${policy}\n`);
   }
   await write(cluster, 4);
-  const expected = await contentOf(cluster.url(0));
+  if (Number(format) >= 7) await writeAcrossShards(cluster.url(0));
+  const expected = [...(await contentOf(cluster.url(0)))];
+  const shardIds = await settledShardIds(cluster.url(0));
   await cluster.killAll();
+  if (Number(format) >= 7) {
+    for (const node of ['node0', 'node1', 'node2']) {
+      await leaveTransactions(join(cluster.directory, node, 'db'), shardIds);
+    }
+    expected.push(COMMITTED);
+  }
   await leaveUnfinished(join(cluster.directory, 'node2', 'db'));
   writeFileSync(join(cluster.directory, EXPECTED_FILE), `${JSON.stringify(expected, null, 1)}\n`);
   for (const file of readdirSync(cluster.directory)) {
