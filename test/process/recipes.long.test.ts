@@ -1,0 +1,62 @@
+// Runs the programs of docs/recipes.md against a real node. Their comments give the expected
+// output.
+
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { must } from '../../src/kernel/assert.ts';
+import { TRANSACTION_VERSION } from '../../src/kernel/cluster-version.ts';
+import { call } from './http-calls.ts';
+import { PlainNodes } from './plain-nodes.ts';
+import { until } from './until.ts';
+
+const PAGE = new URL('../../docs/recipes.md', import.meta.url);
+const CLIENT = new URL('../../src/client/connect.ts', import.meta.url);
+const PAGE_ENDPOINT = '127.0.0.1:8080';
+const PATIENCE_MS = 60_000;
+
+test('the recipe for a transfer works with the accounts in different shards', async (t) => {
+  const nodes = await PlainNodes.prepare({ nodes: 1 });
+  t.after(() => nodes.close());
+  await nodes.start(0);
+  await nodes.untilReady([0], PATIENCE_MS);
+  const url = nodes.url(0);
+  await until({ what: 'a split between the accounts', withinMs: PATIENCE_MS }, async () => {
+    const request = { method: 'POST', body: JSON.stringify({ key: 'account:b' }) } as const;
+    const { status, body } = await call(`${url}/v1/shards/split`, request);
+    return status < 300 ? '' : body;
+  });
+  await until(
+    { what: `cluster version ${TRANSACTION_VERSION}`, withinMs: PATIENCE_MS },
+    async () => {
+      const writes = [{ type: 'check', key: 'account:ada', if: 'absent' }];
+      const request = { method: 'POST', body: JSON.stringify({ writes }) } as const;
+      const { status, body } = await call(`${url}/v1/batch`, request);
+      return status === 200 ? '' : body;
+    },
+  );
+
+  await checkRecipe('Transfer between two accounts', url);
+
+  const { body: metrics } = await call(`${url}/metrics`);
+  assert.match(metrics, /^matrixkv_transactions_total\{.*result="committed".*\} [1-9]/m);
+});
+
+async function checkRecipe(heading: string, url: string): Promise<void> {
+  const sections = (await readFile(PAGE, 'utf8')).split(/^## /m);
+  const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
+  const recipe = must(/^```js\n(.*?)^```$/ms.exec(section)?.[1], `"${heading}" has a program`);
+  const expected = Array.from(recipe.matchAll(/^ *\/\/ (.*)$/gm), ([, line = '']) => line);
+  // With another endpoint, the program would write to a cluster that the test does not own.
+  assert.ok(recipe.includes(`endpoints: ['${PAGE_ENDPOINT}']`));
+  const program = recipe.replace('matrixkv/client', CLIENT.href).replace(PAGE_ENDPOINT, url);
+  const args = ['--input-type=module', '--eval', program];
+  const env = { ...process.env, FORCE_COLOR: '0' };
+  const { stdout } = await promisify(execFile)(process.execPath, args, {
+    env,
+    timeout: PATIENCE_MS,
+  });
+  assert.deepEqual(stdout.trimEnd().split('\n'), expected);
+}
