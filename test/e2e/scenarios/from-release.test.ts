@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SUPPORTED_CLUSTER_VERSION } from '../../../src/kernel/cluster-version.ts';
 import { installChart, purgeChart } from '../chart.ts';
 import {
   allClaims,
@@ -26,7 +27,6 @@ import { incarnationsOf, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
 
 const MIGRATE_MS = 120_000;
-const CLUSTER_VERSION = 4;
 
 interface StatefulSet {
   readonly metadata: { readonly generation: number };
@@ -59,14 +59,14 @@ test('operator and nodes are upgraded from the previous release', {
 
     const { repository, version } = image;
     tell(await rollOut(() => changeCluster({ version, image: { repository } })));
-    const tookMs = await untilTrue(`the cluster version is ${CLUSTER_VERSION}`, {
+    const tookMs = await untilTrue(`the cluster version is ${SUPPORTED_CLUSTER_VERSION}`, {
       withinMs: MIGRATE_MS,
       problem: async () => {
         const report = await readReport();
-        return report.clusterVersion === CLUSTER_VERSION ? '' : JSON.stringify(report);
+        return report.clusterVersion === SUPPORTED_CLUSTER_VERSION ? '' : JSON.stringify(report);
       },
     });
-    tell(`cluster version ${CLUSTER_VERSION} ${seconds(tookMs)} later`);
+    tell(`cluster version ${SUPPORTED_CLUSTER_VERSION} ${seconds(tookMs)} later`);
   });
 });
 
