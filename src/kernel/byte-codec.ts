@@ -11,6 +11,19 @@ export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }
 
+/** Returns undefined for malformed input. Any other error is a bug, and is thrown. */
+export function tryDecode<Value>(
+  bytes: Uint8Array,
+  decode: (bytes: Uint8Array) => Value,
+): Value | undefined {
+  try {
+    return decode(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
 const FIRST_CAPACITY = 64;
 const TWO_32 = 0x1_0000_0000;
 

@@ -1,18 +1,13 @@
 // Applies committed entries: commands to the state machine, and configuration changes and splits to
 // the shard itself. It runs synchronously inside a turn and is deterministic across replicas.
 
-import { DecodeError } from '../../kernel/byte-codec.ts';
+import { tryDecode } from '../../kernel/byte-codec.ts';
 import type { EntryId, ReplicaId } from '../../kernel/ids.ts';
 import type { ConfState, Entry } from '../raft/messages.ts';
 import { metaAfter } from './conf-change.ts';
 import { decodeCommand, isSplit, type SplitCommand } from './kv/commands.ts';
 import { commandsOf } from './kv/entry-batch.ts';
-import {
-  decodeHashCommand,
-  encodeHashResult,
-  type HashCommand,
-  isHashCommand,
-} from './kv/hash-commands.ts';
+import { decodeHashCommand, encodeHashResult, isHashCommand } from './kv/hash-commands.ts';
 import type { KvMachine } from './kv/kv-machine.ts';
 import { encodeResult } from './kv/results.ts';
 import { confStateOf, replicaById, type ShardMeta } from './model/shard-meta.ts';
@@ -151,7 +146,7 @@ export class Applier {
 
   /** Changes no state. The store computes or compares the hash after the turn. */
   #hash(data: Uint8Array, id: EntryId, turn: Turn): Uint8Array {
-    const command = decodeHashCommandOrUndefined(data);
+    const command = tryDecode(data, decodeHashCommand);
     this.#wantsFlush = true;
     if (command?.type === 'compute-hash') {
       turn.effect({ type: 'compute-hash', meta: this.#meta, index: id.index });
@@ -210,21 +205,7 @@ function isHashWanted({ kind, data }: Entry): boolean {
   return kind === 'normal' && isHashCommand(data);
 }
 
-function decodeHashCommandOrUndefined(data: Uint8Array): HashCommand | undefined {
-  try {
-    return decodeHashCommand(data);
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
-}
-
 function decodeSplitOrUndefined(data: Uint8Array): SplitCommand | undefined {
-  try {
-    const command = decodeCommand(data);
-    return command.type === 'split' ? command : undefined;
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
+  const command = tryDecode(data, decodeCommand);
+  return command?.type === 'split' ? command : undefined;
 }

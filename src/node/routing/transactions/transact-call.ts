@@ -1,6 +1,6 @@
 // The call that proposes a batch or one step of a transaction in one shard.
 
-import { DecodeError } from '../../../kernel/byte-codec.ts';
+import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { type CommandResult, decodeRemoteResult } from '../../shard/kv/results.ts';
 import {
@@ -27,20 +27,12 @@ export function transactCall(command: Unaddressed): ShardCall<CommandResult> {
       const value = { command: encodeShardCommand(at(address.generation)) };
       return { case: 'shard', value: { ...address, operation: { case: 'transact', value } } };
     },
-    read: (result) => (result.case === 'transact' ? readResult(result.value.result) : undefined),
+    read: (result) =>
+      result.case === 'transact' ? tryDecode(result.value.result, decodeRemoteResult) : undefined,
   };
 }
 
 /** For a result that the command cannot have. */
 export function unexpected({ type }: CommandResult): MatrixError {
   return new MatrixError('INTERNAL', `A shard responded to a transaction with ${type}`);
-}
-
-function readResult(bytes: Uint8Array): CommandResult | undefined {
-  try {
-    return decodeRemoteResult(bytes);
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
 }

@@ -8,7 +8,7 @@
 
 import type { Entry } from '../../../backup/api/entries.ts';
 import { onlyResult } from '../../../kernel/batches.ts';
-import { ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
+import { ByteWriter, tryDecode } from '../../../kernel/byte-codec.ts';
 import { type KeyRange, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
@@ -151,7 +151,7 @@ export class KvMachine implements StateMachine {
   }
 
   #applyAny(bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
-    const command = decodeOrUndefined(bytes, decodeShardCommand);
+    const command = tryDecode(bytes, decodeShardCommand);
     if (command === undefined || command.type === 'split') {
       return encodeResult({ type: 'bad-command' });
     }
@@ -178,7 +178,7 @@ export class KvMachine implements StateMachine {
     bytes: Uint8Array,
     batch: ApplyBatch,
   ): 'restore-done' | 'epoch-not-match' | 'bad-command' {
-    const command = decodeOrUndefined(bytes, decodeRestoreCommand);
+    const command = tryDecode(bytes, decodeRestoreCommand);
     if (command === undefined) return 'bad-command';
     if (command.generation !== this.#meta().epoch.generation) return 'epoch-not-match';
     if (!accepts(this.phase, command)) return 'restore-done';
@@ -189,7 +189,7 @@ export class KvMachine implements StateMachine {
         this.raiseVersion(command.versionFloor);
         break;
       case 'load': {
-        const entries = decodeOrUndefined(command.entries, decodeLoad);
+        const entries = tryDecode(command.entries, decodeLoad);
         if (entries === undefined || !this.#load(entries, batch)) return 'bad-command';
         this.#restore = { phase: 'loading', backupId };
         break;
@@ -311,18 +311,6 @@ function resultOfDuplicates(result: CommandResult): CommandResult {
   if (result.type === 'prepared') return { type: 'prepared-before' };
   // The duplicate may belong to another transaction of the same call.
   return result.type === 'committed' ? { ...result, type: 'batch-written' } : result;
-}
-
-function decodeOrUndefined<Value>(
-  bytes: Uint8Array,
-  decode: (bytes: Uint8Array) => Value,
-): Value | undefined {
-  try {
-    return decode(bytes);
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined;
-    throw error;
-  }
 }
 
 function decodeMachineState(
