@@ -10,6 +10,7 @@ import {
   describeVersion,
   type WriteResult,
 } from './kv-types.ts';
+import type { LeaseId } from './lease-id.ts';
 
 export const BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
@@ -46,10 +47,21 @@ export function onlyResult({ applied, results }: BatchResult): WriteResult {
   return { applied, existed: only.existed, version: only.version };
 }
 
-/** Total size of the keys and values. */
+/** Total size of the keys, values and lease names. */
 export function bytesOf(writes: readonly BatchEntry[]): number {
-  return writes.reduce(
-    (sum, write) => sum + write.key.length + (write.type === 'put' ? write.value.length : 0),
-    0,
-  );
+  return writes.reduce((sum, write) => {
+    if (write.type !== 'put') return sum + write.key.length;
+    return sum + write.key.length + write.value.length + (write.lease?.name.length ?? 0);
+  }, 0);
+}
+
+/** Whether the entry is a put with a TTL or a lease. */
+export function hasLifetime(write: BatchEntry): boolean {
+  return write.type === 'put' && (write.ttlMs !== undefined || write.lease !== undefined);
+}
+
+/** The lease of the first put that has one. */
+export function leaseOf(writes: readonly BatchEntry[]): LeaseId | undefined {
+  for (const write of writes) if (write.type === 'put' && write.lease) return write.lease;
+  return undefined;
 }

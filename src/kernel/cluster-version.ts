@@ -16,8 +16,11 @@ export const RESTORE_VERSION = 4;
 /** Shards hold locks, so a batch may span shards and contain checks. */
 export const TRANSACTION_VERSION = 5;
 
+/** Shards have a clock, timers, leases and a history, for TTLs, leases and watches. */
+export const WATCH_VERSION = 6;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 5;
+export const SUPPORTED_CLUSTER_VERSION = 6;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

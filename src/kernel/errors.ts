@@ -27,6 +27,7 @@ export const ERROR_CODES = [
   'INTERNAL',
   'UNAUTHENTICATED',
   'PERMISSION_DENIED',
+  'HISTORY_GONE',
 ] as const;
 
 export type ErrorCode = (typeof ERROR_CODES)[number];
@@ -68,6 +69,7 @@ const ADVICE: Readonly<Record<ErrorCode, { retry: RetryAdvice; outcome: Outcome 
   INTERNAL: { retry: 'no', outcome: 'unknown' },
   UNAUTHENTICATED: { retry: 'no', outcome: 'not-applied' },
   PERMISSION_DENIED: { retry: 'no', outcome: 'not-applied' },
+  HISTORY_GONE: { retry: 'no', outcome: 'not-applied' },
 };
 
 /** Routing information that nodes attach to a rejection. Applications do not need it. */

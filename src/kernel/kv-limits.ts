@@ -5,3 +5,18 @@ export const KEY_BYTES_MAX = 4096;
 export const VALUE_BYTES_DEFAULT = 2 ** 20;
 /** The highest configurable value limit, because a value is replicated as one Raft entry. */
 export const VALUE_BYTES_CEILING = 8 * 2 ** 20;
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
+/** The TTL of a key is a whole number of milliseconds from 1 to this. */
+export const TTL_MS_MAX = 3650 * DAY_MS;
+/** A shorter lease would not survive the election of a leader. */
+export const LEASE_TTL_MS_MIN = 1000;
+export const LEASE_TTL_MS_MAX = DAY_MS;
+/** A lease lists its keys in one record, which each renewal writes. */
+export const LEASE_KEYS_MAX = 1024;
+export const LEASE_KEY_BYTES_MAX = 128 * 1024;
+
+/** The token of a watch has a position for each shard. */
+export const WATCH_SHARDS_MAX = 4096;
+export const WATCH_TOKEN_LENGTH_MAX = 512 * 1024;

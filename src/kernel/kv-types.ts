@@ -1,6 +1,7 @@
 // Request and result types of the key-value operations.
 
 import type { KeyRange } from './bytes.ts';
+import type { LeaseId } from './lease-id.ts';
 
 /** The condition of a compare-and-set: the key must be absent, present, or at this version. */
 export type Precondition =
@@ -13,9 +14,23 @@ interface KeyFields {
   readonly precondition?: Precondition;
 }
 
+/** When a key is deleted automatically. At most one field is set. Any later write replaces it. */
+export interface Lifetime {
+  readonly ttlMs?: number;
+  /** The key is deleted when this lease ends. All puts of a batch that name one name the same. */
+  readonly lease?: LeaseId;
+}
+
+/** The lifetime of a key that was read. At most one field is set. */
+export interface RemainingLifetime {
+  /** The approximate time until the key expires. At least 1. */
+  readonly ttlMs?: number;
+  readonly isLeased?: true;
+}
+
 /** A put or a delete of one key, with an optional precondition. */
 export type KeyWrite =
-  | ({ readonly type: 'put'; readonly value: Uint8Array } & KeyFields)
+  | ({ readonly type: 'put'; readonly value: Uint8Array } & KeyFields & Lifetime)
   | ({ readonly type: 'delete' } & KeyFields);
 
 /** A condition on a key that the batch does not write. */
@@ -28,7 +43,11 @@ export interface KeyCheck {
 export type BatchEntry = KeyWrite | KeyCheck;
 
 export type GetResult =
-  | { readonly found: true; readonly value: Uint8Array; readonly version: number }
+  | ({
+      readonly found: true;
+      readonly value: Uint8Array;
+      readonly version: number;
+    } & RemainingLifetime)
   | { readonly found: false };
 
 export interface WriteResult {
@@ -81,7 +100,7 @@ export interface CountResult {
   readonly next?: Uint8Array;
 }
 
-export interface ScanItem {
+export interface ScanItem extends RemainingLifetime {
   readonly key: Uint8Array;
   /** Empty in a keys-only scan. */
   readonly value: Uint8Array;

@@ -10,12 +10,15 @@ import type {
   BatchResult,
   CountResult,
   GetResult,
+  Lifetime,
   Place,
   Precondition,
   ScanRequest,
   ScanResult,
   WriteResult,
 } from '../../kernel/kv-types.ts';
+import type { LeaseId } from '../../kernel/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import type { SessionStamp } from '../../kernel/write-session.ts';
 import type { ClusterEvent, EventQuery } from '../prophet/events/event-log.ts';
 import type { ClusterStatus, SafetyResponse, StoreStatus } from '../prophet/protocol.ts';
@@ -50,6 +53,18 @@ export interface KvService {
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult>;
   /** Counts the keys in a range. One call covers about 100,000 keys or one second of work. */
   count(range: KeyRange, context: CallContext): Promise<CountResult>;
+  /** Creates a lease, which ends unless it is renewed within its TTL. */
+  grant(request: GrantRequest, context: CallContext): Promise<Lease>;
+  /** Starts the lease's TTL again. Fails with NOT_FOUND if the lease has ended. */
+  renew(id: LeaseId, context: CallContext): Promise<Lease>;
+  /** Ends the lease, and resolves when its keys are deleted. Succeeds if it has already ended. */
+  revoke(id: LeaseId, context: CallContext): Promise<void>;
+  /**
+   * One poll of a watch. The node keeps nothing for the caller between polls. It holds no memory of
+   * the budget while it waits, and stops waiting when the signal is aborted or shortly before the
+   * deadline. Fails with HISTORY_GONE if changes after the token are no longer stored.
+   */
+  watch(request: WatchRequest, context: CallContext): Promise<WatchResult>;
 }
 
 export interface PlaceService {
@@ -60,7 +75,18 @@ export interface PlaceService {
   ): Promise<readonly Place[]>;
 }
 
-export interface PutRequest {
+export interface GrantRequest {
+  readonly name: Uint8Array;
+  readonly ttlMs: number;
+}
+
+export interface Lease {
+  readonly id: LeaseId;
+  readonly ttlMs: number;
+}
+
+/** A put under a lease that has ended fails with NOT_FOUND, and under a full one with TOO_LARGE. */
+export interface PutRequest extends Lifetime {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly precondition?: Precondition;

@@ -2,16 +2,20 @@
 // messages are validated here, and invalid ones are rejected with INVALID_ARGUMENT. Messages with
 // the same shape on both sides need no conversion.
 
-import { BATCH_WRITES_MAX } from '../../kernel/batches.ts';
+import { BATCH_WRITES_MAX, hasLifetime } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
   BatchEntry,
   CountResult,
   GetResult,
+  Lifetime,
   Precondition,
+  RemainingLifetime,
+  ScanItem,
   ScanRequest,
   ScanResult,
 } from '../../kernel/kv-types.ts';
+import { formatLeaseId, parseLeaseId } from '../../kernel/lease-id.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../kernel/write-session.ts';
 import type {
   BatchRequest,
@@ -21,10 +25,12 @@ import type {
   DeleteRequest,
   DeleteRequestInit,
   GetResponse,
+  GetResponseInit,
   PreconditionInit,
   PutRequest,
   PutRequestInit,
   ScanResponse,
+  ScanResponseInit,
   Precondition as WirePrecondition,
 } from '../gen/matrixkv/v1/kv_pb.ts';
 import type { Session } from '../gen/matrixkv/v1/shard_pb.ts';
@@ -35,24 +41,41 @@ export interface WriteFields {
   readonly precondition?: Precondition;
 }
 
+export interface PutFields extends WriteFields, Lifetime {
+  readonly value: Uint8Array;
+}
+
 /** Higher than the limit of any API, so only a faulty peer exceeds it. */
 const SCAN_LIMIT_CEILING = 100_000;
 
-export function fromGetResponse({ found, value, version }: GetResponse): GetResult {
-  return found ? { found, value, version } : { found };
+export function toGetResponse(result: GetResult): GetResponseInit {
+  return result.found && result.isLeased === true ? { ...result, leased: true } : result;
 }
 
-export function toPutRequest(write: WriteFields & { readonly value: Uint8Array }): PutRequestInit {
-  const { key, value, precondition } = write;
-  return { key, value, precondition: toPrecondition(precondition) };
+export function fromGetResponse(response: GetResponse): GetResult {
+  const { found, value, version } = response;
+  return found ? withLifetime({ found, value, version }, response) : { found };
+}
+
+export function toPutRequest(write: PutFields): PutRequestInit {
+  const { key, value, precondition, ttlMs, lease } = write;
+  const id = lease && formatLeaseId(lease);
+  return { key, value, precondition: toPrecondition(precondition), ttlMs, lease: id };
 }
 
 export function toDeleteRequest({ key, precondition }: WriteFields): DeleteRequestInit {
   return { key, precondition: toPrecondition(precondition) };
 }
 
-export function fromPutRequest(request: PutRequest): WriteFields & { readonly value: Uint8Array } {
-  return { ...fromWriteRequest(request), value: request.value };
+export function fromPutRequest(request: PutRequest): PutFields {
+  const { value, ttlMs, lease } = request;
+  const put = { ...fromWriteRequest(request), value };
+  if (ttlMs === undefined && lease === undefined) return put;
+  return {
+    ...put,
+    ...(ttlMs !== undefined && { ttlMs }),
+    ...(lease !== undefined && { lease: parseLeaseId(lease) }),
+  };
 }
 
 /** Converts the fields that puts, deletes and checks share. */
@@ -71,7 +94,7 @@ export function toBatchRequest(writes: readonly BatchEntry[]): BatchRequestInit 
     writes: writes.map((write) => ({
       write:
         write.type === 'put'
-          ? { case: 'put', value: toPutRequest(write) }
+          ? { case: hasLifetime(write) ? 'expiringPut' : 'put', value: toPutRequest(write) }
           : { case: write.type, value: toDeleteRequest(write) },
     })),
   };
@@ -86,7 +109,8 @@ export function fromBatchRequest({ writes }: BatchRequest): readonly BatchEntry[
 }
 
 export function fromBatchWrite({ write }: BatchWrite): BatchEntry {
-  if (write.case === 'put') return { type: 'put', ...fromPutRequest(write.value) };
+  if (write.case === 'put' || write.case === 'expiringPut')
+    return { type: 'put', ...fromPutRequest(write.value) };
   if (write.case === 'delete') return { type: 'delete', ...fromWriteRequest(write.value) };
   if (write.case === undefined) throw invalid('A write in the batch is not a put, delete or check');
   const { key, precondition } = fromWriteRequest(write.value);
@@ -94,8 +118,24 @@ export function fromBatchWrite({ write }: BatchWrite): BatchEntry {
   return { type: 'check', key, precondition };
 }
 
-export function fromScanResponse({ items, next }: ScanResponse): ScanResult {
+export function toScanResponse(page: ScanResult): ScanResponseInit {
+  if (page.items.every(({ isLeased }) => isLeased === undefined)) return page;
+  return { ...page, items: page.items.map((item) => ({ ...item, leased: item.isLeased })) };
+}
+
+export function fromScanResponse({ items: found, next }: ScanResponse): ScanResult {
+  const items = found.map((item): ScanItem => {
+    return withLifetime({ key: item.key, value: item.value, version: item.version }, item);
+  });
   return next === undefined ? { items } : { items, next };
+}
+
+function withLifetime<Item>(
+  item: Item & RemainingLifetime,
+  { ttlMs, leased }: Pick<GetResponse, 'ttlMs' | 'leased'>,
+): Item & RemainingLifetime {
+  if (leased) return { ...item, isLeased: true };
+  return ttlMs === 0 ? item : { ...item, ttlMs };
 }
 
 export function fromCountResponse({ count, next }: CountResponse): CountResult {

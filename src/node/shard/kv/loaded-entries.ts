@@ -1,6 +1,6 @@
 // Validates the entries of a restore's load, and divides them between shards.
 
-import { decodeEntries, type Entry } from '../../../backup/api/entries.ts';
+import { decodeEntries, type Entry, readEntry } from '../../../backup/api/entries.ts';
 import { describeKey } from '../../../kernel/batches.ts';
 import { ByteReader, DecodeError } from '../../../kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../kernel/bytes.ts';
@@ -23,7 +23,7 @@ export function decodeLoad(bytes: Uint8Array): readonly Entry[] {
 
 /** Throws DecodeError. */
 export function firstKeyOf(entries: Uint8Array): Uint8Array {
-  return new ByteReader(entries).bytes();
+  return readEntry(new ByteReader(entries)).key;
 }
 
 /** A view of the leading entries whose keys are below a shard's end. Throws DecodeError. */
@@ -31,8 +31,7 @@ export function entriesBefore(entries: Uint8Array, end: Uint8Array): Uint8Array 
   if (end.length === 0) return entries;
   const reader = new ByteReader(entries);
   let length = 0;
-  while (reader.remaining() > 0 && compareBytes(reader.bytes(), end) < 0) {
-    reader.bytes();
+  while (reader.remaining() > 0 && compareBytes(readEntry(reader).key, end) < 0) {
     length = entries.length - reader.remaining();
   }
   return entries.subarray(0, length);

@@ -7,16 +7,26 @@ import { finishRecord, readRecord, recordWriter } from '../../storage/checksum.t
 export interface StoredValue {
   readonly version: number;
   readonly value: Uint8Array;
+  /** When the key expires, on the shard's clock. */
+  readonly deadline?: number;
+  /** A lease lists the key with this version. */
+  readonly isLeased?: true;
 }
 
 const RECORD_VERSION = 1;
-/** The flags byte is reserved for future use, such as an expiry time. */
-const NO_FLAGS = 0;
+/** The flags need cluster version 6. A deadline follows the version. */
+const HAS_DEADLINE = 1;
+const IS_LEASED = 2;
 const HEADER_BYTES = 9;
+const DEADLINE_BYTES = 8;
 
 export function encodeValue(dataKey: Uint8Array, stored: StoredValue): Uint8Array {
-  const writer = recordWriter(RECORD_VERSION, HEADER_BYTES + stored.value.length);
-  return finishRecord(dataKey, writer.u8(NO_FLAGS).u64(stored.version).raw(stored.value));
+  const { version, value, deadline, isLeased } = stored;
+  const bytes = HEADER_BYTES + (deadline === undefined ? 0 : DEADLINE_BYTES) + value.length;
+  const writer = recordWriter(RECORD_VERSION, bytes);
+  if (deadline === undefined) writer.u8(isLeased === true ? IS_LEASED : 0).u64(version);
+  else writer.u8(HAS_DEADLINE).u64(version).u64(deadline);
+  return finishRecord(dataKey, writer.raw(value));
 }
 
 /** Throws CorruptRecordError if the record is corrupt or belongs to another key. */
@@ -25,6 +35,9 @@ export function decodeValue(dataKey: Uint8Array, record: Uint8Array): StoredValu
 }
 
 function readValue(reader: ByteReader): StoredValue {
-  reader.u8();
-  return { version: reader.u64(), value: reader.rest() };
+  const flags = reader.u8();
+  const version = reader.u64();
+  if (flags === HAS_DEADLINE) return { version, deadline: reader.u64(), value: reader.rest() };
+  if (flags === IS_LEASED) return { version, value: reader.rest(), isLeased: true };
+  return { version, value: reader.rest() };
 }

@@ -46,12 +46,18 @@ export interface GetResponse {
   value: Uint8Array;
   /** Increases with every write to the key. 0 if the key does not exist. */
   version: number;
+  /** The approximate time until the key expires, or 0 if it has no TTL. */
+  ttlMs: number;
+  /** Whether the key is deleted when a lease ends. */
+  leased: boolean;
 }
 
 export interface GetResponseInit {
   readonly found?: boolean | undefined;
   readonly value?: Uint8Array | undefined;
   readonly version?: number | undefined;
+  readonly ttlMs?: number | undefined;
+  readonly leased?: boolean | undefined;
 }
 
 export const GetResponse: MessageCodec<GetResponseInit, GetResponse> = messageCodec(
@@ -60,6 +66,8 @@ export const GetResponse: MessageCodec<GetResponseInit, GetResponse> = messageCo
 );
 
 export function writeGetResponse(writer: MessageWriter, message: GetResponseInit): void {
+  writer.bool(5, message.leased);
+  writer.uint64(4, message.ttlMs);
   writer.uint64(3, message.version);
   writer.bytes(2, message.value);
   writer.bool(1, message.found);
@@ -68,7 +76,7 @@ export function writeGetResponse(writer: MessageWriter, message: GetResponseInit
 export function readGetResponse(
   reader: MessageReader,
   end: number,
-  message: GetResponse = { found: false, value: EMPTY, version: 0 },
+  message: GetResponse = { found: false, value: EMPTY, version: 0, ttlMs: 0, leased: false },
 ): GetResponse {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -80,6 +88,12 @@ export function readGetResponse(
         break;
       case 3:
         message.version = reader.uint64();
+        break;
+      case 4:
+        message.ttlMs = reader.uint64();
+        break;
+      case 5:
+        message.leased = reader.bool();
         break;
       default:
         reader.skip();
@@ -154,12 +168,21 @@ export interface PutRequest {
   key: Uint8Array;
   value: Uint8Array;
   precondition: Precondition | undefined;
+  /**
+   * The key is deleted no earlier than this long after the request, unless it is written again.
+   * Needs cluster version 6, like `lease`. A node of an older release ignores both fields.
+   */
+  ttlMs: number | undefined;
+  /** The id of a lease, whose end deletes the key unless it is written again. Excludes `ttl_ms`. */
+  lease: string | undefined;
 }
 
 export interface PutRequestInit {
   readonly key?: Uint8Array | undefined;
   readonly value?: Uint8Array | undefined;
   readonly precondition?: PreconditionInit | undefined;
+  readonly ttlMs?: number | undefined;
+  readonly lease?: string | undefined;
 }
 
 export const PutRequest: MessageCodec<PutRequestInit, PutRequest> = messageCodec(
@@ -168,6 +191,8 @@ export const PutRequest: MessageCodec<PutRequestInit, PutRequest> = messageCodec
 );
 
 export function writePutRequest(writer: MessageWriter, message: PutRequestInit): void {
+  if (message.lease !== undefined) writer.presentString(5, message.lease);
+  if (message.ttlMs !== undefined) writer.presentUint64(4, message.ttlMs);
   writer.message(3, message.precondition, writePrecondition);
   writer.bytes(2, message.value);
   writer.bytes(1, message.key);
@@ -176,7 +201,13 @@ export function writePutRequest(writer: MessageWriter, message: PutRequestInit):
 export function readPutRequest(
   reader: MessageReader,
   end: number,
-  message: PutRequest = { key: EMPTY, value: EMPTY, precondition: undefined },
+  message: PutRequest = {
+    key: EMPTY,
+    value: EMPTY,
+    precondition: undefined,
+    ttlMs: undefined,
+    lease: undefined,
+  },
 ): PutRequest {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -188,6 +219,12 @@ export function readPutRequest(
         break;
       case 3:
         message.precondition = readPrecondition(reader, reader.end(), message.precondition);
+        break;
+      case 4:
+        message.ttlMs = reader.uint64();
+        break;
+      case 5:
+        message.lease = reader.string();
         break;
       default:
         reader.skip();
@@ -394,12 +431,17 @@ export interface ScanItem {
   key: Uint8Array;
   value: Uint8Array;
   version: number;
+  /** As in GetResponse. */
+  ttlMs: number;
+  leased: boolean;
 }
 
 export interface ScanItemInit {
   readonly key?: Uint8Array | undefined;
   readonly value?: Uint8Array | undefined;
   readonly version?: number | undefined;
+  readonly ttlMs?: number | undefined;
+  readonly leased?: boolean | undefined;
 }
 
 export const ScanItem: MessageCodec<ScanItemInit, ScanItem> = messageCodec('matrixkv.v1.ScanItem', {
@@ -408,6 +450,8 @@ export const ScanItem: MessageCodec<ScanItemInit, ScanItem> = messageCodec('matr
 });
 
 export function writeScanItem(writer: MessageWriter, message: ScanItemInit): void {
+  writer.bool(5, message.leased);
+  writer.uint64(4, message.ttlMs);
   writer.uint64(3, message.version);
   writer.bytes(2, message.value);
   writer.bytes(1, message.key);
@@ -416,7 +460,7 @@ export function writeScanItem(writer: MessageWriter, message: ScanItemInit): voi
 export function readScanItem(
   reader: MessageReader,
   end: number,
-  message: ScanItem = { key: EMPTY, value: EMPTY, version: 0 },
+  message: ScanItem = { key: EMPTY, value: EMPTY, version: 0, ttlMs: 0, leased: false },
 ): ScanItem {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -428,6 +472,12 @@ export function readScanItem(
         break;
       case 3:
         message.version = reader.uint64();
+        break;
+      case 4:
+        message.ttlMs = reader.uint64();
+        break;
+      case 5:
+        message.leased = reader.bool();
         break;
       default:
         reader.skip();
@@ -527,6 +577,8 @@ export interface BatchWrite {
     | { case: 'put'; value: PutRequest }
     | { case: 'delete'; value: DeleteRequest }
     | { case: 'check'; value: CheckRequest }
+    /** Same as `put`, but an older release rejects it, instead of ignoring its TTL or lease. */
+    | { case: 'expiringPut'; value: PutRequest }
     | { case: undefined; value?: undefined };
 }
 
@@ -535,6 +587,7 @@ export interface BatchWriteInit {
     | { readonly case: 'put'; readonly value: PutRequestInit }
     | { readonly case: 'delete'; readonly value: DeleteRequestInit }
     | { readonly case: 'check'; readonly value: CheckRequestInit }
+    | { readonly case: 'expiringPut'; readonly value: PutRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -554,6 +607,9 @@ export function writeBatchWrite(writer: MessageWriter, message: BatchWriteInit):
       break;
     case 'check':
       writer.message(3, message.write.value, writeCheckRequest);
+      break;
+    case 'expiringPut':
+      writer.message(4, message.write.value, writePutRequest);
       break;
   }
 }
@@ -592,6 +648,16 @@ export function readBatchWrite(
             reader,
             reader.end(),
             message.write.case === 'check' ? message.write.value : undefined,
+          ),
+        };
+        break;
+      case 4:
+        message.write = {
+          case: 'expiringPut',
+          value: readPutRequest(
+            reader,
+            reader.end(),
+            message.write.case === 'expiringPut' ? message.write.value : undefined,
           ),
         };
         break;
@@ -816,9 +882,381 @@ export function readCountResponse(
   return message;
 }
 
+export interface GrantRequest {
+  /**
+   * Selects the lease's shard and the write permission that it needs, like a key. It is not a key,
+   * and any number of leases may have the same name.
+   */
+  name: Uint8Array;
+  /** From 1 second to 24 hours. */
+  ttlMs: number;
+}
+
+export interface GrantRequestInit {
+  readonly name?: Uint8Array | undefined;
+  readonly ttlMs?: number | undefined;
+}
+
+export const GrantRequest: MessageCodec<GrantRequestInit, GrantRequest> = messageCodec(
+  'matrixkv.v1.GrantRequest',
+  { write: writeGrantRequest, read: readGrantRequest },
+);
+
+export function writeGrantRequest(writer: MessageWriter, message: GrantRequestInit): void {
+  writer.uint64(2, message.ttlMs);
+  writer.bytes(1, message.name);
+}
+
+export function readGrantRequest(
+  reader: MessageReader,
+  end: number,
+  message: GrantRequest = { name: EMPTY, ttlMs: 0 },
+): GrantRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.bytes();
+        break;
+      case 2:
+        message.ttlMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface GrantResponse {
+  lease: string;
+  ttlMs: number;
+}
+
+export interface GrantResponseInit {
+  readonly lease?: string | undefined;
+  readonly ttlMs?: number | undefined;
+}
+
+export const GrantResponse: MessageCodec<GrantResponseInit, GrantResponse> = messageCodec(
+  'matrixkv.v1.GrantResponse',
+  { write: writeGrantResponse, read: readGrantResponse },
+);
+
+export function writeGrantResponse(writer: MessageWriter, message: GrantResponseInit): void {
+  writer.uint64(2, message.ttlMs);
+  writer.string(1, message.lease);
+}
+
+export function readGrantResponse(
+  reader: MessageReader,
+  end: number,
+  message: GrantResponse = { lease: '', ttlMs: 0 },
+): GrantResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.lease = reader.string();
+        break;
+      case 2:
+        message.ttlMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface RenewRequest {
+  lease: string;
+}
+
+export interface RenewRequestInit {
+  readonly lease?: string | undefined;
+}
+
+export const RenewRequest: MessageCodec<RenewRequestInit, RenewRequest> = messageCodec(
+  'matrixkv.v1.RenewRequest',
+  { write: writeRenewRequest, read: readRenewRequest },
+);
+
+export function writeRenewRequest(writer: MessageWriter, message: RenewRequestInit): void {
+  writer.string(1, message.lease);
+}
+
+export function readRenewRequest(
+  reader: MessageReader,
+  end: number,
+  message: RenewRequest = { lease: '' },
+): RenewRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.lease = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface RenewResponse {
+  ttlMs: number;
+}
+
+export interface RenewResponseInit {
+  readonly ttlMs?: number | undefined;
+}
+
+export const RenewResponse: MessageCodec<RenewResponseInit, RenewResponse> = messageCodec(
+  'matrixkv.v1.RenewResponse',
+  { write: writeRenewResponse, read: readRenewResponse },
+);
+
+export function writeRenewResponse(writer: MessageWriter, message: RenewResponseInit): void {
+  writer.uint64(1, message.ttlMs);
+}
+
+export function readRenewResponse(
+  reader: MessageReader,
+  end: number,
+  message: RenewResponse = { ttlMs: 0 },
+): RenewResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.ttlMs = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface RevokeRequest {
+  lease: string;
+}
+
+export interface RevokeRequestInit {
+  readonly lease?: string | undefined;
+}
+
+export const RevokeRequest: MessageCodec<RevokeRequestInit, RevokeRequest> = messageCodec(
+  'matrixkv.v1.RevokeRequest',
+  { write: writeRevokeRequest, read: readRevokeRequest },
+);
+
+export function writeRevokeRequest(writer: MessageWriter, message: RevokeRequestInit): void {
+  writer.string(1, message.lease);
+}
+
+export function readRevokeRequest(
+  reader: MessageReader,
+  end: number,
+  message: RevokeRequest = { lease: '' },
+): RevokeRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.lease = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface RevokeResponse {}
+
+export interface RevokeResponseInit {}
+
+export const RevokeResponse: MessageCodec<RevokeResponseInit, RevokeResponse> = messageCodec(
+  'matrixkv.v1.RevokeResponse',
+  { write: writeRevokeResponse, read: readRevokeResponse },
+);
+
+export function writeRevokeResponse(): void {}
+
+export function readRevokeResponse(
+  reader: MessageReader,
+  end: number,
+  message: RevokeResponse = {},
+): RevokeResponse {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface WatchRequest {
+  /** Inclusive. Empty starts at the first key. */ start: Uint8Array;
+  /** Exclusive. Empty means no upper bound. */
+  end: Uint8Array;
+  /** Continues after the response that had this token, on any node. The range must be the same. */
+  token: string;
+  /** Begins with the keys that exist. Ignored with a token. */
+  initial: boolean;
+}
+
+export interface WatchRequestInit {
+  readonly start?: Uint8Array | undefined;
+  readonly end?: Uint8Array | undefined;
+  readonly token?: string | undefined;
+  readonly initial?: boolean | undefined;
+}
+
+export const WatchRequest: MessageCodec<WatchRequestInit, WatchRequest> = messageCodec(
+  'matrixkv.v1.WatchRequest',
+  { write: writeWatchRequest, read: readWatchRequest },
+);
+
+export function writeWatchRequest(writer: MessageWriter, message: WatchRequestInit): void {
+  writer.bool(4, message.initial);
+  writer.string(3, message.token);
+  writer.bytes(2, message.end);
+  writer.bytes(1, message.start);
+}
+
+export function readWatchRequest(
+  reader: MessageReader,
+  end: number,
+  message: WatchRequest = { start: EMPTY, end: EMPTY, token: '', initial: false },
+): WatchRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.start = reader.bytes();
+        break;
+      case 2:
+        message.end = reader.bytes();
+        break;
+      case 3:
+        message.token = reader.string();
+        break;
+      case 4:
+        message.initial = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface WatchEvent {
+  /** True for a delete, including an expiry. False for a put. */ deleted: boolean;
+  key: Uint8Array;
+  value: Uint8Array;
+  version: number;
+  /** The put reports a key that existed, and not a change. */
+  initial: boolean;
+}
+
+export interface WatchEventInit {
+  readonly deleted?: boolean | undefined;
+  readonly key?: Uint8Array | undefined;
+  readonly value?: Uint8Array | undefined;
+  readonly version?: number | undefined;
+  readonly initial?: boolean | undefined;
+}
+
+export const WatchEvent: MessageCodec<WatchEventInit, WatchEvent> = messageCodec(
+  'matrixkv.v1.WatchEvent',
+  { write: writeWatchEvent, read: readWatchEvent },
+);
+
+export function writeWatchEvent(writer: MessageWriter, message: WatchEventInit): void {
+  writer.bool(5, message.initial);
+  writer.uint64(4, message.version);
+  writer.bytes(3, message.value);
+  writer.bytes(2, message.key);
+  writer.bool(1, message.deleted);
+}
+
+export function readWatchEvent(
+  reader: MessageReader,
+  end: number,
+  message: WatchEvent = { deleted: false, key: EMPTY, value: EMPTY, version: 0, initial: false },
+): WatchEvent {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.deleted = reader.bool();
+        break;
+      case 2:
+        message.key = reader.bytes();
+        break;
+      case 3:
+        message.value = reader.bytes();
+        break;
+      case 4:
+        message.version = reader.uint64();
+        break;
+      case 5:
+        message.initial = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface WatchResponse {
+  /** Empty if the response only reports progress. */ events: WatchEvent[];
+  /** Stands for all events up to the last one of this response. */
+  token: string;
+  /** True while `initial` has not reported all keys yet. */
+  listing: boolean;
+}
+
+export interface WatchResponseInit {
+  readonly events?: readonly WatchEventInit[] | undefined;
+  readonly token?: string | undefined;
+  readonly listing?: boolean | undefined;
+}
+
+export const WatchResponse: MessageCodec<WatchResponseInit, WatchResponse> = messageCodec(
+  'matrixkv.v1.WatchResponse',
+  { write: writeWatchResponse, read: readWatchResponse },
+);
+
+export function writeWatchResponse(writer: MessageWriter, message: WatchResponseInit): void {
+  writer.bool(3, message.listing);
+  writer.string(2, message.token);
+  writer.messages(1, message.events, writeWatchEvent);
+}
+
+export function readWatchResponse(
+  reader: MessageReader,
+  end: number,
+  message: WatchResponse = { events: [], token: '', listing: false },
+): WatchResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.events.push(readWatchEvent(reader, reader.end()));
+        break;
+      case 2:
+        message.token = reader.string();
+        break;
+      case 3:
+        message.listing = reader.bool();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export const KV_PROTO: ProtoFile = {
   descriptor:
-    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSJTCgtHZXRSZXNwb25zZRIUCgVmb3VuZBgBIAEoCFIFZm91bmQSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24ibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24icwoKUHV0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSPQoMcHJlY29uZGl0aW9uGAMgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24iWwoLUHV0UmVzcG9uc2USGAoHYXBwbGllZBgBIAEoCFIHYXBwbGllZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iYAoNRGVsZXRlUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRI9CgxwcmVjb25kaXRpb24YAiABKAsyGS5tYXRyaXhrdi52MS5QcmVjb25kaXRpb25SDHByZWNvbmRpdGlvbiJeCg5EZWxldGVSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiKCAQoLU2NhblJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdBIYCgdyZXZlcnNlGAQgASgIUgdyZXZlcnNlEhsKCWtleXNfb25seRgFIAEoCFIIa2V5c09ubHkiTAoIU2Nhbkl0ZW0SEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iXQoMU2NhblJlc3BvbnNlEisKBWl0ZW1zGAEgAygLMhUubWF0cml4a3YudjEuU2Nhbkl0ZW1SBWl0ZW1zEhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCJfCgxDaGVja1JlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSPQoMcHJlY29uZGl0aW9uGAIgASgLMhkubWF0cml4a3YudjEuUHJlY29uZGl0aW9uUgxwcmVjb25kaXRpb24iqwEKCkJhdGNoV3JpdGUSKwoDcHV0GAEgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAIgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSMQoFY2hlY2sYAyABKAsyGS5tYXRyaXhrdi52MS5DaGVja1JlcXVlc3RIAFIFY2hlY2tCBwoFd3JpdGUiPwoMQmF0Y2hSZXF1ZXN0Ei8KBndyaXRlcxgBIAMoCzIXLm1hdHJpeGt2LnYxLkJhdGNoV3JpdGVSBndyaXRlcyJoCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iXQoNQmF0Y2hSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEjIKB3Jlc3VsdHMYAiADKAsyGC5tYXRyaXhrdi52MS5CYXRjaFJlc3VsdFIHcmVzdWx0cyI2CgxDb3VudFJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kIkcKDUNvdW50UmVzcG9uc2USFAoFY291bnQYASABKA1SBWNvdW50EhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dDL4AgoCS1YSOAoDR2V0EhcubWF0cml4a3YudjEuR2V0UmVxdWVzdBoYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlEjgKA1B1dBIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3QaGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZRJBCgZEZWxldGUSGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0GhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2USPgoFQmF0Y2gSGS5tYXRyaXhrdi52MS5CYXRjaFJlcXVlc3QaGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlEjsKBFNjYW4SGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdBoZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZRI+CgVDb3VudBIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdBoaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2ViBnByb3RvMw==',
+    'ChRtYXRyaXhrdi92MS9rdi5wcm90bxILbWF0cml4a3YudjEiHgoKR2V0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSKCAQoLR2V0UmVzcG9uc2USFAoFZm91bmQYASABKAhSBWZvdW5kEhQKBXZhbHVlGAIgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhUKBnR0bF9tcxgEIAEoBFIFdHRsTXMSFgoGbGVhc2VkGAUgASgIUgZsZWFzZWQibQoMUHJlY29uZGl0aW9uEhgKBmFic2VudBgBIAEoCEgAUgZhYnNlbnQSGgoHcHJlc2VudBgCIAEoCEgAUgdwcmVzZW50EhoKB3ZlcnNpb24YAyABKARIAFIHdmVyc2lvbkILCgljb25kaXRpb24ivwEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEj0KDHByZWNvbmRpdGlvbhgDIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uEhoKBnR0bF9tcxgEIAEoBEgAUgV0dGxNc4gBARIZCgVsZWFzZRgFIAEoCUgBUgVsZWFzZYgBAUIJCgdfdHRsX21zQggKBl9sZWFzZSJbCgtQdXRSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEhgKB2V4aXN0ZWQYAiABKAhSB2V4aXN0ZWQSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbiJgCg1EZWxldGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIl4KDkRlbGV0ZVJlc3BvbnNlEhgKB2FwcGxpZWQYASABKAhSB2FwcGxpZWQSGAoHZXhpc3RlZBgCIAEoCFIHZXhpc3RlZBIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uIoIBCgtTY2FuUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0EhgKB3JldmVyc2UYBCABKAhSB3JldmVyc2USGwoJa2V5c19vbmx5GAUgASgIUghrZXlzT25seSJ7CghTY2FuSXRlbRIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIVCgZ0dGxfbXMYBCABKARSBXR0bE1zEhYKBmxlYXNlZBgFIAEoCFIGbGVhc2VkIl0KDFNjYW5SZXNwb25zZRIrCgVpdGVtcxgBIAMoCzIVLm1hdHJpeGt2LnYxLlNjYW5JdGVtUgVpdGVtcxIXCgRuZXh0GAIgASgMSABSBG5leHSIAQFCBwoFX25leHQiXwoMQ2hlY2tSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ej0KDHByZWNvbmRpdGlvbhgCIAEoCzIZLm1hdHJpeGt2LnYxLlByZWNvbmRpdGlvblIMcHJlY29uZGl0aW9uIukBCgpCYXRjaFdyaXRlEisKA3B1dBgBIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgCIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlEjEKBWNoZWNrGAMgASgLMhkubWF0cml4a3YudjEuQ2hlY2tSZXF1ZXN0SABSBWNoZWNrEjwKDGV4cGlyaW5nX3B1dBgEIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFILZXhwaXJpbmdQdXRCBwoFd3JpdGUiPwoMQmF0Y2hSZXF1ZXN0Ei8KBndyaXRlcxgBIAMoCzIXLm1hdHJpeGt2LnYxLkJhdGNoV3JpdGVSBndyaXRlcyJoCgtCYXRjaFJlc3VsdBIlCg5jb25kaXRpb25faGVsZBgBIAEoCFINY29uZGl0aW9uSGVsZBIYCgdleGlzdGVkGAIgASgIUgdleGlzdGVkEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24iXQoNQmF0Y2hSZXNwb25zZRIYCgdhcHBsaWVkGAEgASgIUgdhcHBsaWVkEjIKB3Jlc3VsdHMYAiADKAsyGC5tYXRyaXhrdi52MS5CYXRjaFJlc3VsdFIHcmVzdWx0cyI2CgxDb3VudFJlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kIkcKDUNvdW50UmVzcG9uc2USFAoFY291bnQYASABKA1SBWNvdW50EhcKBG5leHQYAiABKAxIAFIEbmV4dIgBAUIHCgVfbmV4dCI5CgxHcmFudFJlcXVlc3QSEgoEbmFtZRgBIAEoDFIEbmFtZRIVCgZ0dGxfbXMYAiABKARSBXR0bE1zIjwKDUdyYW50UmVzcG9uc2USFAoFbGVhc2UYASABKAlSBWxlYXNlEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMiJAoMUmVuZXdSZXF1ZXN0EhQKBWxlYXNlGAEgASgJUgVsZWFzZSImCg1SZW5ld1Jlc3BvbnNlEhUKBnR0bF9tcxgBIAEoBFIFdHRsTXMiJQoNUmV2b2tlUmVxdWVzdBIUCgVsZWFzZRgBIAEoCVIFbGVhc2UiEAoOUmV2b2tlUmVzcG9uc2UiZgoMV2F0Y2hSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgV0b2tlbhgDIAEoCVIFdG9rZW4SGAoHaW5pdGlhbBgEIAEoCFIHaW5pdGlhbCKCAQoKV2F0Y2hFdmVudBIYCgdkZWxldGVkGAEgASgIUgdkZWxldGVkEhAKA2tleRgCIAEoDFIDa2V5EhQKBXZhbHVlGAMgASgMUgV2YWx1ZRIYCgd2ZXJzaW9uGAQgASgEUgd2ZXJzaW9uEhgKB2luaXRpYWwYBSABKAhSB2luaXRpYWwicAoNV2F0Y2hSZXNwb25zZRIvCgZldmVudHMYASADKAsyFy5tYXRyaXhrdi52MS5XYXRjaEV2ZW50UgZldmVudHMSFAoFdG9rZW4YAiABKAlSBXRva2VuEhgKB2xpc3RpbmcYAyABKAhSB2xpc3Rpbmcy/QQKAktWEjgKA0dldBIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3QaGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZRI4CgNQdXQSFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0GhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2USQQoGRGVsZXRlEhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdBobLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlEj4KBUJhdGNoEhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZRI7CgRTY2FuEhgubWF0cml4a3YudjEuU2NhblJlcXVlc3QaGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2USPgoFQ291bnQSGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3QaGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlEj4KBUdyYW50EhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0GhoubWF0cml4a3YudjEuR3JhbnRSZXNwb25zZRI+CgVSZW5ldxIZLm1hdHJpeGt2LnYxLlJlbmV3UmVxdWVzdBoaLm1hdHJpeGt2LnYxLlJlbmV3UmVzcG9uc2USQQoGUmV2b2tlEhoubWF0cml4a3YudjEuUmV2b2tlUmVxdWVzdBobLm1hdHJpeGt2LnYxLlJldm9rZVJlc3BvbnNlEkAKBVdhdGNoEhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0GhoubWF0cml4a3YudjEuV2F0Y2hSZXNwb25zZTABYgZwcm90bzM=',
   imports: [],
 };
 
@@ -867,6 +1305,34 @@ export const KV = {
       response: CountResponse,
       isRequestStream: false,
       isResponseStream: false,
+    },
+    grant: {
+      name: 'Grant',
+      request: GrantRequest,
+      response: GrantResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    renew: {
+      name: 'Renew',
+      request: RenewRequest,
+      response: RenewResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    revoke: {
+      name: 'Revoke',
+      request: RevokeRequest,
+      response: RevokeResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    watch: {
+      name: 'Watch',
+      request: WatchRequest,
+      response: WatchResponse,
+      isRequestStream: false,
+      isResponseStream: true,
     },
   },
 } as const satisfies Service;

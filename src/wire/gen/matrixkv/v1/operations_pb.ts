@@ -22,15 +22,31 @@ import {
   type GetRequestInit,
   type GetResponse,
   type GetResponseInit,
+  type GrantRequest,
+  type GrantRequestInit,
+  type GrantResponse,
+  type GrantResponseInit,
   KV_PROTO,
   type PutRequest,
   type PutRequestInit,
   type PutResponse,
   type PutResponseInit,
+  type RenewRequest,
+  type RenewRequestInit,
+  type RenewResponse,
+  type RenewResponseInit,
+  type RevokeRequest,
+  type RevokeRequestInit,
+  type RevokeResponse,
+  type RevokeResponseInit,
   type ScanRequest,
   type ScanRequestInit,
   type ScanResponse,
   type ScanResponseInit,
+  type WatchRequest,
+  type WatchRequestInit,
+  type WatchResponse,
+  type WatchResponseInit,
   readBatchRequest,
   readBatchResponse,
   readCountRequest,
@@ -39,10 +55,18 @@ import {
   readDeleteResponse,
   readGetRequest,
   readGetResponse,
+  readGrantRequest,
+  readGrantResponse,
   readPutRequest,
   readPutResponse,
+  readRenewRequest,
+  readRenewResponse,
+  readRevokeRequest,
+  readRevokeResponse,
   readScanRequest,
   readScanResponse,
+  readWatchRequest,
+  readWatchResponse,
   writeBatchRequest,
   writeBatchResponse,
   writeCountRequest,
@@ -51,10 +75,18 @@ import {
   writeDeleteResponse,
   writeGetRequest,
   writeGetResponse,
+  writeGrantRequest,
+  writeGrantResponse,
   writePutRequest,
   writePutResponse,
+  writeRenewRequest,
+  writeRenewResponse,
+  writeRevokeRequest,
+  writeRevokeResponse,
   writeScanRequest,
   writeScanResponse,
+  writeWatchRequest,
+  writeWatchResponse,
 } from './kv_pb.ts';
 import {
   type Error,
@@ -82,6 +114,12 @@ export interface Operation {
     | { case: 'count'; value: CountRequest }
     | { case: 'places'; value: PlacesRequest }
     | { case: 'authenticate'; value: AuthenticateRequest }
+    /** Same as `put`, but an older release rejects it, instead of ignoring its TTL or lease. */
+    | { case: 'expiringPut'; value: PutRequest }
+    | { case: 'grant'; value: GrantRequest }
+    | { case: 'renew'; value: RenewRequest }
+    | { case: 'revoke'; value: RevokeRequest }
+    | { case: 'poll'; value: PollRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -99,6 +137,11 @@ export interface OperationInit {
     | { readonly case: 'count'; readonly value: CountRequestInit }
     | { readonly case: 'places'; readonly value: PlacesRequestInit }
     | { readonly case: 'authenticate'; readonly value: AuthenticateRequestInit }
+    | { readonly case: 'expiringPut'; readonly value: PutRequestInit }
+    | { readonly case: 'grant'; readonly value: GrantRequestInit }
+    | { readonly case: 'renew'; readonly value: RenewRequestInit }
+    | { readonly case: 'revoke'; readonly value: RevokeRequestInit }
+    | { readonly case: 'poll'; readonly value: PollRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -135,6 +178,21 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'authenticate':
       writer.message(10, message.request.value, writeAuthenticateRequest);
+      break;
+    case 'expiringPut':
+      writer.message(11, message.request.value, writePutRequest);
+      break;
+    case 'grant':
+      writer.message(12, message.request.value, writeGrantRequest);
+      break;
+    case 'renew':
+      writer.message(13, message.request.value, writeRenewRequest);
+      break;
+    case 'revoke':
+      writer.message(14, message.request.value, writeRevokeRequest);
+      break;
+    case 'poll':
+      writer.message(16, message.request.value, writePollRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -234,6 +292,56 @@ export function readOperation(
           ),
         };
         break;
+      case 11:
+        message.request = {
+          case: 'expiringPut',
+          value: readPutRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'expiringPut' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 12:
+        message.request = {
+          case: 'grant',
+          value: readGrantRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'grant' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 13:
+        message.request = {
+          case: 'renew',
+          value: readRenewRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'renew' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 14:
+        message.request = {
+          case: 'revoke',
+          value: readRevokeRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'revoke' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 16:
+        message.request = {
+          case: 'poll',
+          value: readPollRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'poll' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -255,6 +363,10 @@ export interface OperationAnswer {
     | { case: 'count'; value: CountResponse }
     | { case: 'places'; value: PlacesResponse }
     | { case: 'authenticate'; value: AuthenticateResponse }
+    | { case: 'grant'; value: GrantResponse }
+    | { case: 'renew'; value: RenewResponse }
+    | { case: 'revoke'; value: RevokeResponse }
+    | { case: 'poll'; value: WatchResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -270,6 +382,10 @@ export interface OperationAnswerInit {
     | { readonly case: 'count'; readonly value: CountResponseInit }
     | { readonly case: 'places'; readonly value: PlacesResponseInit }
     | { readonly case: 'authenticate'; readonly value: AuthenticateResponseInit }
+    | { readonly case: 'grant'; readonly value: GrantResponseInit }
+    | { readonly case: 'renew'; readonly value: RenewResponseInit }
+    | { readonly case: 'revoke'; readonly value: RevokeResponseInit }
+    | { readonly case: 'poll'; readonly value: WatchResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -305,6 +421,18 @@ export function writeOperationAnswer(writer: MessageWriter, message: OperationAn
       break;
     case 'authenticate':
       writer.message(10, message.result.value, writeAuthenticateResponse);
+      break;
+    case 'grant':
+      writer.message(12, message.result.value, writeGrantResponse);
+      break;
+    case 'renew':
+      writer.message(13, message.result.value, writeRenewResponse);
+      break;
+    case 'revoke':
+      writer.message(14, message.result.value, writeRevokeResponse);
+      break;
+    case 'poll':
+      writer.message(16, message.result.value, writeWatchResponse);
       break;
     case 'error':
       writer.message(15, message.result.value, writeError);
@@ -403,6 +531,46 @@ export function readOperationAnswer(
           ),
         };
         break;
+      case 12:
+        message.result = {
+          case: 'grant',
+          value: readGrantResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'grant' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 13:
+        message.result = {
+          case: 'renew',
+          value: readRenewResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'renew' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 14:
+        message.result = {
+          case: 'revoke',
+          value: readRevokeResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'revoke' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 16:
+        message.result = {
+          case: 'poll',
+          value: readWatchResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'poll' ? message.result.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.result = {
           case: 'error',
@@ -412,6 +580,48 @@ export function readOperationAnswer(
             message.result.case === 'error' ? message.result.value : undefined,
           ),
         };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Asks for the next response of a watch. */
+export interface PollRequest {
+  watch: WatchRequest | undefined;
+  /** How long the node waits if there is no change yet. A watch without a token never waits. */
+  waitMs: number;
+}
+
+export interface PollRequestInit {
+  readonly watch?: WatchRequestInit | undefined;
+  readonly waitMs?: number | undefined;
+}
+
+export const PollRequest: MessageCodec<PollRequestInit, PollRequest> = messageCodec(
+  'matrixkv.v1.PollRequest',
+  { write: writePollRequest, read: readPollRequest },
+);
+
+export function writePollRequest(writer: MessageWriter, message: PollRequestInit): void {
+  writer.uint32(2, message.waitMs);
+  writer.message(1, message.watch, writeWatchRequest);
+}
+
+export function readPollRequest(
+  reader: MessageReader,
+  end: number,
+  message: PollRequest = { watch: undefined, waitMs: 0 },
+): PollRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.watch = readWatchRequest(reader, reader.end(), message.watch);
+        break;
+      case 2:
+        message.waitMs = reader.uint32();
         break;
       default:
         reader.skip();
@@ -728,7 +938,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIqoECglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRIzCgdzZXNzaW9uGA8gASgLMhQubWF0cml4a3YudjEuU2Vzc2lvbkgBUgdzZXNzaW9uiAEBQgkKB3JlcXVlc3RCCgoIX3Nlc3Npb24igwQKD09wZXJhdGlvbkFuc3dlchIOCgJpZBgBIAEoBFICaWQSLAoDZ2V0GAMgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgEIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYBSABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgGIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAcgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgIIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSNQoGcGxhY2VzGAkgASgLMhsubWF0cml4a3YudjEuUGxhY2VzUmVzcG9uc2VIAFIGcGxhY2VzEkcKDGF1dGhlbnRpY2F0ZRgKIAEoCzIhLm1hdHJpeGt2LnYxLkF1dGhlbnRpY2F0ZVJlc3BvbnNlSABSDGF1dGhlbnRpY2F0ZRIqCgVlcnJvchgPIAEoCzISLm1hdHJpeGt2LnYxLkVycm9ySABSBWVycm9yQggKBnJlc3VsdCJJCgVQbGFjZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcyJNCg1QbGFjZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQiPAoOUGxhY2VzUmVzcG9uc2USKgoGcGxhY2VzGAEgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcyIrChNBdXRoZW50aWNhdGVSZXF1ZXN0EhQKBXRva2VuGAEgASgJUgV0b2tlbiIWChRBdXRoZW50aWNhdGVSZXNwb25zZSJnCg5PcGVyYXRlUmVxdWVzdBIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoKb3BlcmF0aW9ucxgCIAMoCzIWLm1hdHJpeGt2LnYxLk9wZXJhdGlvblIKb3BlcmF0aW9ucyLWAQoPT3BlcmF0ZVJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgdhbnN3ZXJzGAIgAygLMhwubWF0cml4a3YudjEuT3BlcmF0aW9uQW5zd2VyUgdhbnN3ZXJzEioKBnBsYWNlcxgDIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMSLAoPcmVjZWl2aW5nX2FmdGVyGAQgASgESABSDnJlY2VpdmluZ0FmdGVyiAEBQhIKEF9yZWNlaXZpbmdfYWZ0ZXIyVgoKT3BlcmF0aW9ucxJICgdPcGVyYXRlEhsubWF0cml4a3YudjEuT3BlcmF0ZVJlcXVlc3QaHC5tYXRyaXhrdi52MS5PcGVyYXRlUmVzcG9uc2UoATABYgZwcm90bzM=',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIrQGCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEjMKB3Nlc3Npb24YDyABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uSAFSB3Nlc3Npb26IAQFCCQoHcmVxdWVzdEIKCghfc2Vzc2lvbiLUBQoPT3BlcmF0aW9uQW5zd2VyEg4KAmlkGAEgASgEUgJpZBIsCgNnZXQYAyABKAsyGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZUgAUgNnZXQSLAoDcHV0GAQgASgLMhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2VIAFIDcHV0EjUKBmRlbGV0ZRgFIAEoCzIbLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlSABSBmRlbGV0ZRIvCgRzY2FuGAYgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSBHNjYW4SMgoFYmF0Y2gYByABKAsyGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlSABSBWJhdGNoEjIKBWNvdW50GAggASgLMhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZUgAUgVjb3VudBI1CgZwbGFjZXMYCSABKAsyGy5tYXRyaXhrdi52MS5QbGFjZXNSZXNwb25zZUgAUgZwbGFjZXMSRwoMYXV0aGVudGljYXRlGAogASgLMiEubWF0cml4a3YudjEuQXV0aGVudGljYXRlUmVzcG9uc2VIAFIMYXV0aGVudGljYXRlEjIKBWdyYW50GAwgASgLMhoubWF0cml4a3YudjEuR3JhbnRSZXNwb25zZUgAUgVncmFudBIyCgVyZW5ldxgNIAEoCzIaLm1hdHJpeGt2LnYxLlJlbmV3UmVzcG9uc2VIAFIFcmVuZXcSNQoGcmV2b2tlGA4gASgLMhsubWF0cml4a3YudjEuUmV2b2tlUmVzcG9uc2VIAFIGcmV2b2tlEjAKBHBvbGwYECABKAsyGi5tYXRyaXhrdi52MS5XYXRjaFJlc3BvbnNlSABSBHBvbGwSKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvckIICgZyZXN1bHQiVwoLUG9sbFJlcXVlc3QSLwoFd2F0Y2gYASABKAsyGS5tYXRyaXhrdi52MS5XYXRjaFJlcXVlc3RSBXdhdGNoEhcKB3dhaXRfbXMYAiABKA1SBndhaXRNcyJJCgVQbGFjZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcyJNCg1QbGFjZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQiPAoOUGxhY2VzUmVzcG9uc2USKgoGcGxhY2VzGAEgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcyIrChNBdXRoZW50aWNhdGVSZXF1ZXN0EhQKBXRva2VuGAEgASgJUgV0b2tlbiIWChRBdXRoZW50aWNhdGVSZXNwb25zZSJnCg5PcGVyYXRlUmVxdWVzdBIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoKb3BlcmF0aW9ucxgCIAMoCzIWLm1hdHJpeGt2LnYxLk9wZXJhdGlvblIKb3BlcmF0aW9ucyLWAQoPT3BlcmF0ZVJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgdhbnN3ZXJzGAIgAygLMhwubWF0cml4a3YudjEuT3BlcmF0aW9uQW5zd2VyUgdhbnN3ZXJzEioKBnBsYWNlcxgDIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMSLAoPcmVjZWl2aW5nX2FmdGVyGAQgASgESABSDnJlY2VpdmluZ0FmdGVyiAEBQhIKEF9yZWNlaXZpbmdfYWZ0ZXIyVgoKT3BlcmF0aW9ucxJICgdPcGVyYXRlEhsubWF0cml4a3YudjEuT3BlcmF0ZVJlcXVlc3QaHC5tYXRyaXhrdi52MS5PcGVyYXRlUmVzcG9uc2UoATABYgZwcm90bzM=',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 

@@ -46,6 +46,8 @@ import {
   type ScanRequestInit,
   type ScanResponse,
   type ScanResponseInit,
+  type WatchEvent,
+  type WatchEventInit,
   readBatchRequest,
   readBatchResponse,
   readCountRequest,
@@ -58,6 +60,7 @@ import {
   readPutResponse,
   readScanRequest,
   readScanResponse,
+  readWatchEvent,
   writeBatchRequest,
   writeBatchResponse,
   writeCountRequest,
@@ -70,6 +73,7 @@ import {
   writePutResponse,
   writeScanRequest,
   writeScanResponse,
+  writeWatchEvent,
 } from './kv_pb.ts';
 import {
   type Epoch,
@@ -851,6 +855,8 @@ export interface ShardRequest {
     | { case: 'split'; value: SplitRequest }
     | { case: 'restore'; value: RestoreRequest }
     | { case: 'transact'; value: TransactRequest }
+    | { case: 'history'; value: HistoryRequest }
+    | { case: 'list'; value: ScanRequest }
     | { case: undefined; value?: undefined };
   /** Set only for writes. */
   session: Session | undefined;
@@ -871,6 +877,8 @@ export interface ShardRequestInit {
     | { readonly case: 'split'; readonly value: SplitRequestInit }
     | { readonly case: 'restore'; readonly value: RestoreRequestInit }
     | { readonly case: 'transact'; readonly value: TransactRequestInit }
+    | { readonly case: 'history'; readonly value: HistoryRequestInit }
+    | { readonly case: 'list'; readonly value: ScanRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -912,6 +920,12 @@ export function writeShardRequest(writer: MessageWriter, message: ShardRequestIn
       break;
     case 'transact':
       writer.message(13, message.operation.value, writeTransactRequest);
+      break;
+    case 'history':
+      writer.message(14, message.operation.value, writeHistoryRequest);
+      break;
+    case 'list':
+      writer.message(15, message.operation.value, writeScanRequest);
       break;
   }
   writer.uint64(2, message.generation);
@@ -1027,6 +1041,26 @@ export function readShardRequest(
           ),
         };
         break;
+      case 14:
+        message.operation = {
+          case: 'history',
+          value: readHistoryRequest(
+            reader,
+            reader.end(),
+            message.operation.case === 'history' ? message.operation.value : undefined,
+          ),
+        };
+        break;
+      case 15:
+        message.operation = {
+          case: 'list',
+          value: readScanRequest(
+            reader,
+            reader.end(),
+            message.operation.case === 'list' ? message.operation.value : undefined,
+          ),
+        };
+        break;
       case 7:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -1053,6 +1087,8 @@ export interface ShardResponse {
     | { case: 'transact'; value: TransactResponse }
     /** The page of a scan that has reached a locked key. */
     | { case: 'scanToLock'; value: ScanResponse }
+    | { case: 'history'; value: HistoryResponse }
+    | { case: 'list'; value: ListResponse }
     | { case: undefined; value?: undefined };
 }
 
@@ -1068,6 +1104,8 @@ export interface ShardResponseInit {
     | { readonly case: 'restore'; readonly value: RestoreResponseInit }
     | { readonly case: 'transact'; readonly value: TransactResponseInit }
     | { readonly case: 'scanToLock'; readonly value: ScanResponseInit }
+    | { readonly case: 'history'; readonly value: HistoryResponseInit }
+    | { readonly case: 'list'; readonly value: ListResponseInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -1108,6 +1146,12 @@ export function writeShardResponse(writer: MessageWriter, message: ShardResponse
       break;
     case 'scanToLock':
       writer.message(10, message.result.value, writeScanResponse);
+      break;
+    case 'history':
+      writer.message(11, message.result.value, writeHistoryResponse);
+      break;
+    case 'list':
+      writer.message(12, message.result.value, writeListResponse);
       break;
   }
 }
@@ -1219,6 +1263,26 @@ export function readShardResponse(
           ),
         };
         break;
+      case 11:
+        message.result = {
+          case: 'history',
+          value: readHistoryResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'history' ? message.result.value : undefined,
+          ),
+        };
+        break;
+      case 12:
+        message.result = {
+          case: 'list',
+          value: readListResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'list' ? message.result.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -1226,7 +1290,236 @@ export function readShardResponse(
   return message;
 }
 
-/** A batch or one step of a two-phase commit. Needs cluster version 5. */
+/** Reads a shard's history for a watch (ADR 0052). Needs cluster version 6. */
+export interface HistoryRequest {
+  /** Selects the shard. It is outside the range if the caller follows an origin. */
+  key: Uint8Array;
+  start: Uint8Array;
+  end: Uint8Array;
+  /** A position. Without it, the shard starts its history and returns its latest position. */
+  after: number | undefined;
+  /** Set if the caller follows an origin: the position at which the range left this shard. */
+  upTo: number | undefined;
+  waitMs: number;
+  bytesMax: number;
+}
+
+export interface HistoryRequestInit {
+  readonly key?: Uint8Array | undefined;
+  readonly start?: Uint8Array | undefined;
+  readonly end?: Uint8Array | undefined;
+  readonly after?: number | undefined;
+  readonly upTo?: number | undefined;
+  readonly waitMs?: number | undefined;
+  readonly bytesMax?: number | undefined;
+}
+
+export const HistoryRequest: MessageCodec<HistoryRequestInit, HistoryRequest> = messageCodec(
+  'matrixkv.v1.HistoryRequest',
+  { write: writeHistoryRequest, read: readHistoryRequest },
+);
+
+export function writeHistoryRequest(writer: MessageWriter, message: HistoryRequestInit): void {
+  writer.uint32(7, message.bytesMax);
+  writer.uint32(6, message.waitMs);
+  if (message.upTo !== undefined) writer.presentUint64(5, message.upTo);
+  if (message.after !== undefined) writer.presentUint64(4, message.after);
+  writer.bytes(3, message.end);
+  writer.bytes(2, message.start);
+  writer.bytes(1, message.key);
+}
+
+export function readHistoryRequest(
+  reader: MessageReader,
+  end: number,
+  message: HistoryRequest = {
+    key: EMPTY,
+    start: EMPTY,
+    end: EMPTY,
+    after: undefined,
+    upTo: undefined,
+    waitMs: 0,
+    bytesMax: 0,
+  },
+): HistoryRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.key = reader.bytes();
+        break;
+      case 2:
+        message.start = reader.bytes();
+        break;
+      case 3:
+        message.end = reader.bytes();
+        break;
+      case 4:
+        message.after = reader.uint64();
+        break;
+      case 5:
+        message.upTo = reader.uint64();
+        break;
+      case 6:
+        message.waitMs = reader.uint32();
+        break;
+      case 7:
+        message.bytesMax = reader.uint32();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface HistoryResponse {
+  /** The range of the shard. */ start: Uint8Array;
+  end: Uint8Array;
+  records: HistoryRecord[];
+  /** The position that the records reach. With `origin_end`, that of the split. */
+  position: number;
+  /** The changes up to `position` are in the shard that ends at this key. */
+  originEnd: Uint8Array | undefined;
+}
+
+export interface HistoryResponseInit {
+  readonly start?: Uint8Array | undefined;
+  readonly end?: Uint8Array | undefined;
+  readonly records?: readonly HistoryRecordInit[] | undefined;
+  readonly position?: number | undefined;
+  readonly originEnd?: Uint8Array | undefined;
+}
+
+export const HistoryResponse: MessageCodec<HistoryResponseInit, HistoryResponse> = messageCodec(
+  'matrixkv.v1.HistoryResponse',
+  { write: writeHistoryResponse, read: readHistoryResponse },
+);
+
+export function writeHistoryResponse(writer: MessageWriter, message: HistoryResponseInit): void {
+  if (message.originEnd !== undefined) writer.presentBytes(5, message.originEnd);
+  writer.uint64(4, message.position);
+  writer.messages(3, message.records, writeHistoryRecord);
+  writer.bytes(2, message.end);
+  writer.bytes(1, message.start);
+}
+
+export function readHistoryResponse(
+  reader: MessageReader,
+  end: number,
+  message: HistoryResponse = {
+    start: EMPTY,
+    end: EMPTY,
+    records: [],
+    position: 0,
+    originEnd: undefined,
+  },
+): HistoryResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.start = reader.bytes();
+        break;
+      case 2:
+        message.end = reader.bytes();
+        break;
+      case 3:
+        message.records.push(readHistoryRecord(reader, reader.end()));
+        break;
+      case 4:
+        message.position = reader.uint64();
+        break;
+      case 5:
+        message.originEnd = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface HistoryRecord {
+  position: number;
+  events: WatchEvent[];
+}
+
+export interface HistoryRecordInit {
+  readonly position?: number | undefined;
+  readonly events?: readonly WatchEventInit[] | undefined;
+}
+
+export const HistoryRecord: MessageCodec<HistoryRecordInit, HistoryRecord> = messageCodec(
+  'matrixkv.v1.HistoryRecord',
+  { write: writeHistoryRecord, read: readHistoryRecord },
+);
+
+export function writeHistoryRecord(writer: MessageWriter, message: HistoryRecordInit): void {
+  writer.messages(2, message.events, writeWatchEvent);
+  writer.uint64(1, message.position);
+}
+
+export function readHistoryRecord(
+  reader: MessageReader,
+  end: number,
+  message: HistoryRecord = { position: 0, events: [] },
+): HistoryRecord {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.position = reader.uint64();
+        break;
+      case 2:
+        message.events.push(readWatchEvent(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The page of a scan, and the position in the shard's history at which it was read. */
+export interface ListResponse {
+  page: ScanResponse | undefined;
+  position: number;
+}
+
+export interface ListResponseInit {
+  readonly page?: ScanResponseInit | undefined;
+  readonly position?: number | undefined;
+}
+
+export const ListResponse: MessageCodec<ListResponseInit, ListResponse> = messageCodec(
+  'matrixkv.v1.ListResponse',
+  { write: writeListResponse, read: readListResponse },
+);
+
+export function writeListResponse(writer: MessageWriter, message: ListResponseInit): void {
+  writer.uint64(2, message.position);
+  writer.message(1, message.page, writeScanResponse);
+}
+
+export function readListResponse(
+  reader: MessageReader,
+  end: number,
+  message: ListResponse = { page: undefined, position: 0 },
+): ListResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.page = readScanResponse(reader, reader.end(), message.page);
+        break;
+      case 2:
+        message.position = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** A batch, one step of a two-phase commit, or a command of a lease. Needs cluster version 5. */
 export interface TransactRequest {
   /** Encoded as in the shard's log. */ command: Uint8Array;
 }
@@ -4979,6 +5272,6 @@ export function readAuthStatusResponse(
 
 export const PEER_PROTO: ProtoFile = {
   descriptor:
-    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoYbWF0cml4a3YvdjEvYmFja3VwLnByb3RvGhRtYXRyaXhrdi92MS9rdi5wcm90bxoXbWF0cml4a3YvdjEvc2hhcmQucHJvdG8i9AoKC1BlZXJSZXF1ZXN0EjEKBXNoYXJkGAEgASgLMhkubWF0cml4a3YudjEuU2hhcmRSZXF1ZXN0SABSBXNoYXJkEkoKDnJlZ2lzdGVyX3N0b3JlGAIgASgLMiEubWF0cml4a3YudjEuUmVnaXN0ZXJTdG9yZVJlcXVlc3RIAFINcmVnaXN0ZXJTdG9yZRJNCg9zdG9yZV9oZWFydGJlYXQYAyABKAsyIi5tYXRyaXhrdi52MS5TdG9yZUhlYXJ0YmVhdFJlcXVlc3RIAFIOc3RvcmVIZWFydGJlYXQSRAoMYWxsb2NhdGVfaWRzGAQgASgLMh8ubWF0cml4a3YudjEuQWxsb2NhdGVJZHNSZXF1ZXN0SABSC2FsbG9jYXRlSWRzEjQKBnJvdXRlcxgFIAEoCzIaLm1hdHJpeGt2LnYxLlJvdXRlc1JlcXVlc3RIAFIGcm91dGVzEjQKBnN0b3JlcxgGIAEoCzIaLm1hdHJpeGt2LnYxLlN0b3Jlc1JlcXVlc3RIAFIGc3RvcmVzEjcKB2NsdXN0ZXIYByABKAsyGy5tYXRyaXhrdi52MS5DbHVzdGVyUmVxdWVzdEgAUgdjbHVzdGVyEjEKBWRyYWluGAggASgLMhkubWF0cml4a3YudjEuRHJhaW5SZXF1ZXN0SABSBWRyYWluEkQKDHByb2JlX21lbWJlchgJIAEoCzIfLm1hdHJpeGt2LnYxLlByb2JlTWVtYmVyUmVxdWVzdEgAUgtwcm9iZU1lbWJlchJNCg90cmFuc2Zlcl9sZWFkZXIYCiABKAsyIi5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlclJlcXVlc3RIAFIOdHJhbnNmZXJMZWFkZXISRwoNcHJvYmVfcmVwbGljYRgLIAEoCzIgLm1hdHJpeGt2LnYxLlByb2JlUmVwbGljYVJlcXVlc3RIAFIMcHJvYmVSZXBsaWNhEkQKDHJlcGxpY2FfaGFzaBgMIAEoCzIfLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVxdWVzdEgAUgtyZXBsaWNhSGFzaBI0CgZzYWZldHkYDSABKAsyGi5tYXRyaXhrdi52MS5TYWZldHlSZXF1ZXN0SABSBnNhZmV0eRJHCg1jaGFuZ2VfbWVtYmVyGA4gASgLMiAubWF0cml4a3YudjEuQ2hhbmdlTWVtYmVyUmVxdWVzdEgAUgxjaGFuZ2VNZW1iZXISNAoGZXZlbnRzGBAgASgLMhoubWF0cml4a3YudjEuRXZlbnRzUmVxdWVzdEgAUgZldmVudHMSMQoFc3RhdHMYESABKAsyGS5tYXRyaXhrdi52MS5TdGF0c1JlcXVlc3RIAFIFc3RhdHMSQQoLcmVhZF9wb2xpY3kYEiABKAsyHi5tYXRyaXhrdi52MS5SZWFkUG9saWN5UmVxdWVzdEgAUgpyZWFkUG9saWN5El0KFXByZXBhcmVfcG9saWN5X2NoYW5nZRgTIAEoCzInLm1hdHJpeGt2LnYxLlByZXBhcmVQb2xpY3lDaGFuZ2VSZXF1ZXN0SABSE3ByZXBhcmVQb2xpY3lDaGFuZ2USRwoNY2hhbmdlX3BvbGljeRgUIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZVBvbGljeVJlcXVlc3RIAFIMY2hhbmdlUG9saWN5EkEKC2F1dGhfc3RhdHVzGBUgASgLMh4ubWF0cml4a3YudjEuQXV0aFN0YXR1c1JlcXVlc3RIAFIKYXV0aFN0YXR1cxI0CgZiYWNrdXAYHiABKAsyGi5tYXRyaXhrdi52MS5CYWNrdXBSZXF1ZXN0SABSBmJhY2t1cEIJCgdyZXF1ZXN0IrcLCgxQZWVyUmVzcG9uc2USMgoFc2hhcmQYASABKAsyGi5tYXRyaXhrdi52MS5TaGFyZFJlc3BvbnNlSABSBXNoYXJkEksKDnJlZ2lzdGVyX3N0b3JlGAIgASgLMiIubWF0cml4a3YudjEuUmVnaXN0ZXJTdG9yZVJlc3BvbnNlSABSDXJlZ2lzdGVyU3RvcmUSTgoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiMubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXNwb25zZUgAUg5zdG9yZUhlYXJ0YmVhdBJFCgxhbGxvY2F0ZV9pZHMYBCABKAsyIC5tYXRyaXhrdi52MS5BbGxvY2F0ZUlkc1Jlc3BvbnNlSABSC2FsbG9jYXRlSWRzEjUKBnJvdXRlcxgFIAEoCzIbLm1hdHJpeGt2LnYxLlJvdXRlc1Jlc3BvbnNlSABSBnJvdXRlcxI1CgZzdG9yZXMYBiABKAsyGy5tYXRyaXhrdi52MS5TdG9yZXNSZXNwb25zZUgAUgZzdG9yZXMSOAoHY2x1c3RlchgHIAEoCzIcLm1hdHJpeGt2LnYxLkNsdXN0ZXJSZXNwb25zZUgAUgdjbHVzdGVyEjIKBWRyYWluGAggASgLMhoubWF0cml4a3YudjEuRHJhaW5SZXNwb25zZUgAUgVkcmFpbhJFCgxwcm9iZV9tZW1iZXIYCSABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlc3BvbnNlSABSC3Byb2JlTWVtYmVyEk4KD3RyYW5zZmVyX2xlYWRlchgKIAEoCzIjLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVyUmVzcG9uc2VIAFIOdHJhbnNmZXJMZWFkZXISSAoNcHJvYmVfcmVwbGljYRgLIAEoCzIhLm1hdHJpeGt2LnYxLlByb2JlUmVwbGljYVJlc3BvbnNlSABSDHByb2JlUmVwbGljYRJFCgxyZXBsaWNhX2hhc2gYDCABKAsyIC5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlSABSC3JlcGxpY2FIYXNoEjUKBnNhZmV0eRgNIAEoCzIbLm1hdHJpeGt2LnYxLlNhZmV0eVJlc3BvbnNlSABSBnNhZmV0eRJICg1jaGFuZ2VfbWVtYmVyGA4gASgLMiEubWF0cml4a3YudjEuQ2hhbmdlTWVtYmVyUmVzcG9uc2VIAFIMY2hhbmdlTWVtYmVyEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3ISNQoGZXZlbnRzGBAgASgLMhsubWF0cml4a3YudjEuRXZlbnRzUmVzcG9uc2VIAFIGZXZlbnRzEjIKBXN0YXRzGBEgASgLMhoubWF0cml4a3YudjEuU3RhdHNSZXNwb25zZUgAUgVzdGF0cxJCCgtyZWFkX3BvbGljeRgSIAEoCzIfLm1hdHJpeGt2LnYxLlJlYWRQb2xpY3lSZXNwb25zZUgAUgpyZWFkUG9saWN5El4KFXByZXBhcmVfcG9saWN5X2NoYW5nZRgTIAEoCzIoLm1hdHJpeGt2LnYxLlByZXBhcmVQb2xpY3lDaGFuZ2VSZXNwb25zZUgAUhNwcmVwYXJlUG9saWN5Q2hhbmdlEkgKDWNoYW5nZV9wb2xpY3kYFCABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VQb2xpY3lSZXNwb25zZUgAUgxjaGFuZ2VQb2xpY3kSQgoLYXV0aF9zdGF0dXMYFSABKAsyHy5tYXRyaXhrdi52MS5BdXRoU3RhdHVzUmVzcG9uc2VIAFIKYXV0aFN0YXR1cxI1CgZiYWNrdXAYHiABKAsyGy5tYXRyaXhrdi52MS5CYWNrdXBSZXNwb25zZUgAUgZiYWNrdXBCCgoIcmVzcG9uc2UihAUKDFNoYXJkUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgpnZW5lcmF0aW9uGAIgASgEUgpnZW5lcmF0aW9uEisKA2dldBgDIAEoCzIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3RIAFIDZ2V0EisKA3B1dBgEIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgFIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlEi4KBHNjYW4YBiABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRzY2FuEjEKBWJhdGNoGAggASgLMhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0SABSBWJhdGNoEjEKBWNvdW50GAkgASgLMhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0SABSBWNvdW50EjEKBXNwbGl0GAogASgLMhkubWF0cml4a3YudjEuU3BsaXRSZXF1ZXN0SABSBXNwbGl0EjcKB3Jlc3RvcmUYCyABKAsyGy5tYXRyaXhrdi52MS5SZXN0b3JlUmVxdWVzdEgAUgdyZXN0b3JlEjoKCHRyYW5zYWN0GA0gASgLMhwubWF0cml4a3YudjEuVHJhbnNhY3RSZXF1ZXN0SABSCHRyYW5zYWN0Ei4KB3Nlc3Npb24YByABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEiAKCWJhY2t1cF9pZBgMIAEoCUgBUghiYWNrdXBJZIgBAUILCglvcGVyYXRpb25CDAoKX2JhY2t1cF9pZCKvBAoNU2hhcmRSZXNwb25zZRIsCgNnZXQYASABKAsyGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZUgAUgNnZXQSLAoDcHV0GAIgASgLMhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2VIAFIDcHV0EjUKBmRlbGV0ZRgDIAEoCzIbLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlSABSBmRlbGV0ZRIvCgRzY2FuGAQgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSBHNjYW4SMgoFYmF0Y2gYBSABKAsyGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlSABSBWJhdGNoEjIKBWNvdW50GAYgASgLMhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZUgAUgVjb3VudBIyCgVzcGxpdBgHIAEoCzIaLm1hdHJpeGt2LnYxLlNwbGl0UmVzcG9uc2VIAFIFc3BsaXQSOAoHcmVzdG9yZRgIIAEoCzIcLm1hdHJpeGt2LnYxLlJlc3RvcmVSZXNwb25zZUgAUgdyZXN0b3JlEjsKCHRyYW5zYWN0GAkgASgLMh0ubWF0cml4a3YudjEuVHJhbnNhY3RSZXNwb25zZUgAUgh0cmFuc2FjdBI9CgxzY2FuX3RvX2xvY2sYCiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIKc2NhblRvTG9ja0IICgZyZXN1bHQiKwoPVHJhbnNhY3RSZXF1ZXN0EhgKB2NvbW1hbmQYASABKAxSB2NvbW1hbmQiKgoQVHJhbnNhY3RSZXNwb25zZRIWCgZyZXN1bHQYASABKAxSBnJlc3VsdCLJAQoOUmVzdG9yZVJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFgoGYWN0aW9uGAIgASgJUgZhY3Rpb24SGwoJYmFja3VwX2lkGAMgASgJUghiYWNrdXBJZBIjCg12ZXJzaW9uX2Zsb29yGAQgASgEUgx2ZXJzaW9uRmxvb3ISEgoEa2V5cxgFIAMoDFIEa2V5cxIYCgdlbnRyaWVzGAYgASgMUgdlbnRyaWVzEhUKA2VuZBgHIAEoDEgAUgNlbmSIAQFCBgoEX2VuZCJWCg9SZXN0b3JlUmVzcG9uc2USFAoFcGhhc2UYASABKAlSBXBoYXNlEhsKCWJhY2t1cF9pZBgCIAEoCVIIYmFja3VwSWQSEAoDZW5kGAMgASgMUgNlbmQiIAoMU3BsaXRSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5Ik4KDVNwbGl0UmVzcG9uc2USGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSIgoNbGVmdF9zaGFyZF9pZBgCIAEoBFILbGVmdFNoYXJkSWQitQIKD1N0b3JlRGVzY3JpcHRvchIOCgJpZBgBIAEoBFICaWQSEgoEbmFtZRgCIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzEiEKDGh0dHBfYWRkcmVzcxgEIAEoCVILaHR0cEFkZHJlc3MSGAoHdmVyc2lvbhgFIAEoCVIHdmVyc2lvbhJACgZsYWJlbHMYBiADKAsyKC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3IuTGFiZWxzRW50cnlSBmxhYmVscxIqChFpc19wcm9waGV0X21lbWJlchgHIAEoCFIPaXNQcm9waGV0TWVtYmVyGjkKC0xhYmVsc0VudHJ5EhAKA2tleRgBIAEoCVIDa2V5EhQKBXZhbHVlGAIgASgJUgV2YWx1ZToCOAEitQEKFFJlZ2lzdGVyU3RvcmVSZXF1ZXN0EjIKBXN0b3JlGAEgASgLMhwubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yUgVzdG9yZRIgCgtpbmNhcm5hdGlvbhgCIAEoBFILaW5jYXJuYXRpb24SFAoFbm9uY2UYAyABKAxSBW5vbmNlEjEKFGVhcmxpZXJfaW5jYXJuYXRpb25zGAQgAygEUhNlYXJsaWVySW5jYXJuYXRpb25zIm0KFVJlZ2lzdGVyU3RvcmVSZXNwb25zZRIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBI5Cg5pbml0aWFsX3NoYXJkcxgCIAMoCzISLm1hdHJpeGt2LnYxLlNoYXJkUg1pbml0aWFsU2hhcmRzInAKDVJlcGxpY2FIZWFsdGgSHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkEiEKDGRvd25fc2Vjb25kcxgCIAEoDVILZG93blNlY29uZHMSHQoKaXNfcGVuZGluZxgDIAEoCFIJaXNQZW5kaW5nIt4BCgtTaGFyZFJlcG9ydBIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBISCgR0ZXJtGAIgASgEUgR0ZXJtEioKEWxlYWRlcl9yZXBsaWNhX2lkGAMgASgEUg9sZWFkZXJSZXBsaWNhSWQSMgoGaGVhbHRoGAQgAygLMhoubWF0cml4a3YudjEuUmVwbGljYUhlYWx0aFIGaGVhbHRoEh0KCnNpemVfYnl0ZXMYBSABKARSCXNpemVCeXRlcxISCgRrZXlzGAYgASgEUgRrZXlzIkoKDkRhbWFnZWRSZXBsaWNhEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZCLgBAoVU3RvcmVIZWFydGJlYXRSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USJQoOY2FwYWNpdHlfYnl0ZXMYBCABKARSDWNhcGFjaXR5Qnl0ZXMSHQoKZnJlZV9ieXRlcxgFIAEoBFIJZnJlZUJ5dGVzEh0KCnNpemVfYnl0ZXMYBiABKARSCXNpemVCeXRlcxIWCgZzaGFyZHMYByABKA1SBnNoYXJkcxIYCgdsZWFkZXJzGAggASgNUgdsZWFkZXJzEisKEXNuYXBzaG90c19zZW5kaW5nGAkgASgNUhBzbmFwc2hvdHNTZW5kaW5nEi8KE3NuYXBzaG90c19yZWNlaXZpbmcYCiABKA1SEnNuYXBzaG90c1JlY2VpdmluZxIyCgdyZXBvcnRzGAsgAygLMhgubWF0cml4a3YudjEuU2hhcmRSZXBvcnRSB3JlcG9ydHMSHwoLaXNfY29tcGxldGUYDCABKAhSCmlzQ29tcGxldGUSNQoKZGlza19sZXZlbBgNIAEoDjIWLm1hdHJpeGt2LnYxLkRpc2tMZXZlbFIJZGlza0xldmVsEkYKEGRhbWFnZWRfcmVwbGljYXMYDiADKAsyGy5tYXRyaXhrdi52MS5EYW1hZ2VkUmVwbGljYVIPZGFtYWdlZFJlcGxpY2FzEisKEXN1cHBvcnRlZF92ZXJzaW9uGA8gASgNUhBzdXBwb3J0ZWRWZXJzaW9uIkYKCkFkZExlYXJuZXISHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkEhkKCHN0b3JlX2lkGAIgASgEUgdzdG9yZUlkIigKB1Byb21vdGUSHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkIicKBlJlbW92ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiLwoOVHJhbnNmZXJMZWFkZXISHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkIhsKBVNwbGl0EhIKBGtleXMYASADKAxSBGtleXMi6QIKCVNoYXJkU3RlcBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIoCgVlcG9jaBgCIAEoCzISLm1hdHJpeGt2LnYxLkVwb2NoUgVlcG9jaBI6CgthZGRfbGVhcm5lchgDIAEoCzIXLm1hdHJpeGt2LnYxLkFkZExlYXJuZXJIAFIKYWRkTGVhcm5lchIwCgdwcm9tb3RlGAQgASgLMhQubWF0cml4a3YudjEuUHJvbW90ZUgAUgdwcm9tb3RlEi0KBnJlbW92ZRgFIAEoCzITLm1hdHJpeGt2LnYxLlJlbW92ZUgAUgZyZW1vdmUSRgoPdHJhbnNmZXJfbGVhZGVyGAYgASgLMhsubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJIAFIOdHJhbnNmZXJMZWFkZXISKgoFc3BsaXQYByABKAsyEi5tYXRyaXhrdi52MS5TcGxpdEgAUgVzcGxpdEIGCgRzdGVwIsUCChZTdG9yZUhlYXJ0YmVhdFJlc3BvbnNlEiEKDHByb3BoZXRfdGVybRgBIAEoBFILcHJvcGhldFRlcm0SLAoFc3RlcHMYAiADKAsyFi5tYXRyaXhrdi52MS5TaGFyZFN0ZXBSBXN0ZXBzEjkKDmluaXRpYWxfc2hhcmRzGAMgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMSNAoGc3RvcmVzGAQgAygLMhwubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yUgZzdG9yZXMSJAoOZnVsbF9zdG9yZV9pZHMYBSADKARSDGZ1bGxTdG9yZUlkcxIfCgtpc19kcmFpbmluZxgGIAEoCFIKaXNEcmFpbmluZxIiCgxpbmNhcm5hdGlvbnMYByADKARSDGluY2FybmF0aW9ucyIqChJBbGxvY2F0ZUlkc1JlcXVlc3QSFAoFY291bnQYASABKA1SBWNvdW50IisKE0FsbG9jYXRlSWRzUmVzcG9uc2USFAoFZmlyc3QYASABKARSBWZpcnN0Ik0KDVJvdXRlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCKhAQoFUm91dGUSKAoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIFc2hhcmQSMAoGbGVhZGVyGAIgASgLMhMubWF0cml4a3YudjEuTGVhZGVySABSBmxlYWRlcogBARIdCgpzaXplX2J5dGVzGAMgASgEUglzaXplQnl0ZXMSEgoEa2V5cxgEIAEoBFIEa2V5c0IJCgdfbGVhZGVyIjwKDlJvdXRlc1Jlc3BvbnNlEioKBnJvdXRlcxgBIAMoCzISLm1hdHJpeGt2LnYxLlJvdXRlUgZyb3V0ZXMiDwoNU3RvcmVzUmVxdWVzdCK9AwoLU3RvcmVTdGF0dXMSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEhQKBXN0YXRlGAIgASgJUgVzdGF0ZRIWCgZzaGFyZHMYAyABKA1SBnNoYXJkcxIYCgdsZWFkZXJzGAQgASgNUgdsZWFkZXJzEh0KCnNpemVfYnl0ZXMYBSABKARSCXNpemVCeXRlcxIqChFsYXN0X2hlYXJ0YmVhdF9tcxgGIAEoBFIPbGFzdEhlYXJ0YmVhdE1zEh0KCmJsb2NrZWRfYnkYByABKAlSCWJsb2NrZWRCeRIlCg5jYXBhY2l0eV9ieXRlcxgIIAEoBFINY2FwYWNpdHlCeXRlcxIdCgpmcmVlX2J5dGVzGAkgASgEUglmcmVlQnl0ZXMSNQoKZGlza19sZXZlbBgKIAEoDjIWLm1hdHJpeGt2LnYxLkRpc2tMZXZlbFIJZGlza0xldmVsEikKEGRhbWFnZWRfcmVwbGljYXMYCyABKA1SD2RhbWFnZWRSZXBsaWNhcxIgCgtpbmNhcm5hdGlvbhgMIAEoBFILaW5jYXJuYXRpb24iQgoOU3RvcmVzUmVzcG9uc2USMAoGc3RvcmVzGAEgAygLMhgubWF0cml4a3YudjEuU3RvcmVTdGF0dXNSBnN0b3JlcyIQCg5DbHVzdGVyUmVxdWVzdCKDAQoNUmVwbGljYURhbWFnZRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAyABKARSB3N0b3JlSWQSHQoKYmxvY2tlZF9ieRgEIAEoCVIJYmxvY2tlZEJ5IoMBCgxNZW1iZXJIZWFsdGgSHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkEhMKBWlzX3VwGAIgASgIUgRpc1VwEiAKDGlzX2NhdWdodF91cBgDIAEoCFIKaXNDYXVnaHRVcBIdCgppc19sZWFybmVyGAQgASgIUglpc0xlYXJuZXIiigEKBk1lbWJlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEgoEbmFtZRgCIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzEhQKBW5vbmNlGAQgASgMUgVub25jZRIdCgppc19sZWF2aW5nGAUgASgIUglpc0xlYXZpbmcijwEKCk1lbWJlcnNoaXASGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEi0KB21lbWJlcnMYAiADKAsyEy5tYXRyaXhrdi52MS5NZW1iZXJSB21lbWJlcnMSNgoIZm91bmRlcnMYAyADKAsyGi5tYXRyaXhrdi52MS5NZW1iZXJBZGRyZXNzUghmb3VuZGVycyI9Cg1NZW1iZXJBZGRyZXNzEhIKBG5hbWUYASABKAlSBG5hbWUSGAoHYWRkcmVzcxgCIAEoCVIHYWRkcmVzcyKXAQoTQ2hhbmdlTWVtYmVyUmVxdWVzdBIWCgZhY3Rpb24YASABKAlSBmFjdGlvbhISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSHQoKcmVwbGljYV9pZBgEIAEoBFIJcmVwbGljYUlkEhsKCWlzX2ZvcmNlZBgFIAEoCFIIaXNGb3JjZWQiFgoUQ2hhbmdlTWVtYmVyUmVzcG9uc2UiiQYKD0NsdXN0ZXJSZXNwb25zZRIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSIgoMYm9vdHN0cmFwcGVkGAIgASgIUgxib290c3RyYXBwZWQSIQoMbWF4X3JlcGxpY2FzGAMgASgNUgttYXhSZXBsaWNhcxI5Chlwcm9waGV0X2xlYWRlcl9yZXBsaWNhX2lkGAQgASgEUhZwcm9waGV0TGVhZGVyUmVwbGljYUlkEiEKDHByb3BoZXRfdGVybRgFIAEoBFILcHJvcGhldFRlcm0SFgoGc3RvcmVzGAYgASgNUgZzdG9yZXMSGwoJc3RvcmVzX3VwGAcgASgNUghzdG9yZXNVcBIWCgZzaGFyZHMYCCABKA1SBnNoYXJkcxI2ChdzaGFyZHNfdW5kZXJfcmVwbGljYXRlZBgJIAEoDVIVc2hhcmRzVW5kZXJSZXBsaWNhdGVkEjIKFXNoYXJkc193aXRob3V0X2xlYWRlchgKIAEoDVITc2hhcmRzV2l0aG91dExlYWRlchJFChBkYW1hZ2VkX3JlcGxpY2FzGAsgAygLMhoubWF0cml4a3YudjEuUmVwbGljYURhbWFnZVIPZGFtYWdlZFJlcGxpY2FzEjsKGnVuZGVyX3JlcGxpY2F0ZWRfc2hhcmRfaWRzGAwgAygEUhd1bmRlclJlcGxpY2F0ZWRTaGFyZElkcxJCCg9wcm9waGV0X21lbWJlcnMYDSADKAsyGS5tYXRyaXhrdi52MS5NZW1iZXJIZWFsdGhSDnByb3BoZXRNZW1iZXJzEjwKCm1lbWJlcnNoaXAYDiABKAsyFy5tYXRyaXhrdi52MS5NZW1iZXJzaGlwSABSCm1lbWJlcnNoaXCIAQESJwoPY2x1c3Rlcl92ZXJzaW9uGA8gASgNUg5jbHVzdGVyVmVyc2lvbhI7ChpjbHVzdGVyX3ZlcnNpb25fYmxvY2tlZF9ieRgQIAEoCVIXY2x1c3RlclZlcnNpb25CbG9ja2VkQnlCDQoLX21lbWJlcnNoaXAiKgoNU2FmZXR5UmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZCIcCgZSZW1hcmsSEgoEdGV4dBgBIAEoCVIEdGV4dCKyAQoOU2FmZXR5UmVzcG9uc2USHwoLY2FuX3Jlc3RhcnQYASABKAhSCmNhblJlc3RhcnQSHQoKY2FuX2ZvcmdldBgCIAEoCFIJY2FuRm9yZ2V0Ei8KCGJsb2NrZXJzGAMgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUghibG9ja2VycxIvCgh3YXJuaW5ncxgEIAMoCzITLm1hdHJpeGt2LnYxLlJlbWFya1IId2FybmluZ3MiQQoMRHJhaW5SZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEhYKBmNhbmNlbBgCIAEoCFIGY2FuY2VsIg8KDURyYWluUmVzcG9uc2UiXQoSUHJvYmVNZW1iZXJSZXF1ZXN0EhIKBG5hbWUYASABKAlSBG5hbWUSFAoFbm9uY2UYAiABKAxSBW5vbmNlEh0KCnJlcGxpY2FfaWQYAyABKARSCXJlcGxpY2FJZCI7ChNQcm9iZU1lbWJlclJlc3BvbnNlEiQKDmhhc190YWtlbl9wYXJ0GAEgASgIUgxoYXNUYWtlblBhcnQiUgoVVHJhbnNmZXJMZWFkZXJSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KC3RvX3N0b3JlX2lkGAIgASgEUgl0b1N0b3JlSWQiGAoWVHJhbnNmZXJMZWFkZXJSZXNwb25zZSLoAQoTUHJvYmVSZXBsaWNhUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSHwoLbWVtYmVyX25hbWUYAyABKAlSCm1lbWJlck5hbWUSIQoMbWVtYmVyX25vbmNlGAQgASgMUgttZW1iZXJOb25jZRIgCgtpbmNhcm5hdGlvbhgFIAEoBFILaW5jYXJuYXRpb24SMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBiADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMikgIKFFByb2JlUmVwbGljYVJlc3BvbnNlEi0KBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRIAFIFc2hhcmSIAQESHwoLaGFzX2hpc3RvcnkYAiABKAhSCmhhc0hpc3RvcnkSJAoOaGFzX290aGVyX2Rpc2sYAyABKAhSDGhhc090aGVyRGlzaxIkCg5pc19sZWZ0X2JlaGluZBgEIAEoCFIMaXNMZWZ0QmVoaW5kEisKEXN1cHBvcnRlZF92ZXJzaW9uGAUgASgNUhBzdXBwb3J0ZWRWZXJzaW9uEicKD2NsdXN0ZXJfdmVyc2lvbhgGIAEoDVIOY2x1c3RlclZlcnNpb25CCAoGX3NoYXJkImQKElJlcGxpY2FIYXNoUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSFAoFaW5kZXgYAyABKARSBWluZGV4Ir0BChNSZXBsaWNhSGFzaFJlc3BvbnNlEjwKBXN0YXRlGAEgASgOMiYubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXNwb25zZS5TdGF0ZVIFc3RhdGUSEgoEaGFzaBgCIAEoDFIEaGFzaCJUCgVTdGF0ZRIVChFTVEFURV9VTlNQRUNJRklFRBAAEhEKDVNUQVRFX1VOS05PV04QARIRCg1TVEFURV9QRU5ESU5HEAISDgoKU1RBVEVfRE9ORRADImsKDUV2ZW50c1JlcXVlc3QSFAoFbGltaXQYASABKA1SBWxpbWl0Eh0KCmFmdGVyX3Rlcm0YAiABKARSCWFmdGVyVGVybRIlCg5hZnRlcl9zZXF1ZW5jZRgDIAEoBFINYWZ0ZXJTZXF1ZW5jZSLyAQoMQ2x1c3RlckV2ZW50EhIKBHRlcm0YASABKARSBHRlcm0SGgoIc2VxdWVuY2UYAiABKARSCHNlcXVlbmNlEhcKB3dhbGxfbXMYAyABKARSBndhbGxNcxISCgR0eXBlGAQgASgJUgR0eXBlEh0KCmlzX3dhcm5pbmcYBSABKAhSCWlzV2FybmluZxIYCgdtZXNzYWdlGAYgASgJUgdtZXNzYWdlEhYKBnJlYXNvbhgHIAEoCVIGcmVhc29uEhkKCHNoYXJkX2lkGAggASgEUgdzaGFyZElkEhkKCHN0b3JlX2lkGAkgASgEUgdzdG9yZUlkIkMKDkV2ZW50c1Jlc3BvbnNlEjEKBmV2ZW50cxgBIAMoCzIZLm1hdHJpeGt2LnYxLkNsdXN0ZXJFdmVudFIGZXZlbnRzIg4KDFN0YXRzUmVxdWVzdCJdCg1SZXF1ZXN0VG90YWxzEhoKCHJlcXVlc3RzGAEgASgEUghyZXF1ZXN0cxIWCgZlcnJvcnMYAiABKARSBmVycm9ycxIYCgdsYXRlbmN5GAMgAygEUgdsYXRlbmN5IqYBCg1TdGF0c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSGwoJdXB0aW1lX21zGAIgASgEUgh1cHRpbWVNcxIwCgVyZWFkcxgDIAEoCzIaLm1hdHJpeGt2LnYxLlJlcXVlc3RUb3RhbHNSBXJlYWRzEjIKBndyaXRlcxgEIAEoCzIaLm1hdHJpeGt2LnYxLlJlcXVlc3RUb3RhbHNSBndyaXRlcyI4CgpQZXJtaXNzaW9uEhIKBHR5cGUYASABKAlSBHR5cGUSFgoGcHJlZml4GAIgASgMUgZwcmVmaXgiVQoEUm9sZRISCgRuYW1lGAEgASgJUgRuYW1lEjkKC3Blcm1pc3Npb25zGAIgAygLMhcubWF0cml4a3YudjEuUGVybWlzc2lvblILcGVybWlzc2lvbnMiIAoKUG9saWN5TmFtZRISCgRuYW1lGAEgASgJUgRuYW1lIkkKBFVzZXISEgoEbmFtZRgBIAEoCVIEbmFtZRItCgVyb2xlcxgCIAMoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVSBXJvbGVzIpUBCgtUb2tlblJlY29yZBISCgRoYXNoGAEgASgJUgRoYXNoEhIKBHVzZXIYAiABKAlSBHVzZXISIAoLZGVzY3JpcHRpb24YAyABKAlSC2Rlc2NyaXB0aW9uEh0KCmNyZWF0ZWRfYXQYBCABKARSCWNyZWF0ZWRBdBIdCgpleHBpcmVzX2F0GAUgASgEUglleHBpcmVzQXQikgEKDEFjY2Vzc1BvbGljeRInCgVyb2xlcxgBIAMoCzIRLm1hdHJpeGt2LnYxLlJvbGVSBXJvbGVzEicKBXVzZXJzGAIgAygLMhEubWF0cml4a3YudjEuVXNlclIFdXNlcnMSMAoGdG9rZW5zGAMgAygLMhgubWF0cml4a3YudjEuVG9rZW5SZWNvcmRSBnRva2VucyI2ChFSZWFkUG9saWN5UmVxdWVzdBIhCgxtaW5fcmV2aXNpb24YASABKARSC21pblJldmlzaW9uInMKElJlYWRQb2xpY3lSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SNgoGcG9saWN5GAIgASgLMhkubWF0cml4a3YudjEuQWNjZXNzUG9saWN5SABSBnBvbGljeYgBAUIJCgdfcG9saWN5IhwKGlByZXBhcmVQb2xpY3lDaGFuZ2VSZXF1ZXN0IlIKG1ByZXBhcmVQb2xpY3lDaGFuZ2VSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SFwoHd2FsbF9tcxgCIAEoBFIGd2FsbE1zIpYFChNDaGFuZ2VQb2xpY3lSZXF1ZXN0EhsKCWNoYW5nZV9pZBgBIAEoDFIIY2hhbmdlSWQSIwoNYmFzZV9yZXZpc2lvbhgCIAEoBFIMYmFzZVJldmlzaW9uEhcKB3dhbGxfbXMYAyABKARSBndhbGxNcxJAChFncmFudF9wZXJtaXNzaW9ucxgEIAEoCzIRLm1hdHJpeGt2LnYxLlJvbGVIAFIQZ3JhbnRQZXJtaXNzaW9ucxJCChJyZXZva2VfcGVybWlzc2lvbnMYBSABKAsyES5tYXRyaXhrdi52MS5Sb2xlSABSEXJldm9rZVBlcm1pc3Npb25zEjoKC2RlbGV0ZV9yb2xlGAYgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgpkZWxldGVSb2xlEjQKC2dyYW50X3JvbGVzGAcgASgLMhEubWF0cml4a3YudjEuVXNlckgAUgpncmFudFJvbGVzEjYKDHJldm9rZV9yb2xlcxgIIAEoCzIRLm1hdHJpeGt2LnYxLlVzZXJIAFILcmV2b2tlUm9sZXMSOgoLZGVsZXRlX3VzZXIYCSABKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lSABSCmRlbGV0ZVVzZXISPQoMY3JlYXRlX3Rva2VuGAogASgLMhgubWF0cml4a3YudjEuVG9rZW5SZWNvcmRIAFILY3JlYXRlVG9rZW4SPAoMZGVsZXRlX3Rva2VuGAsgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgtkZWxldGVUb2tlbhIxCgVtZXJnZRgMIAEoCzIZLm1hdHJpeGt2LnYxLkFjY2Vzc1BvbGljeUgAUgVtZXJnZUIICgZjaGFuZ2UiZAoUQ2hhbmdlUG9saWN5UmVzcG9uc2USGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEjAKBW5vZGVzGAIgAygLMhoubWF0cml4a3YudjEuTWVtYmVyQWRkcmVzc1IFbm9kZXMiNgoRQXV0aFN0YXR1c1JlcXVlc3QSIQoMbWluX3JldmlzaW9uGAEgASgEUgttaW5SZXZpc2lvbiLcAQoSQXV0aFN0YXR1c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSIQoMYXV0aF9lbmFibGVkGAIgASgIUgthdXRoRW5hYmxlZBIZCgh0bHNfbW9kZRgDIAEoCVIHdGxzTW9kZRIlCg5pc191bnByb3RlY3RlZBgEIAEoCFINaXNVbnByb3RlY3RlZBIfCghyZXZpc2lvbhgFIAEoBEgAUghyZXZpc2lvbogBARIfCgt0bHNfd2FybmluZxgGIAEoCVIKdGxzV2FybmluZ0ILCglfcmV2aXNpb24qhAEKCURpc2tMZXZlbBIaChZESVNLX0xFVkVMX1VOU1BFQ0lGSUVEEAASFAoQRElTS19MRVZFTF9ST09NWRABEhYKEkRJU0tfTEVWRUxfQ1JPV0RFRBACEhMKD0RJU0tfTEVWRUxfRlVMTBADEhgKFERJU0tfTEVWRUxfRVhIQVVTVEVEEARiBnByb3RvMw==',
+    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoYbWF0cml4a3YvdjEvYmFja3VwLnByb3RvGhRtYXRyaXhrdi92MS9rdi5wcm90bxoXbWF0cml4a3YvdjEvc2hhcmQucHJvdG8i9AoKC1BlZXJSZXF1ZXN0EjEKBXNoYXJkGAEgASgLMhkubWF0cml4a3YudjEuU2hhcmRSZXF1ZXN0SABSBXNoYXJkEkoKDnJlZ2lzdGVyX3N0b3JlGAIgASgLMiEubWF0cml4a3YudjEuUmVnaXN0ZXJTdG9yZVJlcXVlc3RIAFINcmVnaXN0ZXJTdG9yZRJNCg9zdG9yZV9oZWFydGJlYXQYAyABKAsyIi5tYXRyaXhrdi52MS5TdG9yZUhlYXJ0YmVhdFJlcXVlc3RIAFIOc3RvcmVIZWFydGJlYXQSRAoMYWxsb2NhdGVfaWRzGAQgASgLMh8ubWF0cml4a3YudjEuQWxsb2NhdGVJZHNSZXF1ZXN0SABSC2FsbG9jYXRlSWRzEjQKBnJvdXRlcxgFIAEoCzIaLm1hdHJpeGt2LnYxLlJvdXRlc1JlcXVlc3RIAFIGcm91dGVzEjQKBnN0b3JlcxgGIAEoCzIaLm1hdHJpeGt2LnYxLlN0b3Jlc1JlcXVlc3RIAFIGc3RvcmVzEjcKB2NsdXN0ZXIYByABKAsyGy5tYXRyaXhrdi52MS5DbHVzdGVyUmVxdWVzdEgAUgdjbHVzdGVyEjEKBWRyYWluGAggASgLMhkubWF0cml4a3YudjEuRHJhaW5SZXF1ZXN0SABSBWRyYWluEkQKDHByb2JlX21lbWJlchgJIAEoCzIfLm1hdHJpeGt2LnYxLlByb2JlTWVtYmVyUmVxdWVzdEgAUgtwcm9iZU1lbWJlchJNCg90cmFuc2Zlcl9sZWFkZXIYCiABKAsyIi5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlclJlcXVlc3RIAFIOdHJhbnNmZXJMZWFkZXISRwoNcHJvYmVfcmVwbGljYRgLIAEoCzIgLm1hdHJpeGt2LnYxLlByb2JlUmVwbGljYVJlcXVlc3RIAFIMcHJvYmVSZXBsaWNhEkQKDHJlcGxpY2FfaGFzaBgMIAEoCzIfLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVxdWVzdEgAUgtyZXBsaWNhSGFzaBI0CgZzYWZldHkYDSABKAsyGi5tYXRyaXhrdi52MS5TYWZldHlSZXF1ZXN0SABSBnNhZmV0eRJHCg1jaGFuZ2VfbWVtYmVyGA4gASgLMiAubWF0cml4a3YudjEuQ2hhbmdlTWVtYmVyUmVxdWVzdEgAUgxjaGFuZ2VNZW1iZXISNAoGZXZlbnRzGBAgASgLMhoubWF0cml4a3YudjEuRXZlbnRzUmVxdWVzdEgAUgZldmVudHMSMQoFc3RhdHMYESABKAsyGS5tYXRyaXhrdi52MS5TdGF0c1JlcXVlc3RIAFIFc3RhdHMSQQoLcmVhZF9wb2xpY3kYEiABKAsyHi5tYXRyaXhrdi52MS5SZWFkUG9saWN5UmVxdWVzdEgAUgpyZWFkUG9saWN5El0KFXByZXBhcmVfcG9saWN5X2NoYW5nZRgTIAEoCzInLm1hdHJpeGt2LnYxLlByZXBhcmVQb2xpY3lDaGFuZ2VSZXF1ZXN0SABSE3ByZXBhcmVQb2xpY3lDaGFuZ2USRwoNY2hhbmdlX3BvbGljeRgUIAEoCzIgLm1hdHJpeGt2LnYxLkNoYW5nZVBvbGljeVJlcXVlc3RIAFIMY2hhbmdlUG9saWN5EkEKC2F1dGhfc3RhdHVzGBUgASgLMh4ubWF0cml4a3YudjEuQXV0aFN0YXR1c1JlcXVlc3RIAFIKYXV0aFN0YXR1cxI0CgZiYWNrdXAYHiABKAsyGi5tYXRyaXhrdi52MS5CYWNrdXBSZXF1ZXN0SABSBmJhY2t1cEIJCgdyZXF1ZXN0IrcLCgxQZWVyUmVzcG9uc2USMgoFc2hhcmQYASABKAsyGi5tYXRyaXhrdi52MS5TaGFyZFJlc3BvbnNlSABSBXNoYXJkEksKDnJlZ2lzdGVyX3N0b3JlGAIgASgLMiIubWF0cml4a3YudjEuUmVnaXN0ZXJTdG9yZVJlc3BvbnNlSABSDXJlZ2lzdGVyU3RvcmUSTgoPc3RvcmVfaGVhcnRiZWF0GAMgASgLMiMubWF0cml4a3YudjEuU3RvcmVIZWFydGJlYXRSZXNwb25zZUgAUg5zdG9yZUhlYXJ0YmVhdBJFCgxhbGxvY2F0ZV9pZHMYBCABKAsyIC5tYXRyaXhrdi52MS5BbGxvY2F0ZUlkc1Jlc3BvbnNlSABSC2FsbG9jYXRlSWRzEjUKBnJvdXRlcxgFIAEoCzIbLm1hdHJpeGt2LnYxLlJvdXRlc1Jlc3BvbnNlSABSBnJvdXRlcxI1CgZzdG9yZXMYBiABKAsyGy5tYXRyaXhrdi52MS5TdG9yZXNSZXNwb25zZUgAUgZzdG9yZXMSOAoHY2x1c3RlchgHIAEoCzIcLm1hdHJpeGt2LnYxLkNsdXN0ZXJSZXNwb25zZUgAUgdjbHVzdGVyEjIKBWRyYWluGAggASgLMhoubWF0cml4a3YudjEuRHJhaW5SZXNwb25zZUgAUgVkcmFpbhJFCgxwcm9iZV9tZW1iZXIYCSABKAsyIC5tYXRyaXhrdi52MS5Qcm9iZU1lbWJlclJlc3BvbnNlSABSC3Byb2JlTWVtYmVyEk4KD3RyYW5zZmVyX2xlYWRlchgKIAEoCzIjLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVyUmVzcG9uc2VIAFIOdHJhbnNmZXJMZWFkZXISSAoNcHJvYmVfcmVwbGljYRgLIAEoCzIhLm1hdHJpeGt2LnYxLlByb2JlUmVwbGljYVJlc3BvbnNlSABSDHByb2JlUmVwbGljYRJFCgxyZXBsaWNhX2hhc2gYDCABKAsyIC5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlSABSC3JlcGxpY2FIYXNoEjUKBnNhZmV0eRgNIAEoCzIbLm1hdHJpeGt2LnYxLlNhZmV0eVJlc3BvbnNlSABSBnNhZmV0eRJICg1jaGFuZ2VfbWVtYmVyGA4gASgLMiEubWF0cml4a3YudjEuQ2hhbmdlTWVtYmVyUmVzcG9uc2VIAFIMY2hhbmdlTWVtYmVyEioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3ISNQoGZXZlbnRzGBAgASgLMhsubWF0cml4a3YudjEuRXZlbnRzUmVzcG9uc2VIAFIGZXZlbnRzEjIKBXN0YXRzGBEgASgLMhoubWF0cml4a3YudjEuU3RhdHNSZXNwb25zZUgAUgVzdGF0cxJCCgtyZWFkX3BvbGljeRgSIAEoCzIfLm1hdHJpeGt2LnYxLlJlYWRQb2xpY3lSZXNwb25zZUgAUgpyZWFkUG9saWN5El4KFXByZXBhcmVfcG9saWN5X2NoYW5nZRgTIAEoCzIoLm1hdHJpeGt2LnYxLlByZXBhcmVQb2xpY3lDaGFuZ2VSZXNwb25zZUgAUhNwcmVwYXJlUG9saWN5Q2hhbmdlEkgKDWNoYW5nZV9wb2xpY3kYFCABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VQb2xpY3lSZXNwb25zZUgAUgxjaGFuZ2VQb2xpY3kSQgoLYXV0aF9zdGF0dXMYFSABKAsyHy5tYXRyaXhrdi52MS5BdXRoU3RhdHVzUmVzcG9uc2VIAFIKYXV0aFN0YXR1cxI1CgZiYWNrdXAYHiABKAsyGy5tYXRyaXhrdi52MS5CYWNrdXBSZXNwb25zZUgAUgZiYWNrdXBCCgoIcmVzcG9uc2Ui7QUKDFNoYXJkUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgpnZW5lcmF0aW9uGAIgASgEUgpnZW5lcmF0aW9uEisKA2dldBgDIAEoCzIXLm1hdHJpeGt2LnYxLkdldFJlcXVlc3RIAFIDZ2V0EisKA3B1dBgEIAEoCzIXLm1hdHJpeGt2LnYxLlB1dFJlcXVlc3RIAFIDcHV0EjQKBmRlbGV0ZRgFIAEoCzIaLm1hdHJpeGt2LnYxLkRlbGV0ZVJlcXVlc3RIAFIGZGVsZXRlEi4KBHNjYW4YBiABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRzY2FuEjEKBWJhdGNoGAggASgLMhkubWF0cml4a3YudjEuQmF0Y2hSZXF1ZXN0SABSBWJhdGNoEjEKBWNvdW50GAkgASgLMhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0SABSBWNvdW50EjEKBXNwbGl0GAogASgLMhkubWF0cml4a3YudjEuU3BsaXRSZXF1ZXN0SABSBXNwbGl0EjcKB3Jlc3RvcmUYCyABKAsyGy5tYXRyaXhrdi52MS5SZXN0b3JlUmVxdWVzdEgAUgdyZXN0b3JlEjoKCHRyYW5zYWN0GA0gASgLMhwubWF0cml4a3YudjEuVHJhbnNhY3RSZXF1ZXN0SABSCHRyYW5zYWN0EjcKB2hpc3RvcnkYDiABKAsyGy5tYXRyaXhrdi52MS5IaXN0b3J5UmVxdWVzdEgAUgdoaXN0b3J5Ei4KBGxpc3QYDyABKAsyGC5tYXRyaXhrdi52MS5TY2FuUmVxdWVzdEgAUgRsaXN0Ei4KB3Nlc3Npb24YByABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEiAKCWJhY2t1cF9pZBgMIAEoCUgBUghiYWNrdXBJZIgBAUILCglvcGVyYXRpb25CDAoKX2JhY2t1cF9pZCKaBQoNU2hhcmRSZXNwb25zZRIsCgNnZXQYASABKAsyGC5tYXRyaXhrdi52MS5HZXRSZXNwb25zZUgAUgNnZXQSLAoDcHV0GAIgASgLMhgubWF0cml4a3YudjEuUHV0UmVzcG9uc2VIAFIDcHV0EjUKBmRlbGV0ZRgDIAEoCzIbLm1hdHJpeGt2LnYxLkRlbGV0ZVJlc3BvbnNlSABSBmRlbGV0ZRIvCgRzY2FuGAQgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSBHNjYW4SMgoFYmF0Y2gYBSABKAsyGi5tYXRyaXhrdi52MS5CYXRjaFJlc3BvbnNlSABSBWJhdGNoEjIKBWNvdW50GAYgASgLMhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZUgAUgVjb3VudBIyCgVzcGxpdBgHIAEoCzIaLm1hdHJpeGt2LnYxLlNwbGl0UmVzcG9uc2VIAFIFc3BsaXQSOAoHcmVzdG9yZRgIIAEoCzIcLm1hdHJpeGt2LnYxLlJlc3RvcmVSZXNwb25zZUgAUgdyZXN0b3JlEjsKCHRyYW5zYWN0GAkgASgLMh0ubWF0cml4a3YudjEuVHJhbnNhY3RSZXNwb25zZUgAUgh0cmFuc2FjdBI9CgxzY2FuX3RvX2xvY2sYCiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIKc2NhblRvTG9jaxI4CgdoaXN0b3J5GAsgASgLMhwubWF0cml4a3YudjEuSGlzdG9yeVJlc3BvbnNlSABSB2hpc3RvcnkSLwoEbGlzdBgMIAEoCzIZLm1hdHJpeGt2LnYxLkxpc3RSZXNwb25zZUgAUgRsaXN0QggKBnJlc3VsdCLJAQoOSGlzdG9yeVJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFc3RhcnQYAiABKAxSBXN0YXJ0EhAKA2VuZBgDIAEoDFIDZW5kEhkKBWFmdGVyGAQgASgESABSBWFmdGVyiAEBEhgKBXVwX3RvGAUgASgESAFSBHVwVG+IAQESFwoHd2FpdF9tcxgGIAEoDVIGd2FpdE1zEhsKCWJ5dGVzX21heBgHIAEoDVIIYnl0ZXNNYXhCCAoGX2FmdGVyQggKBl91cF90byK+AQoPSGlzdG9yeVJlc3BvbnNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBI0CgdyZWNvcmRzGAMgAygLMhoubWF0cml4a3YudjEuSGlzdG9yeVJlY29yZFIHcmVjb3JkcxIaCghwb3NpdGlvbhgEIAEoBFIIcG9zaXRpb24SIgoKb3JpZ2luX2VuZBgFIAEoDEgAUglvcmlnaW5FbmSIAQFCDQoLX29yaWdpbl9lbmQiXAoNSGlzdG9yeVJlY29yZBIaCghwb3NpdGlvbhgBIAEoBFIIcG9zaXRpb24SLwoGZXZlbnRzGAIgAygLMhcubWF0cml4a3YudjEuV2F0Y2hFdmVudFIGZXZlbnRzIlkKDExpc3RSZXNwb25zZRItCgRwYWdlGAEgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlUgRwYWdlEhoKCHBvc2l0aW9uGAIgASgEUghwb3NpdGlvbiIrCg9UcmFuc2FjdFJlcXVlc3QSGAoHY29tbWFuZBgBIAEoDFIHY29tbWFuZCIqChBUcmFuc2FjdFJlc3BvbnNlEhYKBnJlc3VsdBgBIAEoDFIGcmVzdWx0IskBCg5SZXN0b3JlUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIWCgZhY3Rpb24YAiABKAlSBmFjdGlvbhIbCgliYWNrdXBfaWQYAyABKAlSCGJhY2t1cElkEiMKDXZlcnNpb25fZmxvb3IYBCABKARSDHZlcnNpb25GbG9vchISCgRrZXlzGAUgAygMUgRrZXlzEhgKB2VudHJpZXMYBiABKAxSB2VudHJpZXMSFQoDZW5kGAcgASgMSABSA2VuZIgBAUIGCgRfZW5kIlYKD1Jlc3RvcmVSZXNwb25zZRIUCgVwaGFzZRgBIAEoCVIFcGhhc2USGwoJYmFja3VwX2lkGAIgASgJUghiYWNrdXBJZBIQCgNlbmQYAyABKAxSA2VuZCIgCgxTcGxpdFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkiTgoNU3BsaXRSZXNwb25zZRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIiCg1sZWZ0X3NoYXJkX2lkGAIgASgEUgtsZWZ0U2hhcmRJZCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmci3gEKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMiSgoORGFtYWdlZFJlcGxpY2ESGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkIuAEChVTdG9yZUhlYXJ0YmVhdFJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIlCg5jYXBhY2l0eV9ieXRlcxgEIAEoBFINY2FwYWNpdHlCeXRlcxIdCgpmcmVlX2J5dGVzGAUgASgEUglmcmVlQnl0ZXMSHQoKc2l6ZV9ieXRlcxgGIAEoBFIJc2l6ZUJ5dGVzEhYKBnNoYXJkcxgHIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYCCABKA1SB2xlYWRlcnMSKwoRc25hcHNob3RzX3NlbmRpbmcYCSABKA1SEHNuYXBzaG90c1NlbmRpbmcSLwoTc25hcHNob3RzX3JlY2VpdmluZxgKIAEoDVISc25hcHNob3RzUmVjZWl2aW5nEjIKB3JlcG9ydHMYCyADKAsyGC5tYXRyaXhrdi52MS5TaGFyZFJlcG9ydFIHcmVwb3J0cxIfCgtpc19jb21wbGV0ZRgMIAEoCFIKaXNDb21wbGV0ZRI1CgpkaXNrX2xldmVsGA0gASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSRgoQZGFtYWdlZF9yZXBsaWNhcxgOIAMoCzIbLm1hdHJpeGt2LnYxLkRhbWFnZWRSZXBsaWNhUg9kYW1hZ2VkUmVwbGljYXMSKwoRc3VwcG9ydGVkX3ZlcnNpb24YDyABKA1SEHN1cHBvcnRlZFZlcnNpb24iRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAixQIKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zIioKEkFsbG9jYXRlSWRzUmVxdWVzdBIUCgVjb3VudBgBIAEoDVIFY291bnQiKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0IqEBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzQgkKB19sZWFkZXIiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJCCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkigwEKDE1lbWJlckhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEwoFaXNfdXAYAiABKAhSBGlzVXASIAoMaXNfY2F1Z2h0X3VwGAMgASgIUgppc0NhdWdodFVwEh0KCmlzX2xlYXJuZXIYBCABKAhSCWlzTGVhcm5lciKKAQoGTWVtYmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSFAoFbm9uY2UYBCABKAxSBW5vbmNlEh0KCmlzX2xlYXZpbmcYBSABKAhSCWlzTGVhdmluZyKPAQoKTWVtYmVyc2hpcBIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SLQoHbWVtYmVycxgCIAMoCzITLm1hdHJpeGt2LnYxLk1lbWJlclIHbWVtYmVycxI2Cghmb3VuZGVycxgDIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSCGZvdW5kZXJzIj0KDU1lbWJlckFkZHJlc3MSEgoEbmFtZRgBIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAIgASgJUgdhZGRyZXNzIpcBChNDaGFuZ2VNZW1iZXJSZXF1ZXN0EhYKBmFjdGlvbhgBIAEoCVIGYWN0aW9uEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIdCgpyZXBsaWNhX2lkGAQgASgEUglyZXBsaWNhSWQSGwoJaXNfZm9yY2VkGAUgASgIUghpc0ZvcmNlZCIWChRDaGFuZ2VNZW1iZXJSZXNwb25zZSKJBgoPQ2x1c3RlclJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBIiCgxib290c3RyYXBwZWQYAiABKAhSDGJvb3RzdHJhcHBlZBIhCgxtYXhfcmVwbGljYXMYAyABKA1SC21heFJlcGxpY2FzEjkKGXByb3BoZXRfbGVhZGVyX3JlcGxpY2FfaWQYBCABKARSFnByb3BoZXRMZWFkZXJSZXBsaWNhSWQSIQoMcHJvcGhldF90ZXJtGAUgASgEUgtwcm9waGV0VGVybRIWCgZzdG9yZXMYBiABKA1SBnN0b3JlcxIbCglzdG9yZXNfdXAYByABKA1SCHN0b3Jlc1VwEhYKBnNoYXJkcxgIIAEoDVIGc2hhcmRzEjYKF3NoYXJkc191bmRlcl9yZXBsaWNhdGVkGAkgASgNUhVzaGFyZHNVbmRlclJlcGxpY2F0ZWQSMgoVc2hhcmRzX3dpdGhvdXRfbGVhZGVyGAogASgNUhNzaGFyZHNXaXRob3V0TGVhZGVyEkUKEGRhbWFnZWRfcmVwbGljYXMYCyADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhRGFtYWdlUg9kYW1hZ2VkUmVwbGljYXMSOwoadW5kZXJfcmVwbGljYXRlZF9zaGFyZF9pZHMYDCADKARSF3VuZGVyUmVwbGljYXRlZFNoYXJkSWRzEkIKD3Byb3BoZXRfbWVtYmVycxgNIAMoCzIZLm1hdHJpeGt2LnYxLk1lbWJlckhlYWx0aFIOcHJvcGhldE1lbWJlcnMSPAoKbWVtYmVyc2hpcBgOIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARInCg9jbHVzdGVyX3ZlcnNpb24YDyABKA1SDmNsdXN0ZXJWZXJzaW9uEjsKGmNsdXN0ZXJfdmVyc2lvbl9ibG9ja2VkX2J5GBAgASgJUhdjbHVzdGVyVmVyc2lvbkJsb2NrZWRCeUINCgtfbWVtYmVyc2hpcCIqCg1TYWZldHlSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkIhwKBlJlbWFyaxISCgR0ZXh0GAEgASgJUgR0ZXh0IrIBCg5TYWZldHlSZXNwb25zZRIfCgtjYW5fcmVzdGFydBgBIAEoCFIKY2FuUmVzdGFydBIdCgpjYW5fZm9yZ2V0GAIgASgIUgljYW5Gb3JnZXQSLwoIYmxvY2tlcnMYAyADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCGJsb2NrZXJzEi8KCHdhcm5pbmdzGAQgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncyJBCgxEcmFpblJlcXVlc3QSGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSFgoGY2FuY2VsGAIgASgIUgZjYW5jZWwiDwoNRHJhaW5SZXNwb25zZSJdChJQcm9iZU1lbWJlclJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRIUCgVub25jZRgCIAEoDFIFbm9uY2USHQoKcmVwbGljYV9pZBgDIAEoBFIJcmVwbGljYUlkIjsKE1Byb2JlTWVtYmVyUmVzcG9uc2USJAoOaGFzX3Rha2VuX3BhcnQYASABKAhSDGhhc1Rha2VuUGFydCJSChVUcmFuc2ZlckxlYWRlclJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoLdG9fc3RvcmVfaWQYAiABKARSCXRvU3RvcmVJZCIYChZUcmFuc2ZlckxlYWRlclJlc3BvbnNlIugBChNQcm9iZVJlcGxpY2FSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIfCgttZW1iZXJfbmFtZRgDIAEoCVIKbWVtYmVyTmFtZRIhCgxtZW1iZXJfbm9uY2UYBCABKAxSC21lbWJlck5vbmNlEiAKC2luY2FybmF0aW9uGAUgASgEUgtpbmNhcm5hdGlvbhIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgGIAMoBFITZWFybGllckluY2FybmF0aW9ucyKSAgoUUHJvYmVSZXBsaWNhUmVzcG9uc2USLQoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZEgAUgVzaGFyZIgBARIfCgtoYXNfaGlzdG9yeRgCIAEoCFIKaGFzSGlzdG9yeRIkCg5oYXNfb3RoZXJfZGlzaxgDIAEoCFIMaGFzT3RoZXJEaXNrEiQKDmlzX2xlZnRfYmVoaW5kGAQgASgIUgxpc0xlZnRCZWhpbmQSKwoRc3VwcG9ydGVkX3ZlcnNpb24YBSABKA1SEHN1cHBvcnRlZFZlcnNpb24SJwoPY2x1c3Rlcl92ZXJzaW9uGAYgASgNUg5jbHVzdGVyVmVyc2lvbkIICgZfc2hhcmQiZAoSUmVwbGljYUhhc2hSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIUCgVpbmRleBgDIAEoBFIFaW5kZXgivQEKE1JlcGxpY2FIYXNoUmVzcG9uc2USPAoFc3RhdGUYASABKA4yJi5tYXRyaXhrdi52MS5SZXBsaWNhSGFzaFJlc3BvbnNlLlN0YXRlUgVzdGF0ZRISCgRoYXNoGAIgASgMUgRoYXNoIlQKBVN0YXRlEhUKEVNUQVRFX1VOU1BFQ0lGSUVEEAASEQoNU1RBVEVfVU5LTk9XThABEhEKDVNUQVRFX1BFTkRJTkcQAhIOCgpTVEFURV9ET05FEAMiawoNRXZlbnRzUmVxdWVzdBIUCgVsaW1pdBgBIAEoDVIFbGltaXQSHQoKYWZ0ZXJfdGVybRgCIAEoBFIJYWZ0ZXJUZXJtEiUKDmFmdGVyX3NlcXVlbmNlGAMgASgEUg1hZnRlclNlcXVlbmNlIvIBCgxDbHVzdGVyRXZlbnQSEgoEdGVybRgBIAEoBFIEdGVybRIaCghzZXF1ZW5jZRgCIAEoBFIIc2VxdWVuY2USFwoHd2FsbF9tcxgDIAEoBFIGd2FsbE1zEhIKBHR5cGUYBCABKAlSBHR5cGUSHQoKaXNfd2FybmluZxgFIAEoCFIJaXNXYXJuaW5nEhgKB21lc3NhZ2UYBiABKAlSB21lc3NhZ2USFgoGcmVhc29uGAcgASgJUgZyZWFzb24SGQoIc2hhcmRfaWQYCCABKARSB3NoYXJkSWQSGQoIc3RvcmVfaWQYCSABKARSB3N0b3JlSWQiQwoORXZlbnRzUmVzcG9uc2USMQoGZXZlbnRzGAEgAygLMhkubWF0cml4a3YudjEuQ2x1c3RlckV2ZW50UgZldmVudHMiDgoMU3RhdHNSZXF1ZXN0Il0KDVJlcXVlc3RUb3RhbHMSGgoIcmVxdWVzdHMYASABKARSCHJlcXVlc3RzEhYKBmVycm9ycxgCIAEoBFIGZXJyb3JzEhgKB2xhdGVuY3kYAyADKARSB2xhdGVuY3kipgEKDVN0YXRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIbCgl1cHRpbWVfbXMYAiABKARSCHVwdGltZU1zEjAKBXJlYWRzGAMgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IFcmVhZHMSMgoGd3JpdGVzGAQgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IGd3JpdGVzIjgKClBlcm1pc3Npb24SEgoEdHlwZRgBIAEoCVIEdHlwZRIWCgZwcmVmaXgYAiABKAxSBnByZWZpeCJVCgRSb2xlEhIKBG5hbWUYASABKAlSBG5hbWUSOQoLcGVybWlzc2lvbnMYAiADKAsyFy5tYXRyaXhrdi52MS5QZXJtaXNzaW9uUgtwZXJtaXNzaW9ucyIgCgpQb2xpY3lOYW1lEhIKBG5hbWUYASABKAlSBG5hbWUiSQoEVXNlchISCgRuYW1lGAEgASgJUgRuYW1lEi0KBXJvbGVzGAIgAygLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZVIFcm9sZXMilQEKC1Rva2VuUmVjb3JkEhIKBGhhc2gYASABKAlSBGhhc2gSEgoEdXNlchgCIAEoCVIEdXNlchIgCgtkZXNjcmlwdGlvbhgDIAEoCVILZGVzY3JpcHRpb24SHQoKY3JlYXRlZF9hdBgEIAEoBFIJY3JlYXRlZEF0Eh0KCmV4cGlyZXNfYXQYBSABKARSCWV4cGlyZXNBdCKSAQoMQWNjZXNzUG9saWN5EicKBXJvbGVzGAEgAygLMhEubWF0cml4a3YudjEuUm9sZVIFcm9sZXMSJwoFdXNlcnMYAiADKAsyES5tYXRyaXhrdi52MS5Vc2VyUgV1c2VycxIwCgZ0b2tlbnMYAyADKAsyGC5tYXRyaXhrdi52MS5Ub2tlblJlY29yZFIGdG9rZW5zIjYKEVJlYWRQb2xpY3lSZXF1ZXN0EiEKDG1pbl9yZXZpc2lvbhgBIAEoBFILbWluUmV2aXNpb24icwoSUmVhZFBvbGljeVJlc3BvbnNlEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhI2CgZwb2xpY3kYAiABKAsyGS5tYXRyaXhrdi52MS5BY2Nlc3NQb2xpY3lIAFIGcG9saWN5iAEBQgkKB19wb2xpY3kiHAoaUHJlcGFyZVBvbGljeUNoYW5nZVJlcXVlc3QiUgobUHJlcGFyZVBvbGljeUNoYW5nZVJlc3BvbnNlEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhIXCgd3YWxsX21zGAIgASgEUgZ3YWxsTXMilgUKE0NoYW5nZVBvbGljeVJlcXVlc3QSGwoJY2hhbmdlX2lkGAEgASgMUghjaGFuZ2VJZBIjCg1iYXNlX3JldmlzaW9uGAIgASgEUgxiYXNlUmV2aXNpb24SFwoHd2FsbF9tcxgDIAEoBFIGd2FsbE1zEkAKEWdyYW50X3Blcm1pc3Npb25zGAQgASgLMhEubWF0cml4a3YudjEuUm9sZUgAUhBncmFudFBlcm1pc3Npb25zEkIKEnJldm9rZV9wZXJtaXNzaW9ucxgFIAEoCzIRLm1hdHJpeGt2LnYxLlJvbGVIAFIRcmV2b2tlUGVybWlzc2lvbnMSOgoLZGVsZXRlX3JvbGUYBiABKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lSABSCmRlbGV0ZVJvbGUSNAoLZ3JhbnRfcm9sZXMYByABKAsyES5tYXRyaXhrdi52MS5Vc2VySABSCmdyYW50Um9sZXMSNgoMcmV2b2tlX3JvbGVzGAggASgLMhEubWF0cml4a3YudjEuVXNlckgAUgtyZXZva2VSb2xlcxI6CgtkZWxldGVfdXNlchgJIAEoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVIAFIKZGVsZXRlVXNlchI9CgxjcmVhdGVfdG9rZW4YCiABKAsyGC5tYXRyaXhrdi52MS5Ub2tlblJlY29yZEgAUgtjcmVhdGVUb2tlbhI8CgxkZWxldGVfdG9rZW4YCyABKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lSABSC2RlbGV0ZVRva2VuEjEKBW1lcmdlGAwgASgLMhkubWF0cml4a3YudjEuQWNjZXNzUG9saWN5SABSBW1lcmdlQggKBmNoYW5nZSJkChRDaGFuZ2VQb2xpY3lSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SMAoFbm9kZXMYAiADKAsyGi5tYXRyaXhrdi52MS5NZW1iZXJBZGRyZXNzUgVub2RlcyI2ChFBdXRoU3RhdHVzUmVxdWVzdBIhCgxtaW5fcmV2aXNpb24YASABKARSC21pblJldmlzaW9uItwBChJBdXRoU3RhdHVzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIhCgxhdXRoX2VuYWJsZWQYAiABKAhSC2F1dGhFbmFibGVkEhkKCHRsc19tb2RlGAMgASgJUgd0bHNNb2RlEiUKDmlzX3VucHJvdGVjdGVkGAQgASgIUg1pc1VucHJvdGVjdGVkEh8KCHJldmlzaW9uGAUgASgESABSCHJldmlzaW9uiAEBEh8KC3Rsc193YXJuaW5nGAYgASgJUgp0bHNXYXJuaW5nQgsKCV9yZXZpc2lvbiqEAQoJRGlza0xldmVsEhoKFkRJU0tfTEVWRUxfVU5TUEVDSUZJRUQQABIUChBESVNLX0xFVkVMX1JPT01ZEAESFgoSRElTS19MRVZFTF9DUk9XREVEEAISEwoPRElTS19MRVZFTF9GVUxMEAMSGAoURElTS19MRVZFTF9FWEhBVVNURUQQBGIGcHJvdG8z',
   imports: [BACKUP_PROTO, KV_PROTO, SHARD_PROTO],
 };

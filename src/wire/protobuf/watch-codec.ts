@@ -1,0 +1,32 @@
+// Converts the requests and results of a watch between protobuf and the types of `kernel`.
+
+import type { WatchEvent, WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
+import type {
+  WatchEventInit,
+  WatchResponse,
+  WatchResponseInit,
+  WatchEvent as WireEvent,
+  WatchRequest as WireRequest,
+} from '../gen/matrixkv/v1/kv_pb.ts';
+
+export function fromWatchRequest(request: WireRequest): Omit<WatchRequest, 'waitMs'> {
+  const { start, end, token, initial } = request;
+  return { start, end, initial, token: token === '' ? undefined : token };
+}
+
+export function toWatchResponse({ events, token, isListing }: WatchResult): WatchResponseInit {
+  return { events: events.map(toWatchEvent), token, listing: isListing };
+}
+
+export function fromWatchResponse({ events, token, listing }: WatchResponse): WatchResult {
+  return { events: events.map(fromWatchEvent), token, isListing: listing };
+}
+
+export function toWatchEvent({ type, key, value, version, isInitial }: WatchEvent): WatchEventInit {
+  return { deleted: type === 'delete', key, value, version, initial: isInitial };
+}
+
+export function fromWatchEvent({ deleted, key, value, version, initial }: WireEvent): WatchEvent {
+  const event: WatchEvent = { type: deleted ? 'delete' : 'put', key, value, version };
+  return initial ? { ...event, isInitial: true } : event;
+}
