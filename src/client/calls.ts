@@ -11,13 +11,15 @@ import { Semaphore } from '../kernel/semaphore.ts';
 import { type SessionStamp, WriteSession } from '../kernel/write-session.ts';
 import type { Attempt } from '../retry/attempt.ts';
 import { Retry, type RetryPolicy } from '../retry/retry.ts';
+import { SharedTimers } from '../retry/shared-timers.ts';
 import { MESSAGE_BYTES_MAX } from '../wire/streams/frame-reader.ts';
 import type { CredentialCache } from './credentials.ts';
-import { type CallOptions, toNumber } from './item.ts';
-import { type ClientLimits, TIMER_MS_MAX } from './limits.ts';
+import type { CallOptions } from './item.ts';
+import { type ClientLimits, deadlineAfter } from './limits.ts';
 import type { NodeStream, Request, Result } from './node-stream.ts';
 import type { Nodes } from './nodes.ts';
 import type { TypedRequest } from './requests.ts';
+import { Task, type Timing } from './task.ts';
 
 interface CallContext {
   readonly clock: Clock;
@@ -51,6 +53,9 @@ export class Calls {
    * Provides backpressure: a program can start a million writes without overloading either side.
    */
   readonly #semaphore: Semaphore;
+  readonly #tasks = new Set<Task>();
+  /** Only timers of the same length can be shared, and those of polls are longer. */
+  readonly #taskTimers: SharedTimers;
   #closing: Promise<void> | undefined;
 
   constructor(context: CallContext) {
@@ -64,16 +69,15 @@ export class Calls {
       spanMax: sessionSpan,
     });
     this.#semaphore = new Semaphore({ clock, callsMax: callsInFlight });
+    this.#taskTimers = new SharedTimers(clock);
   }
 
   send<Value>(typed: TypedRequest<Value>, options: CallOptions, isWrite = false): Promise<Value> {
-    if (this.#closing !== undefined) {
-      throw new MatrixError('UNAVAILABLE', 'The client is closed', { retry: 'no' });
-    }
+    if (this.#closing !== undefined) throw closedError();
     checkFitsInFrame(typed);
     const { clock, limits } = this.#context;
     const { timeoutMs = limits.timeoutMs, signal } = options;
-    const deadline = clock.now() + Math.min(toNumber('timeoutMs', timeoutMs), TIMER_MS_MAX);
+    const deadline = deadlineAfter(clock, timeoutMs);
     const { key, request, bytes } = typed;
     const operation = { key, request, bytes, deadline, signal };
     const slot = this.#semaphore.acquire(deadline);
@@ -90,10 +94,41 @@ export class Calls {
     });
   }
 
-  /** Rejects new calls and waits for those in flight. */
+  startTask(): Task {
+    if (this.#closing !== undefined) throw closedError();
+    const { clock, random, limits } = this.#context;
+    const task = new Task({
+      ...{ clock, random, limits },
+      call: (typed, options) => this.#callOfTask(typed, options),
+    });
+    this.#tasks.add(task);
+    task.signal.addEventListener('abort', () => this.#tasks.delete(task));
+    return task;
+  }
+
+  /** Rejects new calls, ends the tasks, and waits for the other calls in flight. */
   close(): Promise<void> {
     this.#closing ??= this.#semaphore.idle().then(() => this.#context.nodes.close());
+    const reason = closedError();
+    for (const task of this.#tasks) task.end(reason);
     return this.#closing;
+  }
+
+  #callOfTask(
+    typed: TypedRequest<unknown>,
+    options: Required<Timing> & { readonly signal: AbortSignal },
+  ): Retry<NodeStream, Result> {
+    checkFitsInFrame(typed);
+    const { key, request, bytes } = typed;
+    const { deadline, attemptTimeoutMs, signal } = options;
+    const { clock, random, limits } = this.#context;
+    const { backoffMs, backoffMsMax } = limits;
+    const attemptTimeoutMsMax = Math.max(attemptTimeoutMs, limits.attemptTimeoutMsMax);
+    const retryLimits = { attemptTimeoutMs, attemptTimeoutMsMax, backoffMs, backoffMsMax };
+    return new Retry(
+      { clock, timers: this.#taskTimers, random, limits: retryLimits },
+      new NodeSearch(this.#context, { key, request, bytes, deadline, signal }),
+    );
   }
 
   #run<Value>(
@@ -120,6 +155,10 @@ export class Calls {
       },
     );
   }
+}
+
+function closedError(): MatrixError {
+  return new MatrixError('UNAVAILABLE', 'The client is closed', { retry: 'no' });
 }
 
 /** Nodes enforce their own, smaller limits. A call above this one would break each connection. */
@@ -211,7 +250,8 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     }
     // Every connected node has failed this call. Wait for a new connection, or try them again.
     const leftMs = Math.max(0, this.request.deadline - clock.now());
-    const hasNews = await this.#unlessLoadFails(nodes.change(Math.min(delayMs, leftMs)));
+    const change = nodes.change(Math.min(delayMs, leftMs), this.request.signal);
+    const hasNews = await this.#unlessLoadFails(change);
     if (!hasNews) this.#tried = NO_NODES;
   }
 

@@ -13,16 +13,19 @@ import type {
   WriteResult,
 } from '../kernel/kv-types.ts';
 import { promised } from '../kernel/promised.ts';
+import { Semaphore } from '../kernel/semaphore.ts';
 import { SharedTimers } from '../retry/shared-timers.ts';
 import { Calls } from './calls.ts';
 import { toCredentialLoader } from './credential-options.ts';
 import { CredentialCache } from './credentials.ts';
+import { type Election, electionOf } from './election.ts';
 import {
   type Bytes,
   type CallOptions,
   type Check,
   type DeletedRange,
   type Item,
+  type LifetimeOptions,
   type Range,
   toBatchEntry,
   toBytes,
@@ -32,9 +35,11 @@ import {
   toNumber,
   type Write,
 } from './item.ts';
+import { type GrantOptions, type Lease, Leases, type Renewal } from './lease.ts';
 import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
+import { acquireLock, type Lock, type LockOptions, type LockPorts } from './lock.ts';
 import { settleAll, settleWrites } from './many-calls.ts';
-import { rejectMisnamedCondition } from './misnamed-fields.ts';
+import { rejectMisnamedCondition, rejectMisnamedTtl } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
 import {
@@ -47,6 +52,7 @@ import {
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
 import { runTransaction, type Transaction, type TransactionPorts } from './transaction.ts';
+import { Watch, type WatchedRange, type WatchOptions, type WatchPorts } from './watch.ts';
 
 export interface ClientOptions {
   /**
@@ -103,6 +109,8 @@ export interface WriteOptions extends CallOptions {
   readonly onlyIf?: Precondition;
 }
 
+export interface PutOptions extends WriteOptions, LifetimeOptions {}
+
 export interface ScanOptions extends CallOptions {
   /** The maximum number of items to return. Default: no limit. */
   readonly limit?: number;
@@ -129,6 +137,9 @@ export class Client implements AsyncDisposable {
   readonly #calls: Calls;
   readonly #pageItems: number;
   readonly #forTransactions: Omit<TransactionPorts, 'kv'>;
+  readonly #forWatches: WatchPorts;
+  readonly #forLocks: LockPorts;
+  readonly #leases: Leases;
 
   /** @internal Takes injected dependencies. Applications call `connect`. */
   constructor(ports: ClientPorts, options: ClientOptions, given: Partial<ClientLimits> = {}) {
@@ -147,6 +158,12 @@ export class Client implements AsyncDisposable {
     this.#calls = new Calls({ clock, timers, random, limits, nodes, credentials, waitForReady });
     this.#pageItems = limits.scanPage;
     this.#forTransactions = { clock, random, timeoutMs: limits.timeoutMs };
+    const startTask = this.#calls.startTask.bind(this.#calls);
+    const send = this.#calls.send.bind(this.#calls);
+    const starts = new Semaphore({ clock, callsMax: limits.watchesStarting });
+    this.#forWatches = { clock, limits, startTask, starts };
+    this.#forLocks = { clock, startTask, kv: this };
+    this.#leases = new Leases({ clock, limits, startTask, send });
   }
 
   /** Resolves when a node has responded. */
@@ -166,10 +183,14 @@ export class Client implements AsyncDisposable {
 
   /**
    * Sets the value of a key. If the `onlyIf` condition fails, nothing is written and the result has
-   * `applied: false`.
+   * `applied: false`. A put under a lease that has ended rejects with NOT_FOUND.
    */
-  put(key: Bytes, value: Bytes, options: WriteOptions = {}): Promise<WriteResult> {
-    return promised(() => this.#write({ type: 'put', key, value }, options));
+  put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<WriteResult> {
+    return promised(() => {
+      rejectMisnamedTtl(options);
+      const { ttlMs, lease } = options;
+      return this.#write({ type: 'put', key, value, ttlMs, lease }, options);
+    });
   }
 
   /** Deletes a key. Deleting a key that does not exist succeeds with `existed: false`. */
@@ -184,7 +205,7 @@ export class Client implements AsyncDisposable {
   compareAndSet(
     key: Bytes,
     change: { readonly version: number; readonly value: Bytes },
-    options: CallOptions = {},
+    options: CallOptions & LifetimeOptions = {},
   ): Promise<WriteResult> {
     const { version, value } = change;
     const onlyIf: Precondition = version === 0 ? { type: 'absent' } : { type: 'version', version };
@@ -289,7 +310,7 @@ export class Client implements AsyncDisposable {
   /** Writes several keys independently. If the call fails, some of them may have been written. */
   putMany(
     pairs: readonly (readonly [key: Bytes, value: Bytes])[],
-    options: CallOptions = {},
+    options: CallOptions & LifetimeOptions = {},
   ): Promise<readonly WriteResult[]> {
     return settleWrites(pairs.map(([key, value]) => this.put(key, value, options)));
   }
@@ -299,13 +320,55 @@ export class Client implements AsyncDisposable {
     return settleWrites(keys.map((key) => this.delete(key, options)));
   }
 
+  /**
+   * Reports the changes of a key, a prefix or a range: `for await (const event of kv.watch(...))`.
+   * It covers every write that starts after `watch.ready` has resolved.
+   */
+  watch(options: WatchedRange & WatchOptions = {}): Watch {
+    return new Watch(this.#forWatches, options);
+  }
+
+  /**
+   * Creates a lease, and by default keeps it alive. The name selects its shard and the permission
+   * that it needs, like a key. Any number of leases may have the same name.
+   */
+  grant(name: Bytes, options: GrantOptions): Promise<Lease> {
+    return this.#leases.grant(name, options);
+  }
+
+  /** Starts the TTL of a lease again. Rejects with NOT_FOUND if the lease has ended. */
+  renew(lease: Lease | string, options: CallOptions = {}): Promise<Renewal> {
+    return this.#leases.renew(lease, options);
+  }
+
+  /** Ends a lease, and resolves when its keys are deleted. Succeeds if it has already ended. */
+  revoke(lease: Lease | string, options: CallOptions = {}): Promise<void> {
+    return this.#leases.revoke(lease, options);
+  }
+
+  /**
+   * Waits until the key is absent, and creates it under a lease that the client keeps alive.
+   * Waiters acquire the lock in no particular order.
+   */
+  lock(key: Bytes, options: LockOptions = {}): Promise<Lock> {
+    return acquireLock(this.#forLocks, { ...options, key });
+  }
+
+  /** The election that uses this key as its lock. */
+  election(key: Bytes): Election {
+    return electionOf(this, toBytes(key));
+  }
+
   /** @internal The first keys of the shards that the user may access, in order. May be stale. */
   async shardStarts(options: CallOptions = {}): Promise<readonly Uint8Array[]> {
     const places = await this.#calls.send(placesRequest(toKeyRange({}), 0), options);
     return places.map(({ start }) => start);
   }
 
-  /** Rejects new calls, waits for calls in flight, and closes the connections. Idempotent. */
+  /**
+   * Rejects new calls, ends watches and renewals, waits for calls in flight, and closes the
+   * connections. Leases and locks remain until their TTL has passed. Idempotent.
+   */
   close(): Promise<void> {
     return this.#calls.close();
   }

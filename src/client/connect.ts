@@ -19,13 +19,27 @@ export type {
 export type {
   ClientOptions,
   ParallelScanOptions,
+  PutOptions,
   Reloadable,
   ScanOptions,
   TlsOptions,
   WriteOptions,
 } from './client.ts';
-export type { Bytes, CallOptions, Check, DeletedRange, Item, Range, Write } from './item.ts';
+export type { CampaignOptions, Election } from './election.ts';
+export type {
+  Bytes,
+  CallOptions,
+  Check,
+  DeletedRange,
+  Item,
+  LifetimeOptions,
+  Range,
+  Write,
+} from './item.ts';
+export type { GrantOptions, Lease, Renewal } from './lease.ts';
+export type { Lock, LockOptions } from './lock.ts';
 export type { Transaction } from './transaction.ts';
+export type { Watch, WatchBatch, WatchEvent, WatchedRange, WatchOptions } from './watch.ts';
 export type { Client };
 export { MatrixError };
 

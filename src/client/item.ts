@@ -3,8 +3,20 @@
 import { inspect, types } from 'node:util';
 import { EMPTY, type KeyRange, prefixEnd, utf8, view } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
-import type { BatchEntry, KeyWrite, Precondition } from '../kernel/kv-types.ts';
-import { rejectMisnamedBounds, rejectMisnamedCondition } from './misnamed-fields.ts';
+import { TTL_MS_MAX } from '../kernel/kv-limits.ts';
+import type {
+  BatchEntry,
+  KeyWrite,
+  Lifetime,
+  Precondition,
+  RemainingLifetime,
+} from '../kernel/kv-types.ts';
+import { type LeaseId, parseLeaseId } from '../kernel/lease-id.ts';
+import {
+  rejectMisnamedBounds,
+  rejectMisnamedCondition,
+  rejectMisnamedTtl,
+} from './misnamed-fields.ts';
 
 export interface CallOptions {
   /** The timeout in milliseconds, including retries. Defaults to the client's `timeoutMs`. */
@@ -19,6 +31,14 @@ export interface CallOptions {
  */
 export type Bytes = string | Uint8Array;
 
+/** When a key is deleted automatically. Set at most one field. Any later write replaces it. */
+export interface LifetimeOptions {
+  /** The key is deleted no earlier than this many milliseconds after the call. */
+  readonly ttlMs?: number | undefined;
+  /** The key is deleted when this lease ends: a lease, or its id. */
+  readonly lease?: { readonly id: string } | string | undefined;
+}
+
 /** A key with its value and version. It shares no memory with other items. */
 export class Item {
   readonly key: Uint8Array;
@@ -26,11 +46,17 @@ export class Item {
   readonly value: Uint8Array;
   /** Increases with every write of the key. Pass it to `compareAndSet`. */
   readonly version: number;
+  /** The approximate time until the key expires, if it has a TTL. */
+  declare readonly ttlMs?: number;
+  /** Set if the key is deleted when its lease ends. */
+  declare readonly isLeased?: true;
 
-  constructor(item: { key: Uint8Array; value: Uint8Array; version: number }) {
+  constructor(item: { key: Uint8Array; value: Uint8Array; version: number } & RemainingLifetime) {
     this.key = ownCopy(item.key);
     this.value = ownCopy(item.value);
     this.version = item.version;
+    if (item.ttlMs !== undefined) this.ttlMs = item.ttlMs;
+    if (item.isLeased === true) this.isLeased = true;
   }
 
   /** The key decoded as UTF-8. */
@@ -62,7 +88,10 @@ export type Write = {
   readonly key: Bytes;
   /** Write only if the key is absent, present, or at exactly this version. */
   readonly onlyIf?: Precondition | undefined;
-} & ({ readonly type: 'put'; readonly value: Bytes } | { readonly type: 'delete' });
+} & (
+  | ({ readonly type: 'put'; readonly value: Bytes } & LifetimeOptions)
+  | { readonly type: 'delete' }
+);
 
 /** A condition on a key that the batch does not write. */
 export interface Check {
@@ -115,9 +144,34 @@ export function toKeyWrite(write: Write): KeyWrite {
   const { key, onlyIf } = write;
   const condition = onlyIf === undefined ? {} : { precondition: toPrecondition(onlyIf) };
   const fields = { key: toBytes(key), ...condition };
-  return write.type === 'put'
-    ? { type: 'put', value: toValue(write.value), ...fields }
-    : { type: 'delete', ...fields };
+  if (write.type === 'delete') return { type: 'delete', ...fields };
+  const put = { type: 'put', value: toValue(write.value), ...fields } as const;
+  const lifetime = toLifetime(write);
+  return lifetime === undefined ? put : { ...put, ...lifetime };
+}
+
+/** Throws INVALID_ARGUMENT for an invalid TTL or lease. Returns undefined if there is neither. */
+export function toLifetime(options: LifetimeOptions): Lifetime | undefined {
+  rejectMisnamedTtl(options);
+  const { ttlMs, lease } = options;
+  if (lease === undefined) {
+    return ttlMs === undefined ? undefined : { ttlMs: toTtl(ttlMs, { min: 1, max: TTL_MS_MAX }) };
+  }
+  if (ttlMs !== undefined) throw invalid('A put takes either ttlMs or a lease, but not both');
+  return { lease: toLeaseId(lease) };
+}
+
+/** Throws INVALID_ARGUMENT unless the TTL is a whole number within the bounds. */
+export function toTtl(ttlMs: number, { min, max }: { min: number; max: number }): number {
+  if (Number.isInteger(ttlMs) && ttlMs >= min && ttlMs <= max) return ttlMs;
+  throw invalid(`ttlMs is ${describe(ttlMs)}, but must be a whole number from ${min} to ${max}`);
+}
+
+/** Throws INVALID_ARGUMENT unless given a lease or its id. */
+export function toLeaseId(lease: { readonly id: string } | string): LeaseId {
+  const id = typeof lease === 'string' ? lease : lease?.id;
+  if (typeof id === 'string') return parseLeaseId(id);
+  throw invalid(`${describe(lease)} is not a valid lease: use the result of grant(), or its id`);
 }
 
 /**
@@ -172,7 +226,7 @@ export function toDeletedRange(range: DeletedRange): KeyRange {
  * Received bytes are views of a frame, and small Buffers are views of a pool, so a retained view
  * would keep all of that alive. A Buffer stays a Buffer, because programs may use its methods.
  */
-function ownCopy(bytes: Uint8Array): Uint8Array {
+export function ownCopy(bytes: Uint8Array): Uint8Array {
   if (!Buffer.isBuffer(bytes)) return bytes.slice();
   const copy = Buffer.alloc(bytes.length);
   copy.set(bytes);

@@ -1,5 +1,8 @@
 // All limits of a client. Tests pass smaller values.
 
+import type { Clock } from '../kernel/clock.ts';
+import { toNumber } from './item.ts';
+
 export interface ClientLimits {
   /** The default timeout of a call. */
   readonly timeoutMs: number;
@@ -40,6 +43,12 @@ export interface ClientLimits {
   readonly sessionSpan: number;
   /** The number of keys in one page of a scan. */
   readonly scanPage: number;
+  /** How long a node keeps the poll of a watch if there is no change. */
+  readonly pollWaitMs: number;
+  /** While polls are parked, a node is pinged after one silent interval, and left after three. */
+  readonly heartbeatMs: number;
+  /** The limit on watches that are being established. Further ones wait in a queue. */
+  readonly watchesStarting: number;
 }
 
 /** The longest delay that timers support. Longer timeouts are clamped to it. */
@@ -67,4 +76,12 @@ export const CLIENT_LIMITS: ClientLimits = {
   places: 10_000,
   sessionSpan: 4096,
   scanPage: 1000,
+  pollWaitMs: 10_000,
+  heartbeatMs: 1000,
+  watchesStarting: 256,
 };
+
+/** Throws INVALID_ARGUMENT unless the timeout is a number. */
+export function deadlineAfter(clock: Clock, timeoutMs: number): number {
+  return clock.now() + Math.min(toNumber('timeoutMs', timeoutMs), TIMER_MS_MAX);
+}

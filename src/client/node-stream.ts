@@ -21,6 +21,7 @@ import { LateLink } from '../wire/streams/late-link.ts';
 import type { Link, LinkEvents } from '../wire/streams/link.ts';
 import { OpenCalls } from '../wire/streams/open-calls.ts';
 import { type CredentialCache, hasSameCertificate, type LoadedCredentials } from './credentials.ts';
+import { Heartbeat } from './heartbeat.ts';
 import type { ClientLimits } from './limits.ts';
 import type { Dial } from './ports.ts';
 
@@ -50,6 +51,8 @@ interface Waiting {
 const OPERATION_BYTES = 48;
 /** The id of pings and of `authenticate`, which no call waits for. */
 const NO_CALL = 0;
+/** An operation without a request, which nodes of every release reject at once. */
+const PING: OperateRequestInit = { operations: [{}] };
 /**
  * A read-only workload flushes a frame at this size, before the tick ends, so that the node works
  * while the application creates more calls. Writes gain more from staying together, because they
@@ -64,6 +67,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   readonly #link: Link<OperateRequestInit>;
   readonly #calls: OpenCalls<Result>;
   readonly #queue: FrameQueue<Waiting>;
+  readonly #heartbeat: Heartbeat;
   /** The timeout for the node's handshake, or for the end of its side of the stream. */
   #handshakeTimer: Timer;
   #pingTimer: Timer | undefined;
@@ -86,6 +90,8 @@ export class NodeStream implements LinkEvents<OperateResponse> {
       frameBytes: limits.frameBytes,
       write: (waiting) => this.#send(waiting),
     });
+    const ping = (): void => void this.#link.write(PING);
+    this.#heartbeat = new Heartbeat({ clock, intervalMs: limits.heartbeatMs, ping });
     this.#link = credentials === undefined ? dial(address, this) : this.#dialWith(credentials);
     this.#handshakeTimer = this.#expect('handshake');
     this.#link.write({ clusterId });
@@ -149,6 +155,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
       this.#calls.reject(id, new MatrixError('OVERLOADED', text));
       return response;
     }
+    if (request.case === 'poll') this.#heartbeat.monitor(options.attempt, response);
     this.#readsInRow = options.session === undefined ? this.#readsInRow + 1 : 0;
     const isReading = this.#readsInRow >= READS_IN_ROW_MIN;
     if (isReading && this.#queue.size >= READS_PER_FRAME) this.#queue.flush();
@@ -159,8 +166,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   ping(onTimeout: () => void): void {
     const { clock, limits } = this.#options;
     if (!this.isConnected || this.#pingTimer !== undefined) return;
-    // An operation without a request, which nodes of every release reject at once.
-    if (!this.#isUnresponsive) this.#link.write({ operations: [{}] });
+    if (!this.#isUnresponsive) this.#link.write(PING);
     this.#isUnresponsive = true;
     this.#pingTimer = clock.after(limits.pingTimeoutMs, () => {
       this.#pingTimer = undefined;
@@ -244,6 +250,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
   }
 
   #endPing(): void {
+    this.#heartbeat.noteReceived();
     this.#pingTimer?.cancel();
     this.#pingTimer = undefined;
     this.#isUnresponsive = false;

@@ -78,18 +78,23 @@ export class Nodes {
     return undefined;
   }
 
-  /** Resolves with true when a node connects or disconnects, or with false after the timeout. */
-  change(timeoutMs: number): Promise<boolean> {
+  /**
+   * Resolves with true when a node connects or disconnects, or with false after the timeout or an
+   * abort.
+   */
+  change(timeoutMs: number, signal?: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
-      const wake = (): void => {
+      const end = (hasNews: boolean): void => {
         timer.cancel();
-        resolve(true);
-      };
-      const timer = this.#options.clock.after(timeoutMs, () => {
         this.#waiting.delete(wake);
-        resolve(false);
-      });
+        signal?.removeEventListener('abort', giveUp);
+        resolve(hasNews);
+      };
+      const wake = (): void => end(true);
+      const giveUp = (): void => end(false);
+      const timer = this.#options.clock.after(timeoutMs, giveUp);
       this.#waiting.add(wake);
+      signal?.addEventListener('abort', giveUp);
     });
   }
 

@@ -1,6 +1,6 @@
 // Builds the request of each operation and converts its response for the application.
 
-import { bytesOf } from '../kernel/batches.ts';
+import { bytesOf, hasLifetime } from '../kernel/batches.ts';
 import { EMPTY, type KeyRange } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
 import type {
@@ -13,6 +13,8 @@ import type {
   ScanResult,
   WriteResult,
 } from '../kernel/kv-types.ts';
+import { formatLeaseId, type LeaseId, parseLeaseId } from '../kernel/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../kernel/watch-types.ts';
 import {
   fromCountResponse,
   fromGetResponse,
@@ -21,6 +23,7 @@ import {
   toDeleteRequest,
   toPutRequest,
 } from '../wire/protobuf/kv-codec.ts';
+import { fromWatchResponse } from '../wire/protobuf/watch-codec.ts';
 import { Item } from './item.ts';
 import type { Request, Result } from './node-stream.ts';
 
@@ -48,9 +51,10 @@ export function getRequest(key: Uint8Array): TypedRequest<Item | undefined> {
 }
 
 export function writeRequest(write: KeyWrite): TypedRequest<WriteResult> {
+  // An older node rejects `expiringPut`, but would ignore the TTL or lease of a `put`.
   const request: Request =
     write.type === 'put'
-      ? { case: 'put', value: toPutRequest(write) }
+      ? { case: hasLifetime(write) ? 'expiringPut' : 'put', value: toPutRequest(write) }
       : { case: 'delete', value: toDeleteRequest(write) };
   return {
     key: write.key,
@@ -96,6 +100,50 @@ export function placesRequest(range: KeyRange, limit: number): TypedRequest<read
     request: { case: 'places', value: { ...range, limit } },
     bytes: range.start.length + range.end.length,
     read: (result) => (result.case === 'places' ? result.value.places : unexpected(result)),
+  };
+}
+
+export function grantRequest(grant: {
+  readonly name: Uint8Array;
+  readonly ttlMs: number;
+}): TypedRequest<LeaseId> {
+  return {
+    key: grant.name,
+    request: { case: 'grant', value: grant },
+    bytes: grant.name.length,
+    read: (result) =>
+      result.case === 'grant' ? parseLeaseId(result.value.lease) : unexpected(result),
+  };
+}
+
+export function renewRequest(id: LeaseId): TypedRequest<{ readonly ttlMs: number }> {
+  const lease = formatLeaseId(id);
+  return {
+    key: id.name,
+    request: { case: 'renew', value: { lease } },
+    bytes: lease.length,
+    read: (result) => (result.case === 'renew' ? result.value : unexpected(result)),
+  };
+}
+
+export function revokeRequest(id: LeaseId): TypedRequest<void> {
+  const lease = formatLeaseId(id);
+  return {
+    key: id.name,
+    request: { case: 'revoke', value: { lease } },
+    bytes: lease.length,
+    read: (result) => (result.case === 'revoke' ? undefined : unexpected(result)),
+  };
+}
+
+export function pollRequest(watch: WatchRequest): TypedRequest<WatchResult> {
+  const { start, end, token = '', waitMs } = watch;
+  return {
+    key: start,
+    request: { case: 'poll', value: { watch, waitMs } },
+    bytes: start.length + end.length + token.length,
+    read: (result) =>
+      result.case === 'poll' ? fromWatchResponse(result.value) : unexpected(result),
   };
 }
 

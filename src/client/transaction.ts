@@ -13,11 +13,12 @@ import {
   type CallOptions,
   type Check,
   Item,
+  type LifetimeOptions,
   toBytes,
-  toNumber,
+  toLifetime,
   type Write,
 } from './item.ts';
-import { TIMER_MS_MAX } from './limits.ts';
+import { deadlineAfter } from './limits.ts';
 
 /** The reads and writes of one attempt of `Client.transaction`. It can name up to 1,024 keys. */
 export interface Transaction {
@@ -27,7 +28,7 @@ export interface Transaction {
    */
   get(key: Bytes): Promise<Item | undefined>;
   /** Sets the value of a key when the transaction commits. */
-  put(key: Bytes, value: Bytes): void;
+  put(key: Bytes, value: Bytes, options?: LifetimeOptions): void;
   /** Deletes a key when the transaction commits. */
   delete(key: Bytes): void;
 }
@@ -51,7 +52,7 @@ interface KeyUse {
   /** Set when the read has returned. */
   onlyIf?: Precondition;
   /** `value` is undefined for a delete. */
-  written?: { readonly value: Uint8Array | undefined };
+  written?: { readonly value: Uint8Array | undefined } & LifetimeOptions;
 }
 
 const BACKOFF = { firstMs: 4, maxMs: 500 };
@@ -65,7 +66,7 @@ export async function runTransaction<Value>(
   const { clock, random, kv } = ports;
   if (typeof work !== 'function')
     throw invalid('A transaction takes a function: async (tx) => ...');
-  const deadline = clock.now() + Math.min(toNumber('timeoutMs', timeoutMs), TIMER_MS_MAX);
+  const deadline = deadlineAfter(clock, timeoutMs);
   const call = (): CallOptions => ({
     timeoutMs: deadline - clock.now(),
     ...(signal && { signal }),
@@ -132,8 +133,8 @@ class Attempt {
     try {
       value = await work({
         get: (key) => this.#get(key),
-        put: (key, bytes, ...more: unknown[]) => this.#write(key, toBytes(bytes), more),
-        delete: (key, ...more: unknown[]) => this.#write(key, undefined, more),
+        put: (key, bytes, options) => this.#write(key, toBytes(bytes), options),
+        delete: (key, options?: object) => this.#write(key, undefined, options),
       });
     } catch (error) {
       this.#isOver = true;
@@ -148,8 +149,9 @@ class Attempt {
   async #get(key: Bytes): Promise<Item | undefined> {
     const use = this.#use(key);
     if (use.written !== undefined) {
-      const { value } = use.written;
-      return value && new Item({ key: use.key, value, version: 0 });
+      const { value, ttlMs, lease } = use.written;
+      const lifetime = lease ? { isLeased: true as const } : ttlMs && { ttlMs };
+      return value && new Item({ key: use.key, value, version: 0, ...lifetime });
     }
     use.read ??= this.#read(use);
     return await use.read;
@@ -167,14 +169,19 @@ class Attempt {
     }
   }
 
-  #write(key: Bytes, value: Uint8Array | undefined, more: readonly unknown[]): void {
+  #write(key: Bytes, value: Uint8Array | undefined, given: LifetimeOptions | undefined): void {
+    // `keys.forEach(tx.delete)` passes an index.
+    const options = typeof given === 'object' && given !== null ? given : {};
+    const { ttlMs, lease, ...others } = options;
+    const lifetime = toLifetime(options);
     // Ignoring an `onlyIf` would make the write unconditional.
-    if (typeof more[0] === 'object' && more[0] !== null) {
+    if (Object.keys(others).length > 0 || (value === undefined && lifetime !== undefined)) {
       throw invalid(
-        'A write in a transaction takes no options: read the key to make it a condition',
+        'A write in a transaction takes no options but the ttlMs or lease of a put: ' +
+          'read the key to make it a condition',
       );
     }
-    this.#use(key).written = { value };
+    this.#use(key).written = { value, ttlMs, lease };
   }
 
   /** Resolves with false if a key has changed since it was read. */
@@ -189,9 +196,8 @@ class Attempt {
       const { key, onlyIf, written } = use;
       if (written === undefined) return checksOf(use);
       const { value } = written;
-      return [
-        value === undefined ? { type: 'delete', key, onlyIf } : { type: 'put', key, value, onlyIf },
-      ];
+      if (value === undefined) return [{ type: 'delete', key, onlyIf }];
+      return [{ ...written, type: 'put', key, value, onlyIf }];
     });
     return (await this.#kv.batch(entries, this.#call())).applied;
   }

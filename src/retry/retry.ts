@@ -104,6 +104,11 @@ export class Retry<Target, Result> implements Attempts<Result> {
     });
   }
 
+  /** Rejects `run` with this error, and cancels the open attempts. */
+  cancel(error: MatrixError): void {
+    this.#fail(error);
+  }
+
   #next(): void {
     if (this.#isOver) return;
     try {
