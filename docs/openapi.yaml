@@ -42,6 +42,8 @@ security:
   - {} # Without --auth.
 tags:
   - name: keys
+  - name: leases
+    description: A lease ends unless it is renewed within its TTL, and its end deletes the keys that were put under it.
   - name: cluster
   - name: snapshots
     description: The calls of `mkv backup create`. Any node serves them, because the stores hold the snapshot.
@@ -85,6 +87,14 @@ paths:
           description: The raw value.
           headers:
             ETag: { $ref: '#/components/headers/ETag' }
+            X-Ttl-Ms:
+              description: The approximate milliseconds until the key expires. Present only if it has a TTL.
+              required: false
+              schema: { type: integer, minimum: 1 }
+            X-Leased:
+              description: Present only if the key is deleted when a lease ends.
+              required: false
+              schema: { type: string, const: 'true' }
           content:
             application/octet-stream: {}
         '304':
@@ -104,7 +114,17 @@ paths:
       description: |
         The body is stored unchanged as the complete value. Any content type and content encoding is accepted,
         but neither is stored. A partial upload (`Content-Range`) is rejected.
+
+        Every write replaces the TTL or lease of the key. `ttl` and `lease` exclude each other, and need cluster version 6.
       parameters:
+        - name: ttl
+          in: query
+          description: The key is deleted no earlier than this long after the request. Milliseconds, or a number with `ms`, `s`, `m` or `h`; at most 3,650 days.
+          schema: { type: string, examples: [30s, '1500'] }
+        - name: lease
+          in: query
+          description: The key is deleted when this lease ends. The caller needs `write` on its name. An ended lease returns 404, and a full one 413.
+          schema: { $ref: '#/components/schemas/LeaseId' }
         - $ref: '#/components/parameters/ifMatch'
         - name: If-None-Match
           in: header
@@ -323,6 +343,137 @@ paths:
                   count: { $ref: '#/components/schemas/Count' }
                   dryRun: { type: boolean }
                   next: { type: string, description: An opaque continuation token. Present if more keys may follow. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/watch:
+    parameters:
+      - name: Last-Event-ID
+        in: header
+        description: A token, which takes precedence over the parameter `token`. A browser sends it when it reconnects.
+        schema: { type: string }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keys]
+      operationId: watchKeys
+      x-permission: read
+      summary: Streams the changes of a key, a prefix or a range
+      description: |
+        Select one `key`, or the intersection of `prefix`, `start` and `end`. The first result arrives when the watch is
+        established: every write that starts later is reported once, in order for each key. Order across keys holds only
+        within a shard. The timeout applies to the first result. A watch needs cluster version 6.
+      parameters:
+        - { name: key, in: query, description: 'One key, as percent-encoded bytes.', schema: { type: string } }
+        - $ref: '#/components/parameters/prefix'
+        - $ref: '#/components/parameters/start'
+        - $ref: '#/components/parameters/end'
+        - name: initial
+          in: query
+          description: Begins with the keys that exist. Ignored with a token.
+          schema: { type: boolean, default: false }
+        - name: token
+          in: query
+          description: Continues after the result that had this token, on any node. The range must be the same.
+          schema: { type: string }
+        - name: encoding
+          in: query
+          description: '`base64` encodes every event in base64, even if it is valid UTF-8.'
+          schema: { type: string, enum: [text, base64], default: text }
+      responses:
+        '200': { $ref: '#/components/responses/WatchStream' }
+        '410': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+    post:
+      tags: [keys]
+      operationId: watchKeysWithBody
+      x-permission: read
+      summary: Streams changes like GET, for a token that is too long for a URL
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              unevaluatedProperties: false
+              properties:
+                key: { type: string }
+                prefix: { type: string }
+                start: { type: string }
+                end: { type: string }
+                initial: { type: boolean, default: false }
+                token: { type: string, maxLength: 524288 }
+                encoding:
+                  type: string
+                  enum: [text, base64]
+                  default: text
+                  description: The encoding of the key and the bounds. `base64` also applies to every event.
+      responses:
+        '200': { $ref: '#/components/responses/WatchStream' }
+        '410': { $ref: '#/components/responses/Error' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/leases:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [leases]
+      operationId: grantLease
+      x-permission: write
+      summary: Grants a lease
+      description: A retry is safe, because a duplicate is an empty lease that expires. Leases need cluster version 6.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, ttlMs]
+              unevaluatedProperties: false
+              properties:
+                name:
+                  type: string
+                  description: Selects the lease's shard and the `write` permission that it needs, like a key. Many leases may share a name.
+                ttlMs: { type: integer, minimum: 1000, maximum: 86400000 }
+                encoding: { type: string, enum: [text, base64], default: text, description: The encoding of the name. }
+      responses:
+        '201': { $ref: '#/components/responses/Lease' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/leases/{id}:
+    parameters:
+      - $ref: '#/components/parameters/leaseId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    delete:
+      tags: [leases]
+      operationId: revokeLease
+      x-permission: write
+      summary: Ends a lease and deletes its keys
+      responses:
+        '204': { description: 'The keys are deleted, or the lease had already ended.' }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/leases/{id}/renew:
+    parameters:
+      - $ref: '#/components/parameters/leaseId'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [leases]
+      operationId: renewLease
+      x-permission: write
+      summary: Starts the TTL of a lease again
+      description: The lease lasts at least for its TTL after the request was sent. A lease that has ended returns 404.
+      responses:
+        '200': { $ref: '#/components/responses/Lease' }
+        '404': { $ref: '#/components/responses/Error' }
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
@@ -718,6 +869,7 @@ paths:
       - { name: shard, in: path, required: true, schema: { $ref: '#/components/schemas/Id' } }
       - { name: store, in: query, required: true, schema: { $ref: '#/components/schemas/Id' } }
       - { name: start, in: query, description: 'A key in the shard, inclusive.', schema: { type: string } }
+      - { name: x-accept-ttls, in: header, description: 'Without it, a page that has a TTL fails with UNSUPPORTED.', schema: { type: string, enum: ['true'] } }
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/timeoutHeader'
     get:
@@ -730,7 +882,8 @@ paths:
         '200':
           description: |
             One byte that is 1 if more keys follow, the size of the entries, and the entries in key order. An entry is a key and
-            a value, each after its size. Sizes have four big-endian bytes.
+            a value, each after its size. Sizes have four big-endian bytes. If the highest bit of a key's size is set, eight bytes
+            with the remaining TTL in milliseconds follow the key. Leased keys are left out.
           content:
             application/octet-stream: {}
         '401': { $ref: '#/components/responses/Unauthenticated' }
@@ -861,6 +1014,7 @@ paths:
               unevaluatedProperties: false
               properties:
                 versionFloor: { type: integer, minimum: 0, description: All restored versions are higher. }
+                hasTtls: { type: boolean, description: 'The backup has keys with a TTL, which need cluster version 6.' }
       responses:
         '204': { description: The step is complete. }
         '401': { $ref: '#/components/responses/Unauthenticated' }
@@ -1597,6 +1751,7 @@ components:
       in: path
       required: true
       schema: { $ref: '#/components/schemas/Id' }
+    leaseId: { name: id, in: path, required: true, schema: { $ref: '#/components/schemas/LeaseId' } }
     snapshotId: { name: id, in: path, required: true, schema: { type: string, pattern: '^[0-9a-f]{32}$' } }
     policyName:
       name: name
@@ -1665,6 +1820,34 @@ components:
             required: [version]
             properties:
               version: { $ref: '#/components/schemas/Version' }
+    Lease:
+      description: The lease is alive.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [lease, ttlMs]
+            unevaluatedProperties: false
+            properties:
+              lease: { $ref: '#/components/schemas/LeaseId' }
+              ttlMs: { type: integer, minimum: 1000 }
+    WatchStream:
+      description: |
+        A stream of results. An idle watch gets a result without events about every 10 seconds. The stream ends with an
+        `Error`: after `HISTORY_GONE` start a new watch, and after a retryable error resume with the last token.
+      content:
+        application/x-ndjson:
+          schema:
+            description: One object on each line.
+            oneOf:
+              - $ref: '#/components/schemas/WatchResult'
+              - $ref: '#/components/schemas/Error'
+        text/event-stream:
+          schema:
+            type: string
+            description: |
+              Sent if `Accept` names it. Each result is the `data` of an event whose `id` is the token. The error is the
+              `data` of an event of type `error`.
     KeyError:
       description: The request failed. See `code`.
       content:
@@ -1751,6 +1934,7 @@ components:
             - DISK_FULL
             - UNSUPPORTED
             - INTERNAL
+            - HISTORY_GONE
         retry:
           type: string
           enum: ['no', later, elsewhere]
@@ -1768,6 +1952,27 @@ components:
       type: string
       const: base64
       description: Present if the byte strings of this object are in base64, and absent if they are text.
+    LeaseId: { type: string, pattern: '^[A-Za-z0-9._-]+$', description: The id that the grant returned. }
+    WatchResult:
+      type: object
+      required: [events, token, listing]
+      unevaluatedProperties: false
+      properties:
+        events:
+          type: array
+          items:
+            type: object
+            required: [type, key, value, version]
+            unevaluatedProperties: false
+            properties:
+              type: { type: string, enum: [put, delete], description: An expiry is a delete. }
+              key: { type: string }
+              value: { type: string, description: Empty for a delete. }
+              encoding: { $ref: '#/components/schemas/Encoding' }
+              version: { $ref: '#/components/schemas/Version' }
+              initial: { const: true, description: 'Present if the put reports a key that existed, and not a change.' }
+        token: { type: string, description: Resumes the watch after this result. }
+        listing: { type: boolean, description: True while `initial` has not reported all keys yet. }
     Written:
       type: object
       required: [version, existed]
@@ -1783,6 +1988,10 @@ components:
         type: { type: string, enum: [put, delete] }
         key: { type: string }
         value: { type: string, description: Only for a put. }
+        ttlMs: { type: integer, minimum: 1, maximum: 315360000000, description: Only for a put. Excludes `lease`. }
+        lease:
+          $ref: '#/components/schemas/LeaseId'
+          description: Only for a put. All puts of a batch that name a lease must name the same one.
         encoding:
           type: string
           enum: [text, base64]
@@ -1840,6 +2049,8 @@ components:
               value: { type: string }
               encoding: { $ref: '#/components/schemas/Encoding' }
               version: { $ref: '#/components/schemas/Version' }
+              ttlMs: { type: integer, minimum: 1, description: The approximate time until the key expires. Present only if it has a TTL. }
+              leased: { const: true, description: Present only if the key is deleted when a lease ends. }
         next:
           type: string
           description: An opaque continuation token. Present if more keys may follow.

@@ -5,6 +5,7 @@ import { Agent } from 'node:https';
 import { after, test } from 'node:test';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
 import { SystemClock } from '../../src/kernel/clock.ts';
+import { formatLeaseId } from '../../src/kernel/lease-id.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import { addKvService } from '../../src/node/server/grpc/grpc-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../src/node/server/limits.ts';
@@ -87,6 +88,11 @@ const CALLERS: readonly (Presented & { readonly name: string; readonly meets: re
   ];
 
 const PERMISSIONS = '{"permissions":[{"type":"monitor"}]}';
+/** The service rejects this watch token, so an authorized request ends too. */
+const MALFORMED = 'x';
+const granted = await node.kv.grant({ name: utf8('a/1'), ttlMs: 1000 }, { deadline: 0 });
+const lease = formatLeaseId(granted.id);
+const endedLease = formatLeaseId({ ...granted.id, version: 2 ** 40 });
 /** The need of each route, and the query or the body of a request. */
 const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'GET /v1/kv/{key}': ['read'],
@@ -96,6 +102,11 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'GET /v1/kv': ['read', '?prefix=a/'],
   'GET /v1/count': ['read', '?prefix=a/'],
   'DELETE /v1/range': ['both', '?prefix=a/'],
+  'GET /v1/watch': ['read', `?prefix=a/&token=${MALFORMED}`],
+  'POST /v1/watch': ['read', `{"prefix":"a/","token":"${MALFORMED}"}`],
+  'POST /v1/leases': ['write', '{"name":"a/1","ttlMs":1000}'],
+  'POST /v1/leases/{id}/renew': ['write'],
+  'DELETE /v1/leases/{id}': ['write'],
   'GET /get': ['read', '?key=a/1'],
   'POST /set': ['write', '{"key":"a/1","value":"v"}'],
   'POST /delete': ['write', '{"key":"a/1"}'],
@@ -152,6 +163,7 @@ const key = utf8('a/1');
 const put = { key, value: utf8('v') };
 const range = { start: utf8('a/'), end: utf8('a0') };
 const batch = { writes: [{ write: { case: 'put' as const, value: put } }] };
+const grant = { name: key, ttlMs: 1000 };
 const LIST_SERVICES = Uint8Array.of(0x3a, 0);
 const RPCS: Readonly<Record<string, readonly [Need, Uint8Array]>> = {
   '/matrixkv.v1.KV/Get': ['read', KV.methods.get.request.encode({ key })],
@@ -160,6 +172,10 @@ const RPCS: Readonly<Record<string, readonly [Need, Uint8Array]>> = {
   '/matrixkv.v1.KV/Put': ['write', KV.methods.put.request.encode(put)],
   '/matrixkv.v1.KV/Delete': ['write', KV.methods.delete.request.encode({ key })],
   '/matrixkv.v1.KV/Batch': ['write', KV.methods.batch.request.encode(batch)],
+  '/matrixkv.v1.KV/Grant': ['write', KV.methods.grant.request.encode(grant)],
+  '/matrixkv.v1.KV/Renew': ['write', KV.methods.renew.request.encode({ lease })],
+  '/matrixkv.v1.KV/Revoke': ['write', KV.methods.revoke.request.encode({ lease: endedLease })],
+  '/matrixkv.v1.KV/Watch': ['read', KV.methods.watch.request.encode(range)],
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': ['credentials', LIST_SERVICES],
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': ['credentials', LIST_SERVICES],
   '/grpc.health.v1.Health/Check': ['nothing', EMPTY],
@@ -181,6 +197,11 @@ const OPERATIONS: Readonly<
   put: ['write', { case: 'put', value: put }],
   delete: ['write', { case: 'delete', value: { key } }],
   batch: ['write', { case: 'batch', value: batch }],
+  expiringPut: ['write', { case: 'expiringPut', value: { ...put, lease } }],
+  grant: ['write', { case: 'grant', value: grant }],
+  renew: ['write', { case: 'renew', value: { lease } }],
+  revoke: ['write', { case: 'revoke', value: { lease: endedLease } }],
+  poll: ['read', { case: 'poll', value: { watch: range } }],
   places: ['places', { case: 'places', value: range }],
 };
 
@@ -237,7 +258,11 @@ test('every HTTP route requires its permission', async () => {
     after(() => agent.destroy());
     for (const [what, [need, input]] of Object.entries(ROUTES)) {
       const [method = '', template = ''] = what.split(' ');
-      const path = template.replace('{key}', 'a/1').replace('{id}', '7').replace(/{\w+}/, 'x');
+      const path = template
+        .replace('{key}', 'a/1')
+        .replace('leases/{id}', `leases/${endedLease}`)
+        .replace('{id}', '7')
+        .replace(/{\w+}/, 'x');
       const [url, body] = input?.startsWith('?') ? [path + input] : [path, input];
       const send = async (changes: object): Promise<string> => {
         const { status, headers } = await node.https(url, { ...caller, method, body, ...changes });

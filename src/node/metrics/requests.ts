@@ -16,7 +16,7 @@ const ROUTE = 'the method and path pattern of a route';
 export const REQUEST_METRICS: MetricTable = {
   matrixkv_requests_total: {
     type: 'counter',
-    help: `Key-value requests, counted once on the node that the client called. Every code is a server failure except ${ORDINARY_CODES.join(', ')}.`,
+    help: `Key-value requests other than watches, counted once on the node that the client called. Every code is a server failure except ${ORDINARY_CODES.join(', ')}.`,
     labels: {
       protocol: PROTOCOLS,
       operation: [...OPERATIONS, 'unknown'],
@@ -41,9 +41,17 @@ export const REQUEST_METRICS: MetricTable = {
   },
   matrixkv_http_request_seconds: {
     type: 'histogram',
-    help: 'HTTP request latency, by route pattern.',
+    help: 'HTTP request latency, by route pattern. Watches are not timed.',
     labels: { route: ROUTE },
     buckets: SECONDS,
+  },
+  matrixkv_watchers: {
+    type: 'gauge',
+    help: 'Number of open watch streams and waiting polls of clients.',
+  },
+  matrixkv_watch_events_total: {
+    type: 'counter',
+    help: 'Events sent to watchers. A change counts once for each watcher.',
   },
   matrixkv_admission_requests: {
     type: 'gauge',
@@ -81,6 +89,7 @@ export const REQUEST_METRICS: MetricTable = {
         requests: true,
         'request-bytes': true,
         'waiting-reads': true,
+        watchers: true,
       }),
     },
   },

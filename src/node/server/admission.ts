@@ -5,6 +5,7 @@
 // - A response counts until it has left the socket. A read waits for memory (`budget/`). A write
 //   never does, and its response is never dropped.
 // - While the budget is exhausted, connections that hold memory without progress are closed.
+// - A watcher has a slot of its own kind, so that idle watchers cannot lock out requests.
 // - Callers without permissions have a small budget of their own, and cannot lock out users.
 
 import { assert } from '../../kernel/assert.ts';
@@ -15,6 +16,7 @@ import { NOOP_OBSERVER, type Observer } from '../../kernel/observer.ts';
 import { Reservation, type ReservationHost } from './budget/reservation.ts';
 import { ResponsePool, Share } from './budget/response-pool.ts';
 import { Transfer } from './budget/transfer.ts';
+import { DEFAULT_SERVER_LIMITS } from './limits.ts';
 
 const RETRY_AFTER_MS = 1000;
 /**
@@ -44,6 +46,7 @@ export interface AdmissionLimits {
   readonly bodyBytesInFlightMax: number;
   /** Defaults to half of `bodyBytesInFlightMax`. */
   readonly responseBytesInFlightMax?: number;
+  readonly watchersMax?: number;
 }
 
 export interface AdmissionPorts {
@@ -51,7 +54,7 @@ export interface AdmissionPorts {
   readonly observer: Observer;
 }
 
-export type RejectionReason = 'requests' | 'request-bytes' | 'waiting-reads';
+export type RejectionReason = 'requests' | 'request-bytes' | 'waiting-reads' | 'watchers';
 
 export class Admission {
   readonly clock: Clock;
@@ -61,6 +64,9 @@ export class Admission {
   /** A separate pool, because a client's read holds its memory while it waits for another node. */
   readonly #peerResponses: ResponsePool;
   readonly #accounts = new Set<Account>();
+  readonly #watchers = new Set<AbortController>();
+  /** Set once the node shuts down. */
+  #watchersEnded: MatrixError | undefined;
   #requests = 0;
   #bytes = 0;
   /** Whether a request was rejected since the last sample. */
@@ -94,6 +100,10 @@ export class Admission {
     return this.#requests;
   }
 
+  get watchers(): number {
+    return this.#watchers.size;
+  }
+
   get requestBytes(): number {
     return this.#bytes;
   }
@@ -112,6 +122,7 @@ export class Admission {
     metrics.gauge('matrixkv_node_response_bytes', this.responseBytes);
     metrics.gauge('matrixkv_admission_response_limit_bytes', responseBytesMax(this.#limits));
     metrics.gauge('matrixkv_admission_waiting_reads', this.#waitingReads);
+    metrics.gauge('matrixkv_watchers', this.#watchers.size);
   }
 
   /**
@@ -150,10 +161,30 @@ export class Admission {
   }
 
   /** Called by a ticket when its last holder releases it. */
-  leave(bytes: number, account: Account | undefined): void {
-    if (account?.isPeer !== true) this.#requests -= 1;
+  leave(bytes: number, account: Account | undefined, watcher: AbortController | undefined): void {
+    if (watcher !== undefined) this.#watchers.delete(watcher);
+    else if (account?.isPeer !== true) this.#requests -= 1;
     this.#bytes -= bytes;
     assert(this.#requests >= 0 && this.#bytes >= 0, 'More requests left than entered');
+  }
+
+  /** Called by a ticket that exchanges its request slot for a watcher slot. */
+  admitWatcher(watcher: AbortController): void {
+    const { watchersMax = DEFAULT_SERVER_LIMITS.watchersMax } = this.#limits;
+    if (this.#watchersEnded !== undefined) throw this.#watchersEnded;
+    if (this.#watchers.size >= watchersMax) {
+      this.#countRejection('watchers');
+      throw overloaded(`${this.#watchers.size} watches are open`);
+    }
+    this.#watchers.add(watcher);
+    this.#requests -= 1;
+  }
+
+  /** Ends all watches and rejects new ones, so that their clients move to other nodes. */
+  endWatchers(): void {
+    const text = 'This node is shutting down: resume the watch on another node';
+    this.#watchersEnded ??= new MatrixError('UNAVAILABLE', text);
+    for (const watcher of this.#watchers) watcher.abort(this.#watchersEnded);
   }
 
   /**
@@ -325,6 +356,7 @@ export class Ticket implements Admitted {
   #bytes: number;
   #holders = 1;
   #isReceiving = false;
+  #watcher: AbortController | undefined;
 
   constructor(
     admission: Admission,
@@ -364,6 +396,16 @@ export class Ticket implements Admitted {
     this.#isReceiving = false;
   }
 
+  /**
+   * Turns a client's request into a watcher, or throws OVERLOADED or UNAVAILABLE. Its bytes still
+   * count. A shutdown aborts the controller, with the error for the client as the reason.
+   */
+  becomeWatcher(abort: AbortController): void {
+    assert(this.#holders > 0 && this.#watcher === undefined, 'A ticket has no request slot');
+    this.#admission.admitWatcher(abort);
+    this.#watcher = abort;
+  }
+
   retain(): void {
     assert(this.#holders > 0, 'A ticket that was released is retained');
     this.#holders += 1;
@@ -374,7 +416,7 @@ export class Ticket implements Admitted {
     this.#holders -= 1;
     if (this.#holders > 0) return;
     this.received();
-    this.#admission.leave(this.#bytes, this.#account);
+    this.#admission.leave(this.#bytes, this.#account, this.#watcher);
     this.reads?.release();
   }
 }

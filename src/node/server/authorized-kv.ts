@@ -6,7 +6,7 @@ import type { AccessControl } from '../../auth/access-control.ts';
 import type { Caller } from '../../auth/caller.ts';
 import type { Credential } from '../../auth/credential.ts';
 import type { KeyAccess } from '../../auth/grants.ts';
-import { describeKey } from '../../kernel/batches.ts';
+import { describeKey, leaseOf } from '../../kernel/batches.ts';
 import { intersectRanges, type KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -17,12 +17,16 @@ import type {
   ScanResult,
   WriteResult,
 } from '../../kernel/kv-types.ts';
+import type { LeaseId } from '../../kernel/lease-id.ts';
 import { promised } from '../../kernel/promised.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import { checkSessionTime, withoutRandomPart } from '../../kernel/write-session.ts';
 import type {
   CallContext,
   DeleteRequest,
+  GrantRequest,
   KvService,
+  Lease,
   PlaceService,
   PutRequest,
 } from '../routing/services.ts';
@@ -40,20 +44,16 @@ interface Call {
   readonly caller: Caller;
 }
 
+interface Guard<Request, Result> {
+  check(call: Call, request: Request): void;
+  run(request: Request, context: CallContext): Promise<Result>;
+}
+
 /** Without `--auth` it returns the service itself. */
 export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvService {
   if (!access.isEnabled) return kv;
   const guarded =
-    <Request, Result>(
-      action: keyof KvService,
-      {
-        check,
-        run,
-      }: {
-        check(call: Call, request: Request): void;
-        run(request: Request, context: CallContext): Promise<Result>;
-      },
-    ) =>
+    <Request, Result>(action: keyof KvService, { check, run }: Guard<Request, Result>) =>
     (request: Request, context: CallContext): Promise<Result> =>
       promised(() => {
         const call = authenticate(action, context);
@@ -68,7 +68,7 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
       run: (key, context) => kv.get(key, context),
     }),
     put: guarded<PutRequest, WriteResult>('put', {
-      check: checkWrite,
+      check: checkPut,
       run: (put, context) => kv.put(put, context),
     }),
     delete: guarded<DeleteRequest, WriteResult>('delete', {
@@ -76,13 +76,7 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
       run: (request, context) => kv.delete(request, context),
     }),
     batch: guarded('batch', {
-      check: (call, writes) => {
-        // A batch of checks also locks keys, so it is not for a user who may only read.
-        if (writes.every(isCheck)) call.credential.authorize('write', call.action);
-        for (const write of writes) {
-          checkKey(call, { access: isCheck(write) ? 'read' : 'write', key: write.key });
-        }
-      },
+      check: checkBatch,
       run: (writes, context) => kv.batch(writes, context),
     }),
     scan: guarded<ScanRequest, ScanResult>('scan', {
@@ -92,6 +86,27 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
     count: guarded('count', {
       check: checkRange,
       run: (range, context) => kv.count(range, context),
+    }),
+    grant: guarded<GrantRequest, Lease>('grant', {
+      check: checkLease,
+      run: (grant, context) => kv.grant(grant, context),
+    }),
+    renew: guarded<LeaseId, Lease>('renew', {
+      check: checkLease,
+      run: (id, context) => kv.renew(id, context),
+    }),
+    revoke: guarded<LeaseId, void>('revoke', {
+      check: checkLease,
+      run: (id, context) => kv.revoke(id, context),
+    }),
+    watch: guarded<WatchRequest, WatchResult>('watch', {
+      check: checkRange,
+      run: async (request, context) => {
+        const result = await kv.watch(request, context);
+        // The caller may have lost the permission while the poll waited.
+        checkRange(authenticate('watch', context), request);
+        return result;
+      },
     }),
   };
 }
@@ -130,6 +145,28 @@ function authenticate(action: string, { credential }: CallContext): Call {
 
 function isCheck({ type }: BatchEntry): boolean {
   return type === 'check';
+}
+
+function checkBatch(call: Call, writes: readonly BatchEntry[]): void {
+  // A batch of checks also locks keys, so it is not for a user who may only read.
+  if (writes.every(isCheck)) call.credential.authorize('write', call.action);
+  for (const write of writes) {
+    checkKey(call, { access: isCheck(write) ? 'read' : 'write', key: write.key });
+  }
+  // The servers have rejected a batch with more than one lease.
+  const lease = leaseOf(writes);
+  if (lease !== undefined) checkLease(call, lease);
+}
+
+function checkPut(call: Call, put: PutRequest): void {
+  checkWrite(call, put);
+  if (put.lease !== undefined) checkLease(call, put.lease);
+}
+
+function checkLease({ action, credential, caller }: Call, { name }: Pick<LeaseId, 'name'>): void {
+  if (caller.grants.coversKey('write', name)) return;
+  const lack = `may not use the leases named ${describeKey(name)}`;
+  throw credential.forbid(action, { lack, flags: '--write PREFIX' });
 }
 
 function checkWrite(call: Call, { key }: { readonly key: Uint8Array }): void {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Policy, tokenId } from '../../auth/policy.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { formatLeaseId } from '../../kernel/lease-id.ts';
 import type { Route } from './routes/route.ts';
 import { writeConsoleFiles } from './testing/console-files.ts';
 import { MemoryPolicy } from './testing/memory-policy.ts';
@@ -30,6 +31,8 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
     body: '{"revision":0,"roles":[],"users":[],"tokens":[]}',
   },
   'POST /v1/restore/finish': { query: '?backupId=7' },
+  'POST /v1/watch': { body: '{}' },
+  'POST /v1/leases': { body: '{"name":"7","ttlMs":7000}' },
   'DELETE /v1/range': { query: '?prefix=x' },
   'POST /v1/auth/tokens': { body: '{"user":"7"}' },
 };
@@ -59,6 +62,7 @@ test('no cache gives away an answer of the past, whatever the route and whether 
   const policyAdmin = new MemoryPolicy();
   const { fetch, kv, admin } = await startTestServer({ consoleDirectory, policyAdmin });
   await fetch('/v1/kv/7', { method: 'PUT', body: 'v' });
+  const { id } = await kv.grant({ name: Uint8Array.of(7), ttlMs: 7000 }, { deadline: 0 });
   const routes = routesOfServer();
   const ask = async ({ method, path }: Route, isBroken: boolean): Promise<Response> => {
     const name = `${method} ${path}`;
@@ -66,11 +70,13 @@ test('no cache gives away an answer of the past, whatever the route and whether 
     policyAdmin.policy = POLICY;
     const known = path
       .replace('{file}', 'app.js')
+      .replace('leases/{id}', `leases/${formatLeaseId(id)}`)
       .replace('snapshots/{id}', `snapshots/${'7'.repeat(32)}`)
       .replace('tokens/{id}', `tokens/${tokenId(TOKEN)}`);
     const url = known.replace(/\{\w+\}/, '7') + query;
     const answer = await fetch(url, { method, ...(body === undefined ? {} : { body }) });
     assertNotKept(answer, name);
+    await answer.body?.cancel();
     return answer;
   };
   for (const route of routes) {

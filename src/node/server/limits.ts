@@ -2,22 +2,46 @@
 // keys, values and page sizes here, so they accept the same requests.
 
 import { assert } from '../../kernel/assert.ts';
-import { BATCH_WRITES_MAX, bytesOf, describeKey, repeatedKey } from '../../kernel/batches.ts';
+import {
+  BATCH_WRITES_MAX,
+  bytesOf,
+  describeKey,
+  leaseOf,
+  repeatedKey,
+} from '../../kernel/batches.ts';
+import { isEmptyRange } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { KEY_BYTES_MAX, VALUE_BYTES_CEILING, VALUE_BYTES_DEFAULT } from '../../kernel/kv-limits.ts';
-import type { BatchEntry } from '../../kernel/kv-types.ts';
+import {
+  KEY_BYTES_MAX,
+  LEASE_TTL_MS_MAX,
+  LEASE_TTL_MS_MIN,
+  TTL_MS_MAX,
+  VALUE_BYTES_CEILING,
+  VALUE_BYTES_DEFAULT,
+  WATCH_TOKEN_LENGTH_MAX,
+} from '../../kernel/kv-limits.ts';
+import type { BatchEntry, Lifetime } from '../../kernel/kv-types.ts';
+import { isSameLease } from '../../kernel/lease-id.ts';
+import type { WatchRequest } from '../../kernel/watch-types.ts';
+import type { GrantRequest } from '../routing/services.ts';
 
 const MIB = 1024 * 1024;
 
 export const SCAN_LIMIT_DEFAULT = 100;
 export const SCAN_LIMIT_MAX = 1000;
 
-/** The largest entry that any cluster's backup can hold: a key, a value and their lengths. */
-export const ENTRY_BYTES_CEILING = KEY_BYTES_MAX + VALUE_BYTES_CEILING + 8;
+/** The largest entry that any cluster's backup can hold: a key, a value, their lengths, a TTL. */
+export const ENTRY_BYTES_CEILING = KEY_BYTES_MAX + VALUE_BYTES_CEILING + 16;
 
 /** One byte of text takes at most six in JSON: a control character is written as \u00XX. */
 export const JSON_BYTES_PER_BYTE = 6;
 const JSON_FRAME_BYTES = 1024;
+
+/** The largest protobuf message of a watch: the longest token, two bounds and their framing. */
+const WATCH_MESSAGE_BYTES_MAX = WATCH_TOKEN_LENGTH_MAX + 2 * KEY_BYTES_MAX + 128;
+/** The largest JSON body of a watch: the longest token, a prefix and two bounds. */
+export const WATCH_BODY_BYTES_MAX =
+  WATCH_TOKEN_LENGTH_MAX + 3 * JSON_BYTES_PER_BYTE * KEY_BYTES_MAX + JSON_FRAME_BYTES;
 
 /** The heap size of one write of a batch in flight. Its encoded form can be as small as 7 bytes. */
 export const BATCH_WRITE_BYTES = 256;
@@ -34,6 +58,8 @@ export interface ServerLimits {
   readonly valueBytesMax: number;
   /** Requests that are being read or executed, over all protocols; more get OVERLOADED. */
   readonly requestsInFlightMax: number;
+  /** Watch streams and waiting polls, over all protocols; more get OVERLOADED. */
+  readonly watchersMax: number;
   /** Request bodies in memory at once, over all protocols; more get OVERLOADED. */
   readonly bodyBytesInFlightMax: number;
   /** Responses that have not left their sockets; beyond this, reads wait. */
@@ -55,6 +81,8 @@ export interface ServerLimits {
 export const DEFAULT_SERVER_LIMITS: ServerLimits = {
   valueBytesMax: VALUE_BYTES_DEFAULT,
   requestsInFlightMax: 4096,
+  // Below `connectionsMax`, because an HTTP watcher holds a connection that is never evicted.
+  watchersMax: 15_000,
   bodyBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_BODY_BYTE,
   responseBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_RESPONSE_BYTE,
   connectionsMax: 16_384,
@@ -83,7 +111,11 @@ export function serverLimits(config: LimitsConfig): ServerLimits {
   return {
     ...limits,
     // The largest legal request always fits.
-    bodyBytesInFlightMax: Math.max(memoryBytes / MEMORY_PER_BODY_BYTE, largest),
+    bodyBytesInFlightMax: Math.max(
+      memoryBytes / MEMORY_PER_BODY_BYTE,
+      largest,
+      WATCH_BODY_BYTES_MAX,
+    ),
     responseBytesInFlightMax: memoryBytes / MEMORY_PER_RESPONSE_BYTE,
   };
 }
@@ -111,14 +143,15 @@ export function setBodyBytesMax(limits: ServerLimits): number {
   return JSON_BYTES_PER_BYTE * (limits.valueBytesMax + KEY_BYTES_MAX) + JSON_FRAME_BYTES;
 }
 
-/** The largest JSON body of a legal batch. The syntax around each write takes about 90 bytes. */
+/** The largest JSON body of a legal batch. The syntax around each write takes up to 120 bytes. */
 export function batchBodyBytesMax(limits: ServerLimits): number {
   return setBodyBytesMax(limits) + BATCH_WRITES_MAX * 128;
 }
 
-/** The largest protobuf message that can hold a legal request: a full batch, with preconditions. */
+/** The largest protobuf message of a legal request: a full batch with preconditions, or a watch. */
 export function messageBytesMax(limits: ServerLimits): number {
-  return limits.valueBytesMax + KEY_BYTES_MAX + BATCH_WRITES_MAX * 64;
+  const batchBytes = limits.valueBytesMax + KEY_BYTES_MAX + BATCH_WRITES_MAX * 64;
+  return Math.max(batchBytes, WATCH_MESSAGE_BYTES_MAX);
 }
 
 /** The error for a message that is rejected by its length alone. */
@@ -130,11 +163,9 @@ export function messageTooLarge(limits: ServerLimits): MatrixError {
 /** The largest JSON body that can hold a legal key. */
 export const KEY_BODY_BYTES_MAX = JSON_BYTES_PER_BYTE * KEY_BYTES_MAX + JSON_FRAME_BYTES;
 
-export function checkKey(key: Uint8Array): void {
-  if (key.length === 0) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Key is empty, but must have at least 1 byte');
-  }
-  if (key.length > KEY_BYTES_MAX) throw tooLarge('Key', key.length, KEY_BYTES_MAX);
+export function checkKey(key: Uint8Array, what = 'Key'): void {
+  if (key.length === 0) throw invalid(`${what} is empty, but must have at least 1 byte`);
+  if (key.length > KEY_BYTES_MAX) throw tooLarge(what, key.length, KEY_BYTES_MAX);
 }
 
 /**
@@ -160,9 +191,15 @@ export function checkBatch(writes: readonly BatchEntry[], limits: ServerLimits):
     const text = `Batch has ${count}, 1 to ${BATCH_WRITES_MAX} are allowed`;
     throw new MatrixError(writes.length === 0 ? 'INVALID_ARGUMENT' : 'TOO_LARGE', text);
   }
+  const lease = leaseOf(writes);
   for (const write of writes) {
     checkKey(write.key);
-    if (write.type === 'put') checkValue(write.value, limits);
+    if (write.type !== 'put') continue;
+    checkValue(write.value, limits);
+    checkLifetime(write);
+    if (lease && write.lease && !isSameLease(lease, write.lease)) {
+      throw invalid('Batch names two leases, but all its leased puts must name the same one');
+    }
   }
   const repeated = repeatedKey(writes);
   if (repeated !== undefined) {
@@ -181,6 +218,39 @@ export function checkScanLimit(limit: number): void {
       `Limit ${limit} is not an integer between 1 and ${SCAN_LIMIT_MAX}`,
     );
   }
+}
+
+export function checkLifetime({ ttlMs, lease }: Lifetime): void {
+  if (ttlMs === undefined) return;
+  if (lease !== undefined) throw invalid('A put may have a TTL or a lease, but not both');
+  checkTtl('TTL', { ttlMs, min: 1, max: TTL_MS_MAX });
+}
+
+export function checkGrant({ name, ttlMs }: GrantRequest): void {
+  checkKey(name, 'Lease name');
+  checkTtl('Lease TTL', { ttlMs, min: LEASE_TTL_MS_MIN, max: LEASE_TTL_MS_MAX });
+}
+
+export function checkWatch(request: Omit<WatchRequest, 'waitMs'>): void {
+  const { start, end, token = '' } = request;
+  checkBound(start);
+  checkBound(end);
+  if (isEmptyRange(request)) throw invalid('The range to watch is empty: start must be before end');
+  if (token.length > WATCH_TOKEN_LENGTH_MAX) {
+    throw tooLarge('Watch token', token.length, WATCH_TOKEN_LENGTH_MAX);
+  }
+}
+
+function checkTtl(
+  what: string,
+  { ttlMs, min, max }: { readonly ttlMs: number; readonly min: number; readonly max: number },
+): void {
+  if (Number.isSafeInteger(ttlMs) && ttlMs >= min && ttlMs <= max) return;
+  throw invalid(`${what} ${ttlMs} is not an integer between ${min} and ${max} milliseconds`);
+}
+
+function invalid(text: string): MatrixError {
+  return new MatrixError('INVALID_ARGUMENT', text);
 }
 
 function tooLarge(what: string, bytes: number, bytesMax: number): MatrixError {

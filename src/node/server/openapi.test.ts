@@ -150,7 +150,26 @@ function restoreStep(step: string, body?: string): Call {
   };
 }
 
+/** The first call grants it, after one write. */
+const LEASE = '2.YQ';
+const RENEW = { method: 'POST', path: '/v1/leases/{id}/renew', url: `/v1/leases/${LEASE}/renew` };
+
 const CALLS: readonly Call[] = [
+  { method: 'POST', path: '/v1/leases', init: { body: '{"name":"a","ttlMs":1000}' }, status: 201 },
+  { ...PUT, url: `/v1/kv/leased?lease=${LEASE}`, status: 201 },
+  { ...PUT, url: '/v1/kv/short?ttl=1h', status: 201 },
+  { method: 'GET', path: '/v1/kv', status: 200 },
+  { ...RENEW, status: 200 },
+  { method: 'DELETE', path: '/v1/leases/{id}', url: `/v1/leases/${LEASE}`, status: 204 },
+  { ...RENEW, status: 404 },
+  { method: 'GET', path: '/v1/watch', url: '/v1/watch?initial', status: 200 },
+  {
+    method: 'GET',
+    path: '/v1/watch',
+    init: { headers: { accept: 'text/event-stream' } },
+    status: 200,
+  },
+  { method: 'POST', path: '/v1/watch', init: { body: '{"token":"0"}' }, status: 200 },
   { ...PUT, init: { body: 'one' }, status: 201 },
   { ...PUT, init: { body: 'two' }, status: 200 },
   { ...PUT, init: { headers: { 'if-match': '"1"' } }, status: 412 },
@@ -306,12 +325,22 @@ async function check(server: TestServer, call: Call): Promise<void> {
   assert.ok(at(...content) !== undefined, `${name}: ${type} is not described`);
   for (const header of Object.keys(at(...response, 'headers') ?? {})) {
     if (header === 'Retry-After' || (header === 'ETag' && status === 412)) continue;
+    if (at(...response, 'headers', header)?.['required'] === false) continue;
     assert.ok(answer.headers.has(header), `${name} has no ${header}`);
   }
-  if (type !== 'application/json') return;
+  if (type !== 'application/json' && type !== 'application/x-ndjson') return answer.body?.cancel();
   const validate = validatorOf(content);
-  const body: unknown = await answer.json();
+  const body: unknown = type === 'application/json' ? await answer.json() : await firstLine(answer);
   assert.ok(validate(body), `${name}: ${JSON.stringify(body)} ${ajv.errorsText(validate.errors)}`);
+}
+
+async function firstLine({ body }: Response): Promise<unknown> {
+  let line = '';
+  for await (const chunk of body ?? []) {
+    line += Buffer.from(chunk).toString();
+    if (line.endsWith('\n')) break;
+  }
+  return JSON.parse(line);
 }
 
 function validatorOf(content: readonly string[]): ValidateFunction {

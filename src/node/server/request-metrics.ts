@@ -8,7 +8,18 @@ import type { Metrics, Series } from '../../kernel/observer.ts';
 import type { RequestTotals } from '../routing/services.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
-export const OPERATIONS = ['get', 'put', 'delete', 'batch', 'scan', 'count'] as const;
+/** Watches are not among them, because their duration says nothing about the node's latency. */
+export const OPERATIONS = [
+  'get',
+  'put',
+  'delete',
+  'batch',
+  'scan',
+  'count',
+  'grant',
+  'renew',
+  'revoke',
+] as const;
 /** From 62.5 µs to 33 s. */
 export const REQUEST_SECONDS = doubling(0.0000625, 20);
 /** Results, and errors that the client caused. Every other code is a server failure. */
@@ -70,6 +81,9 @@ export class RequestMetrics {
       put: meter('put', this.#writes),
       delete: meter('delete', this.#writes),
       batch: meter('batch', this.#writes),
+      grant: meter('grant', this.#writes),
+      renew: meter('renew', this.#writes),
+      revoke: meter('revoke', this.#writes),
       unknown: {
         rejected: (code) => {
           metrics.count('matrixkv_requests_total', 1, { protocol, operation: 'unknown', code });

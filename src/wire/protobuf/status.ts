@@ -49,6 +49,7 @@ const STATUS_CODES: Readonly<Record<ErrorCode, number>> = {
   OUTCOME_UNKNOWN: UNKNOWN,
   DISK_FULL: 8,
   UNSUPPORTED: 12,
+  HISTORY_GONE: 11,
   INTERNAL,
 };
 

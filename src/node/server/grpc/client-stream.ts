@@ -8,6 +8,7 @@ import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Place } from '../../../kernel/kv-types.ts';
 import type { Observer } from '../../../kernel/observer.ts';
+import type { ScanItemInit } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   OperateResponseInit,
   Operation,
@@ -16,6 +17,7 @@ import type {
 import { toErrorMessage } from '../../../wire/protobuf/error-codec.ts';
 import { fromSession } from '../../../wire/protobuf/kv-codec.ts';
 import type { OperationSlice, ReadOperation } from '../../../wire/protobuf/operation-slices.ts';
+import { toWatchResponse } from '../../../wire/protobuf/watch-codec.ts';
 import type { ClientLink, LinkEvents } from '../../../wire/streams/link.ts';
 import { ResponseQueue } from '../../../wire/streams/response-queue.ts';
 import type { CallContext, PlaceService } from '../../routing/services.ts';
@@ -25,14 +27,17 @@ import { toFailure } from '../failure.ts';
 import { checkBound, type ServerLimits } from '../limits.ts';
 import {
   codeOfResult,
+  type KvOperation,
   type Meters,
   type RequestCode,
   type RequestMetrics,
 } from '../request-metrics.ts';
+import { WatchPoller } from '../watch-poller.ts';
 import type { GrpcKv } from './grpc-kv.ts';
 import { OperationFeed } from './operation-feed.ts';
 import { StreamAccount } from './stream-account.ts';
 import { StreamIntake } from './stream-intake.ts';
+import { StreamPolls } from './stream-polls.ts';
 
 export interface ClientStreamOptions {
   readonly clusterId: string;
@@ -55,6 +60,7 @@ const RESPONSE_BYTES = 16;
 /** The heap size of a queued error. A request of two bytes can cause one. */
 const ERROR_BYTES = 512;
 
+type Request = Operation['request'];
 type Result = NonNullable<OperationAnswerInit['result']>;
 
 interface Completion {
@@ -72,6 +78,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   readonly #feed: OperationFeed;
   readonly #account: StreamAccount;
   readonly #meters: Meters;
+  readonly #polls: StreamPolls;
   readonly #responses: ResponseQueue<OperationAnswerInit>;
   /**
    * The locations of shards to which this node forwarded operations, one per range. They are sent
@@ -113,6 +120,18 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     // An operation can be discarded before the first message is read, but the greeting must be sent
     // first.
     this.#responses.hold();
+    this.#polls = new StreamPolls({
+      poller: new WatchPoller(options.kv, options.observer.metrics),
+      credential: () => this.#credential,
+      respond: (id, found) => {
+        const result = { case: 'poll', value: toWatchResponse(found) } as const;
+        this.#respond({ id }, result, responseBytes(result));
+      },
+      fail: (id, error) => {
+        if (this.#isClosed && error instanceof MatrixError) return;
+        this.#reject({ id }, toFailure(error, { ...options, route: 'operation poll' }));
+      },
+    });
     this.intake = new StreamIntake({
       account: () => this.#account.select(this.#checkPermissions()),
       limits: options.limits,
@@ -144,6 +163,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   onClose(): void {
     this.#isClosed = true;
     this.#feed.close();
+    this.#polls.close();
     this.intake.release();
     this.#account.close();
     this.#responses.clear();
@@ -223,15 +243,18 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       const failure = toFailure(error, { clock, observer, route });
       const { code, text } = failure;
       this.#reject(operation, failure);
+      const name = meterNameOf(request);
       if (ticket !== undefined)
         this.#measure(operation, { code, startedAt, sentBytes: text.length });
-      else if (request.case !== 'places' && request.case !== 'authenticate')
-        this.#meters[request.case ?? 'unknown'].rejected(code);
+      else if (name !== undefined) this.#meters[name].rejected(code);
       ticket?.release();
     };
     const respond = (value: Result['value']): void => {
-      // A result uses the same oneof case as its request.
-      const result = { case: request.case, value } as Result;
+      // Every other result uses the same oneof case as its request.
+      const result = {
+        case: request.case === 'expiringPut' ? 'put' : request.case,
+        value,
+      } as Result;
       const bytes = responseBytes(result);
       this.#respond(operation, result, bytes);
       this.#measure(operation, {
@@ -250,22 +273,28 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       }
       if (operation.error !== undefined) throw operation.error;
       ticket = account.enter(operation.bytes);
-      this.#perform(operation, this.#contextOf(operation, { ticket, startedAt })).then(
-        respond,
-        fail,
-      );
+      const deadline = startedAt + this.#timeoutOf(operation);
+      if (request.case === 'poll') {
+        this.#polls.start(request.value, { id: operation.id, deadline, ticket });
+        return;
+      }
+      this.#perform(request, this.#contextOf(operation, { ticket, deadline })).then(respond, fail);
     } catch (error) {
       fail(error);
     }
   }
 
   /** Throws synchronously if the request is invalid. */
-  #perform({ request }: Operation, context: CallContext): Promise<Result['value']> {
+  #perform(
+    request: Exclude<Request, { case: 'poll' }>,
+    context: CallContext,
+  ): Promise<Result['value']> {
     const { kv } = this.#options;
     switch (request.case) {
       case 'get':
         return kv.get(request.value, context);
       case 'put':
+      case 'expiringPut':
         return kv.put(request.value, context);
       case 'delete':
         return kv.delete(request.value, context);
@@ -275,6 +304,12 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         return kv.batch(request.value, context);
       case 'count':
         return kv.count(request.value, context);
+      case 'grant':
+        return kv.grant(request.value, context);
+      case 'renew':
+        return kv.renew(request.value, context);
+      case 'revoke':
+        return kv.revoke(request.value, context);
       case 'places':
         checkBound(request.value.start);
         checkBound(request.value.end);
@@ -288,14 +323,17 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     }
   }
 
-  #contextOf(
-    { timeoutMs, session }: Operation,
-    { ticket, startedAt }: { readonly ticket: Ticket; readonly startedAt: number },
-  ): CallContext {
+  #timeoutOf({ timeoutMs }: Operation): number {
     const { limits } = this.#options;
-    const wanted = timeoutMs === 0 ? limits.timeoutDefaultMs : timeoutMs;
+    return Math.min(timeoutMs === 0 ? limits.timeoutDefaultMs : timeoutMs, limits.timeoutMaxMs);
+  }
+
+  #contextOf(
+    { session }: Operation,
+    { ticket, deadline }: { readonly ticket: Ticket; readonly deadline: number },
+  ): CallContext {
     return {
-      deadline: startedAt + Math.min(wanted, limits.timeoutMaxMs),
+      deadline,
       budget: ticket.reads,
       ticket,
       credential: this.#credential,
@@ -304,15 +342,15 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     };
   }
 
-  /** A lookup of shard locations is the library's own request, and does not count. */
   #measure({ request, bytes }: ReadOperation, { code, startedAt, sentBytes }: Completion): void {
-    if (request.case === 'places' || request.case === 'authenticate') return;
-    if (request.case === undefined) {
+    const name = meterNameOf(request);
+    if (name === undefined) return;
+    if (name === 'unknown') {
       this.#meters.unknown.rejected('UNSUPPORTED');
       return;
     }
     const elapsedMs = this.#completionTime() - startedAt;
-    this.#meters[request.case].finished({ code, elapsedMs, receivedBytes: bytes, sentBytes });
+    this.#meters[name].finished({ code, elapsedMs, receivedBytes: bytes, sentBytes });
   }
 
   /**
@@ -354,11 +392,30 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   }
 }
 
+/** Polls and the library's own requests do not count in the request metrics. */
+function meterNameOf({ case: name }: Request): KvOperation | 'unknown' | undefined {
+  if (name === 'places' || name === 'authenticate' || name === 'poll') return undefined;
+  return name === 'expiringPut' ? 'put' : (name ?? 'unknown');
+}
+
 function responseBytes(result: Result): number {
-  if (result.case === 'get') return result.value.value?.length ?? 0;
-  if (result.case === 'batch') return RESPONSE_BYTES * (result.value.results?.length ?? 0);
-  if (result.case !== 'scan') return 0;
-  const items = result.value.items ?? [];
+  switch (result.case) {
+    case 'get':
+      return result.value.value?.length ?? 0;
+    case 'batch':
+      return RESPONSE_BYTES * (result.value.results?.length ?? 0);
+    case 'scan':
+      return itemBytes(result.value.items);
+    case 'grant':
+      return result.value.lease?.length ?? 0;
+    case 'poll':
+      return itemBytes(result.value.events) + (result.value.token?.length ?? 0);
+    default:
+      return 0;
+  }
+}
+
+function itemBytes(items: readonly Pick<ScanItemInit, 'key' | 'value'>[] = []): number {
   return items.reduce(
     (sum, { key, value }) => sum + RESPONSE_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
     0,

@@ -1,25 +1,31 @@
 // Maps the messages of `matrixkv.v1.KV` to calls of the KvService. It applies the same limits as
 // the HTTP API, and throws synchronously if a request exceeds them. It does not depend on grpc-js.
 
-import type {
-  BatchResult,
-  CountResult,
-  ScanResult,
-  WriteResult,
-} from '../../../kernel/kv-types.ts';
+import type { BatchResult, CountResult, WriteResult } from '../../../kernel/kv-types.ts';
+import { formatLeaseId, parseLeaseId } from '../../../kernel/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
 import type {
   BatchRequest,
   CountRequest,
   DeleteRequest,
   GetRequest,
   GetResponseInit,
+  GrantRequest,
+  GrantResponseInit,
   PutRequest,
+  RenewRequest,
+  RenewResponseInit,
+  RevokeRequest,
+  RevokeResponseInit,
   ScanRequest,
+  ScanResponseInit,
 } from '../../../wire/gen/matrixkv/v1/kv_pb.ts';
 import {
   fromBatchWrite,
   fromPutRequest,
   fromWriteRequest,
+  toGetResponse,
+  toScanResponse,
 } from '../../../wire/protobuf/kv-codec.ts';
 import type { CallContext, KvService } from '../../routing/services.ts';
 import { type AuthorizedKvOptions, authorizedKv } from '../authorized-kv.ts';
@@ -28,9 +34,12 @@ import {
   BATCH_WRITE_BYTES,
   checkBatch,
   checkBound,
+  checkGrant,
   checkKey,
+  checkLifetime,
   checkScanLimit,
   checkValue,
+  checkWatch,
   SCAN_LIMIT_DEFAULT,
 } from '../limits.ts';
 
@@ -45,13 +54,15 @@ export class GrpcKv {
 
   get({ key }: GetRequest, context: CallContext): Promise<GetResponseInit> {
     checkKey(key);
-    return this.#kv.get(key, context);
+    return this.#kv.get(key, context).then(toGetResponse);
   }
 
   put(request: PutRequest, context: CallContext): Promise<WriteResult> {
     checkKey(request.key);
     checkValue(request.value, this.#limits);
-    return this.#kv.put(fromPutRequest(request), context);
+    const put = fromPutRequest(request);
+    checkLifetime(put);
+    return this.#kv.put(put, context);
   }
 
   delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
@@ -72,12 +83,33 @@ export class GrpcKv {
     return this.#kv.count({ start, end }, context);
   }
 
-  scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
+  scan(request: ScanRequest, context: CallContext): Promise<ScanResponseInit> {
     const { start, end, reverse, keysOnly } = request;
     const limit = request.limit === 0 ? SCAN_LIMIT_DEFAULT : request.limit;
     checkBound(start);
     checkBound(end);
     checkScanLimit(limit);
-    return this.#kv.scan({ start, end, limit, reverse, keysOnly }, context);
+    return this.#kv.scan({ start, end, limit, reverse, keysOnly }, context).then(toScanResponse);
+  }
+
+  grant(request: GrantRequest, context: CallContext): Promise<GrantResponseInit> {
+    checkGrant(request);
+    return this.#kv
+      .grant(request, context)
+      .then(({ id, ttlMs }) => ({ lease: formatLeaseId(id), ttlMs }));
+  }
+
+  renew({ lease }: RenewRequest, context: CallContext): Promise<RenewResponseInit> {
+    return this.#kv.renew(parseLeaseId(lease), context).then(({ ttlMs }) => ({ ttlMs }));
+  }
+
+  revoke({ lease }: RevokeRequest, context: CallContext): Promise<RevokeResponseInit> {
+    return this.#kv.revoke(parseLeaseId(lease), context).then(() => ({}));
+  }
+
+  /** One poll. It takes the decoded request, because a stream repeats it with new tokens. */
+  watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+    checkWatch(request);
+    return this.#kv.watch(request, context);
   }
 }

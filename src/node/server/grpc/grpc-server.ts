@@ -1,6 +1,7 @@
 // The public gRPC API: adds the KV service, the standard health service and server reflection to
 // the grpc-js servers of the client port and the peer port.
 
+import type { ServerHttp2Stream } from 'node:http2';
 import type {
   handleBidiStreamingCall,
   handleServerStreamingCall,
@@ -26,22 +27,25 @@ import { limitMessages } from '../../../wire/grpc/grpc-intake.ts';
 import type { MessageCodec } from '../../../wire/protobuf/message-codec.ts';
 import { fileDescriptorsOf, type Method } from '../../../wire/protobuf/service.ts';
 import type { AdminService, CallContext, KvService } from '../../routing/services.ts';
-import { Admission } from '../admission.ts';
+import { type Account, Admission } from '../admission.ts';
 import type { ServerLimits } from '../limits.ts';
 import { assertLimits } from '../limits.ts';
 import {
   codeOfResult,
+  type KvOperation,
   type Meters,
   OPERATIONS,
   type RequestCode,
   type RequestMeter,
   RequestMetrics,
 } from '../request-metrics.ts';
+import { WatchPoller } from '../watch-poller.ts';
 import { CallAuthorizer, denialOf } from './call-authorizer.ts';
 import { GrpcKv } from './grpc-kv.ts';
 import { OpenStreams } from './open-streams.ts';
 import { UnaryIntake } from './unary-intake.ts';
 import { type Rpc, UnaryRunner } from './unary-runner.ts';
+import { serveWatch } from './watch-call.ts';
 
 export interface KvServiceOptions {
   readonly kv: KvService;
@@ -56,8 +60,15 @@ export interface KvServiceOptions {
   readonly requests?: RequestMetrics;
 }
 
-/** The intake of each unary call. Its metadata is the one object that guard and handler share. */
-type Intakes = WeakMap<Metadata, { readonly intake: UnaryIntake; readonly credential: Credential }>;
+interface AdmittedCall {
+  readonly intake: UnaryIntake;
+  readonly credential: Credential;
+  readonly account: Account;
+  readonly stream: ServerHttp2Stream;
+}
+
+/** The metadata of a call is the one object that its guard and its handler share. */
+type Intakes = WeakMap<Metadata, AdmittedCall>;
 
 type HealthWatch = handleServerStreamingCall<{ readonly service: string }, object>;
 
@@ -65,8 +76,8 @@ type ReflectionHandler = handleBidiStreamingCall<object, object>;
 
 export interface KvServiceHandle {
   /**
-   * Reports NOT_SERVING, sends GOAWAY, and waits up to `closeGraceMs` for the calls in flight. The
-   * owner of the server closes the server itself.
+   * Reports NOT_SERVING, ends the watches, sends GOAWAY, and waits up to `closeGraceMs` for the
+   * calls in flight. The owner of the server closes the server itself.
    */
   close(): Promise<void>;
 }
@@ -75,6 +86,9 @@ export interface KvServiceHandle {
 const HEALTH_INTERVAL_MS = 1000;
 /** The empty name means the whole server. */
 const HEALTH_NAMES: readonly string[] = ['', KV.typeName];
+/** Watches do not count in the request metrics. */
+const UNMETERED: Pick<RequestMeter, 'rejected'> = { rejected: () => {} };
+const DEADLINE_EXCEEDED = { code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' };
 
 export function addKvService(server: ServiceHost, options: KvServiceOptions): KvServiceHandle {
   const { clock, limits } = options;
@@ -84,14 +98,16 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
   const streams = new OpenStreams(admission);
   const intakes: Intakes = new WeakMap();
   const meters = (options.requests ?? new RequestMetrics(options.observer.metrics)).of('grpc');
-  const rpcs = rpcsOf(new GrpcKv(options));
+  const kv = new GrpcKv(options);
+  const rpcs = rpcsOf(kv);
   const handlers = OPERATIONS.map((name) => [
     name,
     unary(rpcs[name], { runner, intakes, clock, meter: meters[name] }),
   ]);
   const authorizer = new CallAuthorizer(options.access);
-  const guard = unaryGuard({ authorizer, rpcs, streams, intakes, limits, meters });
-  server.addService(kvServiceOfBytes(), Object.fromEntries(handlers), guard);
+  const guard = kvGuard({ authorizer, rpcs, streams, intakes, limits, meters });
+  const watch = watchHandler({ ...options, kv, intakes });
+  server.addService(kvServiceOfBytes(), { ...Object.fromEntries(handlers), watch }, guard);
   addReflection(server, reflectionGuard(authorizer));
   const health = addHealth(server);
   let reported: boolean | undefined;
@@ -107,6 +123,7 @@ export function addKvService(server: ServiceHost, options: KvServiceOptions): Kv
     close: async () => {
       timer.cancel();
       report(false);
+      admission.endWatchers();
       // GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere.
       server.drain(limits.closeGraceMs);
       const late = Promise.withResolvers<void>();
@@ -134,8 +151,8 @@ function addHealth(server: ServiceHost): HealthImplementation {
   return health;
 }
 
-function rpcsOf(kv: GrpcKv): Record<keyof typeof KV.methods, Rpc> {
-  const { get, put, delete: remove, batch, count, scan } = KV.methods;
+function rpcsOf(kv: GrpcKv): Record<KvOperation, Rpc> {
+  const { get, put, delete: remove, batch, count, scan, grant, renew, revoke } = KV.methods;
   return {
     get: rpcOf(get, 'read', (request, context) => kv.get(request, context)),
     put: rpcOf(put, 'write', (request, context) => kv.put(request, context)),
@@ -143,6 +160,9 @@ function rpcsOf(kv: GrpcKv): Record<keyof typeof KV.methods, Rpc> {
     batch: rpcOf(batch, 'write', (request, context) => kv.batch(request, context)),
     count: rpcOf(count, 'read', (request, context) => kv.count(request, context)),
     scan: rpcOf(scan, 'read', (request, context) => kv.scan(request, context)),
+    grant: rpcOf(grant, 'write', (request, context) => kv.grant(request, context)),
+    renew: rpcOf(renew, 'write', (request, context) => kv.renew(request, context)),
+    revoke: rpcOf(revoke, 'write', (request, context) => kv.revoke(request, context)),
   };
 }
 
@@ -167,9 +187,9 @@ function kvServiceOfBytes(): ServiceDefinition {
   );
 }
 
-function unaryGuard(options: {
+function kvGuard(options: {
   readonly authorizer: CallAuthorizer;
-  readonly rpcs: Readonly<Record<keyof typeof KV.methods, Rpc>>;
+  readonly rpcs: Readonly<Record<KvOperation, Rpc>>;
   readonly streams: OpenStreams;
   readonly intakes: Intakes;
   readonly limits: ServerLimits;
@@ -177,24 +197,25 @@ function unaryGuard(options: {
 }): CallGuard {
   const { authorizer, rpcs, streams, intakes, limits, meters } = options;
   const service = kvServiceOfBytes();
-  const nameByPath = new Map(OPERATIONS.map((name) => [service[name]?.path, name]));
+  const names = [...OPERATIONS, 'watch'] as const;
+  const nameByPath = new Map(names.map((name) => [service[name]?.path, name]));
   return (call) => {
     const name = must(nameByPath.get(call.path), 'A guard runs only for its own service');
-    const meter = meters[name];
+    const meter = name === 'watch' ? UNMETERED : meters[name];
     const admit = (credential: Credential): ServerListener | undefined => {
       const account = streams.add(call.stream);
       const intake = account && UnaryIntake.admit(call, { account, limits, meter });
-      if (intake === undefined) return undefined;
+      if (account === undefined || intake === undefined) return undefined;
       return {
         onReceiveMetadata: (metadata, next) => {
-          intakes.set(metadata, { intake, credential });
+          intakes.set(metadata, { intake, credential, account, stream: call.stream });
           next(metadata);
         },
         onReceiveMessage: (message, next) => intake.onMessage(message, next),
         onCancel: () => intake.release(),
       };
     };
-    const requirement = rpcs[name].isWrite ? 'write' : 'read';
+    const requirement = name !== 'watch' && rpcs[name].isWrite ? 'write' : 'read';
     return authorizer.guard(call, {
       requirement,
       admit,
@@ -237,7 +258,7 @@ function unary(
     const ticket = timeoutMs > 0 ? intake?.takeTicket() : undefined;
     if (intake === undefined || credential === undefined || ticket === undefined) {
       intake?.release(timeoutMs > 0 ? 'CANCELLED' : 'TIMEOUT');
-      respond({ code: status.DEADLINE_EXCEEDED, details: 'Deadline exceeded' });
+      respond(DEADLINE_EXCEEDED);
       return;
     }
     const abort = new AbortController();
@@ -270,6 +291,19 @@ function unary(
         measure(failure.code, failure.text.length);
       },
     });
+  };
+}
+
+function watchHandler(
+  options: Omit<KvServiceOptions, 'kv'> & { readonly kv: GrpcKv; readonly intakes: Intakes },
+): handleServerStreamingCall<Uint8Array, Uint8Array> {
+  const { kv, intakes, clock, observer, limits } = options;
+  const ports = { clock, observer, limits, poller: new WatchPoller(kv, observer.metrics) };
+  return (call) => {
+    const admitted = intakes.get(call.metadata);
+    const ticket = admitted?.intake.takeTicket();
+    if (admitted === undefined || ticket === undefined) call.emit('error', DEADLINE_EXCEEDED);
+    else void serveWatch({ ...admitted, call, ticket }, ports);
   };
 }
 

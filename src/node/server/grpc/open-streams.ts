@@ -1,4 +1,4 @@
-// Tracks the HTTP/2 streams of unary calls and the budget account of each connection. A graceful
+// Tracks the HTTP/2 streams of the KV calls and the budget account of each connection. A graceful
 // shutdown waits for the streams, because a response is complete only with its trailers, which are
 // sent a few event-loop ticks after the handler returns.
 

@@ -141,7 +141,7 @@ const FORMS: Readonly<Record<string, readonly [number, Sent]>> = {
   'two messages': [12, { pieces: [PUT, PUT] }],
   'two messages in one piece': [12, { pieces: [Buffer.concat([PUT, PUT])] }],
   'an unknown encoding': [12, { headers: { 'grpc-encoding': 'zip' }, pieces: [GZIPPED] }],
-  'an unknown method': [12, { method: 'Watch', pieces: [PUT] }],
+  'an unknown method': [12, { method: 'Compact', pieces: [PUT] }],
   'corrupt gzip': [13, { headers: GZIP, pieces: [framed(putOf(20), { flag: 1 })] }],
   'a malformed deadline': [13, { headers: { 'grpc-timeout': 'soon' }, pieces: [PUT] }],
 };

@@ -1,5 +1,5 @@
-// Applies the memory budget and the size limits to one unary call (ADR 0037). By itself, grpc-js
-// would buffer and decompress the whole request before anything could count it.
+// Applies the memory budget and the size limits to a call with one request (ADR 0037). By itself,
+// grpc-js would buffer and decompress the whole request before anything could count it.
 
 import type { ServerHttp2Stream } from 'node:http2';
 import type { ServerInterceptingCallInterface } from '@grpc/grpc-js';
@@ -16,14 +16,14 @@ export interface UnaryIntakeOptions {
   readonly account: Account;
   readonly limits: ServerLimits;
   /** The intake counts the call if it ends before its handler takes the ticket. */
-  readonly meter: RequestMeter;
+  readonly meter: Pick<RequestMeter, 'rejected'>;
 }
 
 export class UnaryIntake {
   readonly #call: ServerInterceptingCallInterface;
   readonly #stream: ServerHttp2Stream;
   readonly #account: Account;
-  readonly #meter: RequestMeter;
+  readonly #meter: UnaryIntakeOptions['meter'];
   readonly #message: RequestMessage;
   readonly #pass: (bytes: Buffer) => void;
   /** Undefined once the handler has taken it, or the call has ended. */

@@ -89,7 +89,9 @@ export class FastPath implements FastPathHost, ClosesIdle {
   }
 
   routeOf({ method, url }: FastPathRequest): Route | undefined {
-    return this.#matcher.findExact(method, url);
+    const route = this.#matcher.findExact(method, url);
+    // Only Node's server streams responses.
+    return route?.kind === 'watch' ? undefined : route;
   }
 
   connectionLines(isLast: boolean): string {

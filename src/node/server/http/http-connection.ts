@@ -195,11 +195,11 @@ function isSafe({ request }: Exchange): boolean {
 }
 
 /**
- * True if the whole response was written to the socket. A pipelined response waits in memory until
- * the earlier ones have been sent.
+ * True if the response, or the start of a stream, was written to the socket. A pipelined response
+ * waits in memory until the earlier ones have been sent.
  */
 function isBeingSent(response: ServerResponse): boolean {
-  return response.writableFinished || (response.writableEnded && response.socket !== null);
+  return response.writableFinished || (response.headersSent && response.socket !== null);
 }
 
 /**

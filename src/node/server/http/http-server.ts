@@ -14,7 +14,6 @@ import { createServer, type Server } from 'node:http';
 import type { AccessControl } from '../../../auth/access-control.ts';
 import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { Observer } from '../../../kernel/observer.ts';
 import { Admission } from '../admission.ts';
 import { authorizedKv } from '../authorized-kv.ts';
 import { assertLimits } from '../limits.ts';
@@ -34,8 +33,6 @@ export interface HttpServerOptions extends RouteOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  readonly clock: Clock;
-  readonly observer: Observer;
   readonly access: AccessControl;
   /** The node's memory budget. Without it, the server creates its own. */
   readonly admission?: Admission;
@@ -53,7 +50,7 @@ export interface HttpServer {
   readonly port: number;
   /**
    * Call this before `close`, which could close an idle connection just as a client reuses it. For
-   * a bounded time, each connection is closed after its next response instead.
+   * a bounded time, each connection is closed after its next response instead. Watches end at once.
    */
   drain(): Promise<void>;
   /**
@@ -128,8 +125,12 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   let closing: Promise<void> | undefined;
   return {
     port: actualPort,
-    drain: () => drainServer(clock, fastPath),
+    drain: () => {
+      admission.endWatchers();
+      return drainServer(clock, fastPath);
+    },
     close: () => {
+      admission.endWatchers();
       closing ??= closeServer(options, { server, fastPath, sharedPort });
       return closing;
     },

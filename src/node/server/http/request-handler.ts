@@ -5,6 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Credential } from '../../../auth/credential.ts';
+import { must } from '../../../kernel/assert.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { Account, Admission, Ticket } from '../admission.ts';
@@ -14,6 +15,7 @@ import type { RouteMatch, RouteMatcher } from '../routes/route-matcher.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
 import type { Exchange } from './http-connection.ts';
 import { announcedBytes, readBody, skipBody } from './request-body.ts';
+import { sendStream } from './send-stream.ts';
 
 export interface RequestHandlerOptions {
   readonly matcher: RouteMatcher;
@@ -151,10 +153,28 @@ export class RequestHandler {
   async #serve(admitted: Admitted, body: Uint8Array): Promise<void> {
     const { request, response, route, params, rawUrl, abort, account, ticket } = admitted;
     const { credential } = admitted;
+    try {
+      if (route.kind === 'watch') {
+        // The head stays in memory as long as the stream.
+        ticket?.charge(request.rawHeaders.reduce((sum, { length }) => sum + length, rawUrl.length));
+        ticket?.becomeWatcher(abort);
+      }
+    } catch (error) {
+      this.#reject(admitted, route, error);
+      return;
+    }
     ticket?.retain();
     ticket?.received();
     const call = { rawUrl, params, headers: request.headers, body, credential, abort, ticket };
     const result = await this.#options.runner.run(route, call);
+    const { stream } = result;
+    if (stream !== undefined && request.method !== 'HEAD') {
+      const exchange = { ...admitted, ticket: must(ticket, 'A stream has no ticket') };
+      await sendStream(exchange, { ...result, stream }, this.#options.admission.clock);
+      admitted.release();
+      ticket?.release();
+      return;
+    }
     const bytes = Buffer.byteLength(result.body ?? EMPTY);
     account.queued(bytes);
     response.once('close', () => account.sent(bytes));

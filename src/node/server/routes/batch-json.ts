@@ -1,11 +1,14 @@
 // The JSON form of a batch, which `POST /v1/batch` and `mkv batch` read:
 // `{"writes":[{"type":"put","key":"a","value":"1","if":"absent"}, ...]}`. `if` is "absent",
-// "present" or the version that the key must have. Bytes are encoded as in `byte-text.ts`.
+// "present" or the version that the key must have. A put may have `ttlMs` or `lease`. Bytes are
+// encoded as in `byte-text.ts`.
 
 import { BATCH_WRITES_MAX } from '../../../kernel/batches.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
-import type { BatchEntry, Precondition } from '../../../kernel/kv-types.ts';
+import type { BatchEntry, Lifetime, Precondition } from '../../../kernel/kv-types.ts';
+import { parseLeaseId } from '../../../kernel/lease-id.ts';
+import { checkLifetime } from '../limits.ts';
 import { bytesFromJson } from './byte-text.ts';
 import { allowFields, idField, objectsField, parseJsonObject, stringField } from './json-body.ts';
 
@@ -27,8 +30,13 @@ function parseWrite(json: JsonObject): BatchEntry {
   const type = stringField(json, 'type');
   switch (type) {
     case 'put':
-      allowFields(json, ['type', 'key', 'value', 'encoding', 'if']);
-      return { type, ...bytesFromJson(json, ['key', 'value']), ...preconditionIn(json) };
+      allowFields(json, ['type', 'key', 'value', 'encoding', 'if', 'ttlMs', 'lease']);
+      return {
+        type,
+        ...bytesFromJson(json, ['key', 'value']),
+        ...preconditionIn(json),
+        ...lifetimeIn(json),
+      };
     case 'delete':
       allowFields(json, ['type', 'key', 'encoding', 'if']);
       return { type, ...bytesFromJson(json, ['key']), ...preconditionIn(json) };
@@ -41,6 +49,15 @@ function parseWrite(json: JsonObject): BatchEntry {
     default:
       throw invalid(`Field "type" is ${JSON.stringify(type)}, expected put, delete or check`);
   }
+}
+
+function lifetimeIn(json: JsonObject): Lifetime {
+  const lifetime = {
+    ...(Object.hasOwn(json, 'ttlMs') && { ttlMs: idField(json, 'ttlMs') }),
+    ...(Object.hasOwn(json, 'lease') && { lease: parseLeaseId(stringField(json, 'lease')) }),
+  };
+  checkLifetime(lifetime);
+  return lifetime;
 }
 
 function preconditionIn(json: JsonObject): { precondition?: Precondition } {

@@ -6,6 +6,7 @@ import { utf8, view } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { JsonObject } from '../../../kernel/json-reader.ts';
 import { stringField } from './json-body.ts';
+import type { Query } from './query.ts';
 
 export type Encoding = 'text' | 'base64';
 
@@ -36,17 +37,28 @@ export function bytesFromJson(
   object: JsonObject,
   names: readonly string[],
 ): Record<string, Uint8Array> {
-  const encoding = Object.hasOwn(object, 'encoding') ? stringField(object, 'encoding') : 'text';
-  if (encoding !== 'text' && encoding !== 'base64') {
-    const text = `Field "encoding" is ${JSON.stringify(encoding)}, expected text or base64`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
-  }
+  const encoding = encodingField(object);
   return Object.fromEntries(
     names.map((name) => {
       const text = stringField(object, name);
       return [name, encoding === 'text' ? utf8(text) : fromBase64(text, name)];
     }),
   );
+}
+
+export function encodingField(object: JsonObject): Encoding {
+  const encoding = Object.hasOwn(object, 'encoding') ? stringField(object, 'encoding') : 'text';
+  return checkedEncoding(encoding, 'Field "encoding"');
+}
+
+export function encodingIn(query: Query): Encoding {
+  return checkedEncoding(query.text('encoding') ?? 'text', 'Parameter encoding');
+}
+
+function checkedEncoding(encoding: string, what: string): Encoding {
+  if (encoding === 'text' || encoding === 'base64') return encoding;
+  const text = `${what} is ${JSON.stringify(encoding)}, expected text or base64`;
+  throw new MatrixError('INVALID_ARGUMENT', text);
 }
 
 /**

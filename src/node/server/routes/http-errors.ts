@@ -14,6 +14,7 @@ const HTTP_STATUS: Readonly<Record<ErrorCode, number>> = {
   UNAUTHENTICATED: 401,
   PERMISSION_DENIED: 403,
   NOT_FOUND: 404,
+  HISTORY_GONE: 410,
   PRECONDITION_FAILED: 412,
   TOO_LARGE: 413,
   OVERLOADED: 429,
@@ -46,18 +47,16 @@ export function errorResponse(
   options: ErrorResponseOptions = {},
 ): RouteResponse {
   const status = options.status ?? HTTP_STATUS[error.code];
-  const body = {
-    ...options.fields,
-    error: error.text,
-    code: error.code,
-    retry: error.retry,
-    outcome: error.outcome,
-  };
+  const body = { ...options.fields, ...errorToJson(error) };
   const headers = { ...retryAfter(status, error), ...challenge(status), ...options.headers };
   return { ...jsonResponse(body, status, headers), code: error.code };
 }
 
-/** Uses UNSUPPORTED, because NOT_FOUND is reserved for keys, stores and shards. */
+export function errorToJson({ text, code, retry, outcome }: MatrixError): object {
+  return { error: text, code, retry, outcome };
+}
+
+/** Uses UNSUPPORTED, because NOT_FOUND is reserved for keys, leases, stores and shards. */
 export function unknownPathResponse(path: string): RouteResponse {
   const text = `No such path: ${path}; GET / lists the routes`;
   return errorResponse(new MatrixError('UNSUPPORTED', text), { status: 404 });

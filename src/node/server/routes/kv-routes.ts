@@ -2,13 +2,18 @@
 // content type. The key is the rest of the path as percent-encoded bytes, and may contain slashes.
 
 import { MatrixError } from '../../../kernel/errors.ts';
-import { describeVersion } from '../../../kernel/kv-types.ts';
+import {
+  describeVersion,
+  type Lifetime,
+  type RemainingLifetime,
+} from '../../../kernel/kv-types.ts';
+import { parseLeaseId } from '../../../kernel/lease-id.ts';
 import type { KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
-import { checkKey, checkValue } from '../limits.ts';
+import { checkKey, checkLifetime, checkValue } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';
 import { entityTag, isNotModified, preconditionIn, readMismatch } from './preconditions.ts';
-import { decodePercent } from './query.ts';
+import { decodePercent, type Query } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { emptyResponse, jsonResponse, rawResponse } from './route.ts';
 
@@ -33,11 +38,12 @@ export function kvRoutes(kv: KvService, limits: ServerLimits): Route[] {
       method: 'PUT',
       path: KEY_PATH,
       permission: 'write',
-      summary: 'Writes the body as the value; use If-Match or If-None-Match for compare-and-set',
+      summary:
+        'Writes the body as the value: ?ttl=&lease=; use If-Match or If-None-Match for compare-and-set',
       kind: 'write',
       operation: 'put',
       bodyBytesMax: limits.valueBytesMax,
-      query: [],
+      query: ['ttl', 'lease'],
       handle: (request) => put(kv, limits, request),
     },
     {
@@ -66,6 +72,7 @@ async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse>
     etag: tag,
     // A cache may store the value, but must revalidate it on every use.
     'cache-control': 'no-cache',
+    ...lifetimeHeaders(result),
   };
   if (isNotModified(request.headers, version)) return emptyResponse(304, headers);
   return rawResponse(result.value, {
@@ -84,7 +91,7 @@ async function put(
   const key = keyOf(request);
   checkValue(request.body, limits);
   const result = await kv.put(
-    { key, value: request.body, ...preconditionIn(request.headers) },
+    { key, value: request.body, ...preconditionIn(request.headers), ...lifetimeIn(request.query) },
     request.context,
   );
   if (!result.applied) return preconditionFailed(result.version);
@@ -103,6 +110,26 @@ async function remove(kv: KvService, request: RouteRequest): Promise<RouteRespon
     'x-existed': String(result.existed),
     'x-version': String(result.version),
   });
+}
+
+function lifetimeIn(query: Query): Lifetime | undefined {
+  const ttlMs = query.duration('ttl');
+  const lease = query.text('lease');
+  if (ttlMs === undefined && lease === undefined) return undefined;
+  const lifetime = {
+    ...(ttlMs !== undefined && { ttlMs }),
+    ...(lease !== undefined && { lease: parseLeaseId(lease) }),
+  };
+  checkLifetime(lifetime);
+  return lifetime;
+}
+
+function lifetimeHeaders({
+  ttlMs,
+  isLeased,
+}: RemainingLifetime): Record<string, string> | undefined {
+  if (isLeased === true) return { 'x-leased': 'true' };
+  return ttlMs === undefined ? undefined : { 'x-ttl-ms': String(ttlMs) };
 }
 
 function keyOf(request: RouteRequest): Uint8Array {

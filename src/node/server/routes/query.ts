@@ -5,6 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { view } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import { parseDuration } from '../../../kernel/quantity.ts';
 
 const BROKEN_ESCAPE = /%(?![0-9A-Fa-f]{2})/;
 const PERCENT = 0x25;
@@ -72,6 +73,16 @@ export class Query {
   integer(name: string): number | undefined {
     const text = this.text(name);
     return text === undefined ? undefined : parseInteger(text, `Parameter ${name}`);
+  }
+
+  /** Milliseconds, from `1500` or `30s`. The caller checks its range. */
+  duration(name: string): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const milliseconds = parseDuration(/^\d+$/.test(text) ? `${text}ms` : text);
+    if (milliseconds !== undefined) return milliseconds;
+    const expected = 'milliseconds or a duration such as 30s, 5m or 1h';
+    throw invalid(`Parameter ${name} is ${JSON.stringify(text)}, expected ${expected}`);
   }
 
   /** The parameter `limit`, from 1 to `max`. */

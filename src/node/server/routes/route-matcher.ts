@@ -12,7 +12,7 @@ export interface RouteMatch {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Longer than any id or name. */
+/** Longer than any name, and any id except that of a lease. */
 const PARAM_LENGTH_MAX = 512;
 
 export class RouteMatcher {
@@ -80,14 +80,14 @@ function matchSegments(route: Route, given: readonly string[]): RouteMatch['para
   for (const [at, part] of wanted.entries()) {
     const segment = given[at];
     if (segment === undefined) return undefined;
-    if (part.startsWith('{')) params[part.slice(1, -1)] = checkParam(segment);
+    if (part.startsWith('{')) params[part.slice(1, -1)] = checkParam(route, segment);
     else if (part !== segment) return undefined;
   }
   return wanted.length === given.length ? params : undefined;
 }
 
-function checkParam(segment: string): string {
-  if (segment.length <= PARAM_LENGTH_MAX) return segment;
+function checkParam({ hasLongParams }: Route, segment: string): string {
+  if (hasLongParams === true || segment.length <= PARAM_LENGTH_MAX) return segment;
   const text = `Path parameter has ${segment.length} characters, at most ${PARAM_LENGTH_MAX} are allowed`;
   throw new MatrixError('INVALID_ARGUMENT', text);
 }

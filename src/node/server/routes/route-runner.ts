@@ -66,7 +66,8 @@ interface RouteMeters {
   readonly name: string;
   /** The metrics that all protocols share. Only key-value routes have them. */
   readonly shared: RequestMeter | undefined;
-  readonly seconds: Series;
+  /** Watches are not timed. */
+  readonly seconds: Series | undefined;
   readonly byStatus: Map<number, Series>;
 }
 
@@ -174,7 +175,7 @@ export class RouteRunner {
     { call, elapsedMs }: Execution,
   ): void {
     const meters = this.#metersOf(route);
-    meters.seconds.record(elapsedMs / 1000);
+    meters.seconds?.record(elapsedMs / 1000);
     this.#countStatus(meters, status);
     meters.shared?.finished({
       code: code ?? 'OK',
@@ -203,7 +204,10 @@ export class RouteRunner {
       meters = {
         name,
         shared: route.operation && requests.of('http')[route.operation],
-        seconds: observer.metrics.series('matrixkv_http_request_seconds', { route: name }),
+        seconds:
+          route.kind === 'watch'
+            ? undefined
+            : observer.metrics.series('matrixkv_http_request_seconds', { route: name }),
         byStatus: new Map(),
       };
       this.#meters.set(route, meters);

@@ -4,7 +4,9 @@ import { readFile } from 'node:fs/promises';
 import type { PolicyService } from '../../../auth/policy-service.ts';
 import type { RestoreService } from '../../../backup/api/restore-service.ts';
 import type { SnapshotService } from '../../../backup/api/snapshot-service.ts';
+import type { Clock } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
+import type { Observer } from '../../../kernel/observer.ts';
 import type { AdminService, KvService } from '../../routing/services.ts';
 import type { ServerLimits } from '../limits.ts';
 import { activityRoutes } from './activity-routes.ts';
@@ -15,6 +17,7 @@ import { consoleRoutes, isBrowserNavigation, redirectToConsole } from './console
 import type { MetricsText } from './health-routes.ts';
 import { healthRoutes } from './health-routes.ts';
 import { kvRoutes } from './kv-routes.ts';
+import { leaseRoutes } from './lease-routes.ts';
 import { memberRoutes } from './member-routes.ts';
 import type { GivenNames } from './origin-check.ts';
 import { policyRoutes } from './policy-routes.ts';
@@ -23,6 +26,7 @@ import type { Route, RouteResponse } from './route.ts';
 import { jsonResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
 import { snapshotRoutes } from './snapshot-routes.ts';
+import { watchRoutes } from './watch-routes.ts';
 import { WHOAMI_ROUTE } from './whoami-route.ts';
 
 const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
@@ -34,6 +38,8 @@ export interface RouteOptions extends GivenNames {
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
   readonly limits: ServerLimits;
+  readonly clock: Clock;
+  readonly observer: Observer;
   readonly metricsText: () => Promise<MetricsText>;
   /** The built web console. Defaults to `dist/console`. */
   readonly consoleDirectory?: URL;
@@ -46,6 +52,8 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...kvRoutes(kv, limits),
     ...batchRoutes(kv, limits),
     ...scanRoutes(kv),
+    ...leaseRoutes(kv),
+    ...watchRoutes(options),
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),

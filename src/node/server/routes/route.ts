@@ -4,14 +4,15 @@
 import type { Requirement } from '../../../auth/policy.ts';
 import type { ErrorCode } from '../../../kernel/errors.ts';
 import type { CallContext } from '../../routing/services.ts';
+import type { Account, Ticket } from '../admission.ts';
 import type { KvOperation } from '../request-metrics.ts';
 import type { Query } from './query.ts';
 
 /**
  * A `probe` is served from memory and bypasses the memory budget, so it works on an overloaded
- * node.
+ * node. A `watch` takes a watcher slot instead of a request slot, and streams its response.
  */
-export type RouteKind = 'read' | 'write' | 'probe';
+export type RouteKind = 'read' | 'write' | 'probe' | 'watch';
 
 export interface Route {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -27,6 +28,8 @@ export interface Route {
   readonly bodyBytesMax: number;
   /** The allowed query parameters besides `timeout`. Others are rejected, unless this is `any`. */
   readonly query: readonly string[] | 'any';
+  /** The handler limits the length of the path parameters, instead of the matcher. */
+  readonly hasLongParams?: true;
   /** Skips the origin check, because load balancers send probes with their own host names. */
   readonly allowsAnyOrigin?: true;
   /**
@@ -69,6 +72,16 @@ export interface RouteResponse {
   readonly body?: string | Uint8Array;
   /** The code under which the request is counted, unless it is OK. */
   readonly code?: ErrorCode;
+  /** Writes the body of a `watch` route, and resolves with its last piece. Never rejects. */
+  readonly stream?: (body: BodyStream) => Promise<string>;
+}
+
+/** The body of a streamed response. The request's signal is aborted when the client disconnects. */
+export interface BodyStream {
+  readonly account: Account;
+  readonly ticket: Ticket;
+  /** `onSent` is called when the piece has left the socket, unless the connection closes first. */
+  write(piece: Uint8Array, onSent: () => void): void;
 }
 
 type ResponseHeaders = Readonly<Record<string, string>>;
@@ -101,6 +114,15 @@ export function textResponse(body: string, status = 200): RouteResponse {
 /** Sends the body unchanged. `headers` must include its content type. */
 export function rawResponse(body: string | Uint8Array, headers: ResponseHeaders): RouteResponse {
   return { status: 200, headers: { ...NO_STORE, ...headers }, body };
+}
+
+/** `headers` must include the content type. */
+export function streamResponse(
+  stream: NonNullable<RouteResponse['stream']>,
+  headers: ResponseHeaders,
+): RouteResponse {
+  // Without the second header, nginx holds the pieces back until its buffer is full.
+  return { status: 200, headers: { ...NO_STORE, 'x-accel-buffering': 'no', ...headers }, stream };
 }
 
 export function emptyResponse(status: 204 | 304, headers: ResponseHeaders = {}): RouteResponse {

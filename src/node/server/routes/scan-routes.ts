@@ -11,7 +11,7 @@ import type { CountResult, ScanItem, ScanResult } from '../../../kernel/kv-types
 import type { CallContext, KvService } from '../../routing/services.ts';
 import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
 import type { Encoding } from './byte-text.ts';
-import { bytesToJson } from './byte-text.ts';
+import { bytesToJson, encodingIn } from './byte-text.ts';
 import type { Query } from './query.ts';
 import type { Route, RouteRequest, RouteResponse } from './route.ts';
 import { jsonResponse } from './route.ts';
@@ -71,7 +71,7 @@ async function scan(kv: KvService, { query, context }: RouteRequest): Promise<Ro
   checkScanLimit(limit);
   const isReverse = query.flag('reverse');
   const keysOnly = query.flag('keysOnly');
-  const encoding = encodingOf(query);
+  const encoding = encodingIn(query);
   const range = rangeOf(query, isReverse);
   const page: ScanResult = isEmptyRange(range)
     ? { items: [] }
@@ -139,9 +139,10 @@ function itemToJson(
   item: ScanItem,
   { keysOnly, encoding }: { readonly keysOnly: boolean; readonly encoding: Encoding },
 ): unknown {
-  const { key, value, version } = item;
-  if (keysOnly) return { ...bytesToJson({ key }, encoding), version };
-  return { ...bytesToJson({ key, value }, encoding), version };
+  const { key, value, version, ttlMs, isLeased: leased } = item;
+  // JSON omits the fields that are undefined.
+  if (keysOnly) return { ...bytesToJson({ key }, encoding), version, ttlMs, leased };
+  return { ...bytesToJson({ key, value }, encoding), version, ttlMs, leased };
 }
 
 function rangeOf(query: Query, isReverse: boolean): KeyRange {
@@ -173,15 +174,6 @@ function boundOf(query: Query, name: string): Uint8Array {
   const bound = query.bytes(name) ?? EMPTY;
   checkBound(bound);
   return bound;
-}
-
-function encodingOf(query: Query): Encoding {
-  const encoding = query.text('encoding') ?? 'text';
-  if (encoding === 'text' || encoding === 'base64') return encoding;
-  throw new MatrixError(
-    'INVALID_ARGUMENT',
-    `Parameter encoding is ${JSON.stringify(encoding)}, expected text or base64`,
-  );
 }
 
 export function encodeScanToken(position: ScanPosition): string {

@@ -2,7 +2,7 @@
 // manual clock, and a real HTTP server on a free port.
 
 import { after } from 'node:test';
-import { onlyResult } from '../../../kernel/batches.ts';
+import { leaseOf, onlyResult } from '../../../kernel/batches.ts';
 import {
   compareBytes,
   EMPTY,
@@ -18,17 +18,17 @@ import type {
   BatchResult,
   CountResult,
   GetResult,
+  Lifetime,
   Precondition,
+  RemainingLifetime,
   ScanRequest,
   ScanResult,
   WriteResult,
 } from '../../../kernel/kv-types.ts';
+import { formatLeaseId, isSameLease, type LeaseId } from '../../../kernel/lease-id.ts';
 import { NOOP_OBSERVER } from '../../../kernel/observer.ts';
-import {
-  type ClusterEvent,
-  type EventQuery,
-  selectEvents,
-} from '../../prophet/events/event-log.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
+import { type EventQuery, selectEvents } from '../../prophet/events/event-log.ts';
 import type {
   AdminService,
   CallContext,
@@ -36,8 +36,10 @@ import type {
   ClusterView,
   DeleteRequest,
   EventsView,
+  GrantRequest,
   Health,
   KvService,
+  Lease,
   MemberChange,
   PutRequest,
   SafetyView,
@@ -50,21 +52,25 @@ import { startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import type { Route } from '../routes/route.ts';
 import { allRoutes } from '../routes/route-table.ts';
+import { CLUSTER, EVENTS, SHARD, STORE } from './cluster-views.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
+import { MemoryHistory } from './memory-history.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { MemorySnapshots } from './memory-snapshots.ts';
 import { openAccess } from './open-access.ts';
 
-interface Stored {
+interface Stored extends Lifetime {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   readonly version: number;
 }
 
-/** Stores keys in a map. A test can hold calls to observe them in flight. */
+/** Stores keys in a map, where nothing expires. A test can hold calls to observe them in flight. */
 export class MemoryKv implements KvService {
   readonly #clock: Clock;
   readonly #keys = new Map<string, Stored>();
+  readonly #leases = new Map<string, Lease>();
+  readonly history: MemoryHistory;
   #version = 0;
   #gate: PromiseWithResolvers<void> | undefined;
   #arrived = Promise.withResolvers<CallContext>();
@@ -79,6 +85,7 @@ export class MemoryKv implements KvService {
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.history = new MemoryHistory(clock);
   }
 
   get size(): number {
@@ -105,7 +112,7 @@ export class MemoryKv implements KvService {
     await this.#enter('get', context);
     const stored = this.#keys.get(toMapKey(key));
     if (stored === undefined) return { found: false };
-    return { found: true, value: stored.value, version: stored.version };
+    return { found: true, value: stored.value, version: stored.version, ...remaining(stored) };
   }
 
   async put(request: PutRequest, context: CallContext): Promise<WriteResult> {
@@ -138,15 +145,57 @@ export class MemoryKv implements KvService {
       .filter(({ key }) => compareBytes(key, start) >= 0)
       .filter(({ key }) => end.length === 0 || compareBytes(key, end) < 0)
       .sort((a, b) => compareBytes(a.key, b.key) * (reverse ? -1 : 1));
-    const items = all
-      .slice(0, limit)
-      .map((stored) => ({ ...stored, value: keysOnly ? EMPTY : stored.value }));
+    const items = all.slice(0, limit).map(({ key, value, version, ...lifetime }) => {
+      return { key, value: keysOnly ? EMPTY : value, version, ...remaining(lifetime) };
+    });
     const following = all[limit];
     if (following === undefined) return { items };
     return { items, next: reverse ? (items.at(-1)?.key ?? end) : following.key };
   }
 
+  async grant({ name, ttlMs }: GrantRequest, context: CallContext): Promise<Lease> {
+    await this.#enter('grant', context);
+    this.#version += 1;
+    const lease = { id: { name: Uint8Array.from(name), version: this.#version }, ttlMs };
+    this.#leases.set(formatLeaseId(lease.id), lease);
+    return lease;
+  }
+
+  async renew(id: LeaseId, context: CallContext): Promise<Lease> {
+    await this.#enter('renew', context);
+    return this.#liveLease(id);
+  }
+
+  async revoke(id: LeaseId, context: CallContext): Promise<void> {
+    await this.#enter('revoke', context);
+    this.#leases.delete(formatLeaseId(id));
+    for (const { key, lease } of this.#keys.values()) {
+      if (lease !== undefined && isSameLease(lease, id)) this.#write([{ type: 'delete', key }]);
+    }
+  }
+
+  async watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+    await this.#enter('watch', context);
+    if (request.token !== undefined) return this.history.poll(request, context);
+    const events = [...(request.initial === true ? this.#keys.values() : [])]
+      .filter(({ key }) => rangeContains(request, key))
+      .sort((a, b) => compareBytes(a.key, b.key))
+      .map(
+        ({ key, value, version }) =>
+          ({ type: 'put', key, value, version, isInitial: true }) as const,
+      );
+    return { events, token: this.history.token, isListing: false };
+  }
+
+  #liveLease(id: LeaseId): Lease {
+    const lease = this.#leases.get(formatLeaseId(id));
+    if (lease === undefined) throw new MatrixError('NOT_FOUND', 'The lease has ended');
+    return lease;
+  }
+
   #write(writes: readonly BatchEntry[]): BatchResult {
+    const lease = leaseOf(writes);
+    if (lease !== undefined) this.#liveLease(lease);
     const found = writes.map(({ key, precondition }) => {
       const stored = this.#keys.get(toMapKey(key));
       const conditionHeld = holds(precondition, stored);
@@ -158,9 +207,14 @@ export class MemoryKv implements KvService {
     const version = this.#version;
     for (const write of writes) {
       const name = toMapKey(write.key);
-      if (write.type === 'delete') this.#keys.delete(name);
-      if (write.type === 'put')
-        this.#keys.set(name, { key: write.key.slice(), value: write.value.slice(), version });
+      const key = write.key.slice();
+      if (write.type === 'delete' && this.#keys.delete(name)) {
+        this.history.add({ type: 'delete', key, value: EMPTY, version });
+      }
+      if (write.type !== 'put') continue;
+      const value = write.value.slice();
+      this.#keys.set(name, { ...write, key, value, version });
+      this.history.add({ type: 'put', key, value, version });
     }
     return {
       applied: true,
@@ -189,85 +243,17 @@ export class MemoryKv implements KvService {
   }
 }
 
+function remaining({ ttlMs, lease }: Lifetime): RemainingLifetime {
+  if (lease !== undefined) return { isLeased: true };
+  return ttlMs === undefined ? {} : { ttlMs };
+}
+
 function holds(precondition: Precondition | undefined, stored: Stored | undefined): boolean {
   if (precondition === undefined) return true;
   if (precondition.type === 'absent') return stored === undefined;
   if (precondition.type === 'present') return stored !== undefined;
   return stored?.version === precondition.version;
 }
-
-const SHARD: ShardView = {
-  id: 2,
-  start: EMPTY,
-  end: Uint8Array.of(0xff, 0x01),
-  epoch: { generation: 3, confVersion: 5 },
-  replicas: [
-    { replicaId: 3, storeId: 1, role: 'voter' },
-    { replicaId: 8, storeId: 7, role: 'voter' },
-  ],
-  leaderStoreId: 7,
-  sizeBytes: 4096,
-  keys: 12,
-};
-
-const STORE: Omit<StoreView, 'httpAddress'> = {
-  id: 1,
-  name: 'node0',
-  address: '127.0.0.1:8081',
-  state: 'up',
-  shards: 1,
-  leaders: 0,
-  sizeBytes: 4096,
-  lastHeartbeatMs: 120,
-  version: '0.1.0',
-  labels: { zone: 'a' },
-  blockedBy: '',
-  capacityBytes: 1000,
-  freeBytes: 400,
-  diskLevel: 'roomy',
-  damagedReplicas: 1,
-  incarnation: 3,
-};
-
-const CLUSTER: ClusterView = {
-  clusterId: 'c-1',
-  version: '0.1.0',
-  bootstrapped: true,
-  maxReplicas: 3,
-  prophet: {
-    leader: 'node0',
-    term: 4,
-    members: [
-      {
-        name: 'node0',
-        address: '127.0.0.1:8081',
-        id: 1,
-        state: 'voter',
-        isUp: true,
-        isCaughtUp: true,
-      },
-      { name: 'node1', address: '127.0.0.1:8082', id: 2, state: 'voter' },
-    ],
-  },
-  stores: 2,
-  storesUp: 2,
-  shards: 1,
-  shardsUnderReplicated: 1,
-  underReplicatedShardIds: [5],
-  shardsWithoutLeader: 0,
-  damagedReplicas: [{ shardId: 5, replicaId: 7, storeId: 1, blockedBy: '' }],
-  clusterVersion: 2,
-  clusterVersionBlockedBy: '',
-};
-
-const EVENT = { term: 4, wallMs: 0, isWarning: false, reason: '', shardId: 0, storeId: 0 };
-const EVENTS: readonly ClusterEvent[] = [
-  { ...EVENT, sequence: 1, type: 'shard-split', message: 'Shard 9 was split off', shardId: 9 },
-  {
-    ...{ ...EVENT, sequence: 2, type: 'store-down', isWarning: true, storeId: 7 },
-    ...{ message: 'Store 7 (node1) is down', reason: 'It has sent no heartbeat for 10 s' },
-  },
-];
 
 /** One shard on stores 1 and 7; this node is store 1. */
 export class MemoryAdmin implements AdminService {
@@ -438,6 +424,8 @@ export function routesOfServer(): readonly Route[] {
     admin: new MemoryAdmin(),
     policyAdmin: new MemoryPolicy(),
     limits: DEFAULT_SERVER_LIMITS,
+    clock: new SystemClock(),
+    observer: NOOP_OBSERVER,
     metricsText: async () => ({ contentType: 'text/plain', body: '' }),
   });
 }

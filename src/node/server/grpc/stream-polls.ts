@@ -1,0 +1,91 @@
+// The watch polls of one client stream. They wait far longer than other operations, so they take
+// watcher slots, end with the stream, and are not counted as requests.
+
+import type { Credential } from '../../../auth/credential.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
+import type { PollRequest } from '../../../wire/gen/matrixkv/v1/operations_pb.ts';
+import { fromWatchRequest } from '../../../wire/protobuf/watch-codec.ts';
+import type { CallContext } from '../../routing/services.ts';
+import type { Ticket } from '../admission.ts';
+import { DISCONNECTED, type WatchPoller } from '../watch-poller.ts';
+
+export interface StreamPollsOptions {
+  readonly poller: WatchPoller;
+  readonly credential: () => Credential;
+  readonly respond: (id: number, result: WatchResult) => void;
+  readonly fail: (id: number, error: unknown) => void;
+}
+
+export interface AdmittedPoll {
+  readonly id: number;
+  readonly deadline: number;
+  readonly ticket: Ticket;
+}
+
+export class StreamPolls {
+  readonly #options: StreamPollsOptions;
+  /** One controller for each poll, because adding a listener to a shared signal takes O(n). */
+  readonly #waiting = new Set<AbortController>();
+
+  constructor(options: StreamPollsOptions) {
+    this.#options = options;
+  }
+
+  /** Releases the ticket after the response, unless it throws. */
+  start({ watch, waitMs }: PollRequest, poll: AdmittedPoll): void {
+    if (watch === undefined) throw new MatrixError('INVALID_ARGUMENT', 'The poll has no watch');
+    const { start, end, token, initial } = fromWatchRequest(watch);
+    const abort = new AbortController();
+    poll.ticket.becomeWatcher(abort);
+    // The bounds are views, which would keep their whole frame in memory while the poll waits.
+    const request = {
+      start: new Uint8Array(start),
+      end: new Uint8Array(end),
+      token,
+      initial,
+      waitMs,
+    };
+    void this.#run(request, poll, abort);
+  }
+
+  close(): void {
+    for (const abort of this.#waiting) abort.abort(DISCONNECTED);
+  }
+
+  async #run(request: WatchRequest, poll: AdmittedPoll, abort: AbortController): Promise<void> {
+    const { poller, credential, respond, fail } = this.#options;
+    this.#waiting.add(abort);
+    try {
+      respond(poll.id, await poller.poll(request, new PollContext(poll, abort.signal, credential)));
+    } catch (error) {
+      fail(poll.id, error);
+    } finally {
+      this.#waiting.delete(abort);
+      poll.ticket.release();
+    }
+  }
+}
+
+/** Has the stream's current credential, because a client can replace its token while it waits. */
+class PollContext implements CallContext {
+  readonly deadline: number;
+  readonly signal: AbortSignal;
+  readonly budget: CallContext['budget'];
+  readonly #credential: () => Credential;
+
+  constructor(
+    { deadline, ticket }: AdmittedPoll,
+    signal: AbortSignal,
+    credential: () => Credential,
+  ) {
+    this.deadline = deadline;
+    this.signal = signal;
+    this.budget = ticket.reads;
+    this.#credential = credential;
+  }
+
+  get credential(): Credential {
+    return this.#credential();
+  }
+}

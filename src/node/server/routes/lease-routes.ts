@@ -1,0 +1,59 @@
+// `/v1/leases`: grants, renews and revokes leases. The name is encoded as in `byte-text.ts`.
+
+import { formatLeaseId, type LeaseId, parseLeaseId } from '../../../kernel/lease-id.ts';
+import type { KvService, Lease } from '../../routing/services.ts';
+import { checkGrant, KEY_BODY_BYTES_MAX } from '../limits.ts';
+import { bytesFromJson } from './byte-text.ts';
+import { allowFields, idField, parseJsonObject } from './json-body.ts';
+import { emptyResponse, jsonResponse, type Route, type RouteRequest } from './route.ts';
+
+const WRITE = { permission: 'write', kind: 'write', query: [] } as const;
+const WRITE_BY_ID = { ...WRITE, bodyBytesMax: 0, hasLongParams: true } as const;
+
+export function leaseRoutes(kv: KvService): Route[] {
+  return [
+    {
+      ...WRITE,
+      method: 'POST',
+      path: '/v1/leases',
+      summary: 'Grants a lease: {"name":"workers/1","ttlMs":10000}',
+      operation: 'grant',
+      bodyBytesMax: KEY_BODY_BYTES_MAX,
+      handle: async ({ body, context }) => {
+        const json = parseJsonObject(body);
+        allowFields(json, ['name', 'ttlMs', 'encoding']);
+        const request = { ...bytesFromJson(json, ['name']), ttlMs: idField(json, 'ttlMs') };
+        checkGrant(request);
+        return jsonResponse(leaseToJson(await kv.grant(request, context)), 201);
+      },
+    },
+    {
+      ...WRITE_BY_ID,
+      method: 'POST',
+      path: '/v1/leases/{id}/renew',
+      summary: 'Starts the TTL of a lease again',
+      operation: 'renew',
+      handle: async (request) =>
+        jsonResponse(leaseToJson(await kv.renew(idOf(request), request.context))),
+    },
+    {
+      ...WRITE_BY_ID,
+      method: 'DELETE',
+      path: '/v1/leases/{id}',
+      summary: 'Ends a lease and deletes its keys; succeeds even if it has already ended',
+      operation: 'revoke',
+      handle: async (request) => {
+        await kv.revoke(idOf(request), request.context);
+        return emptyResponse(204);
+      },
+    },
+  ];
+}
+
+function idOf({ params }: RouteRequest): LeaseId {
+  return parseLeaseId(params['id'] ?? '');
+}
+
+function leaseToJson({ id, ttlMs }: Lease): object {
+  return { lease: formatLeaseId(id), ttlMs };
+}

@@ -1,0 +1,171 @@
+// `/v1/watch`: streams the changes of a key, a prefix or a range, as lines of JSON or as
+// server-sent events. POST takes the parameters of GET as JSON, for tokens too long for a URL.
+
+import {
+  EMPTY,
+  intersectRanges,
+  type KeyRange,
+  keyAfter,
+  prefixEnd,
+  utf8,
+} from '../../../kernel/bytes.ts';
+import type { Clock } from '../../../kernel/clock.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { Observer } from '../../../kernel/observer.ts';
+import type { WatchResult } from '../../../kernel/watch-types.ts';
+import type { KvService } from '../../routing/services.ts';
+import { checkBound, checkKey, checkWatch, WATCH_BODY_BYTES_MAX } from '../limits.ts';
+import { WatchPoller } from '../watch-poller.ts';
+import { WatchStream, type WatchStreamPorts } from '../watch-stream.ts';
+import {
+  bytesFromJson,
+  bytesToJson,
+  type Encoding,
+  encodingField,
+  encodingIn,
+} from './byte-text.ts';
+import { errorToJson } from './http-errors.ts';
+import { allowFields, flagField, parseJsonObject, stringField } from './json-body.ts';
+import type { Query } from './query.ts';
+import {
+  type BodyStream,
+  headerOf,
+  type Route,
+  type RouteRequest,
+  type RouteResponse,
+  streamResponse,
+} from './route.ts';
+
+const PARAMETERS = ['key', 'prefix', 'start', 'end', 'initial', 'token', 'encoding'];
+
+type BoundName = 'key' | 'prefix' | 'start' | 'end';
+
+interface WatchParameters extends KeyRange {
+  readonly initial: boolean;
+  readonly token: string | undefined;
+  readonly encoding: Encoding;
+}
+
+/** Frames the JSON of a result or of the final error. */
+interface Format {
+  readonly contentType: string;
+  result(json: string, token: string): string;
+  error(json: string): string;
+}
+
+const JSON_LINES: Format = {
+  contentType: 'application/x-ndjson',
+  result: (json) => `${json}\n`,
+  error: (json) => `${json}\n`,
+};
+
+const SERVER_SENT_EVENTS: Format = {
+  contentType: 'text/event-stream',
+  // A browser sends the last id as Last-Event-ID when it reconnects.
+  result: (json, token) => `id: ${token}\ndata: ${json}\n\n`,
+  error: (json) => `event: error\ndata: ${json}\n\n`,
+};
+
+export function watchRoutes(options: {
+  readonly kv: KvService;
+  readonly clock: Clock;
+  readonly observer: Observer;
+}): Route[] {
+  const { kv, clock, observer } = options;
+  const ports = { clock, observer, poller: new WatchPoller(kv, observer.metrics) };
+  const common = { path: '/v1/watch', permission: 'read', kind: 'watch' } as const;
+  return [
+    {
+      ...common,
+      method: 'GET',
+      summary: 'Streams changes: ?key=&prefix=&start=&end=&initial=&token=&encoding=',
+      bodyBytesMax: 0,
+      query: PARAMETERS,
+      handle: (request) => watch(parametersInQuery(request.query), request, ports),
+    },
+    {
+      ...common,
+      method: 'POST',
+      summary: 'Streams changes, with the parameters in the body: {"prefix":"a/","token":"..."}',
+      bodyBytesMax: WATCH_BODY_BYTES_MAX,
+      query: [],
+      handle: (request) => watch(parametersInBody(request.body), request, ports),
+    },
+  ];
+}
+
+async function watch(
+  { encoding, ...parameters }: WatchParameters,
+  { headers, context }: RouteRequest,
+  ports: WatchStreamPorts,
+): Promise<RouteResponse> {
+  // A browser that reconnects repeats the URL, whose token is older than the header.
+  const request = { ...parameters, token: headerOf(headers, 'last-event-id') || parameters.token };
+  checkWatch(request);
+  const wantsEvents = /\btext\/event-stream\b/i.test(headerOf(headers, 'accept') ?? '');
+  const format = wantsEvents ? SERVER_SENT_EVENTS : JSON_LINES;
+  const stream = new WatchStream(request, context, ports);
+  await stream.establish();
+  const run = async (body: BodyStream): Promise<string> => {
+    const failure = await stream.run({
+      ...body,
+      write: (result, onSent) => {
+        const json = JSON.stringify(resultToJson(result, encoding));
+        const piece = utf8(format.result(json, result.token));
+        body.write(piece, onSent);
+        return piece.length;
+      },
+    });
+    return format.error(JSON.stringify(errorToJson(failure)));
+  };
+  return streamResponse(run, { 'content-type': format.contentType });
+}
+
+function resultToJson({ events, token, isListing }: WatchResult, encoding: Encoding): object {
+  return {
+    events: events.map(({ type, key, value, version, isInitial }) => {
+      return { type, ...bytesToJson({ key, value }, encoding), version, initial: isInitial };
+    }),
+    token,
+    listing: isListing,
+  };
+}
+
+function parametersInQuery(query: Query): WatchParameters {
+  return {
+    ...rangeOf((name) => query.bytes(name)),
+    initial: query.flag('initial'),
+    token: query.text('token') || undefined,
+    encoding: encodingIn(query),
+  };
+}
+
+/** `encoding` applies to the bounds as well as to the events. */
+function parametersInBody(body: Uint8Array): WatchParameters {
+  const json = parseJsonObject(body);
+  allowFields(json, PARAMETERS);
+  return {
+    ...rangeOf((name) =>
+      Object.hasOwn(json, name) ? bytesFromJson(json, [name])[name] : undefined,
+    ),
+    initial: flagField(json, 'initial'),
+    token: (Object.hasOwn(json, 'token') && stringField(json, 'token')) || undefined,
+    encoding: encodingField(json),
+  };
+}
+
+/** One key, or the intersection of `prefix`, `start` and `end` as in a scan. */
+function rangeOf(read: (name: BoundName) => Uint8Array | undefined): KeyRange {
+  const key = read('key');
+  const bounds = [read('prefix'), read('start'), read('end')];
+  if (key === undefined) {
+    const [prefix = EMPTY, start = EMPTY, end = EMPTY] = bounds;
+    for (const bound of [prefix, start, end]) checkBound(bound);
+    return intersectRanges({ start: prefix, end: prefixEnd(prefix) }, { start, end });
+  }
+  if (bounds.some((bound) => bound !== undefined)) {
+    throw new MatrixError('INVALID_ARGUMENT', 'Parameter key excludes prefix, start and end');
+  }
+  checkKey(key);
+  return { start: key, end: keyAfter(key) };
+}

@@ -1,0 +1,40 @@
+// Runs one poll of a watch for any protocol, and counts its events.
+
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Metrics, Series } from '../../kernel/observer.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
+import type { CallContext, KvService } from '../routing/services.ts';
+
+export class WatchPoller {
+  readonly #kv: Pick<KvService, 'watch'>;
+  readonly #events: Series;
+
+  constructor(kv: Pick<KvService, 'watch'>, metrics: Metrics) {
+    this.#kv = kv;
+    this.#events = metrics.series('matrixkv_watch_events_total');
+  }
+
+  /** If the signal is aborted, it rejects with `abortReason`, whatever the service returns. */
+  async poll(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+    const { signal } = context;
+    let result: WatchResult;
+    try {
+      result = await this.#kv.watch(request, context);
+    } catch (error) {
+      throw signal?.aborted === true && error instanceof MatrixError ? abortReason(signal) : error;
+    }
+    if (signal?.aborted === true) throw abortReason(signal);
+    this.#events.record(result.events.length);
+    return result;
+  }
+}
+
+/** One instance for all clients, because thousands of watchers can disconnect at once. */
+export const DISCONNECTED = new MatrixError('CANCELLED', 'The client has disconnected', {
+  outcome: 'not-applied',
+});
+
+/** The error for the client of a watch whose signal is aborted. */
+export function abortReason({ reason }: AbortSignal): MatrixError {
+  return reason instanceof MatrixError ? reason : DISCONNECTED;
+}
