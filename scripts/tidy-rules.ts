@@ -75,6 +75,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/prophet',
     'node/cluster',
     'node/identity/member-history.ts',
+    'node/storage/checksum.ts',
   ],
   'node/auth': [
     'kernel',

@@ -10,7 +10,7 @@ import {
   describeVersion,
   type WriteResult,
 } from './kv-types.ts';
-import type { LeaseId } from './lease-id.ts';
+import { isSameLease, type LeaseId } from './lease-id.ts';
 
 export const BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
@@ -60,8 +60,19 @@ export function hasLifetime(write: BatchEntry): boolean {
   return write.type === 'put' && (write.ttlMs !== undefined || write.lease !== undefined);
 }
 
-/** The lease of the first put that has one. */
-export function leaseOf(writes: readonly BatchEntry[]): LeaseId | undefined {
-  for (const write of writes) if (write.type === 'put' && write.lease) return write.lease;
-  return undefined;
+/** A batch entry, or whatever stands for one. */
+interface MaybeLeased {
+  readonly key: Uint8Array;
+  readonly lease?: LeaseId;
+}
+
+/** The lease of the first entry that has one. */
+export function leaseOf(writes: readonly MaybeLeased[]): LeaseId | undefined {
+  return writes.find(({ lease }) => lease !== undefined)?.lease;
+}
+
+/** True unless two entries name different leases. */
+export function haveOneLease(writes: readonly MaybeLeased[]): boolean {
+  const first = leaseOf(writes);
+  return first === undefined || writes.every(({ lease = first }) => isSameLease(lease, first));
 }

@@ -5,6 +5,7 @@
 import type { MetricTable } from '../telemetry/metric-table.ts';
 import { AUTH_METRICS } from './metrics/auth.ts';
 import { BACKUP_METRICS } from './metrics/backup.ts';
+import { EXPIRY_METRICS } from './metrics/expiry.ts';
 import { POLICY_METRICS } from './metrics/policy.ts';
 import { PROCESS_METRICS } from './metrics/process.ts';
 import { PROPHET_METRICS } from './metrics/prophet.ts';
@@ -14,12 +15,15 @@ import { STORAGE_METRICS } from './metrics/storage.ts';
 import { STORE_METRICS } from './metrics/store.ts';
 import { TLS_METRICS } from './metrics/tls.ts';
 import { TRANSACTION_METRICS } from './metrics/transactions.ts';
+import { WATCH_METRICS } from './metrics/watch.ts';
 
 /** By the heading of the area in the reference. */
 export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Requests: REQUEST_METRICS,
   'Raft and shards': RAFT_METRICS,
   Transactions: TRANSACTION_METRICS,
+  Expiry: EXPIRY_METRICS,
+  Watches: WATCH_METRICS,
   Store: STORE_METRICS,
   Storage: STORAGE_METRICS,
   Prophet: PROPHET_METRICS,

@@ -102,7 +102,7 @@ function supportedBy(config: NodeConfig): number {
 
 export class Node {
   /** The services for clients and administrators. Every node provides them. */
-  readonly kv: KvService & PlaceService & Pick<Router, 'resolver'>;
+  readonly kv: KvService & PlaceService & Pick<Router, 'resolver' | 'leases' | 'close'>;
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
@@ -263,10 +263,7 @@ export class Node {
     if (this.#isStopped) return;
     await this.leave();
     this.#isStopped = true;
-    this.#disk.close();
-    this.#link.close();
-    this.#stale.close();
-    this.#hashes.close();
+    for (const part of [this.kv, this.#disk, this.#link, this.#stale, this.#hashes]) part.close();
     this.#addresses.close();
     this.policyCache?.close();
     this.#introductions.close();
@@ -432,7 +429,7 @@ export class Node {
         onMaybeStale: (shardId) => this.#stale.suspect(shardId),
         onFatal: (error) => this.#fatal(error),
       },
-      resolver: () => this.kv.resolver,
+      ...{ resolver: () => this.kv.resolver, sweeper: () => this.kv.leases },
       send: (envelope) => this.#send(envelope),
       streamSnapshot: async (to, snapshot) => {
         const address = this.#addressOf(to.shardId, to.replica);
@@ -486,6 +483,7 @@ export class Node {
   #buildRouter(options: RouterOptions): Router {
     return new Router({
       ...options,
+      clusterId: this.#config.clusterId,
       limits: { requestsInFlight: this.#config.requestsMax },
       clusterVersion: () => this.#identity.facts.clusterVersion,
     });

@@ -27,7 +27,7 @@ export function describePlan(plan: Plan): string {
   ];
   const rows = [...plan.restarts.map(restartRow), ...plan.empties.map(emptyRow)];
   if (rows.length > 0) lines.push('', formatTable(HEADS, rows).trimEnd());
-  lines.push(...describeBatches(plan), ...describeOpened(plan));
+  lines.push(...describeAcrossShards(plan), ...describeOpened(plan));
   return `${lines.join('\n')}\n`;
 }
 
@@ -54,10 +54,14 @@ function describePolicy(prophet: ProphetPlan | undefined): readonly string[] {
   ];
 }
 
-function describeBatches({ restarts, empties }: Plan): readonly string[] {
+function describeAcrossShards({ restarts, empties }: Plan): readonly string[] {
   const isComplete = ({ voters, votersLeft }: Restart): boolean => votersLeft * 2 > voters;
   if (empties.length === 0 && restarts.every(isComplete)) return [];
-  return ['', 'Where writes are lost, a batch across shards may remain APPLIED IN PART'];
+  return [
+    '',
+    'Where writes are lost, a batch across shards may remain APPLIED IN PART',
+    'A key whose lease or binding is lost NEVER EXPIRES: delete such locks and sessions yourself',
+  ];
 }
 
 function describeOpened({ opened = [] }: Plan): readonly string[] {

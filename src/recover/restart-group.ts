@@ -51,6 +51,8 @@ export async function restartGroup(
     const { machine } = applier.machine;
     const { lastVersion } = machine.counters;
     machine.raiseVersion(aboveLostWrites({ lastVersion, floor: firstVersion }));
+    // A watcher may have seen changes that are lost.
+    machine.history.stop();
     if (restoredFrom !== undefined) {
       // A survivor that missed the end of the restore would otherwise reject clients forever.
       const finish = {

@@ -19,6 +19,7 @@ const REACHED_THROUGH_OTHERS: readonly string[] = [
   'src/wire/protobuf/shard-codec.ts fromEpoch',
   'src/wire/protobuf/shard-codec.ts fromReplica',
   'src/wire/protobuf/shard-codec.ts fromShard',
+  'src/wire/protobuf/watch-codec.ts fromWatchEvent',
 ];
 
 test('every function that decodes is fuzzed', async () => {

@@ -4,6 +4,7 @@ import type { Target } from './target.ts';
 import { BACKUPS } from './targets/backups.ts';
 import { CLI } from './targets/cli.ts';
 import { DISK_RECORDS } from './targets/disk-records.ts';
+import { EXPIRY_AND_WATCH } from './targets/expiry-and-watch.ts';
 import { FILES } from './targets/files.ts';
 import { FRAMES_OF_STRANGERS } from './targets/frames.ts';
 import { GRPC } from './targets/grpc.ts';
@@ -19,6 +20,7 @@ import { TEXTS } from './targets/texts.ts';
 
 export const TARGETS: readonly Target[] = [
   ...LOG_ENTRIES,
+  ...EXPIRY_AND_WATCH,
   ...LOG_FILES,
   ...DISK_RECORDS,
   ...SNAPSHOTS,

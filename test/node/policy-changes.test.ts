@@ -187,7 +187,10 @@ test('a change waits for the upgrade of the last node, and names the nodes that 
   await upgrade('n3');
   assert.deepEqual(await cluster.change('n4', addUser('app')), { revision: 1, pendingNodes: [] });
   cluster.interference.older = ['n4'];
-  await assert.rejects(cluster.nodes.restart('n4'), /The cluster has version 5, but this release/);
+  await assert.rejects(
+    cluster.nodes.restart('n4'),
+    /The cluster has version \d+, but this release/,
+  );
 });
 
 test('a change does not raise the cluster version past a store that is down', async () => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Transaction } from '../../src/client/connect.ts';
 import { EMPTY, utf8 } from '../../src/kernel/bytes.ts';
-import { RESTORE_VERSION, TRANSACTION_VERSION } from '../../src/kernel/cluster-version.ts';
+import { RESTORE_VERSION, SUPPORTED_CLUSTER_VERSION } from '../../src/kernel/cluster-version.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type { BatchEntry } from '../../src/kernel/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
@@ -253,7 +253,7 @@ test('batches across shards and checks wait for the upgrade of the last node', a
     code: 'UNSUPPORTED',
     message: /cluster version 5/,
   });
-  supportedVersion = TRANSACTION_VERSION;
+  supportedVersion = SUPPORTED_CLUSTER_VERSION;
   await cluster.restart('n3');
   assert.equal((await cluster.settle(batch('n1', [...across, check]))).applied, true);
 });

@@ -121,11 +121,13 @@ class Liar implements KvService {
 
   batch(writes: readonly KeyWrite[]) {
     return this.#kv.batch(
-      writes.map(({ precondition: onlyIf, ...write }) => ({ ...write, onlyIf })),
+      writes.map(({ precondition: onlyIf, ...write }) => ({ ...write, onlyIf, lease: undefined })),
     );
   }
 
-  async count(): Promise<never> {
-    throw new MatrixError('UNSUPPORTED', 'Nobody counts here');
-  }
+  readonly count = () => Promise.reject(new MatrixError('UNSUPPORTED', 'Not proxied'));
+  readonly grant = this.count;
+  readonly renew = this.count;
+  readonly revoke = this.count;
+  readonly watch = this.count;
 }

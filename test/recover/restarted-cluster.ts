@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { must } from '../../src/kernel/assert.ts';
 import { EMPTY } from '../../src/kernel/bytes.ts';
 import { fork, SeededRandom } from '../../src/kernel/random.ts';
-import type { CallContext, KvService } from '../../src/node/routing/services.ts';
+import type { CallContext } from '../../src/node/routing/services.ts';
 import type { Engine } from '../../src/node/storage/engine.ts';
 import { MemoryNetwork } from '../../src/node/transport/testing/memory-wire.ts';
 import type { Plan } from '../../src/recover/plan.ts';
@@ -14,6 +14,7 @@ import type { SimulatedNode } from '../sim/world/machine.ts';
 import { makeRealNode, USUAL_SETTINGS } from '../sim/world/real-node.ts';
 import { Scheduler } from '../sim/world/scheduler.ts';
 import { SimulatedClock } from '../sim/world/simulated-clock.ts';
+import type { KeyService } from '../sim/world/targets.ts';
 import { PROPHETS } from '../sim/world/topologies.ts';
 
 const READY_MS_MAX = 30_000;
@@ -22,7 +23,7 @@ const NETWORK_MS = 1;
 const PAGE = { end: EMPTY, limit: 1000, reverse: false, keysOnly: true };
 
 /** The operations to run through each node. */
-type Use = (kv: KvService, context: CallContext) => Promise<void>;
+type Use = (kv: KeyService, context: CallContext) => Promise<void>;
 
 /** Rejects if a node exits, or if any node fails to serve in time. */
 export async function restart(
@@ -68,7 +69,7 @@ export async function restart(
 }
 
 /** Writes and reads keys across the key space, then scans all shards page by page. */
-async function useAll(kv: KvService, context: CallContext): Promise<void> {
+async function useAll(kv: KeyService, context: CallContext): Promise<void> {
   for (const text of ['', 'a', 'key-05', 'z']) {
     const key = Buffer.from(`${text}!`);
     await kv.put({ key, value: key }, context);

@@ -4,6 +4,7 @@
 // response. A failed assertion also terminates the process.
 
 import { AssertionError } from '../../kernel/assert.ts';
+import { hasLifetime } from '../../kernel/batches.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type {
@@ -18,9 +19,10 @@ import { toErrorMessage } from '../../wire/protobuf/error-codec.ts';
 import {
   checkedScan,
   fromBatchRequest,
-  fromPutRequest,
   fromSession,
   fromWriteRequest,
+  toGetResponse,
+  toScanResponse,
 } from '../../wire/protobuf/kv-codec.ts';
 import type { PeerResponseBody } from '../../wire/protobuf/peer-messages.ts';
 import { KEY_BYTES_CEILING, toShard } from '../../wire/protobuf/shard-codec.ts';
@@ -36,6 +38,7 @@ import {
   type LocalReports,
 } from '../routing/cluster-reports.ts';
 import { transferLocally } from '../routing/leader-transfer.ts';
+import { checkedHistoryRequest, toHistoryResponse } from '../routing/watch/history-call.ts';
 import { encodeResult } from '../shard/kv/results.ts';
 import {
   decodeShardCommand,
@@ -152,21 +155,53 @@ async function execute(
     case 'get': {
       const key = checkedKey(operation.value.key);
       const read = () => store.get({ ...address, key, budget }, deadline);
-      return { result: { case: 'get', value: await (budget?.run(read, call) ?? read()) } };
+      return {
+        result: { case: 'get', value: toGetResponse(await (budget?.run(read, call) ?? read())) },
+      };
     }
     case 'scan': {
       const scan = checkedScan(operation.value);
       const read = () => store.scan({ ...address, scan, budget }, deadline);
-      const value = await (budget?.run(read, call) ?? read());
-      return { result: { case: value.endsAtLock === true ? 'scanToLock' : 'scan', value } };
+      const page = await (budget?.run(read, call) ?? read());
+      return {
+        result: {
+          case: page.endsAtLock === true ? 'scanToLock' : 'scan',
+          value: toScanResponse(page),
+        },
+      };
     }
     case 'count': {
       const { backupId } = request;
       const value = await store.count({ ...address, range: operation.value, backupId }, deadline);
       return { result: { case: 'count', value } };
     }
+    case 'history': {
+      const page = await store.history(
+        { ...address, ...checkedHistoryRequest(operation.value), budget },
+        deadline,
+      );
+      return { result: { case: 'history', value: toHistoryResponse(page) } };
+    }
+    case 'list': {
+      const scan = { ...checkedScan(operation.value), reverse: false };
+      const page = await store.list({ ...address, scan, budget }, deadline);
+      return { result: { case: 'list', value: { page, position: page.position } } };
+    }
+    default:
+      return await executeChange(request, store, deadline);
+  }
+}
+
+async function executeChange(
+  request: ShardRequest,
+  store: LocalStore,
+  deadline: number,
+): Promise<ShardResponseInit> {
+  const { shardId, generation, operation } = request;
+  const address = { shardId, generation };
+  switch (operation.case) {
     case 'put': {
-      const fields = fromPutRequest(operation.value);
+      const fields = { ...fromWriteRequest(operation.value), value: operation.value.value };
       checkedKey(fields.key);
       const session = fromSession(request.session);
       const command = { type: 'put', generation, session, ...fields } as const;
@@ -183,6 +218,8 @@ async function execute(
     case 'batch': {
       const writes = fromBatchRequest(operation.value);
       for (const { key } of writes) checkedKey(key);
+      if (writes.some(hasLifetime))
+        throw new MatrixError('INVALID_ARGUMENT', 'A TTL or lease needs `transact`');
       const session = fromSession(request.session);
       const command = { type: 'batch', generation, session, writes } as const;
       const value = await store.writeBatch({ shardId, command }, deadline);
@@ -202,7 +239,7 @@ async function execute(
       const value = await store.split({ ...address, key }, deadline);
       return { result: { case: 'split', value } };
     }
-    case undefined:
+    default:
       throw new MatrixError('UNSUPPORTED', 'This node does not support the requested operation', {
         outcome: 'not-applied',
       });
@@ -212,7 +249,7 @@ async function execute(
 function checkedCommand(bytes: Uint8Array): ShardCommand {
   try {
     const command = decodeShardCommand(bytes);
-    if (command.type !== 'batch' && !('transaction' in command)) {
+    if (command.type === 'put' || command.type === 'delete' || command.type === 'split') {
       throw new DecodeError(`a ${command.type} has a call of its own`);
     }
     checkedKey(routingKeyOf(command));

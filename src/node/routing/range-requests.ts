@@ -176,7 +176,7 @@ function restOf<Range extends DirectedRange>(
 }
 
 /** The greatest possible key below `end`. An empty `end` is above all keys. */
-function lastKeyBefore(end: Uint8Array): Uint8Array {
+export function lastKeyBefore(end: Uint8Array): Uint8Array {
   const fill = (count: number): Uint8Array => new Uint8Array(Math.max(0, count)).fill(0xff);
   const last = end.at(-1);
   if (last === undefined) return fill(KEY_BYTES_CEILING);

@@ -2,8 +2,9 @@
 // leader: directly if the local replica leads, and otherwise with one RPC to the leader's store.
 // That store never forwards the request again, so forwarding loops are impossible.
 
+import { hasLifetime, onlyResult } from '../../kernel/batches.ts';
 import type { KeyRange } from '../../kernel/bytes.ts';
-import { type Clock, sleep } from '../../kernel/clock.ts';
+import type { Clock } from '../../kernel/clock.ts';
 import { FIRST_CLUSTER_VERSION, TRANSACTION_VERSION } from '../../kernel/cluster-version.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { NO_ID } from '../../kernel/ids.ts';
@@ -17,9 +18,11 @@ import type {
   ScanResult,
   WriteResult,
 } from '../../kernel/kv-types.ts';
+import type { LeaseId } from '../../kernel/lease-id.ts';
 import type { Observer } from '../../kernel/observer.ts';
 import { promised } from '../../kernel/promised.ts';
 import type { Random } from '../../kernel/random.ts';
+import type { WatchRequest, WatchResult } from '../../kernel/watch-types.ts';
 import { type Attempts, type SessionStamp, WriteSession } from '../../kernel/write-session.ts';
 import { Retry } from '../../retry/retry.ts';
 import { SharedTimers } from '../../retry/shared-timers.ts';
@@ -28,6 +31,7 @@ import type { ProphetService } from '../cluster/prophet-calls.ts';
 import type { LocalStore, SplitOutcome } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
 import { LeaderSearch, type RoutingContext, SuspectStores } from './leader-search.ts';
+import { Leases } from './leases/leases.ts';
 import { countRange, type RangeContext, scanRange } from './range-requests.ts';
 import { RouteCache } from './route-cache.ts';
 import { RouteFinder } from './route-finder.ts';
@@ -35,15 +39,19 @@ import { ROUTING_LIMITS, type RoutingLimits } from './routing-limits.ts';
 import type {
   CallContext,
   DeleteRequest,
+  GrantRequest,
   KvService,
+  Lease,
   PlaceService,
   PutRequest,
 } from './services.ts';
 import { batchCall, getCall, type ShardCall, splitCall, writeCall } from './shard-call.ts';
-import { BatchCoordinator } from './transactions/batch-coordinator.ts';
+import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
 import { transactCall } from './transactions/transact-call.ts';
 import type { TransactionContext } from './transactions/transaction-context.ts';
+import { VersionGate } from './version-gate.ts';
+import { Watches } from './watch/watches.ts';
 
 export interface RouterOptions {
   readonly clock: Clock;
@@ -56,19 +64,20 @@ export interface RouterOptions {
   readonly prophet: Pick<ProphetService, 'routes'>;
   /** The highest version that this node has learned. Defaults to the first. */
   readonly clusterVersion?: () => number;
+  /** Part of each watch token. */
+  readonly clusterId?: string;
   readonly limits?: Partial<RoutingLimits>;
 }
 
-/** A new cluster reaches its version moments after it has started to serve (ADR 0040). */
-const VERSION_WAIT_MS = 5000;
-const VERSION_POLL_MS = 50;
-
 export class Router implements KvService, PlaceService {
-  /** For the local store, whose leaders finish transactions. */
+  /** For the local store, whose leaders finish transactions and end leases. */
   readonly resolver: LockResolver;
+  readonly leases: Leases;
+  readonly #watches: Watches;
   readonly #context: RoutingContext;
   readonly #transactions: TransactionContext;
   readonly #clusterVersion: () => number;
+  readonly #gate: VersionGate;
   readonly #session: WriteSession;
   readonly #prophet: Pick<ProphetService, 'routes'>;
   #inFlight = 0;
@@ -97,12 +106,23 @@ export class Router implements KvService, PlaceService {
       spanMax: limits.sessionSpan,
     });
     this.#clusterVersion = options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION);
+    this.#gate = new VersionGate(clock, this.#clusterVersion);
     this.#transactions = {
       ...{ clock, random, observer, session: this.#session },
       known: (key) => this.#context.finder.known(key),
       send: (command, context) => this.#attempts(transactCall(command), context),
     };
     this.resolver = new LockResolver(this.#transactions);
+    this.leases = new Leases({
+      ...this.#transactions,
+      delete: (request, context) => this.#delete(request, context),
+      scan: (request, context) => scanRange(request, this.rangeContext(context)),
+    });
+    this.#watches = new Watches({
+      ...{ clock, random, observer, clusterId: options.clusterId ?? '' },
+      find: (key, deadline) => this.#context.finder.find(key, deadline),
+      send: (call, context, waitMs) => this.#attempts(call, context, waitMs).run(),
+    });
   }
 
   /** The number of requests in progress. */
@@ -117,6 +137,9 @@ export class Router implements KvService, PlaceService {
   }
 
   put(request: PutRequest, context: CallContext): Promise<WriteResult> {
+    if (request.ttlMs !== undefined || request.lease !== undefined) {
+      return this.batch([{ type: 'put', ...request }], context).then(onlyResult);
+    }
     return this.#admit(() =>
       this.#write(
         (session) => this.#attempts(writeCall({ type: 'put', ...request, session }), context),
@@ -126,22 +149,41 @@ export class Router implements KvService, PlaceService {
   }
 
   delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
-    return this.#admit(() =>
-      this.#write(
-        (session) => this.#attempts(writeCall({ type: 'delete', ...request, session }), context),
-        context,
-      ),
-    );
+    return this.#admit(() => this.#delete(request, context));
   }
 
-  batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
+  batch(writes: readonly BatchEntry[], call: CallContext): Promise<BatchResult> {
+    const prune: BatchCall['prune'] = (lease, bindings) => this.leases.prune(lease, bindings, call);
     const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
-      this.#hasTransactions
-        ? new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call: context })
-        : this.#attempts(batchCall({ type: 'batch', writes, session: stamp }), context);
-    const write = (): Promise<BatchResult> => this.#write(attemptsWith, context);
-    const mustWait = !this.#hasTransactions && writes.some(({ type }) => type === 'check');
-    return this.#admit(() => (mustWait ? this.#awaitTransactions(context).then(write) : write()));
+      this.#clusterVersion() >= TRANSACTION_VERSION
+        ? new BatchCoordinator(this.#transactions, this.resolver, { writes, stamp, call, prune })
+        : this.#attempts(batchCall({ type: 'batch', writes, session: stamp }), call);
+    const write = (): Promise<BatchResult> => this.#write(attemptsWith, call);
+    if (writes.some(hasLifetime)) return this.#admit(() => this.#gate.run('lifetime', call, write));
+    const hasCheck = writes.some(({ type }) => type === 'check');
+    return this.#admit(() => (hasCheck ? this.#gate.run('check', call, write) : write()));
+  }
+
+  grant(request: GrantRequest, context: CallContext): Promise<Lease> {
+    return this.#leaseCall(context, () => this.leases.grant(request, context));
+  }
+
+  renew(id: LeaseId, context: CallContext): Promise<Lease> {
+    return this.#leaseCall(context, () => this.leases.renew(id, context));
+  }
+
+  revoke(id: LeaseId, context: CallContext): Promise<void> {
+    return this.#leaseCall(context, () => this.leases.revoke(id, context));
+  }
+
+  /** Bypasses the limit on requests in flight, because the servers limit watchers separately. */
+  watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+    return this.#gate.run('watch', context, () => this.#watches.poll(request, context));
+  }
+
+  /** Ends all watches. */
+  close(): void {
+    this.#watches.close();
   }
 
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
@@ -195,18 +237,15 @@ export class Router implements KvService, PlaceService {
     return result;
   }
 
-  get #hasTransactions(): boolean {
-    return this.#clusterVersion() >= TRANSACTION_VERSION;
+  #leaseCall<Result>(context: CallContext, call: () => Promise<Result>): Promise<Result> {
+    return this.#admit(() => this.#gate.run('lifetime', context, call));
   }
 
-  async #awaitTransactions({ deadline }: CallContext): Promise<void> {
-    const { clock } = this.#context;
-    // Half of the time remains for the call itself, or for the explanation.
-    const untilMs = clock.now() + Math.min(VERSION_WAIT_MS, (deadline - clock.now()) / 2);
-    while (!this.#hasTransactions && clock.now() < untilMs) await sleep(clock, VERSION_POLL_MS);
-    if (this.#hasTransactions) return;
-    const text = `A check needs cluster version ${TRANSACTION_VERSION}: upgrade all nodes; \`mkv status\` shows which are missing`;
-    throw new MatrixError('UNSUPPORTED', text);
+  #delete(request: DeleteRequest, context: CallContext): Promise<WriteResult> {
+    return this.#write(
+      (session) => this.#attempts(writeCall({ type: 'delete', ...request, session }), context),
+      context,
+    );
   }
 
   #write<Result>(
@@ -218,7 +257,16 @@ export class Router implements KvService, PlaceService {
     return this.#session.write(attemptsWith);
   }
 
-  #attempts<Result>(call: ShardCall<Result>, context: CallContext): Attempts<Result> {
-    return new Retry(this.#context, new LeaderSearch(this.#context, call, context));
+  /** `waitMs` is how long the leader may hold the call, during which it is not overdue. */
+  #attempts<Result>(call: ShardCall<Result>, context: CallContext, waitMs = 0): Attempts<Result> {
+    const search = new LeaderSearch(this.#context, call, context);
+    if (waitMs === 0) return new Retry(this.#context, search);
+    const timeoutMs = this.#context.limits.attemptTimeoutMs + waitMs;
+    const limits = {
+      ...this.#context.limits,
+      attemptTimeoutMs: timeoutMs,
+      attemptTimeoutMsMax: timeoutMs,
+    };
+    return new Retry({ ...this.#context, limits }, search);
   }
 }

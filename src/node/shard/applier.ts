@@ -95,14 +95,21 @@ export class Applier {
     for (const entry of entries) {
       const id = { term: entry.term, index: entry.index };
       const results = this.#applyEntry(entry, id, turn);
+      if (this.machine.type === 'data') this.machine.machine.history.endEntry(turn.batch);
       this.#applied = id;
       this.#proposals.settle(id, results);
       if (this.#isRemoved) return;
       if (isHashWanted(entry)) break;
     }
-    if (this.machine.type === 'data' && this.machine.machine.transactions.takeChanged()) {
-      turn.effect({ type: 'transactions-changed', shardId: this.#meta.id });
-    }
+    if (this.machine.type === 'data') this.#reportChanges(this.machine.machine, turn);
+  }
+
+  #reportChanges({ transactions, history, timers }: KvMachine, turn: Turn): void {
+    const shardId = this.#meta.id;
+    if (transactions.takeChanged()) turn.effect({ type: 'transactions-changed', shardId });
+    if (history.takeChanged()) turn.effect({ type: 'history-changed', shardId });
+    const changes = timers.takeChanges();
+    if (changes !== undefined) turn.effect({ type: 'timers-changed', shardId, changes });
   }
 
   /** Returns one result per command in the entry. */

@@ -3,6 +3,7 @@
 
 import type { LogIndex, ReplicaId, ShardId } from '../../kernel/ids.ts';
 import type { SentMessage, SnapshotMeta } from '../raft/messages.ts';
+import type { TimerChange } from './kv/timers.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import type { ApplyBatch } from './model/state-machine.ts';
 
@@ -34,6 +35,13 @@ export type Effect =
   | { readonly type: 'data-deleted'; readonly shardId: ShardId; readonly bytes: number }
   /** Applied commands added or deleted locks or commit records. */
   | { readonly type: 'transactions-changed'; readonly shardId: ShardId }
+  /** Applied commands added to the history, or stopped it. */
+  | { readonly type: 'history-changed'; readonly shardId: ShardId }
+  | {
+      readonly type: 'timers-changed';
+      readonly shardId: ShardId;
+      readonly changes: readonly TimerChange[];
+    }
   /** The leader, members or range changed, which must be reported to Prophet. */
   | { readonly type: 'changed'; readonly shardId: ShardId };
 

@@ -17,6 +17,8 @@
 //   0x02 | shard | 0x06                   shard-wide state of the state machine
 //   0x02 | shard | 0x07 | transaction     the locks that a transaction holds in the shard
 //   0x02 | shard | 0x08 | transaction     the commit record of a transaction
+//   0x02 | shard | 0x09                   the shard's clock
+//   0x02 | shard | 0x0a                   the state of the shard's history
 //   0x03 | shard                          shard metadata, apart from the logs so that one scan at
 //                                         startup finds every shard
 //   0x04 | shard                          a removed replica whose state is not deleted yet
@@ -26,13 +28,25 @@
 //   0x07 | file                           the size and live bytes of a blob file
 //   0x08 | file | offset (u32)            the keys of the values stored from that offset
 //   0x10 | user key                       user data, without a shard prefix: splits move no data
+//   0x11 | user key                       the timer of a key with a TTL
+//   0x12 | escaped name | 0 0 | version   a lease; the escaping preserves the order of the names
+//   0x13 | shard | number                 one record of a watched shard's history
 //   0x20 | kind (u8) | id ...             Prophet's state
 //   0xff (32 times)                       an empty record that ends the key space
 
 import { assert, assertSafeInteger } from '../../kernel/assert.ts';
 import { DecodeError, readU64, writeU64 } from '../../kernel/byte-codec.ts';
-import { type KeyRange, prefixEnd, toHex, utf8, view } from '../../kernel/bytes.ts';
+import {
+  type KeyRange,
+  mapKeyBytes,
+  prefixEnd,
+  toHex,
+  toMapKey,
+  utf8,
+  view,
+} from '../../kernel/bytes.ts';
 import type { LogIndex, ShardId } from '../../kernel/ids.ts';
+import type { LeaseId } from '../../kernel/lease-id.ts';
 import { CLIENT_ID_BYTES } from '../../kernel/write-session.ts';
 
 const NODE = 0x01;
@@ -44,6 +58,9 @@ const QUARANTINE = 0x06;
 const BLOB_USAGE = 0x07;
 const BLOB_LIST = 0x08;
 const DATA = 0x10;
+const TIMER = 0x11;
+const LEASE = 0x12;
+const HISTORY = 0x13;
 const PROPHET = 0x20;
 
 const LOG = 0x01;
@@ -54,12 +71,17 @@ const SESSION = 0x05;
 const MACHINE_STATE = 0x06;
 const LOCKS = 0x07;
 const COMMIT = 0x08;
-const AFTER_MACHINE = 0x09;
+const CLOCK = 0x09;
+const HISTORY_STATE = 0x0a;
+const AFTER_MACHINE = 0x0b;
 
 const NUMBERED_BYTES = 9;
 const PART_BYTES = 10;
 const LOG_KEY_BYTES = 18;
 const CHUNK_KEY_BYTES = 13;
+const HISTORY_KEY_BYTES = 17;
+/** Two zeros and the version. */
+const LEASE_SUFFIX_BYTES = 10;
 const CHUNKS_MAX = 0x1_0000_0000;
 
 /**
@@ -168,7 +190,15 @@ export function commitKey(shardId: ShardId, transactionId: Uint8Array): Uint8Arr
 }
 
 export function commitRange(shardId: ShardId): KeyRange {
-  return { start: shardPart(shardId, COMMIT), end: shardPart(shardId, AFTER_MACHINE) };
+  return { start: shardPart(shardId, COMMIT), end: shardPart(shardId, CLOCK) };
+}
+
+export function clockKey(shardId: ShardId): Uint8Array {
+  return shardPart(shardId, CLOCK);
+}
+
+export function historyStateKey(shardId: ShardId): Uint8Array {
+  return shardPart(shardId, HISTORY_STATE);
 }
 
 /** The state machine's own records, which a Raft snapshot copies along with the user data. */
@@ -286,10 +316,7 @@ export function isDataKey(key: Uint8Array): boolean {
 }
 
 export function dataKey(userKey: Uint8Array): Uint8Array {
-  const key = Buffer.allocUnsafe(1 + userKey.length);
-  key[0] = DATA;
-  key.set(userKey, 1);
-  return key;
+  return prefixed(DATA, userKey);
 }
 
 /** The user key within a data key, as a view of the same memory. */
@@ -300,8 +327,50 @@ export function userKeyOf(key: Uint8Array): Uint8Array {
 
 /** The storage range for a range of user keys. An empty end extends to the last user key. */
 export function dataRange(userKeys: KeyRange): KeyRange {
-  const end = userKeys.end.length === 0 ? Uint8Array.of(DATA + 1) : dataKey(userKeys.end);
-  return { start: dataKey(userKeys.start), end };
+  return prefixedRange(DATA, userKeys);
+}
+
+export function timerKey(userKey: Uint8Array): Uint8Array {
+  return prefixed(TIMER, userKey);
+}
+
+export function timerRange(userKeys: KeyRange): KeyRange {
+  return prefixedRange(TIMER, userKeys);
+}
+
+export function leaseKey({ name, version }: LeaseId): Uint8Array {
+  const suffix = Buffer.alloc(LEASE_SUFFIX_BYTES);
+  writeNumber(suffix, version, 2);
+  return Buffer.concat([Uint8Array.of(LEASE), escapeZeros(name), suffix]);
+}
+
+/** The leases whose names are in the range. */
+export function leaseRange({ start, end }: KeyRange): KeyRange {
+  return prefixedRange(LEASE, { start: escapeZeros(start), end: escapeZeros(end) });
+}
+
+/** Undefined unless the key is a `leaseKey`. */
+export function leaseIdOf(key: Uint8Array): LeaseId | undefined {
+  if (key[0] !== LEASE) return undefined;
+  const escaped = toMapKey(key.subarray(1, -LEASE_SUFFIX_BYTES));
+  const name = mapKeyBytes(escaped.replaceAll('\0\xff', '\0'));
+  return { name, version: readNumber(view(key), key.length - 8) };
+}
+
+/** The user key that decides which shard a value, timer or lease belongs to. */
+export function ownerKeyOf(key: Uint8Array): Uint8Array | undefined {
+  return key[0] === DATA || key[0] === TIMER ? key.subarray(1) : leaseIdOf(key)?.name;
+}
+
+export function historyKey(shardId: ShardId, number: number): Uint8Array {
+  const key = numbered(HISTORY, shardId, HISTORY_KEY_BYTES);
+  writeNumber(key, number, NUMBERED_BYTES);
+  return key;
+}
+
+export function historyRange(shardId: ShardId): KeyRange {
+  const start = numbered(HISTORY, shardId);
+  return { start, end: prefixEnd(start) };
 }
 
 /** `kind` is the type of Prophet record. Keys of one kind sort by the numbers in `id`. */
@@ -320,6 +389,23 @@ export function prophetRange(): KeyRange {
 
 function everything(prefix: number): KeyRange {
   return { start: Uint8Array.of(prefix), end: Uint8Array.of(prefix + 1) };
+}
+
+function prefixed(prefix: number, bytes: Uint8Array): Uint8Array {
+  const key = Buffer.allocUnsafe(1 + bytes.length);
+  key[0] = prefix;
+  key.set(bytes, 1);
+  return key;
+}
+
+function prefixedRange(prefix: number, { start, end }: KeyRange): KeyRange {
+  const last = end.length === 0 ? Uint8Array.of(prefix + 1) : prefixed(prefix, end);
+  return { start: prefixed(prefix, start), end: last };
+}
+
+/** Two zeros can then end a name, and sort before every longer name. */
+function escapeZeros(name: Uint8Array): Uint8Array {
+  return name.includes(0) ? mapKeyBytes(toMapKey(name).replaceAll('\0', '\0\xff')) : name;
 }
 
 function numbered(prefix: number, number: number, length: number = NUMBERED_BYTES): Buffer {

@@ -14,8 +14,11 @@ import type {
   ScanResult,
   WriteResult,
 } from '../../kernel/kv-types.ts';
+import type { LeaseId } from '../../kernel/lease-id.ts';
 import type { ConfChange } from '../shard/conf-change.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
+import type { Binding } from '../shard/kv/expiry-commands.ts';
+import type { Changes } from '../shard/kv/history.ts';
 import type { RestoreChange } from '../shard/kv/restore-commands.ts';
 import type { ShardPhase } from '../shard/kv/restore-state.ts';
 import type { CommandResult } from '../shard/kv/results.ts';
@@ -98,6 +101,12 @@ export interface TransactionResolver {
   settle(transaction: Transaction, keys: readonly Uint8Array[]): Promise<void>;
 }
 
+/** Reaches the keys of a lease. Errors are MatrixErrors. */
+export interface LeaseSweeper {
+  /** Deletes the keys of a lease that has ended, and then its record. Idempotent. */
+  sweep(lease: LeaseId, bindings: readonly Binding[]): Promise<void>;
+}
+
 export interface ShardGet {
   readonly shardId: ShardId;
   readonly generation: number;
@@ -116,6 +125,39 @@ export interface ShardScan {
 export interface ShardPage extends ScanResult {
   /** The next key is locked by a transaction. */
   readonly endsAtLock?: true;
+}
+
+export interface ListedPage extends ScanResult {
+  /** The position in the shard's history at which the page was read. */
+  readonly position: number;
+}
+
+export interface HistoryRequest {
+  /** Selects the shard. It is the start of the range, unless the caller follows an origin. */
+  readonly key: Uint8Array;
+  readonly range: KeyRange;
+  /** Without it, the shard starts its history and returns its latest position. */
+  readonly after?: number | undefined;
+  /** Set if the caller follows an origin: the position at which the range left this shard. */
+  readonly upTo?: number | undefined;
+  /** How long to wait for a change. */
+  readonly waitMs: number;
+  readonly bytesMax: number;
+}
+
+export interface ShardHistory extends HistoryRequest {
+  readonly shardId: ShardId;
+  readonly generation: number;
+  readonly budget?: ReadBudget | undefined;
+}
+
+export interface HistoryPage extends Changes {
+  /** Without `upTo`, the page covers only the keys in this range. */
+  readonly shard: KeyRange;
+  /** The shard has applied no change after `position`. */
+  readonly isLatest: boolean;
+  /** The shard was split off at `position`. Earlier changes are in the shard that ends here. */
+  readonly originEnd?: Uint8Array | undefined;
 }
 
 export interface ShardCount {
@@ -175,13 +217,17 @@ export interface LocalStore {
   write(request: ShardWrite, deadline: number): Promise<WriteResult>;
   /** Fails with INVALID_ARGUMENT if the first key is in the shard but another key is not. */
   writeBatch(request: ShardWrite<BatchCommand>, deadline: number): Promise<BatchResult>;
-  /** Proposes a batch or a command of a transaction, and returns the state machine's result. */
+  /** Proposes any command, and returns the state machine's result. */
   transact(request: ShardWrite<ShardCommand>, deadline: number): Promise<CommandResult>;
   get(request: ShardGet, deadline: number): Promise<GetResult>;
   /** Reads one page of one shard. `next` is set if the page or shard ends before the range does. */
   scan(request: ShardScan, deadline: number): Promise<ShardPage>;
   /** Counts a bounded number of keys in one shard. `next` has the same meaning as in `scan`. */
   count(request: ShardCount, deadline: number): Promise<CountResult>;
+  /** Reads the changes after a position, or fails with HISTORY_GONE. It calls `budget.run`. */
+  history(request: ShardHistory, deadline: number): Promise<HistoryPage>;
+  /** Scans forward, for a watch that then continues at the position. It calls `budget.run`. */
+  list(request: ShardScan, deadline: number): Promise<ListedPage>;
   /** Splits the shard at the key, unless it starts there. Resolves once the split is applied. */
   split(request: ShardSplit, deadline: number): Promise<SplitOutcome>;
   /** Runs a step of a restore if the shard's phase accepts it. Ignores keys beyond the shard. */

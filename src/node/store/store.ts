@@ -30,7 +30,9 @@ import { describeShard } from './describe-shard.ts';
 import { failStopEngine } from './fail-stop-engine.ts';
 import { HashChecks, type ReplicaHashes } from './hashes/hash-checks.ts';
 import { Hibernation, type IsLost } from './hibernation.ts';
+import { LeaderServices } from './leader-services.ts';
 import type {
+  LeaseSweeper,
   LocalRoute,
   LocalShard,
   LocalStore,
@@ -45,7 +47,6 @@ import { bestFollower, Lifecycle } from './replicas/lifecycle.ts';
 import { Quarantine, type QuarantinedReplica } from './replicas/quarantine.ts';
 import { ReplicaFactory } from './replicas/replica-factory.ts';
 import { ReplicaHost } from './replicas/replica-host.ts';
-import { Requests } from './requests/requests.ts';
 import { WriteAdmission } from './requests/write-admission.ts';
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSender, type SnapshotStream } from './snapshots/snapshot-sender.ts';
@@ -58,8 +59,6 @@ import { Splitter } from './splits/splitter.ts';
 import type { StoreContext } from './store-context.ts';
 import { sampleStore } from './store-gauges.ts';
 import { type StepResult, takeStep } from './take-step.ts';
-import { LockWaits } from './transactions/lock-waits.ts';
-import { TransactionCleaner } from './transactions/transaction-cleaner.ts';
 import { TurnLoop } from './turn-loop.ts';
 
 export interface StoreOptions {
@@ -80,8 +79,9 @@ export interface StoreOptions {
   readonly awaitsRestore?: boolean | undefined;
   readonly prophetMachine?: StateMachine;
   readonly listener: StoreListener;
-  /** A function, because routing is built after the store. */
+  /** Functions, because routing is built after the store. */
   readonly resolver?: () => TransactionResolver;
+  readonly sweeper?: () => LeaseSweeper;
   /** Passes an envelope to the transport, which resolves the store's address. */
   readonly send: (envelope: Envelope) => void;
   readonly streamSnapshot: SnapshotStream;
@@ -109,9 +109,7 @@ export class Store implements LocalStore {
   readonly #splitter: Splitter;
   readonly #admission: WriteAdmission;
   readonly #appends: AppendAdmission;
-  readonly #lockWaits: LockWaits;
-  readonly #cleaner: TransactionCleaner;
-  readonly #requests: Requests;
+  readonly #leaders: LeaderServices;
   readonly #sender: SnapshotSender;
   readonly #incoming: SnapshotAdmission;
   readonly #receiver: SnapshotReceiver;
@@ -166,11 +164,9 @@ export class Store implements LocalStore {
     this.#splitter = splitter;
     this.#admission = admission;
     const awaitsRestore = options.awaitsRestore === true;
-    this.#lockWaits = new LockWaits(context);
-    this.#cleaner = new TransactionCleaner({ ...context, resolver: options.resolver });
-    this.#requests = new Requests({
+    this.#leaders = new LeaderServices({
       ...{ ...context, awaitsRestore, limits, admission, splitter, loop },
-      ...{ lockWaits: this.#lockWaits, cleaner: this.#cleaner },
+      ...{ resolver: options.resolver, sweeper: options.sweeper },
     });
 
     // Snapshots, consistency checks and space management.
@@ -209,7 +205,7 @@ export class Store implements LocalStore {
     const fencing = establishFence(context);
     if (fencing !== undefined) this.#timers.push(fencing);
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
-    this.#timers.push(this.#logs.start());
+    this.#timers.push(this.#logs.start(), this.#leaders.start());
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context, this.snapshots)));
     this.#timers.push(
       every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#boundaries())),
@@ -233,8 +229,7 @@ export class Store implements LocalStore {
     this.#receiver.stop();
     this.backups.stop();
     const error = new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
-    this.#cleaner.stop();
-    this.#lockWaits.stop(error);
+    this.#leaders.stop(error);
     for (const replica of this.#host.all()) replica.close(error);
     await Promise.all([this.#hashes.stop(), this.#loop.stop()]);
   }
@@ -250,6 +245,12 @@ export class Store implements LocalStore {
   readonly writeBatch: LocalStore['writeBatch'] = (...args) =>
     this.#requests.writes.writeBatch(...args);
   readonly transact: LocalStore['transact'] = (...args) => this.#requests.writes.transact(...args);
+  readonly history: LocalStore['history'] = (...args) => this.#leaders.histories.read(...args);
+  readonly list: LocalStore['list'] = (...args) => this.#leaders.histories.list(...args);
+
+  get #requests(): LeaderServices['requests'] {
+    return this.#leaders.requests;
+  }
 
   shards(): readonly LocalShard[] {
     return this.#host.ordered().map((replica) => this.#describe(replica));
@@ -415,12 +416,12 @@ export class Store implements LocalStore {
       case 'changed':
         host.rangesChanged();
         this.#context.shardChanged(effect.shardId);
-        this.#lockWaits.forget(effect.shardId);
-        this.#cleaner.update(effect.shardId);
+        this.#leaders.perform(effect);
         return;
       case 'transactions-changed':
-        this.#lockWaits.locksChanged(effect.shardId);
-        this.#cleaner.update(effect.shardId);
+      case 'timers-changed':
+      case 'history-changed':
+        this.#leaders.perform(effect);
         return;
       case 'split':
         host.rangesChanged();
@@ -474,7 +475,7 @@ export class Store implements LocalStore {
       maybeStale: (shardId) => listener.onMaybeStale(shardId),
       replicaDropped: (shardId) => {
         const parts = [this.#logs, this.#splitter, this.#hibernation, this.#hashes];
-        const more = [this.#appends, this.#incoming, this.#lockWaits, this.#cleaner];
+        const more = [this.#appends, this.#incoming, this.#leaders];
         for (const part of [...parts, ...more]) part.forget(shardId);
       },
       replicaCorrupted: (replica, found) => this.#lifecycle.quarantine(replica, found),

@@ -255,7 +255,7 @@ export const LOG_ENTRIES: readonly Target[] = [
 ];
 
 /** Applies the known commands, then the fuzzed command, then the known commands again. */
-function applierOf(
+export function applierOf(
   open: () => StateMachine,
   known: readonly Uint8Array[],
 ): (command: Uint8Array) => Uint8Array {

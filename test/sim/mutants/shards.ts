@@ -81,8 +81,8 @@ export const SHARDS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/store/requests/requests.ts',
-        replace: 'if (unflushed !== undefined) return foundOf(unflushed);',
-        by: '',
+        replace: 'const unflushed = machine.unflushed(request.key);',
+        by: 'const unflushed = undefined;',
       },
     ],
     scenario: 'restarts',

@@ -240,8 +240,10 @@ export class TestStore implements LocalStore {
   }
 
   /** The routers of these tests stay at the first cluster version. */
-  readonly transact: LocalStore['transact'] = () =>
-    Promise.reject(new MatrixError('UNSUPPORTED', 'This store has no transactions'));
+  readonly transact = (): Promise<never> =>
+    Promise.reject(new MatrixError('UNSUPPORTED', 'This store has only the first commands'));
+  readonly history = this.transact;
+  readonly list = this.transact;
 
   freeze(group: Group): void {
     const { meta, leaderStoreId, term } = group;

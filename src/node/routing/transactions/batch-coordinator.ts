@@ -6,25 +6,32 @@
 // may have committed the same call.
 
 import { must } from '../../../kernel/assert.ts';
+import { leaseOf } from '../../../kernel/batches.ts';
 import { compareBytes } from '../../../kernel/bytes.ts';
 import { sleep } from '../../../kernel/clock.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
+import type { LeaseId } from '../../../kernel/lease-id.ts';
 import type { Attempts, SessionStamp } from '../../../kernel/write-session.ts';
 import { nextBackoffMs } from '../../../retry/backoff.ts';
+import type { Binding } from '../../shard/kv/expiry-commands.ts';
 import type { CommandResult } from '../../shard/kv/results.ts';
+import { primaryKeyOf } from '../../shard/kv/shard-command.ts';
 import { NOT_COMMITTED, type Transaction, transactionIdOf } from '../../shard/kv/transaction.ts';
 import type { PreparedKey } from '../../shard/kv/transaction-commands.ts';
 import type { CallContext } from '../services.ts';
+import { visitAll } from '../visit-all.ts';
 import type { LockResolver } from './lock-resolver.ts';
-import { type Unaddressed, unexpected } from './transact-call.ts';
-import { groupByShard, type TransactionContext, visitAll } from './transaction-context.ts';
+import { leaseNotFound, type Unaddressed, unexpected } from './transact-call.ts';
+import { groupAround, groupByShard, type TransactionContext } from './transaction-context.ts';
 
 export interface BatchCall {
   readonly writes: readonly BatchEntry[];
   /** The stamp under which the primary stores the result. */
   readonly stamp: SessionStamp;
   readonly call: CallContext;
+  /** Makes room in the batch's lease, or throws TOO_LARGE. */
+  prune(lease: LeaseId, bindings: readonly Binding[]): Promise<void>;
 }
 
 interface Placed {
@@ -53,6 +60,8 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   readonly #batch: BatchCall;
   /** The command that may decide the call, until it has a result. */
   #deciding: Attempts<CommandResult> | undefined;
+  /** A full lease has rejected one attempt, while another may still arrive and find room. */
+  #isInDoubt = false;
 
   constructor(context: TransactionContext, resolver: LockResolver, batch: BatchCall) {
     this.#context = context;
@@ -61,21 +70,34 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   }
 
   get mayHaveApplied(): boolean {
-    return this.#deciding?.mayHaveApplied === true;
+    return this.#isInDoubt || this.#deciding?.mayHaveApplied === true;
   }
 
   async run(): Promise<BatchResult> {
+    const { writes, prune } = this.#batch;
+    try {
+      for (;;) {
+        const result = await this.#commit();
+        if (result.type !== 'lease-full') return resultOf(result);
+        await prune(must(leaseOf(writes), 'Only a lease can be full'), result.bindings);
+      }
+    } catch (error) {
+      throw this.#isInDoubt && error instanceof MatrixError ? error.withUnknownOutcome() : error;
+    }
+  }
+
+  async #commit(): Promise<CommandResult> {
     const { clock, random } = this.#context;
     const { writes, stamp: session, call } = this.#batch;
-    while (groupByShard(this.#context, writes).length === 1) {
+    while (groupAround(this.#context, primaryKeyOf(writes), writes).length === 1) {
       const result = await this.#decide({ type: 'batch', session, writes });
-      if (result.type !== 'keys-apart') return resultOf(result);
+      if (result.type !== 'keys-apart') return result;
     }
     const startedAt = Math.max(0, Math.floor(clock.wallNow()));
     for (let round = 0; ; round += 1) {
       const lockTimeoutMs = Math.min(LOCK_TIMEOUT_MS * 2 ** round, LOCK_TIMEOUT_MS_MAX);
       const result = await this.#transact({ startedAt, lockTimeoutMs });
-      if (result.type !== 'aborted') return resultOf(result);
+      if (result.type !== 'aborted') return result;
       await sleep(clock, nextBackoffMs(random, { ...BACKOFF, round }), call.signal);
     }
   }
@@ -86,7 +108,7 @@ export class BatchCoordinator implements Attempts<BatchResult> {
     const { session, observer } = this.#context;
     // The stamp stays open, because the primary treats an acknowledged id as aborted.
     const open = session.begin();
-    const primaryKey = must(this.#batch.writes[0], 'A batch must have a write').key;
+    const primaryKey = primaryKeyOf(this.#batch.writes);
     const { acknowledgedBelow } = open.stamp;
     const transaction = {
       id: transactionIdOf(open.stamp),
@@ -118,7 +140,11 @@ export class BatchCoordinator implements Attempts<BatchResult> {
       write,
     }));
     for (;;) {
-      const [primary = [], ...others] = groupByShard(this.#context, own);
+      const [primary = [], ...others] = groupAround(
+        this.#context,
+        progress.transaction.primaryKey,
+        own,
+      );
       own = primary;
       await visitAll(others, (group) => this.#prepare(group, progress));
       const { transaction, versionFloor } = progress;
@@ -150,14 +176,17 @@ export class BatchCoordinator implements Attempts<BatchResult> {
     progress.versionFloor = Math.max(progress.versionFloor, result.lastVersion);
     group.forEach(({ position, key, write }, at) => {
       const found = must(result.results[at], 'Each entry must have a result');
-      progress.prepared.push({ ...found, position, key, isCheck: write.type === 'check' });
+      const lease = leaseOf([write]);
+      const role = { isCheck: write.type === 'check', ...(lease && { lease }) };
+      progress.prepared.push({ ...found, position, key, ...role });
     });
   }
 
   async #decide(command: Unaddressed): Promise<CommandResult> {
     this.#deciding = this.#context.send(command, this.#batch.call);
     const result = await this.#deciding.run();
-    // A result is final: no other attempt of this command can have a different one.
+    // Any other result is final: no other attempt of this command can have a different one.
+    if (result.type === 'lease-full') this.#isInDoubt = this.mayHaveApplied;
     this.#deciding = undefined;
     return result;
   }
@@ -183,12 +212,13 @@ function writeOf({ write }: Placed): BatchEntry {
 }
 
 function resultOf(result: CommandResult): BatchResult {
+  if (result.type === 'lease-not-found') throw leaseNotFound();
   if (result.type !== 'batch-written' && result.type !== 'committed') throw unexpected(result);
   return { applied: result.applied, results: result.results };
 }
 
 function labelOf(result: CommandResult | undefined): string {
   if (result === undefined) return 'failed';
-  if (!('applied' in result)) return 'aborted';
-  return result.applied ? 'committed' : 'rejected';
+  if (result.type === 'aborted') return 'aborted';
+  return 'applied' in result && result.applied ? 'committed' : 'rejected';
 }

@@ -4,8 +4,9 @@ import { rangeContains } from '../../../kernel/bytes.ts';
 import type { CommandResult } from '../../shard/kv/results.ts';
 import type { CommitRecord, Transaction } from '../../shard/kv/transaction.ts';
 import type { TransactionResolver } from '../../store/local-store.ts';
+import { visitAll } from '../visit-all.ts';
 import { type Unaddressed, unexpected } from './transact-call.ts';
-import { groupByShard, type TransactionContext, visitAll } from './transaction-context.ts';
+import { groupByShard, type TransactionContext } from './transaction-context.ts';
 
 /** The timeout of each command. The leaders that hold the records start over after a failure. */
 const COMMAND_MS = 5000;

@@ -1,4 +1,4 @@
-// The call that proposes a batch or one step of a transaction in one shard.
+// The call that proposes a batch, one step of a transaction or a command of a lease in one shard.
 
 import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
@@ -15,12 +15,20 @@ export type Unaddressed<Command = ShardCommand> = Command extends ShardCommand
   ? Omit<Command, 'generation'>
   : never;
 
+/** Only these decide a client's call, so only they can make its outcome unknown. */
+const DECIDING: ReadonlySet<ShardCommand['type']> = new Set([
+  'batch',
+  'commit',
+  'grant',
+  'renew',
+  'revoke',
+]);
+
 export function transactCall(command: Unaddressed): ShardCall<CommandResult> {
   const at = (generation: number): ShardCommand => ({ ...command, generation });
   return {
     key: routingKeyOf(at(0)),
-    // Only these two decide the client's call, so only they can make its outcome unknown.
-    isWrite: command.type === 'batch' || command.type === 'commit',
+    isWrite: DECIDING.has(command.type),
     runLocally: (store, { shardId, generation }, deadline) =>
       store.transact({ shardId, command: at(generation) }, deadline),
     toRequest: (address) => {
@@ -34,5 +42,9 @@ export function transactCall(command: Unaddressed): ShardCall<CommandResult> {
 
 /** For a result that the command cannot have. */
 export function unexpected({ type }: CommandResult): MatrixError {
-  return new MatrixError('INTERNAL', `A shard responded to a transaction with ${type}`);
+  return new MatrixError('INTERNAL', `A shard responded to a command with ${type}`);
+}
+
+export function leaseNotFound(): MatrixError {
+  return new MatrixError('NOT_FOUND', 'The lease has expired or was revoked');
 }

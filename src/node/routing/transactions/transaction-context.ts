@@ -22,9 +22,6 @@ export interface TransactionContext {
   send(command: Unaddressed, call: CallContext): Attempts<CommandResult>;
 }
 
-/** Bounds the calls and session stamps that one wide batch has in flight. */
-const SHARDS_AT_ONCE = 64;
-
 /**
  * Groups items by their shards as far as they are known, in the order of each group's first item.
  * A group may still span shards. The shard of its first key then says so, and reaching that shard
@@ -42,13 +39,12 @@ export function groupByShard<Item extends { readonly key: Uint8Array }>(
   return [...Map.groupBy(items, ({ key }) => nameOf(known(key))).values()];
 }
 
-/** Visits the groups concurrently. After a failure, it rejects once no visit is running. */
-export async function visitAll<Group>(
-  groups: readonly Group[],
-  visit: (group: Group) => Promise<void>,
-): Promise<void> {
-  for (let from = 0; from < groups.length; from += SHARDS_AT_ONCE) {
-    const visits = await Promise.allSettled(groups.slice(from, from + SHARDS_AT_ONCE).map(visit));
-    for (const one of visits) if (one.status === 'rejected') throw one.reason;
-  }
+/** Like `groupByShard`. The first group is that of the key's shard, even if it is empty. */
+export function groupAround<Item extends { readonly key: Uint8Array }>(
+  context: Pick<TransactionContext, 'known'>,
+  key: Uint8Array,
+  items: readonly Item[],
+): readonly (readonly Item[])[] {
+  const placed = [{ key, items: [] }, ...items.map((item) => ({ key: item.key, items: [item] }))];
+  return groupByShard(context, placed).map((group) => group.flatMap((one) => one.items));
 }

@@ -3,15 +3,18 @@
 //
 // A replica that does not know a kind returns `bad-command` while the others apply it, and so
 // diverges. One release must therefore learn to decode a new kind before the next may propose it.
-// All releases know the kinds in this file, except that a check needs cluster version 5.
+// All releases know the kinds in this file, except that a check needs cluster version 5, and a put
+// with a TTL or a lease needs version 6.
 //
 // A command carries everything needed to apply it: the generation it was addressed to, and the
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
 
-import { bytesOf, describeKey, repeatedKey } from '../../../kernel/batches.ts';
+import { bytesOf, describeKey, haveOneLease, repeatedKey } from '../../../kernel/batches.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { ReplicaId, ShardId } from '../../../kernel/ids.ts';
+import { TTL_MS_MAX } from '../../../kernel/kv-limits.ts';
 import type { BatchEntry, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
+import type { LeaseId } from '../../../kernel/lease-id.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
 import type { Epoch } from '../model/shard-meta.ts';
 
@@ -20,6 +23,7 @@ export interface WriteHeader {
   readonly session: SessionStamp;
 }
 
+/** A put with a TTL or a lease is sent as a batch instead. */
 export type WriteCommand = WriteHeader & KeyWrite;
 
 /** An atomic set of writes to distinct keys. They take effect together and share one version. */
@@ -50,8 +54,16 @@ export interface SplitPart {
 export type Command = WriteCommand | BatchCommand | SplitCommand;
 
 export const COMMAND_VERSION = 1;
-/** Restores and transactions use the kinds 5 and 6. A check occurs only inside another command. */
-export const KIND = { put: 1, delete: 2, split: 3, batch: 4, check: 7 } as const;
+/** Other files use the kinds 5, 6 and 10 to 12. Those from 7 occur only inside another command. */
+export const KIND = {
+  put: 1,
+  delete: 2,
+  split: 3,
+  batch: 4,
+  check: 7,
+  putWithTtl: 8,
+  leasedPut: 9,
+} as const;
 export const PRECONDITION = { none: 0, absent: 1, present: 2, version: 3 } as const;
 
 export function encodeCommand(command: Command): Uint8Array {
@@ -136,6 +148,11 @@ function decodeWrite(reader: ByteReader, kind: number): KeyWrite {
 
 function decodeEntry(reader: ByteReader): BatchEntry {
   const kind = reader.u8();
+  if (kind === KIND.putWithTtl || kind === KIND.leasedPut) {
+    const lifetime =
+      kind === KIND.leasedPut ? { lease: readLeaseId(reader) } : { ttlMs: readTtl(reader) };
+    return { ...decodeWrite(reader, KIND.put), ...lifetime };
+  }
   if (kind !== KIND.check) return decodeWrite(reader, kind);
   const precondition = decodePrecondition(reader);
   if (precondition === undefined) throw new DecodeError('A check must have a precondition');
@@ -144,15 +161,38 @@ function decodeEntry(reader: ByteReader): BatchEntry {
 
 export function encodeWrites(writer: ByteWriter, writes: readonly BatchEntry[]): void {
   writer.u32(writes.length);
-  for (const write of writes) encodeWrite(writer.u8(KIND[write.type]), write);
+  for (const write of writes) encodeWrite(encodeKind(writer, write), write);
+}
+
+function encodeKind(writer: ByteWriter, write: BatchEntry): ByteWriter {
+  if (write.type !== 'put') return writer.u8(KIND[write.type]);
+  if (write.lease !== undefined) return writeLeaseId(writer.u8(KIND.leasedPut), write.lease);
+  return write.ttlMs === undefined
+    ? writer.u8(KIND.put)
+    : writer.u8(KIND.putWithTtl).u64(write.ttlMs);
+}
+
+export function writeLeaseId(writer: ByteWriter, { name, version }: LeaseId): ByteWriter {
+  return writer.bytes(name).u64(version);
+}
+
+export function readLeaseId(reader: ByteReader): LeaseId {
+  return { name: reader.bytes(), version: reader.u64() };
+}
+
+export function readTtl(reader: ByteReader): number {
+  const ttlMs = reader.u64();
+  if (ttlMs < 1 || ttlMs > TTL_MS_MAX) throw new DecodeError(`TTL ${ttlMs} is out of range`);
+  return ttlMs;
 }
 
 /** Rejects duplicate keys, because the writes of a batch have no defined order. */
-export function readWrites(reader: ByteReader): readonly BatchEntry[] {
+export function readWrites(reader: ByteReader, countMin = 1): readonly BatchEntry[] {
   const writes: BatchEntry[] = [];
   const count = reader.u32();
   for (let read = 0; read < count; read += 1) writes.push(decodeEntry(reader));
-  if (count === 0) throw new DecodeError('A batch must have at least one write');
+  if (count < countMin) throw new DecodeError('A batch must have at least one write');
+  if (!haveOneLease(writes)) throw new DecodeError('A batch must not name two leases');
   const repeated = repeatedKey(writes);
   if (repeated === undefined) return writes;
   throw new DecodeError(`Key ${describeKey(repeated)} appears twice in a batch`);

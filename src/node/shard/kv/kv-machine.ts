@@ -9,7 +9,8 @@
 import type { Entry } from '../../../backup/api/entries.ts';
 import { onlyResult } from '../../../kernel/batches.ts';
 import { ByteWriter, tryDecode } from '../../../kernel/byte-codec.ts';
-import { type KeyRange, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
+import { equalBytes, type KeyRange, keyAfter, rangeContains, view } from '../../../kernel/bytes.ts';
+import type { Clock } from '../../../kernel/clock.ts';
 import type { EntryId, ShardId } from '../../../kernel/ids.ts';
 import type { BatchEntry, BatchResult } from '../../../kernel/kv-types.ts';
 import type { SessionStamp } from '../../../kernel/write-session.ts';
@@ -19,6 +20,10 @@ import type { ShardMeta } from '../model/shard-meta.ts';
 import type { ApplyBatch, StateMachine, StateReader } from '../model/state-machine.ts';
 import { stateRangesOf } from '../model/state-ranges.ts';
 import { type FastPut, readFastPut } from './fast-put.ts';
+import { History } from './history.ts';
+import { isHistoryCommand } from './history-commands.ts';
+import { expireKeys } from './key-expiry.ts';
+import { LeaseTable } from './lease-table.ts';
 import { decodeLoad } from './loaded-entries.ts';
 import { LoadedRanges } from './loaded-ranges.ts';
 import { decodeRestoreCommand, isRestoreCommand } from './restore-commands.ts';
@@ -32,15 +37,20 @@ import {
 } from './restore-state.ts';
 import { type CommandResult, encodeResult, encodeWritten } from './results.ts';
 import { SessionTable } from './sessions.ts';
+import { readTimestamped, ShardClock } from './shard-clock.ts';
 import {
   decodeShardCommand,
   entriesOf,
+  leasedKeysOf,
   routingKeyOf,
+  type ShardCommand,
   type StampedCommand,
 } from './shard-command.ts';
 import { type KvCounters, resultOfKey, ShardValues } from './shard-values.ts';
+import { Timers } from './timers.ts';
 import { TransactionTable } from './transaction-table.ts';
 import { TwoPhaseCommit } from './two-phase-commit.ts';
+import { UnflushedRecords } from './unflushed-records.ts';
 import type { UnflushedValue } from './unflushed-values.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
@@ -54,27 +64,43 @@ const SESSION_REJECTIONS: Readonly<Record<'stale' | 'full', CommandResult>> = {
   full: { type: 'session-full' },
 };
 
+export interface KvMachineOptions {
+  /** The cache that all shards of the store share. */
+  readonly metadata?: ValueMetadataCache;
+  /** Only a leader's timestamps depend on it, and never the replicated state. */
+  readonly clock?: Pick<Clock, 'now'>;
+}
+
 export class KvMachine implements StateMachine {
-  /** Other components read it. Only applied entries change it. */
+  /** Other components read these. Only applied entries change them. */
   readonly transactions: TransactionTable;
+  readonly clock: ShardClock;
+  readonly timers: Timers;
+  readonly history: History;
   readonly #shardId: ShardId;
   readonly #meta: () => ShardMeta;
   readonly #sessions: SessionTable;
   readonly #values: ShardValues;
   readonly #twoPhase: TwoPhaseCommit;
+  readonly #leases: LeaseTable;
+  readonly #records = new UnflushedRecords();
   readonly #loaded = new LoadedRanges();
   #restore: RestoreState | undefined;
   #isDirty = false;
 
-  /**
-   * `meta` returns the shard's range and epoch as of the entry being applied. `metadata` is the
-   * cache that all shards of the store share.
-   */
-  constructor(shardId: ShardId, meta: () => ShardMeta, metadata = new ValueMetadataCache()) {
+  /** `meta` returns the shard's range and epoch as of the entry being applied. */
+  constructor(shardId: ShardId, meta: () => ShardMeta, options: KvMachineOptions = {}) {
+    const { metadata = new ValueMetadataCache(), clock: local = { now: () => 0 } } = options;
+    const records = this.#records;
     this.#shardId = shardId;
     this.#meta = meta;
     this.#sessions = new SessionTable(shardId);
-    this.#values = new ShardValues(metadata);
+    this.clock = new ShardClock(local);
+    this.timers = new Timers(records);
+    this.history = new History({ shardId, records, position: () => this.#values.lastVersion });
+    const { clock, timers, history } = this;
+    this.#values = new ShardValues({ metadata, clock, timers, history });
+    this.#leases = new LeaseTable({ values: this.#values, records, timers, clock });
     this.transactions = new TransactionTable(shardId);
     const parts = { values: this.#values, sessions: this.#sessions, table: this.transactions };
     this.#twoPhase = new TwoPhaseCommit({ ...parts, range: meta });
@@ -90,7 +116,7 @@ export class KvMachine implements StateMachine {
 
   /** An upper bound on the key and value bytes that a flush would write. */
   get unflushedBytes(): number {
-    return this.#values.unflushedBytes;
+    return this.#values.unflushedBytes + this.#records.bytes;
   }
 
   /** The latest write to this key, if it has not been flushed to the engine yet. */
@@ -124,9 +150,27 @@ export class KvMachine implements StateMachine {
       state?.floor ?? this.#sessions.floor,
     );
     this.transactions.load(records);
+    this.#records.clear();
+    const listed = {
+      get: (wanted: Uint8Array) => records.findLast((one) => equalBytes(one.key, wanted))?.value,
+    };
+    this.clock.load(this.#shardId, listed);
+    this.history.load(listed);
   }
 
   apply(_id: EntryId, bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
+    const timed = readTimestamped(bytes);
+    if (timed !== undefined) {
+      this.clock.advance(timed.timestamp);
+      this.#isDirty = true;
+      if (timed.command.length === 0) return encodeResult({ type: 'done' });
+    }
+    const result = this.#applyCommand(timed?.command ?? bytes, batch);
+    this.history.endCommand(batch);
+    return result;
+  }
+
+  #applyCommand(bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
     if (isRestoreCommand(bytes)) return encodeResult({ type: this.#applyRestore(bytes, batch) });
     if (isRestoring(this.#restore)) return encodeResult({ type: 'restoring' });
     const put = readFastPut(view(bytes));
@@ -162,16 +206,31 @@ export class KvMachine implements StateMachine {
     }
     if (!('session' in command)) {
       this.#isDirty = true;
-      return encodeResult(this.#twoPhase.cleanUp(command, batch));
+      return encodeResult(this.#applyWithoutSession(command, batch));
     }
     const early = this.#precheck(command, batch);
     if (early !== undefined) return early;
-    const result = this.#execute(command, batch);
+    const result = this.#executeAndBind(command, batch);
     const stored = resultOfDuplicates(result);
     const encoded = encodeResult(stored);
     this.#sessions.record(command.session, encoded, batch);
     this.#isDirty = true;
     return stored === result ? encoded : encodeResult(result);
+  }
+
+  #applyWithoutSession(
+    command: Exclude<ShardCommand, StampedCommand>,
+    batch: ApplyBatch,
+  ): CommandResult {
+    if ('transaction' in command) return this.#twoPhase.cleanUp(command, batch);
+    if (isHistoryCommand(command)) {
+      this.history.apply(command, batch);
+      return { type: 'done' };
+    }
+    if (command.type !== 'expire') return this.#leases.apply(command, batch);
+    const { timers, clock, transactions: locks } = this;
+    const state = { range: this.#meta(), values: this.#values, timers, clock, locks };
+    return { type: 'expired', keys: expireKeys(command.keys, state, batch) };
   }
 
   #applyRestore(
@@ -187,6 +246,7 @@ export class KvMachine implements StateMachine {
       case 'begin':
         this.#restore = { phase: 'begun', backupId };
         this.raiseVersion(command.versionFloor);
+        this.history.stop();
         break;
       case 'load': {
         const entries = tryDecode(command.entries, decodeLoad);
@@ -215,9 +275,9 @@ export class KvMachine implements StateMachine {
     if (this.#restore?.phase === 'begun') this.#loaded.startEmpty();
     const areNew = this.#loaded.add({ start: first.key, end: keyAfter(last.key) });
     const version = this.#values.nextVersion();
-    for (const { key, value } of entries) {
-      const current = areNew ? undefined : this.#values.metadataOf(key, batch);
-      this.#values.put(key, { version, value }, current);
+    for (const entry of entries) {
+      const current = areNew ? undefined : this.#values.metadataOf(entry.key, batch);
+      this.#values.put(entry.key, this.#values.storedValue(entry, version), current);
     }
     return true;
   }
@@ -227,6 +287,8 @@ export class KvMachine implements StateMachine {
     this.#values.flush(batch);
     this.#sessions.flush(batch);
     this.transactions.flush(batch);
+    this.history.flush(batch);
+    this.#records.flush(batch);
     this.#writeState(this.#shardId, this.counters, batch);
     this.#isDirty = false;
   }
@@ -240,9 +302,10 @@ export class KvMachine implements StateMachine {
     return stateRangesOf(this.#meta());
   }
 
-  /** Writes the counters, the restore state and the sessions for a shard that is split off. */
+  /** Writes what a shard that is split off inherits, except for its share of the locks. */
   splitOff(shardId: ShardId, counters: KvCounters, batch: ApplyBatch): void {
     this.#sessions.copyTo(shardId, batch);
+    this.history.splitOff(shardId, this.#meta().end, batch);
     this.#writeState(shardId, counters, batch);
   }
 
@@ -268,11 +331,24 @@ export class KvMachine implements StateMachine {
     if (check.type !== 'new') return encodeResult(SESSION_REJECTIONS[check.type]);
     const meta = this.#meta();
     const writes = entriesOf(command);
-    const areAllInRange =
-      writes.length === 1 || writes.every(({ key }) => rangeContains(meta, key));
+    const areAllInRange = writes.every(({ key }) => rangeContains(meta, key));
     if (!areAllInRange) return encodeResult({ type: 'keys-apart' });
-    const rejection = this.#twoPhase.rejectionOf(command, batch);
+    const leased = leasedKeysOf(command);
+    const rejection =
+      this.#twoPhase.rejectionOf(command, batch) ??
+      (leased && this.#leases.rejectionOf(leased, batch));
     return rejection && encodeResult(rejection);
+  }
+
+  /** Binds keys in the step that decides their write, so that none can outlive its lease. */
+  #executeAndBind(command: StampedCommand, batch: ApplyBatch): CommandResult {
+    const leased = leasedKeysOf(command);
+    if (leased === undefined) return this.#execute(command, batch);
+    if (!this.#leases.isLive(leased.lease, batch)) return { type: 'lease-not-found' };
+    const result = this.#execute(command, batch);
+    if ('applied' in result && result.applied)
+      this.#leases.bind(leased, this.#values.lastVersion, batch);
+    return result;
   }
 
   #execute(command: StampedCommand, batch: ApplyBatch): CommandResult {
@@ -304,6 +380,7 @@ export class KvMachine implements StateMachine {
     if (this.#restore !== undefined) writeRestoreState(writer, this.#restore);
     const version = this.#restore === undefined ? RECORD_VERSION : RESTORED_RECORD_VERSION;
     batch.put(key, checksummedRecord(version, key, writer.finish()));
+    this.clock.writeTo(shardId, batch);
   }
 }
 

@@ -5,6 +5,7 @@ import { assert } from '../../../kernel/assert.ts';
 import { ByteReader, ByteWriter, DecodeError, writeU64 } from '../../../kernel/byte-codec.ts';
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import type { BatchedResult, BatchResult, WriteResult } from '../../../kernel/kv-types.ts';
+import { type Binding, readBindings, writeBindings } from './expiry-commands.ts';
 
 export type CommandResult =
   | ({ readonly type: 'written' } & WriteResult)
@@ -46,7 +47,18 @@ export type CommandResult =
   | { readonly type: 'outcome'; readonly version: number }
   /** The transaction holds no lock in this range any more. */
   | ({ readonly type: 'resolved' } & KeyRange)
-  | { readonly type: 'forgotten' };
+  | { readonly type: 'forgotten' }
+  /** A command that has nothing to report. */
+  | { readonly type: 'done' }
+  | { readonly type: 'expired'; readonly keys: number }
+  /** The lease was granted or renewed. */
+  | { readonly type: 'lease'; readonly version: number; readonly ttlMs: number }
+  /** The lease has ended, or never existed. */
+  | { readonly type: 'lease-not-found' }
+  /** The bindings are final. The caller deletes their keys, and then drops the lease. */
+  | { readonly type: 'lease-ended'; readonly bindings: readonly Binding[] }
+  /** The lease cannot take the keys of the batch. */
+  | { readonly type: 'lease-full'; readonly bindings: readonly Binding[] };
 
 /** The position in this list is stored, so new entries go at the end. */
 const KINDS = [
@@ -70,6 +82,12 @@ const KINDS = [
   'outcome',
   'resolved',
   'forgotten',
+  'done',
+  'expired',
+  'lease',
+  'lease-not-found',
+  'lease-ended',
+  'lease-full',
 ] as const;
 
 /** The size of `written`, by far the most common result: a kind, two flags and a version. */
@@ -110,6 +128,16 @@ export function encodeResult(result: CommandResult): Uint8Array {
     case 'resolved':
       writer.bytes(result.start).bytes(result.end);
       break;
+    case 'expired':
+      writer.u32(result.keys);
+      break;
+    case 'lease':
+      writer.u64(result.version).u64(result.ttlMs);
+      break;
+    case 'lease-ended':
+    case 'lease-full':
+      writeBindings(writer, result.bindings);
+      break;
     default:
   }
   return writer.finish();
@@ -140,6 +168,13 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
       return { type: kind, version: reader.u64() };
     case 'resolved':
       return { type: kind, start: reader.bytes(), end: reader.bytes() };
+    case 'expired':
+      return { type: kind, keys: reader.u32() };
+    case 'lease':
+      return { type: kind, version: reader.u64(), ttlMs: reader.u64() };
+    case 'lease-ended':
+    case 'lease-full':
+      return { type: kind, bindings: readBindings(reader) };
     default:
       return { type: kind };
   }

@@ -1,7 +1,9 @@
-// All commands that read or change keys, whether they belong to a transaction or not.
+// All commands that are routed by a key: writes, transactions, expiry, leases and history.
 
+import { leaseOf } from '../../../kernel/batches.ts';
 import { EMPTY } from '../../../kernel/bytes.ts';
 import type { BatchEntry } from '../../../kernel/kv-types.ts';
+import type { LeaseId } from '../../../kernel/lease-id.ts';
 import {
   type BatchCommand,
   decodeCommand,
@@ -9,6 +11,20 @@ import {
   type SplitCommand,
   type WriteCommand,
 } from './commands.ts';
+import {
+  decodeExpiryCommand,
+  type ExpiryCommand,
+  encodeExpiryCommand,
+  isEncodedExpiryCommand,
+  isExpiryCommand,
+} from './expiry-commands.ts';
+import {
+  decodeHistoryCommand,
+  encodeHistoryCommand,
+  type HistoryCommand,
+  isEncodedHistoryCommand,
+  isHistoryCommand,
+} from './history-commands.ts';
 import {
   type CleanupCommand,
   type CommitCommand,
@@ -21,14 +37,24 @@ import {
 /** A command that its session stamp makes exactly-once. */
 export type StampedCommand = WriteCommand | BatchCommand | PrepareCommand | CommitCommand;
 
-export type ShardCommand = StampedCommand | CleanupCommand;
+/** The keys that one batch puts under a lease. */
+export interface LeasedKeys {
+  readonly lease: LeaseId;
+  readonly keys: readonly Uint8Array[];
+}
+
+export type ShardCommand = StampedCommand | CleanupCommand | ExpiryCommand | HistoryCommand;
 
 export function encodeShardCommand(command: ShardCommand): Uint8Array {
-  return 'transaction' in command ? encodeTransactionCommand(command) : encodeCommand(command);
+  if ('transaction' in command) return encodeTransactionCommand(command);
+  if ('session' in command) return encodeCommand(command);
+  return isHistoryCommand(command) ? encodeHistoryCommand(command) : encodeExpiryCommand(command);
 }
 
 /** Throws DecodeError. */
 export function decodeShardCommand(bytes: Uint8Array): ShardCommand | SplitCommand {
+  if (isEncodedExpiryCommand(bytes)) return decodeExpiryCommand(bytes);
+  if (isEncodedHistoryCommand(bytes)) return decodeHistoryCommand(bytes);
   return isTransactionCommand(bytes) ? decodeTransactionCommand(bytes) : decodeCommand(bytes);
 }
 
@@ -41,6 +67,38 @@ export function entriesOf(command: ShardCommand): readonly BatchEntry[] {
 /** The key that selects the command's shard. */
 export function routingKeyOf(command: ShardCommand): Uint8Array {
   if ('key' in command) return command.key;
-  if ('writes' in command) return command.writes[0]?.key ?? EMPTY;
-  return command.transaction.primaryKey;
+  if ('lease' in command) return command.lease.name;
+  switch (command.type) {
+    case 'batch':
+      return primaryKeyOf(command.writes);
+    case 'prepare':
+      return command.writes[0]?.key ?? EMPTY;
+    case 'expire':
+      return command.keys[0] ?? EMPTY;
+    default:
+      return command.transaction.primaryKey;
+  }
+}
+
+/** The shard of this key decides a batch. That of a lease must, because it binds the keys. */
+export function primaryKeyOf(writes: readonly BatchEntry[]): Uint8Array {
+  return leaseOf(writes)?.name ?? writes[0]?.key ?? EMPTY;
+}
+
+/** Whether the command sets or tests a deadline, so that the leader must add its time. */
+export function needsTime(command: ShardCommand): boolean {
+  if ('writes' in command)
+    return command.writes.some((write) => write.type === 'put' && write.ttlMs !== undefined);
+  return !('session' in command) && isExpiryCommand(command);
+}
+
+/** The keys that the command binds to a lease if it is applied. */
+export function leasedKeysOf(command: StampedCommand): LeasedKeys | undefined {
+  if (command.type !== 'batch' && command.type !== 'commit') return undefined;
+  const entries =
+    command.type === 'batch' ? command.writes : [...command.writes, ...command.prepared];
+  const lease = leaseOf(entries);
+  return (
+    lease && { lease, keys: entries.filter((entry) => leaseOf([entry])).map(({ key }) => key) }
+  );
 }

@@ -1,11 +1,20 @@
 // The keys of one shard and their counters, as its state machine reads and writes them.
 
-import type { BatchEntry, BatchedResult, Precondition } from '../../../kernel/kv-types.ts';
-import { dataKey } from '../../storage/keys.ts';
+import { EMPTY } from '../../../kernel/bytes.ts';
+import type {
+  BatchEntry,
+  BatchedResult,
+  Lifetime,
+  Precondition,
+} from '../../../kernel/kv-types.ts';
+import { dataKey, timerKey } from '../../storage/keys.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
+import type { History } from './history.ts';
 import { decodeValue, type StoredValue } from './record.ts';
+import type { ShardClock } from './shard-clock.ts';
+import type { Timers } from './timers.ts';
 import { type UnflushedValue, UnflushedValues } from './unflushed-values.ts';
-import type { ValueMetadata, ValueMetadataCache } from './value-metadata-cache.ts';
+import { metadataOf, type ValueMetadata, type ValueMetadataCache } from './value-metadata-cache.ts';
 
 /** The replicated counters of a shard. All parts of a split inherit the version counter. */
 export interface KvCounters {
@@ -23,8 +32,16 @@ export interface FoundKey {
   readonly conditionHeld: boolean;
 }
 
+export interface ShardValuesOptions {
+  readonly metadata: ValueMetadataCache;
+  readonly clock: Pick<ShardClock, 'timestamp'>;
+  readonly timers: Timers;
+  readonly history: History;
+}
+
 export class ShardValues {
   readonly #metadata: ValueMetadataCache;
+  readonly #options: ShardValuesOptions;
   /** Indexed by user key. */
   readonly #unflushed = new UnflushedValues();
   #lastVersion = 0;
@@ -32,8 +49,9 @@ export class ShardValues {
   #keys = 0;
   #deletedBytes = 0;
 
-  constructor(metadata: ValueMetadataCache) {
-    this.#metadata = metadata;
+  constructor(options: ShardValuesOptions) {
+    this.#options = options;
+    this.#metadata = options.metadata;
   }
 
   get counters(): KvCounters {
@@ -84,8 +102,7 @@ export class ShardValues {
     const unflushed = this.#unflushed.get(key);
     if (unflushed === undefined)
       return this.#metadata.get(key) ?? readMetadata(dataKey(key), batch);
-    const { version, value } = unflushed;
-    return value === undefined ? undefined : { version, valueBytes: value.length };
+    return unflushed.stored && metadataOf(unflushed.stored);
   }
 
   /** Evaluates the preconditions, and writes nothing. */
@@ -105,6 +122,29 @@ export class ShardValues {
     if (current !== undefined) this.#count(-1, key.length + current.valueBytes);
     this.#count(1, key.length + stored.value.length);
     this.#unflushed.set(key, stored);
+    const { timers, history } = this.#options;
+    const { version, value, deadline } = stored;
+    if (deadline !== undefined) timers.set(timerKey(key), deadline);
+    else if (current?.deadline !== undefined) timers.delete(timerKey(key));
+    if (history.state.isKept) history.add({ type: 'put', key, value, version });
+  }
+
+  delete(key: Uint8Array, version: number, current: ValueMetadata): void {
+    const freedBytes = key.length + current.valueBytes;
+    this.#count(-1, freedBytes);
+    this.#unflushed.set(key, undefined);
+    this.#deletedBytes += freedBytes;
+    const { timers, history } = this.#options;
+    if (current.deadline !== undefined) timers.delete(timerKey(key));
+    if (history.state.isKept) history.add({ type: 'delete', key, value: EMPTY, version });
+  }
+
+  /** A TTL counts from the last timestamp, which the leader took after the request had arrived. */
+  storedValue(put: Lifetime & { readonly value: Uint8Array }, version: number): StoredValue {
+    const { value, ttlMs, lease } = put;
+    if (ttlMs !== undefined)
+      return { version, value, deadline: this.#options.clock.timestamp + ttlMs };
+    return lease === undefined ? { version, value } : { version, value, isLeased: true };
   }
 
   flush(batch: ApplyBatch): void {
@@ -112,15 +152,8 @@ export class ShardValues {
   }
 
   #write({ write, current }: FoundKey, version: number): void {
-    const { key } = write;
-    if (write.type === 'put') {
-      this.put(key, { version, value: write.value }, current);
-    } else if (write.type === 'delete' && current !== undefined) {
-      const freedBytes = key.length + current.valueBytes;
-      this.#count(-1, freedBytes);
-      this.#unflushed.set(key, { version, value: undefined });
-      this.#deletedBytes += freedBytes;
-    }
+    if (write.type === 'put') this.put(write.key, this.storedValue(write, version), current);
+    if (write.type === 'delete' && current !== undefined) this.delete(write.key, version, current);
   }
 
   /** Clamps at zero, because a split divides the counters by an estimate. */
@@ -160,7 +193,5 @@ function holds(
 
 function readMetadata(key: Uint8Array, batch: ApplyBatch): ValueMetadata | undefined {
   const record = batch.get(key);
-  if (record === undefined) return undefined;
-  const { version, value } = decodeValue(key, record);
-  return { version, valueBytes: value.length };
+  return record && metadataOf(decodeValue(key, record));
 }

@@ -1,17 +1,20 @@
 // The commands of the two-phase commit, which need cluster version 5. `two-phase-commit.ts` applies
 // them.
 
-import { BATCH_WRITES_MAX, bytesOf } from '../../../kernel/batches.ts';
+import { BATCH_WRITES_MAX, bytesOf, haveOneLease, leaseOf } from '../../../kernel/batches.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import { equalBytes } from '../../../kernel/bytes.ts';
 import type { BatchEntry, BatchedResult } from '../../../kernel/kv-types.ts';
+import type { LeaseId } from '../../../kernel/lease-id.ts';
 import {
   COMMAND_VERSION,
   encodeHeader,
   encodeWrites,
   readHeader,
+  readLeaseId,
   readWrites,
   type WriteHeader,
+  writeLeaseId,
 } from './commands.ts';
 import { readTransaction, type Transaction, writeTransaction } from './transaction.ts';
 
@@ -26,7 +29,10 @@ export interface PrepareCommand extends WriteHeader {
 export interface CommitCommand extends WriteHeader {
   readonly type: 'commit';
   readonly transaction: Transaction;
-  /** The entries of the primary, in the order of the batch. The first has the primary key. */
+  /**
+   * The entries of the primary, in the order of the batch. The first has the primary key, unless
+   * the batch has a lease. Then that key is the lease's name, and there may be no entry.
+   */
   readonly writes: readonly BatchEntry[];
   /** All other entries, in the order of the batch. */
   readonly prepared: readonly PreparedKey[];
@@ -39,6 +45,7 @@ export interface PreparedKey extends BatchedResult {
   readonly position: number;
   readonly key: Uint8Array;
   readonly isCheck: boolean;
+  readonly lease?: LeaseId;
 }
 
 /** These commands are idempotent, so they have no session. */
@@ -65,6 +72,7 @@ const TYPES: readonly TransactionCommand['type'][] = [
   'resolve',
   'forget',
 ];
+const ROLE = { write: 0, check: 1, leasedPut: 2 } as const;
 const OVERHEAD_BYTES = 256;
 /** Far beyond any real counter, and low enough that incrementing it stays exact. */
 const VERSION_MAX = Number.MAX_SAFE_INTEGER - 2 ** 40;
@@ -107,13 +115,26 @@ function readCommand(reader: ByteReader, type: TransactionCommand['type']): Tran
     const generation = reader.u64();
     return { type, transaction, generation, key: reader.bytes(), version: readVersion(reader) };
   }
-  const fields = { transaction, ...readHeader(reader), writes: readWrites(reader) };
-  if (type === 'prepare') return { type, ...fields };
-  if (!fields.writes.slice(0, 1).every(({ key }) => equalBytes(key, transaction.primaryKey))) {
-    throw new DecodeError('The first key of a commit must be the primary key');
-  }
+  const header = { transaction, ...readHeader(reader) };
+  if (type === 'prepare') return { type, ...header, writes: readWrites(reader) };
+  const writes = readWrites(reader, 0);
   const versionFloor = readVersion(reader);
-  return { type, ...fields, versionFloor, prepared: readPrepared(reader, fields.writes.length) };
+  const prepared = readPrepared(reader, writes.length);
+  checkPrimary(transaction, { writes, prepared });
+  return { type, ...header, writes, versionFloor, prepared };
+}
+
+function checkPrimary(
+  { primaryKey }: Transaction,
+  { writes, prepared }: Pick<CommitCommand, 'writes' | 'prepared'>,
+): void {
+  const entries = [...writes, ...prepared];
+  if (!haveOneLease(entries)) throw new DecodeError('A batch must not name two leases');
+  const first = prepared[0]?.position === 0 ? undefined : writes[0]?.key;
+  const key = leaseOf(entries)?.name ?? first;
+  if (key === undefined || !equalBytes(key, primaryKey)) {
+    throw new DecodeError('The lease or first key of a commit must be the primary key');
+  }
 }
 
 function readVersion(reader: ByteReader): number {
@@ -124,9 +145,18 @@ function readVersion(reader: ByteReader): number {
 
 function writePrepared(writer: ByteWriter, prepared: readonly PreparedKey[]): void {
   writer.u32(prepared.length);
-  for (const { position, key, isCheck, conditionHeld, existed, version } of prepared) {
-    writer.u32(position).bytes(key).bool(isCheck).bool(conditionHeld).bool(existed).u64(version);
+  for (const { position, key, isCheck, lease, conditionHeld, existed, version } of prepared) {
+    writer.u32(position).bytes(key);
+    if (lease === undefined) writer.u8(isCheck ? ROLE.check : ROLE.write);
+    else writeLeaseId(writer.u8(ROLE.leasedPut), lease);
+    writer.bool(conditionHeld).bool(existed).u64(version);
   }
+}
+
+function readRole(reader: ByteReader): Pick<PreparedKey, 'isCheck' | 'lease'> {
+  const role = reader.u8();
+  if (role === ROLE.leasedPut) return { isCheck: false, lease: readLeaseId(reader) };
+  return { isCheck: role !== ROLE.write };
 }
 
 function readPrepared(reader: ByteReader, ownEntries: number): readonly PreparedKey[] {
@@ -136,13 +166,13 @@ function readPrepared(reader: ByteReader, ownEntries: number): readonly Prepared
   const prepared: PreparedKey[] = [];
   while (prepared.length < count) {
     const position = reader.u32();
-    if (position <= (prepared.at(-1)?.position ?? 0) || position >= total) {
+    if (position <= (prepared.at(-1)?.position ?? -1) || position >= total) {
       throw new DecodeError(`Position ${position} of a prepared key is out of order`);
     }
     prepared.push({
       position,
       key: reader.bytes(),
-      isCheck: reader.bool(),
+      ...readRole(reader),
       conditionHeld: reader.bool(),
       existed: reader.bool(),
       version: reader.u64(),

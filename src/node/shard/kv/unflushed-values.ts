@@ -5,24 +5,20 @@
 import { BytesMap } from '../../../kernel/bytes-map.ts';
 import { dataKey } from '../../storage/keys.ts';
 import type { ApplyBatch } from '../model/state-machine.ts';
-import { encodeValue } from './record.ts';
-import type { ValueMetadataCache } from './value-metadata-cache.ts';
+import { encodeValue, type StoredValue } from './record.ts';
+import { metadataOf, type ValueMetadataCache } from './value-metadata-cache.ts';
 
-/** `value` is undefined for a deleted key. */
 export interface UnflushedValue {
-  readonly version: number;
-  readonly value: Uint8Array | undefined;
-}
-
-interface Entry extends UnflushedValue {
   readonly key: Uint8Array;
+  /** Undefined for a deleted key. */
+  readonly stored: StoredValue | undefined;
 }
 
 /** Approximate memory overhead per entry. */
 const ENTRY_BYTES = 150;
 
 export class UnflushedValues {
-  readonly #entries = new BytesMap<Entry>();
+  readonly #entries = new BytesMap<UnflushedValue>();
   #bytes = 0;
 
   /** The bytes written since the last flush, including overwritten values. */
@@ -34,9 +30,9 @@ export class UnflushedValues {
     return this.#entries.get(key);
   }
 
-  set(key: Uint8Array, { version, value }: UnflushedValue): void {
-    this.#bytes += ENTRY_BYTES + key.length + (value?.length ?? 0);
-    this.#entries.set(key, { key, version, value });
+  set(key: Uint8Array, stored: StoredValue | undefined): void {
+    this.#bytes += ENTRY_BYTES + key.length + (stored?.value.length ?? 0);
+    this.#entries.set(key, { key, stored });
   }
 
   clear(): void {
@@ -46,14 +42,14 @@ export class UnflushedValues {
 
   /** Writes only the latest value of each key to the batch. */
   flush(batch: ApplyBatch, metadata: ValueMetadataCache): void {
-    for (const { key, version, value } of this.#entries.values()) {
+    for (const { key, stored } of this.#entries.values()) {
       const engineKey = dataKey(key);
-      if (value === undefined) {
+      if (stored === undefined) {
         batch.delete(engineKey);
         metadata.delete(key);
       } else {
-        batch.put(engineKey, encodeValue(engineKey, { version, value }));
-        metadata.put(key, { version, valueBytes: value.length });
+        batch.put(engineKey, encodeValue(engineKey, stored));
+        metadata.put(key, metadataOf(stored));
       }
     }
     this.clear();

@@ -3,10 +3,18 @@
 
 import type { KeyRange } from '../../../kernel/bytes.ts';
 import { PROPHET_SHARD } from '../../../kernel/ids.ts';
-import { dataRange, machineRange, prophetRange } from '../../storage/keys.ts';
+import {
+  dataRange,
+  historyRange,
+  leaseRange,
+  machineRange,
+  prophetRange,
+  timerRange,
+} from '../../storage/keys.ts';
 import type { ShardMeta } from './shard-meta.ts';
 
 export function stateRangesOf(meta: ShardMeta): readonly KeyRange[] {
   if (meta.id === PROPHET_SHARD) return [prophetRange()];
-  return [machineRange(meta.id), dataRange(meta)];
+  const byKey = [dataRange(meta), timerRange(meta), leaseRange(meta)];
+  return [machineRange(meta.id), ...byKey, historyRange(meta.id)];
 }

@@ -24,7 +24,7 @@ import type { Replica } from '../../shard/replica.ts';
 import { type MetaRecord, minReplicaId, putTombstone } from '../../shard/shard-records.ts';
 import { writeFirstState } from '../../shard/split-apply.ts';
 import { type CorruptRecordError, openRecord } from '../../storage/checksum.ts';
-import { isDataKey, metaKey, userKeyOf } from '../../storage/keys.ts';
+import { metaKey, ownerKeyOf } from '../../storage/keys.ts';
 import { OverlayBatch } from '../../storage/overlay-batch.ts';
 import type { FoundCorruption, StoreContext } from '../store-context.ts';
 import { requireAboveFence } from './forgotten-replicas.ts';
@@ -177,7 +177,8 @@ export class Lifecycle {
    */
   recordCorrupted(shardId: ShardId, { key }: CorruptRecordError): void {
     const { host, engine } = this.#options;
-    const replica = isDataKey(key) ? host.at(userKeyOf(key)) : host.get(shardId);
+    const owner = ownerKeyOf(key);
+    const replica = owner === undefined ? host.get(shardId) : host.at(owner);
     const record = engine.get(key);
     if (replica === undefined || record === undefined) return;
     try {

@@ -98,7 +98,13 @@ export class ReplicaFactory {
     if (shardId === PROPHET_SHARD && prophetMachine !== undefined) {
       return { type: 'prophet', machine: prophetMachine };
     }
-    return { type: 'data', machine: new KvMachine(shardId, meta, this.#metadata) };
+    return {
+      type: 'data',
+      machine: new KvMachine(shardId, meta, {
+        metadata: this.#metadata,
+        clock: this.#options.clock,
+      }),
+    };
   }
 
   #storedHardState(shardId: ShardId): HardState {

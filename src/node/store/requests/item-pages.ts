@@ -4,10 +4,10 @@
 import type { ReadBudget } from '../../../kernel/budget.ts';
 import { type KeyRange, keyAfter } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import type { ScanItem } from '../../../kernel/kv-types.ts';
 import type { StoredValue } from '../../shard/kv/record.ts';
 import type { Engine, ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { dataRange, userKeyOf } from '../../storage/keys.ts';
+import { type StoredItem, storedItem } from './lifetimes.ts';
 import { type KnownRange, ScanCache } from './scan-cache.ts';
 
 export interface WantedPage extends KeyRange {
@@ -53,7 +53,7 @@ export class ItemPages {
   }
 
   /** Reads the page as of the time of the call. Rejects with any error that `decode` throws. */
-  async read(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<ScanItem>> {
+  async read(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<StoredItem>> {
     // Reverse scans are rare and bypass the cache.
     const known = wanted.reverse
       ? undefined
@@ -61,7 +61,7 @@ export class ItemPages {
     return known ?? (await this.#fetch(wanted, decode));
   }
 
-  async #fetch(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<ScanItem>> {
+  async #fetch(wanted: WantedPage, decode: DecodeRecord): Promise<ScanPage<StoredItem>> {
     const { reverse, limit } = wanted;
     const range = dataRange(wanted);
     const snapshot = this.#engine.snapshot([range]);
@@ -78,10 +78,7 @@ export class ItemPages {
         reverse,
         snapshot,
       });
-      const items = entries.map(({ key, value: record }): ScanItem => {
-        const { value, version } = decode(key, record);
-        return { key: userKeyOf(key), value, version };
-      });
+      const items = entries.map(({ key, value }) => storedItem(userKeyOf(key), decode(key, value)));
       const last = items.at(-1);
       const end = hasMore && last !== undefined ? keyAfter(last.key) : wanted.end;
       found = { start: wanted.start, end, items };

@@ -15,7 +15,7 @@ import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
 import type { CountResult, GetResult, ScanItem, ScanRequest } from '../../../kernel/kv-types.ts';
 import { decodeValue, type StoredValue } from '../../shard/kv/record.ts';
 import type { Lock } from '../../shard/kv/transaction-table.ts';
-import type { UnflushedValue } from '../../shard/kv/unflushed-values.ts';
+import { machineOf } from '../../shard/leader-time.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { WriteOperation } from '../../storage/engine.ts';
@@ -36,6 +36,7 @@ import { transactionsOf } from '../transactions/lock-waits.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
 import { countKeys } from './key-count.ts';
+import { hasLifetime, lifetimeOf, withLifetimes } from './lifetimes.ts';
 import { RestoreRequests } from './restore-requests.ts';
 import { pointRange, ShardAccess } from './shard-access.ts';
 import { WriteRequests, type WriteRequestsOptions } from './write-requests.ts';
@@ -55,10 +56,10 @@ interface Unlocked extends KeyRange {
 
 export class Requests {
   readonly writes: WriteRequests;
+  readonly access: ShardAccess;
   readonly #options: RequestsOptions;
   readonly #pages: ItemPages;
   readonly #restores: RestoreRequests;
-  readonly #access: ShardAccess;
 
   constructor(options: RequestsOptions) {
     const restores = new RestoreRequests(options);
@@ -66,7 +67,7 @@ export class Requests {
     this.#options = options;
     this.#pages = new ItemPages(options.engine);
     this.#restores = restores;
-    this.#access = access;
+    this.access = access;
     this.writes = new WriteRequests({ ...options, access, restores });
   }
 
@@ -76,7 +77,7 @@ export class Requests {
   }
 
   async split({ shardId, generation, key }: ShardSplit, deadline: number): Promise<SplitOutcome> {
-    const replica = this.#access.leaderAt({ shardId, generation, range: pointRange(key) });
+    const replica = this.access.leaderAt({ shardId, generation, range: pointRange(key) });
     if (equalBytes(key, replica.meta.start)) return { shardId, leftShardId: NO_ID };
     const { clock, splitter } = this.#options;
     const { promise, resolve, reject } = Promise.withResolvers<SplitAttempt>();
@@ -99,16 +100,20 @@ export class Requests {
     return this.#restores.execute(
       { ...request, deadline },
       {
-        leader: () => this.#access.leaderAt(address),
+        leader: () => this.access.leaderAt(address),
         upToDate: () =>
-          this.#access.whenReadable(address, { deadline, ignoresRestore: true }, () => {}),
+          this.access.whenReadable(
+            address,
+            { deadline, ignoresRestore: true, wantsEngine: true },
+            () => {},
+          ),
       },
     );
   }
 
   get(request: ShardGet, deadline: number): Promise<GetResult> {
     const address = { ...request, range: pointRange(request.key) };
-    return this.#access.whenReadable(address, { deadline }, (replica) => {
+    return this.access.whenReadable(address, { deadline }, (replica) => {
       const lock = transactionsOf(replica)?.writeLockOn(request.key);
       if (lock === undefined) return this.#claimValue(replica, request);
       return this.#getAfter({ lock, replica, request, deadline });
@@ -127,7 +132,7 @@ export class Requests {
   }): Promise<GetResult> {
     const { lock, replica, request, deadline } = read;
     await this.#waitFor(lock, request, deadline);
-    const current = this.#access.check({ ...request, range: pointRange(request.key) });
+    const current = this.access.check({ ...request, range: pointRange(request.key) });
     const isReleased = transactionsOf(replica)?.locksOf(lock.transaction) === undefined;
     if (current === replica && isReleased) return this.#claimValue(replica, request);
     return await this.get(request, deadline);
@@ -147,33 +152,47 @@ export class Requests {
     return claimValue(this.#readValue(replica, request), request.budget);
   }
 
-  #readValue({ machine }: Replica, request: ShardGet): GetResult {
-    const unflushed = machine.type === 'data' ? machine.machine.unflushed(request.key) : undefined;
-    if (unflushed !== undefined) return foundOf(unflushed);
-    const key = dataKey(request.key);
-    const record = this.#options.loop.read(key);
-    if (record === undefined) return { found: false };
-    const stored = this.#decode(request.shardId, key, record);
-    return { found: true, value: stored.value, version: stored.version };
+  #readValue(replica: Replica, request: ShardGet): GetResult {
+    const machine = machineOf(replica);
+    const unflushed = machine.unflushed(request.key);
+    const stored = unflushed === undefined ? this.#readFlushed(request) : unflushed.stored;
+    if (stored === undefined) return { found: false };
+    const found = { found: true, value: stored.value, version: stored.version } as const;
+    return hasLifetime(stored) ? { ...found, ...lifetimeOf(stored, machine.clock) } : found;
   }
 
-  /** A page ends before the first locked key, and waits for it only if it would be empty. */
-  scan(request: ShardScan, deadline: number): Promise<ShardPage> {
+  #readFlushed({ shardId, key: userKey }: ShardGet): StoredValue | undefined {
+    const key = dataKey(userKey);
+    const record = this.#options.loop.read(key);
+    return record && this.#decode(shardId, key, record);
+  }
+
+  /**
+   * A page ends before the first locked key, and waits for it only if it would be empty. The last
+   * call of `onRead` sees the state that the page shows.
+   */
+  scan(
+    request: ShardScan,
+    deadline: number,
+    onRead?: (replica: Replica) => void,
+  ): Promise<ShardPage> {
     const { shardId, generation, scan, budget } = request;
     const { limit, reverse } = scan;
     const range = { start: scan.start, end: scan.end };
     const address = { shardId, generation, range, isReverse: reverse };
-    return this.#access.whenReadable(address, { deadline, wantsEngine: true }, async (replica) => {
+    return this.access.whenReadable(address, { deadline, wantsEngine: true }, async (replica) => {
       const { lock, ...readable } = unlockedPart(replica, scan);
+      onRead?.(replica);
       const isLate = (): boolean => this.#options.clock.now() >= deadline;
       const wanted = { ...readable, limit, reverse, isLate, budget };
       const decode = this.#decode.bind(this, shardId);
       const { entries, hasMore } = await this.#pages.read(wanted, decode);
       if (entries.length === 0 && lock !== undefined) {
         await this.#waitFor(lock, request, deadline);
-        return await this.scan(request, deadline);
+        return await this.scan(request, deadline, onRead);
       }
-      const items = scan.keysOnly ? entries.map(withoutValue) : entries;
+      const found = withLifetimes(entries, machineOf(replica).clock);
+      const items = scan.keysOnly ? found.map(withoutValue) : found;
       const next = nextStart({ scan, read: readable, hasMore, last: items.at(-1)?.key });
       const page = claimPage(next === undefined ? { items } : { items, next }, budget);
       return lock === undefined || hasMore ? page : { ...page, endsAtLock: true };
@@ -184,7 +203,7 @@ export class Requests {
   count(request: ShardCount, deadline: number): Promise<CountResult> {
     const { engine, clock } = this.#options;
     const scan = { ...request.range, reverse: false };
-    return this.#access.whenReadable(request, { deadline, wantsEngine: true }, async (replica) => {
+    return this.access.whenReadable(request, { deadline, wantsEngine: true }, async (replica) => {
       const { lock, ...range } = unlockedPart(replica, scan);
       const snapshot = engine.snapshot([dataRange(replica.meta)]);
       const counting = countKeys({ engine, clock, snapshot, range });
@@ -198,10 +217,14 @@ export class Requests {
     });
   }
 
-  /** Fails a read of a corrupt record with an error that makes the caller try another replica. */
   #decode(shardId: ShardId, key: Uint8Array, record: Uint8Array): StoredValue {
+    return this.checked(shardId, () => decodeValue(key, record));
+  }
+
+  /** Fails a read of a corrupt record with an error that makes the caller try another replica. */
+  checked<Result>(shardId: ShardId, read: () => Result): Result {
     try {
-      return decodeValue(key, record);
+      return read();
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
       this.#options.recordCorrupted(shardId, error);
@@ -211,12 +234,8 @@ export class Requests {
   }
 }
 
-function foundOf({ version, value }: UnflushedValue): GetResult {
-  return value === undefined ? { found: false } : { found: true, value, version };
-}
-
-function withoutValue({ key, version }: ScanItem): ScanItem {
-  return { key, value: EMPTY, version };
+function withoutValue(item: ScanItem): ScanItem {
+  return { ...item, value: EMPTY };
 }
 
 /** The part of the scan's range that the replica can serve now. */

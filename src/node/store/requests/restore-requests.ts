@@ -4,10 +4,11 @@
 
 import { compareBytes, endsAfter, equalBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { entriesBefore } from '../../shard/kv/loaded-entries.ts';
+import { entriesBefore, hasTtls } from '../../shard/kv/loaded-entries.ts';
 import { encodeRestoreCommand, type RestoreChange } from '../../shard/kv/restore-commands.ts';
 import { accepts, isRestoring, type ShardPhase } from '../../shard/kv/restore-state.ts';
 import { decodeResult } from '../../shard/kv/results.ts';
+import { withTime } from '../../shard/leader-time.ts';
 import type { Replica } from '../../shard/replica.ts';
 import { SPLIT_PARTS_MAX } from '../../shard/split.ts';
 import type { RestoreOutcome, ShardRestore } from '../local-store.ts';
@@ -25,7 +26,7 @@ export interface RestoreRequestsOptions extends Pick<StoreContext, 'enqueue'> {
 /** The addressed shard. Both functions fail on a stale address or on a follower. */
 export interface AddressedShard {
   leader(): Replica;
-  /** Resolves after a ReadIndex round, when the replica has applied all earlier commands. */
+  /** Resolves after a ReadIndex round, when the replica has flushed all earlier commands. */
   upToDate(): Promise<unknown>;
 }
 
@@ -64,7 +65,7 @@ export class RestoreRequests {
       return accepts(phaseOf(shard.leader()), step);
     };
     // A new leader may not have applied the previous step yet.
-    if (!takesEffect()) await shard.upToDate();
+    if (!takesEffect() || !shard.leader().hasAppliedOwnTerm) await shard.upToDate();
     const replica = shard.leader();
     let { end } = replica.meta;
     if (call.action !== 'inspect' && takesEffect()) {
@@ -97,7 +98,9 @@ export class RestoreRequests {
         ? { ...change, entries: entriesBefore(change.entries, end) }
         : change;
     if (own.action === 'load') this.#options.admission.checkNewData(replica, own.entries.length);
-    const command = encodeRestoreCommand({ ...own, generation: epoch.generation });
+    const encoded = encodeRestoreCommand({ ...own, generation: epoch.generation });
+    const command =
+      own.action === 'load' && hasTtls(own.entries) ? withTime(replica, encoded) : encoded;
     const result = await new Promise<Uint8Array>((resolve, reject) => {
       replica.propose(command, { deadline, resolve, reject });
       this.#options.enqueue(replica);

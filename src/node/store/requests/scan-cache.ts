@@ -14,19 +14,19 @@ import {
   type KeyRange,
   rangeContains,
 } from '../../../kernel/bytes.ts';
-import type { ScanItem } from '../../../kernel/kv-types.ts';
 import { decodeValue } from '../../shard/kv/record.ts';
 import { CorruptRecordError } from '../../storage/checksum.ts';
 import type { ScanOptions, ScanPage, WriteOperation } from '../../storage/engine.ts';
 import { isDataKey, userKeyOf } from '../../storage/keys.ts';
+import { type StoredItem, storedItem } from './lifetimes.ts';
 
 /** A range and all of its items, in key order. */
 export interface KnownRange extends KeyRange {
-  readonly items: readonly ScanItem[];
+  readonly items: readonly StoredItem[];
 }
 
 interface Span extends KeyRange {
-  readonly items: ScanItem[];
+  readonly items: StoredItem[];
   bytes: number;
   /** The number of writes that the span absorbs before it is dropped. A cache hit resets it. */
   credit: number;
@@ -65,8 +65,8 @@ export class ScanCache {
   }
 
   /** Returns the page in key order if it is fully cached and certain to fit in `bytesMax`. */
-  read({ start, end, limit, bytesMax }: WantedRange): ScanPage<ScanItem> | undefined {
-    const entries: ScanItem[] = [];
+  read({ start, end, limit, bytesMax }: WantedRange): ScanPage<StoredItem> | undefined {
+    const entries: StoredItem[] = [];
     let bytes = 0;
     for (let from = start; ; ) {
       const span = this.#spans.at(from);
@@ -161,7 +161,7 @@ export class ScanCache {
     return isEmptyRange(rest) ? gaps : [...gaps, rest];
   }
 
-  #add(gap: KeyRange, known: readonly ScanItem[]): void {
+  #add(gap: KeyRange, known: readonly StoredItem[]): void {
     const last = gap.end.length === 0 ? known.length : lowerBound(known, gap.end);
     const items = known.slice(lowerBound(known, gap.start), last).map(withOwnValue);
     const bytes = SPAN_BYTES + gap.start.length + gap.end.length + bytesOf(items);
@@ -187,24 +187,24 @@ export class ScanCache {
 }
 
 /** Copies the key and value, which would otherwise pin a large shared buffer. */
-function itemOf(key: Uint8Array, record: Uint8Array): ScanItem {
-  const { value, version } = decodeValue(key, record);
-  return { key: copyOf(userKeyOf(key)), value: copyOf(value), version };
+function itemOf(key: Uint8Array, record: Uint8Array): StoredItem {
+  const stored = decodeValue(key, record);
+  return storedItem(copyOf(userKeyOf(key)), stored, copyOf(stored.value));
 }
 
 /**
  * Copies a value that shares its buffer with the rest of the page, which it would otherwise pin.
  */
-function withOwnValue(item: ScanItem): ScanItem {
-  const { key, value, version } = item;
+function withOwnValue(item: StoredItem): StoredItem {
+  const { key, value } = item;
   const isShared = value.buffer.byteLength > value.length + ITEM_BYTES;
-  return isShared ? { key, value: copyOf(value), version } : item;
+  return isShared ? storedItem(key, item, copyOf(value)) : item;
 }
 
 function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-function bytesOf(items: readonly ScanItem[]): number {
+function bytesOf(items: readonly StoredItem[]): number {
   return items.reduce((sum, { key, value }) => sum + ITEM_BYTES + key.length + value.length, 0);
 }

@@ -1,4 +1,4 @@
-// Proposes writes and the commands of transactions on the shard's leader. A command that meets a
+// Proposes writes and all other routed commands on the shard's leader. A command that meets a
 // lock waits here, outside the log, and is proposed again.
 
 import { bytesOf, describeKey } from '../../../kernel/batches.ts';
@@ -11,10 +11,12 @@ import { type CommandResult, decodeResult } from '../../shard/kv/results.ts';
 import {
   encodeShardCommand,
   entriesOf,
+  needsTime,
   routingKeyOf,
   type ShardCommand,
 } from '../../shard/kv/shard-command.ts';
 import { isOlder } from '../../shard/kv/transaction.ts';
+import { withTime } from '../../shard/leader-time.ts';
 import type { LogLimits } from '../../shard/log-compaction.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { Waiter } from '../../shard/proposals.ts';
@@ -38,10 +40,11 @@ export interface WriteRequestsOptions extends Pick<StoreContext, 'host' | 'obser
 
 /** A command is large if at most this many fit in a message: 1 KiB or more. */
 const LARGE_PER_MESSAGE = 1024;
-/** The results that the coordinator of a transaction interprets. All others become errors. */
+/** The results that the caller of `transact` interprets. All others become errors. */
 const TRANSACTION_RESULTS: ReadonlySet<CommandResult['type']> = new Set([
   ...(['batch-written', 'keys-apart', 'prepared', 'prepared-before', 'committed'] as const),
-  ...(['aborted', 'outcome', 'resolved', 'forgotten'] as const),
+  ...(['aborted', 'outcome', 'resolved', 'forgotten', 'done', 'expired'] as const),
+  ...(['lease', 'lease-not-found', 'lease-ended', 'lease-full'] as const),
 ]);
 
 export class WriteRequests {
@@ -99,7 +102,8 @@ export class WriteRequests {
         resolve(retryAfter(wait));
         return;
       }
-      admission.check(replica, entriesOf(command));
+      if (command.type === 'grant') admission.checkNewData(replica, command.key.length);
+      else admission.check(replica, entriesOf(command));
       this.#propose(replica, command, {
         deadline,
         resolve: (bytes) => {
@@ -131,6 +135,9 @@ export class WriteRequests {
     const { command, address, deadline } = call;
     // Only a read proves it, because a new leader may not have applied the end of the restore.
     if (restores.isClosed(replica)) return access.whenReadable(address, { deadline }, () => {});
+    if (!replica.hasAppliedOwnTerm && needsTime(command)) {
+      return access.whenReadable(address, { deadline, wantsEngine: true }, () => {});
+    }
     const own = 'transaction' in command ? command.transaction : undefined;
     const holder = transactionsOf(replica)?.conflictOf(entriesOf(command), own)?.transaction;
     if (holder === undefined) return undefined;
@@ -146,7 +153,8 @@ export class WriteRequests {
    * Commits are exempt, because those of different transactions can share the client's stamp.
    */
   #propose(replica: Replica, command: ShardCommand, waiter: Waiter<Uint8Array>): void {
-    const bytes = encodeShardCommand(command);
+    const encoded = encodeShardCommand(command);
+    const bytes = needsTime(command) ? withTime(replica, encoded) : encoded;
     const isSmall = bytes.length * LARGE_PER_MESSAGE < this.#options.limits.messageBytesMax;
     if (isSmall || !('session' in command) || command.type === 'commit') {
       replica.propose(bytes, waiter);

@@ -1,0 +1,89 @@
+// Grants, renews and revokes leases, and deletes the keys of those that have ended (ADR 0051). A
+// lease and its keys may be in different shards, and any node can do any of this.
+
+import { keyAfter } from '../../../kernel/bytes.ts';
+import { inPart, MatrixError } from '../../../kernel/errors.ts';
+import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../kernel/kv-limits.ts';
+import type { ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
+import type { LeaseId } from '../../../kernel/lease-id.ts';
+import type { Binding } from '../../shard/kv/expiry-commands.ts';
+import type { CommandResult } from '../../shard/kv/results.ts';
+import type { LeaseSweeper } from '../../store/local-store.ts';
+import type { CallContext, DeleteRequest, GrantRequest, Lease } from '../services.ts';
+import { leaseNotFound, unexpected } from '../transactions/transact-call.ts';
+import type { TransactionContext } from '../transactions/transaction-context.ts';
+import { visitAll } from '../visit-all.ts';
+
+export interface LeasesOptions extends Pick<TransactionContext, 'clock' | 'send'> {
+  /** Both wait for a lock on the key, whose transaction may be the one that bound it. */
+  delete(request: DeleteRequest, call: CallContext): Promise<unknown>;
+  scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
+}
+
+/** The timeout of each background command. The lease's leader starts over after a failure. */
+const COMMAND_MS = 5000;
+/** A store sweeps many leases at once. */
+const SWEPT_AT_ONCE = 8;
+
+export class Leases implements LeaseSweeper {
+  readonly #options: LeasesOptions;
+
+  constructor(options: LeasesOptions) {
+    this.#options = options;
+  }
+
+  async grant({ name, ttlMs }: GrantRequest, call: CallContext): Promise<Lease> {
+    return leaseOf(name, await this.#options.send({ type: 'grant', key: name, ttlMs }, call).run());
+  }
+
+  async renew(lease: LeaseId, call: CallContext): Promise<Lease> {
+    return leaseOf(lease.name, await this.#options.send({ type: 'renew', lease }, call).run());
+  }
+
+  async revoke(lease: LeaseId, call: CallContext): Promise<void> {
+    const result = await this.#options.send({ type: 'revoke', lease }, call).run();
+    // A lease is dropped only after its keys.
+    if (result.type === 'lease-not-found') return;
+    if (result.type !== 'lease-ended') throw unexpected(result);
+    await this.sweep(lease, result.bindings, ownCall(call)).catch((error: unknown) => {
+      throw error instanceof MatrixError ? inPart(error) : error;
+    });
+  }
+
+  async sweep(lease: LeaseId, bindings: readonly Binding[], call?: CallContext): Promise<void> {
+    const { clock, send } = this.#options;
+    const next = (): CallContext => call ?? { deadline: clock.now() + COMMAND_MS };
+    const remove = async ({ key, version }: Binding): Promise<void> => {
+      await this.#options.delete({ key, precondition: { type: 'version', version } }, next());
+    };
+    await visitAll(bindings, remove, call === undefined ? SWEPT_AT_ONCE : undefined);
+    await send({ type: 'drop', lease }, next()).run();
+  }
+
+  /** Removes the bindings whose keys have another version. Throws TOO_LARGE if there is none. */
+  async prune(lease: LeaseId, bindings: readonly Binding[], call: CallContext): Promise<void> {
+    const stale: Binding[] = [];
+    await visitAll(bindings, async (binding) => {
+      const { key, version } = binding;
+      const scan = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
+      const { items } = await this.#options.scan(scan, ownCall(call));
+      if (items[0]?.version !== version) stale.push(binding);
+    });
+    if (stale.length === 0) {
+      const text = `A lease can have at most ${LEASE_KEYS_MAX} keys, of ${LEASE_KEY_BYTES_MAX} bytes in total: use more leases, or TTLs`;
+      throw new MatrixError('TOO_LARGE', text);
+    }
+    await this.#options.send({ type: 'prune', lease, bindings: stale }, ownCall(call)).run();
+  }
+}
+
+/** Drops the caller's session and budget, and does not tell it the places of the lease's keys. */
+function ownCall({ deadline, signal }: CallContext): CallContext {
+  return signal === undefined ? { deadline } : { deadline, signal };
+}
+
+function leaseOf(name: Uint8Array, result: CommandResult): Lease {
+  if (result.type === 'lease-not-found') throw leaseNotFound();
+  if (result.type !== 'lease') throw unexpected(result);
+  return { id: { name, version: result.version }, ttlMs: result.ttlMs };
+}

@@ -1,0 +1,16 @@
+// Runs one call for each of many shards or keys, with bounded concurrency.
+
+/** Bounds the calls and session stamps that one request has in flight. */
+const AT_ONCE = 64;
+
+/** After a failure, it rejects once no visit is running. */
+export async function visitAll<Item>(
+  items: readonly Item[],
+  visit: (item: Item) => Promise<void>,
+  atOnce = AT_ONCE,
+): Promise<void> {
+  for (let from = 0; from < items.length; from += atOnce) {
+    const visits = await Promise.allSettled(items.slice(from, from + atOnce).map(visit));
+    for (const one of visits) if (one.status === 'rejected') throw one.reason;
+  }
+}

@@ -1,0 +1,143 @@
+// Gathers the next events of a watch: from the node's feeds where they reach back far enough, from
+// the leaders otherwise, and then from the keys that are not listed yet. It changes nothing, so a
+// result that does not fit in memory can be dropped and collected again.
+
+import { earlierEnd, type KeyRange } from '../../../kernel/bytes.ts';
+import type { Clock } from '../../../kernel/clock.ts';
+import { isFinal, MatrixError } from '../../../kernel/errors.ts';
+import type { Random } from '../../../kernel/random.ts';
+import type { WatchEvent } from '../../../kernel/watch-types.ts';
+import type { Changes } from '../../shard/kv/history.ts';
+import { sizeOfEvent } from '../../shard/kv/history-records.ts';
+import type { CallContext } from '../services.ts';
+import { visitAll } from '../visit-all.ts';
+import type { Feeds } from './feeds.ts';
+import { listCall } from './history-call.ts';
+import { readHistory, restOf, type Send } from './history-reader.ts';
+import { joinPieces, type Piece } from './watch-token.ts';
+
+export interface Sources {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly feeds: Feeds;
+  readonly send: Send;
+}
+
+export interface Cursor {
+  readonly range: KeyRange;
+  readonly pieces: readonly Piece[];
+}
+
+export interface Collected {
+  readonly events: readonly WatchEvent[];
+  /** The progress after these events. */
+  readonly pieces: readonly Piece[];
+}
+
+/** Feeds and leaders each fill this much of a result, so that neither can crowd out the other. */
+const SOURCE_BYTES = 512 * 1024;
+/** The memory of an event, in addition to its stored size. */
+const EVENT_BYTES = 64;
+const READS_AT_ONCE = 16;
+/** An unavailable shard delays the events of the others by this long. */
+const READS_MS = 2000;
+const LISTED_KEYS = 1000;
+
+/** The part of the range that `initial` has yet to list. */
+export function unlistedOf({ range, pieces }: Cursor): KeyRange | undefined {
+  const last = pieces.at(-1);
+  return last === undefined ? range : restOf(range, last.end);
+}
+
+export async function collectEvents(
+  sources: Sources,
+  cursor: Cursor,
+  context: CallContext,
+): Promise<Collected> {
+  const collector = new Collector(sources, context);
+  const behind = collector.readFeeds(cursor.pieces);
+  if (behind.length > 0) await collector.readLeaders(behind);
+  const unlisted = unlistedOf(cursor);
+  if (unlisted !== undefined && collector.bytes < SOURCE_BYTES / 2) await collector.list(unlisted);
+  context.budget?.claim(collector.bytes);
+  return { events: collector.events, pieces: joinPieces(collector.pieces) };
+}
+
+class Collector {
+  readonly events: WatchEvent[] = [];
+  readonly pieces: Piece[] = [];
+  bytes = 0;
+  readonly #sources: Sources;
+  readonly #context: CallContext;
+
+  constructor(sources: Sources, context: CallContext) {
+    this.#sources = sources;
+    this.#context = context;
+  }
+
+  /** Returns the pieces that no feed serves. */
+  readFeeds(pieces: readonly Piece[]): readonly Piece[] {
+    const { feeds, random } = this.#sources;
+    const parts = feeds.divide(pieces);
+    // A busy shard must not always come first and fill the result.
+    const first = parts.length > 1 ? random.below(parts.length) : 0;
+    const behind: Piece[] = [];
+    for (const { piece, feed } of [...parts.slice(first), ...parts.slice(0, first)]) {
+      if (feed === undefined) behind.push(piece);
+      else if (this.bytes >= SOURCE_BYTES) this.pieces.push(piece);
+      else this.#add(piece, feed.read(piece, SOURCE_BYTES - this.bytes));
+    }
+    return behind;
+  }
+
+  async readLeaders(pieces: readonly Piece[]): Promise<void> {
+    const { clock, feeds, send } = this.#sources;
+    const deadline = Math.min(this.#context.deadline, clock.now() + READS_MS);
+    const context = { ...this.#context, deadline };
+    const bytesEnd = this.bytes + SOURCE_BYTES;
+    const bytesMax = Math.ceil(SOURCE_BYTES / Math.min(pieces.length, READS_AT_ONCE));
+    const read = async (piece: Piece): Promise<void> => {
+      const { position } = piece;
+      const request = { range: piece, after: position, waitMs: 0, bytesMax };
+      const isWanted = this.bytes < bytesEnd && clock.now() < deadline;
+      const page = isWanted
+        ? await readHistory(send, request, context).catch(ignoreRetryable)
+        : undefined;
+      if (page === undefined || this.bytes >= bytesEnd) {
+        this.pieces.push(piece);
+        return;
+      }
+      // A watcher that is far behind would start the feed there too.
+      if (page.isLatest) feeds.follow(piece, page);
+      this.#add({ start: piece.start, end: earlierEnd(piece.end, page.shard.end) }, page);
+      const rest = restOf(piece, page.shard.end);
+      if (rest !== undefined) await read({ ...rest, position });
+    };
+    await visitAll(pieces, read, READS_AT_ONCE);
+  }
+
+  /** The page becomes a piece at its own position, so that no change is missed or repeated. */
+  async list({ start, end }: KeyRange): Promise<void> {
+    const scan = { start, end, limit: LISTED_KEYS, reverse: false, keysOnly: false };
+    const { items, next, position } = await this.#sources.send(listCall(scan), this.#context);
+    const events = items.map(({ key, value, version }): WatchEvent => {
+      return { type: 'put', key, value, version, isInitial: true };
+    });
+    this.#add({ start, end: next ?? end }, { records: [{ position, events }], position });
+  }
+
+  #add({ start, end }: KeyRange, { records, position }: Changes): void {
+    this.pieces.push({ start, end, position });
+    for (const { events } of records) {
+      for (const event of events) {
+        this.events.push(event);
+        this.bytes += EVENT_BYTES + sizeOfEvent(event);
+      }
+    }
+  }
+}
+
+function ignoreRetryable(error: unknown): undefined {
+  if (error instanceof MatrixError && !isFinal(error)) return undefined;
+  throw error;
+}

@@ -1,0 +1,149 @@
+// The newest changes of one range within a shard, which all watchers on a node share. It has no
+// state for a watcher, except while that watcher waits.
+
+import { compareBytes, type KeyRange, rangeContains, toMapKey } from '../../../kernel/bytes.ts';
+import type { WatchEvent } from '../../../kernel/watch-types.ts';
+import type { Changes } from '../../shard/kv/history.ts';
+import { type HistoryRecord, sizeOfEvent } from '../../shard/kv/history-records.ts';
+import type { Piece } from './watch-token.ts';
+
+export interface Subscription {
+  /** Returns the position up to which the piece has no change. */
+  close(): number;
+}
+
+interface Subscriber {
+  readonly piece: Piece;
+  readonly wake: () => void;
+  /** Set when it is woken. */
+  quietUntil?: number;
+}
+
+/** Approximate memory overhead per event. */
+const EVENT_BYTES = 300;
+const RECORDS_MAX = 1024;
+/** The group of the subscribers to more than one key. No key is empty. */
+const RANGES = '';
+
+export class Feed implements KeyRange {
+  readonly start: Uint8Array;
+  end: Uint8Array;
+  /** The tail has every change after `#floor`, up to `position`. */
+  position: number;
+  #floor: number;
+  /** The shard is known to have reached this position, although the feed may not have. */
+  #confirmed: number;
+  #tail: HistoryRecord[] = [];
+  #bytes = 0;
+  /** By key, so that a change costs nothing for the watchers of other single keys. */
+  readonly #subscribers = new Map<string, Set<Subscriber>>();
+
+  constructor({ start, end, position }: Piece) {
+    // The bounds are copied, because they outlive the request that they arrived in.
+    this.start = new Uint8Array(start);
+    this.end = new Uint8Array(end);
+    this.position = position;
+    this.#floor = position;
+    this.#confirmed = position;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get hasSubscribers(): boolean {
+    return this.#subscribers.size > 0;
+  }
+
+  confirm(position: number): void {
+    this.#confirmed = Math.max(this.#confirmed, position);
+  }
+
+  /** Only the leader can tell whether a position that is ahead of the feed exists. */
+  serves({ position }: Piece): boolean {
+    return position >= this.#floor && position <= this.#confirmed;
+  }
+
+  /** The feed must serve the piece. The read ends with the record that reaches `bytesMax`. */
+  read(piece: Piece, bytesMax: number): Changes {
+    const records: HistoryRecord[] = [];
+    const first = this.#tail.findLastIndex(({ position }) => position <= piece.position) + 1;
+    let bytes = 0;
+    for (const { position, events: all } of this.#tail.slice(first)) {
+      const events = all.filter(({ key }) => rangeContains(piece, key));
+      if (events.length === 0) continue;
+      records.push({ position, events });
+      for (const event of events) bytes += sizeOfEvent(event);
+      if (bytes >= bytesMax) return { records, position };
+    }
+    return { records, position: Math.max(piece.position, this.position) };
+  }
+
+  /** The tail must have no change of the piece. Calls `wake` once, when there may be one. */
+  subscribe(piece: Piece, wake: () => void): Subscription {
+    const name = isOneKey(piece) ? toMapKey(piece.start) : RANGES;
+    const group = this.#subscribers.get(name) ?? new Set();
+    const subscriber: Subscriber = { piece, wake };
+    this.#subscribers.set(name, group.add(subscriber));
+    return {
+      close: () => {
+        if (group.delete(subscriber) && group.size === 0) this.#subscribers.delete(name);
+        return Math.max(piece.position, subscriber.quietUntil ?? this.position);
+      },
+    };
+  }
+
+  append({ records, position }: Changes): void {
+    const keys = records.flatMap(({ events }) => events.map(({ key }) => key));
+    for (const key of keys)
+      for (const one of this.#subscribers.get(toMapKey(key)) ?? []) this.#wake(one);
+    for (const one of this.#subscribers.get(RANGES) ?? []) {
+      if (keys.some((key) => rangeContains(one.piece, key))) this.#wake(one);
+    }
+    for (const record of records) {
+      const events = record.events.map(copyOf);
+      this.#tail.push({ position: record.position, events });
+      this.#bytes += bytesOf(events);
+    }
+    this.position = position;
+    this.confirm(position);
+    this.#drop(this.#tail.length - RECORDS_MAX);
+  }
+
+  /** Drops the oldest changes beyond this size. A watcher that needs them reads from the leader. */
+  trim(bytesMax: number): void {
+    while (this.#bytes > bytesMax) this.#drop(1);
+  }
+
+  /** Call before the range shrinks, and when the feed ends. */
+  wakeAll(): void {
+    for (const group of this.#subscribers.values()) for (const one of group) this.#wake(one);
+  }
+
+  #wake(subscriber: Subscriber): void {
+    if (subscriber.quietUntil !== undefined) return;
+    subscriber.quietUntil = this.position;
+    subscriber.wake();
+  }
+
+  #drop(count: number): void {
+    for (const { position, events } of this.#tail.splice(0, Math.max(0, count))) {
+      this.#floor = position;
+      this.#bytes -= bytesOf(events);
+    }
+  }
+}
+
+function isOneKey({ start, end }: KeyRange): boolean {
+  const isNext = end.length === start.length + 1 && end.at(-1) === 0;
+  return isNext && start.length > 0 && compareBytes(start, end.subarray(0, -1)) === 0;
+}
+
+/** A view would keep its whole frame or record in memory. */
+function copyOf({ type, key, value, version }: WatchEvent): WatchEvent {
+  return { type, key: new Uint8Array(key), value: new Uint8Array(value), version };
+}
+
+function bytesOf(events: readonly WatchEvent[]): number {
+  return events.reduce((sum, event) => sum + EVENT_BYTES + sizeOfEvent(event), 0);
+}

@@ -1,0 +1,41 @@
+// Reads the changes of a range from the leader of the shard that holds its start. A shard that was
+// split off lacks the changes from before the split, and names the shard that has them.
+
+import { endsAfter, intersectRanges, type KeyRange } from '../../../kernel/bytes.ts';
+import type { HistoryPage, HistoryRequest } from '../../store/local-store.ts';
+import { lastKeyBefore } from '../range-requests.ts';
+import type { CallContext } from '../services.ts';
+import type { ShardCall } from '../shard-call.ts';
+import { historyCall } from './history-call.ts';
+
+/** Delivers a call that may wait for `waitMs` at the leader. */
+export type Send = <Result>(
+  call: ShardCall<Result>,
+  context: CallContext,
+  waitMs?: number,
+) => Promise<Result>;
+
+/** The page covers the part of the range that lies in `shard`. Throws HISTORY_GONE. */
+export async function readHistory(
+  send: Send,
+  request: Omit<HistoryRequest, 'key' | 'upTo'>,
+  context: CallContext,
+): Promise<HistoryPage> {
+  let page = await send(
+    historyCall({ ...request, key: request.range.start }),
+    context,
+    request.waitMs,
+  );
+  const { shard, isLatest } = page;
+  const range = intersectRanges(request.range, shard);
+  while (page.originEnd !== undefined) {
+    const origin = { key: lastKeyBefore(page.originEnd), range, upTo: page.position, waitMs: 0 };
+    page = await send(historyCall({ ...request, ...origin }), context);
+  }
+  return { shard, records: page.records, position: page.position, isLatest };
+}
+
+/** The part of the range from `start` on, or undefined if there is none. Empty means the end. */
+export function restOf({ end }: KeyRange, start: Uint8Array): KeyRange | undefined {
+  return start.length > 0 && endsAfter(end, start) ? { start, end } : undefined;
+}

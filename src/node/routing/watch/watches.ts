@@ -1,0 +1,153 @@
+// Serves the polls of watches (ADR 0052). The token holds all progress, so a slow watcher costs the
+// node nothing, and any node can serve its next poll.
+
+import { earlierEnd, intersectRanges, isEmptyRange, type KeyRange } from '../../../kernel/bytes.ts';
+import { sleep } from '../../../kernel/clock.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import { WATCH_SHARDS_MAX } from '../../../kernel/kv-limits.ts';
+import type { Observer } from '../../../kernel/observer.ts';
+import type { WatchRequest, WatchResult } from '../../../kernel/watch-types.ts';
+import type { CallContext } from '../services.ts';
+import { visitAll } from '../visit-all.ts';
+import {
+  type Collected,
+  type Cursor,
+  collectEvents,
+  type Sources,
+  unlistedOf,
+} from './collect-events.ts';
+import { Feeds } from './feeds.ts';
+import { readHistory, restOf } from './history-reader.ts';
+import { formatToken, joinPieces, type Piece, parseToken, tooWide } from './watch-token.ts';
+
+export interface WatchesOptions extends Omit<Sources, 'feeds'> {
+  readonly observer: Observer;
+  readonly clusterId: string;
+  /** The range of the key's shard, which may be stale. */
+  find(key: Uint8Array, deadline: number): Promise<KeyRange>;
+}
+
+/** A wait ends this long before the deadline, so that the response arrives in time. */
+const RESPONSE_MS = 500;
+/** The pause between rounds that neither found an event nor could wait for one. */
+const ROUND_GAP_MS = 5;
+
+export class Watches {
+  readonly #options: WatchesOptions;
+  readonly #sources: Sources;
+  #isClosed = false;
+
+  constructor(options: WatchesOptions) {
+    this.#options = options;
+    this.#sources = { ...options, feeds: new Feeds(options) };
+  }
+
+  async poll(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+    const { clock, clusterId, observer } = this.#options;
+    const { start, end, token, initial } = request;
+    const range = { start, end };
+    if (isEmptyRange(range))
+      throw new MatrixError('INVALID_ARGUMENT', 'The range of a watch must end after its start');
+    const scope = { clusterId, range };
+    const waitMs = token === undefined ? 0 : request.waitMs;
+    const untilMs = Math.min(clock.now() + waitMs, context.deadline - RESPONSE_MS);
+    try {
+      const { events, pieces } =
+        token === undefined && initial !== true
+          ? { events: [], pieces: await this.#latestPieces(range, context) }
+          : await this.#next(
+              { range, pieces: token === undefined ? [] : parseToken(scope, token) },
+              { untilMs, context },
+            );
+      return {
+        events,
+        token: formatToken(scope, pieces),
+        isListing: unlistedOf({ range, pieces }) !== undefined,
+      };
+    } catch (error) {
+      const isGone = error instanceof MatrixError && error.code === 'HISTORY_GONE';
+      if (isGone) observer.metrics.count('matrixkv_watch_history_gone_total');
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#sources.feeds.close();
+  }
+
+  async #next(
+    { range, pieces: first }: Cursor,
+    { untilMs, context }: { readonly untilMs: number; readonly context: CallContext },
+  ): Promise<Collected> {
+    const { clock } = this.#options;
+    const { budget, signal } = context;
+    for (let pieces = first, round = 0; ; round += 1) {
+      const isListing = unlistedOf({ range, pieces }) !== undefined;
+      const waiting = isListing ? undefined : this.#waitForChange(pieces, untilMs, signal);
+      if (waiting !== undefined) pieces = await waiting;
+      else if (round > 0 && !isListing) await sleep(clock, ROUND_GAP_MS, signal);
+      if (this.#isClosed)
+        throw new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
+      const collect = (): Promise<Collected> =>
+        collectEvents(this.#sources, { range, pieces }, context);
+      const collected = await (budget?.run(collect, context) ?? collect());
+      ({ pieces } = collected);
+      const hasListed = isListing && unlistedOf({ range, pieces }) === undefined;
+      const isOver = clock.now() >= untilMs || signal?.aborted === true;
+      if (collected.events.length > 0 || hasListed || isOver) return collected;
+      budget?.unreserve();
+    }
+  }
+
+  /**
+   * Resolves with the pieces moved past the changes of other keys. Returns undefined if a piece has
+   * a change already, or if no feed can tell.
+   */
+  #waitForChange(
+    pieces: readonly Piece[],
+    untilMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<readonly Piece[]> | undefined {
+    const { clock, feeds } = this.#sources;
+    const parts = feeds.divide(pieces);
+    const isQuiet = parts.every(({ piece, feed }) => feed?.read(piece, 1).records.length === 0);
+    if (!isQuiet || clock.now() >= untilMs || signal?.aborted === true) return undefined;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const wake = (): void => resolve();
+    const subscriptions = parts.map(({ piece, feed }) => feed?.subscribe(piece, wake));
+    const timer = clock.after(untilMs - clock.now(), wake);
+    signal?.addEventListener('abort', wake);
+    return promise.then(() => {
+      timer.cancel();
+      signal?.removeEventListener('abort', wake);
+      return parts.map(({ piece }, at) => ({
+        ...piece,
+        position: subscriptions[at]?.close() ?? piece.position,
+      }));
+    });
+  }
+
+  /** Starts the history of every shard in the range. */
+  async #latestPieces(range: KeyRange, context: CallContext): Promise<readonly Piece[]> {
+    const { send, feeds } = this.#sources;
+    const parts: KeyRange[] = [];
+    for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+      if (parts.length >= WATCH_SHARDS_MAX) throw tooWide();
+      const shard: KeyRange = await this.#options.find(rest.start, context.deadline);
+      parts.push(intersectRanges(rest, shard));
+      rest = restOf(range, shard.end);
+    }
+    const pieces: Piece[] = [];
+    const begin = async (part: KeyRange): Promise<void> => {
+      const page = await readHistory(send, { range: part, waitMs: 0, bytesMax: 0 }, context);
+      const { shard, position } = page;
+      feeds.follow(part, page);
+      pieces.push({ start: part.start, end: earlierEnd(part.end, shard.end), position });
+      const rest = restOf(part, shard.end);
+      if (rest !== undefined) await begin(rest);
+    };
+    await visitAll(parts, begin);
+    return joinPieces(pieces);
+  }
+}

@@ -1,0 +1,227 @@
+// The recent changes of a watched shard (ADR 0052). They are replicated state, so every leader has
+// the same. A position is a value of the shard's version counter. A split copies the counter, so a
+// position stays valid for its keys.
+
+import { type KeyRange, rangeContains } from '../../../kernel/bytes.ts';
+import type { ShardId } from '../../../kernel/ids.ts';
+import type { WatchEvent } from '../../../kernel/watch-types.ts';
+import { CorruptRecordError } from '../../storage/checksum.ts';
+import { historyKey, historyStateKey } from '../../storage/keys.ts';
+import type { ApplyBatch } from '../model/state-machine.ts';
+import type { HistoryCommand } from './history-commands.ts';
+import {
+  encodeHistoryRecord,
+  encodeHistoryState,
+  type HistoryRecord,
+  type HistoryState,
+  NO_HISTORY,
+  readHistoryRecord,
+  readHistoryState,
+  readPosition,
+  sizeOfEvent,
+} from './history-records.ts';
+import type { FlushedState, UnflushedRecords } from './unflushed-records.ts';
+
+export interface HistoryOptions {
+  readonly shardId: ShardId;
+  readonly records: UnflushedRecords;
+  /** The shard's version counter. */
+  readonly position: () => number;
+}
+
+export interface HistoryQuery {
+  readonly range: KeyRange;
+  readonly after: number;
+  readonly upTo: number;
+  /** The read ends with the record that reaches this size. */
+  readonly bytesMax: number;
+}
+
+export interface Changes {
+  /** Only the events in the range. No record is empty. */
+  readonly records: readonly HistoryRecord[];
+  /** The records hold all changes up to this position. */
+  readonly position: number;
+}
+
+/** An entry of small commands can change far more, so its events are stored in parts. */
+const RECORD_BYTES = 128 * 1024;
+/** These bound the time for which one read or one command blocks the event loop. */
+const RECORDS_AT_ONCE = 1000;
+const BYTES_AT_ONCE = 4 * 1024 * 1024;
+
+export class History {
+  readonly #options: HistoryOptions;
+  #state: HistoryState = { ...NO_HISTORY };
+  /** The events of the entry that is being applied. */
+  #events: WatchEvent[] = [];
+  #eventBytes = 0;
+  #isDirty = false;
+  #hasChanged = false;
+
+  constructor(options: HistoryOptions) {
+    this.#options = options;
+  }
+
+  get state(): Readonly<HistoryState> {
+    return this.#state;
+  }
+
+  get position(): number {
+    return this.#options.position();
+  }
+
+  /** Whether `read` can return every change after this position. */
+  covers(position: number): boolean {
+    return this.#state.isKept && position >= this.#state.floor && position <= this.position;
+  }
+
+  /** Whether a record was added, or the history stopped, since the last call. */
+  takeChanged(): boolean {
+    const hasChanged = this.#hasChanged;
+    this.#hasChanged = false;
+    return hasChanged;
+  }
+
+  /** Call only while the history is kept. */
+  add(event: WatchEvent): void {
+    this.#events.push(event);
+    this.#eventBytes += sizeOfEvent(event);
+  }
+
+  endCommand(flushed: FlushedState): void {
+    if (this.#eventBytes >= RECORD_BYTES) this.endEntry(flushed);
+  }
+
+  /** Stores the events that were added, and deletes the oldest records beyond the size limit. */
+  endEntry(flushed: FlushedState): void {
+    if (this.#events.length === 0) return;
+    const state = this.#state;
+    const key = historyKey(this.#options.shardId, state.next);
+    const record = encodeHistoryRecord(key, { position: this.position, events: this.#events });
+    this.#options.records.set(key, record);
+    state.next += 1;
+    state.bytes += key.length + record.length;
+    this.#events = [];
+    this.#eventBytes = 0;
+    this.#isDirty = true;
+    this.#hasChanged = true;
+    this.#trim(flushed, () => state.bytes > state.bytesMax && state.next - state.first > 1);
+  }
+
+  apply(command: HistoryCommand, flushed: FlushedState): void {
+    this.#isDirty = true;
+    if (command.type === 'keep-history') {
+      if (this.#state.isKept) return;
+      Object.assign(this.#state, {
+        isKept: true,
+        floor: this.position,
+        bytesMax: command.bytesMax,
+      });
+      return;
+    }
+    if (command.type === 'stop-history') this.stop();
+    this.#trim(flushed, (position) => position() <= command.position);
+  }
+
+  /** No token continues past this point, unless nothing changes until the history starts again. */
+  stop(): void {
+    if (!this.#state.isKept) return;
+    Object.assign(this.#state, { isKept: false, originEnd: undefined });
+    this.#events = [];
+    this.#eventBytes = 0;
+    this.#isDirty = true;
+    this.#hasChanged = true;
+  }
+
+  /** Whether a trim to this position would delete a record. Throws CorruptRecordError. */
+  hasRecordsUpTo(position: number, flushed: FlushedState): boolean {
+    const { first, next } = this.#state;
+    return first < next && readPosition(...this.#record(first, flushed)) <= position;
+  }
+
+  /** The history must cover `after`. Throws CorruptRecordError. */
+  read(query: HistoryQuery, flushed: FlushedState): Changes {
+    const { range, after, upTo, bytesMax } = query;
+    const records: HistoryRecord[] = [];
+    const first = this.#firstAfter(after, flushed);
+    let [foundBytes, readBytes] = [0, 0];
+    for (let number = first; number < this.#state.next; number += 1) {
+      const [key, record] = this.#record(number, flushed);
+      const { position, events: all } = readHistoryRecord(key, record);
+      if (position > upTo) break;
+      const events = all.filter((event) => rangeContains(range, event.key));
+      if (events.length > 0) records.push({ position, events });
+      for (const event of events) foundBytes += sizeOfEvent(event);
+      readBytes += record.length;
+      const isLong = number - first >= RECORDS_AT_ONCE || readBytes >= BYTES_AT_ONCE;
+      if (foundBytes >= bytesMax || isLong) return { records, position };
+    }
+    return { records, position: Math.min(upTo, this.position) };
+  }
+
+  /** Throws CorruptRecordError. */
+  load(flushed: FlushedState): void {
+    const key = historyStateKey(this.#options.shardId);
+    const record = flushed.get(key);
+    this.#state = record === undefined ? { ...NO_HISTORY } : readHistoryState(key, record);
+    this.#events = [];
+    this.#eventBytes = 0;
+    this.#isDirty = false;
+  }
+
+  /** Writes the state. The records are flushed with all other unflushed records. */
+  flush(batch: ApplyBatch): void {
+    this.endEntry(batch);
+    if (!this.#isDirty) return;
+    const key = historyStateKey(this.#options.shardId);
+    batch.put(key, encodeHistoryState(key, this.#state));
+    this.#isDirty = false;
+  }
+
+  /** The records stay in this shard, which is found by its end, because no split changes that. */
+  splitOff(shardId: ShardId, originEnd: Uint8Array, batch: ApplyBatch): void {
+    const { isKept, bytesMax } = this.#state;
+    if (!isKept) return;
+    const key = historyStateKey(shardId);
+    const state = { ...NO_HISTORY, isKept, bytesMax, originEnd, floor: this.position };
+    batch.put(key, encodeHistoryState(key, state));
+  }
+
+  /** Deletes the oldest record while `isWanted` holds, which can ask for the record's position. */
+  #trim(flushed: FlushedState, isWanted: (position: () => number) => boolean): void {
+    const state = this.#state;
+    const oldest = (): number => readPosition(...this.#record(state.first, flushed));
+    const end = Math.min(state.next, state.first + RECORDS_AT_ONCE);
+    const bytesMin = state.bytes - BYTES_AT_ONCE;
+    while (state.first < end && state.bytes > bytesMin && isWanted(oldest)) {
+      const [key, record] = this.#record(state.first, flushed);
+      this.#options.records.set(key, undefined);
+      state.floor = Math.max(state.floor, readPosition(key, record));
+      state.originEnd = undefined;
+      state.first += 1;
+      state.bytes -= key.length + record.length;
+    }
+  }
+
+  /** Searches from the end in growing steps, because most readers are nearly up to date. */
+  #firstAfter(position: number, flushed: FlushedState): number {
+    const isAfter = (number: number): boolean =>
+      readPosition(...this.#record(number, flushed)) > position;
+    let { first: low, next: high } = this.#state;
+    if (position === this.position) return high;
+    for (let step = 1; low < high; step *= 2) {
+      const probe = Math.max(high - step, Math.floor((low + high) / 2));
+      if (isAfter(probe)) high = probe;
+      else low = probe + 1;
+    }
+    return low;
+  }
+
+  #record(number: number, flushed: FlushedState): [key: Uint8Array, record: Uint8Array] {
+    const key = historyKey(this.#options.shardId, number);
+    const record = this.#options.records.get(key, flushed);
+    if (record === undefined) throw new CorruptRecordError(key, 'it is missing');
+    return [key, record];
+  }
+}

@@ -1,0 +1,65 @@
+// Keeps one `ShardExpirer` for each shard that this store leads and that has ever had a timer.
+
+import type { ShardId } from '../../../kernel/ids.ts';
+import { Semaphore } from '../../../kernel/semaphore.ts';
+import type { TimerChange } from '../../shard/kv/timers.ts';
+import { machineOf } from '../../shard/leader-time.ts';
+import type { StoreLimits } from '../space/limits.ts';
+import type { StoreContext } from '../store-context.ts';
+import { LeaseEnder, type LeaseEnderOptions } from './lease-ender.ts';
+import { ShardExpirer, type ShardExpirerOptions } from './shard-expirer.ts';
+
+export interface ExpirerOptions
+  extends Pick<StoreContext, 'host'>,
+    Pick<LeaseEnderOptions, 'sweeper'>,
+    Omit<ShardExpirerOptions, 'leases' | 'scans' | 'capacity'> {
+  readonly limits: Pick<StoreLimits, 'heldTimersMax'>;
+}
+
+/** For all shards together. Each holds up to twice its share. */
+const TIMERS_MAX = 250_000;
+const TIMERS_PER_SHARD_MIN = 16;
+const SCANS_MAX = 2;
+
+export class Expirer {
+  readonly #host: ExpirerOptions['host'];
+  readonly #shared: ShardExpirerOptions;
+  readonly #shards = new Map<ShardId, ShardExpirer>();
+  #isStopped = false;
+
+  constructor(options: ExpirerOptions) {
+    const { host, clock, limits } = options;
+    const share = (): number => Math.max(TIMERS_PER_SHARD_MIN, TIMERS_MAX / this.#shards.size);
+    this.#host = host;
+    this.#shared = {
+      ...options,
+      leases: new LeaseEnder(options),
+      scans: new Semaphore({ clock, callsMax: SCANS_MAX }),
+      capacity: () => Math.min(limits.heldTimersMax, share()),
+    };
+  }
+
+  /** Call when the shard's leader, range or timers have changed. */
+  update(shardId: ShardId, changes: readonly TimerChange[] = []): void {
+    const known = this.#shards.get(shardId);
+    if (known?.isCurrent === true) {
+      known.update(changes);
+      return;
+    }
+    this.forget(shardId);
+    const replica = this.#host.userShard(shardId);
+    if (this.#isStopped || replica?.isLeader !== true || !machineOf(replica).clock.isRunning)
+      return;
+    this.#shards.set(shardId, new ShardExpirer(this.#shared, replica));
+  }
+
+  forget(shardId: ShardId): void {
+    this.#shards.get(shardId)?.stop();
+    this.#shards.delete(shardId);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const shardId of this.#shards.keys()) this.forget(shardId);
+  }
+}

@@ -1,0 +1,90 @@
+// What a store does for the shards that it leads: it executes their requests, and runs the jobs
+// that finish transactions, expire keys and leases, and trim histories.
+
+import type { Timer } from '../../kernel/clock.ts';
+import type { MatrixError } from '../../kernel/errors.ts';
+import type { ShardId } from '../../kernel/ids.ts';
+import type { Effect } from '../shard/turn.ts';
+import { Expirer, type ExpirerOptions } from './expiry/expirer.ts';
+import { Requests, type RequestsOptions } from './requests/requests.ts';
+import type { StoreLimits } from './space/limits.ts';
+import type { StoreContext } from './store-context.ts';
+import { LockWaits } from './transactions/lock-waits.ts';
+import {
+  TransactionCleaner,
+  type TransactionCleanerOptions,
+} from './transactions/transaction-cleaner.ts';
+import { HistoryKeeper } from './watch/history-keeper.ts';
+import { HistoryRequests } from './watch/history-requests.ts';
+
+export interface LeaderServicesOptions
+  extends StoreContext,
+    Pick<RequestsOptions, 'loop' | 'splitter' | 'admission' | 'awaitsRestore'>,
+    Pick<TransactionCleanerOptions, 'resolver'>,
+    Pick<ExpirerOptions, 'sweeper'> {
+  readonly limits: StoreLimits;
+}
+
+export type LeaderEffect = Extract<Effect, { readonly type: 'changed' | `${string}-changed` }>;
+
+export class LeaderServices {
+  readonly requests: Requests;
+  readonly histories: HistoryRequests;
+  readonly #lockWaits: LockWaits;
+  readonly #cleaner: TransactionCleaner;
+  readonly #expirer: Expirer;
+  readonly #keeper: HistoryKeeper;
+
+  constructor(options: LeaderServicesOptions) {
+    this.#lockWaits = new LockWaits(options);
+    this.#cleaner = new TransactionCleaner(options);
+    const requests = new Requests({
+      ...options,
+      lockWaits: this.#lockWaits,
+      cleaner: this.#cleaner,
+    });
+    this.requests = requests;
+    this.#expirer = new Expirer({ ...options, requests });
+    this.#keeper = new HistoryKeeper({ ...options, requests });
+    this.histories = new HistoryRequests({ ...options, requests, keeper: this.#keeper });
+  }
+
+  start(): Timer {
+    return this.#keeper.start();
+  }
+
+  perform(effect: LeaderEffect): void {
+    const { shardId } = effect;
+    switch (effect.type) {
+      case 'changed':
+        this.#lockWaits.forget(shardId);
+        this.#cleaner.update(shardId);
+        this.#expirer.update(shardId);
+        this.histories.wake(shardId);
+        return;
+      case 'transactions-changed':
+        this.#lockWaits.locksChanged(shardId);
+        this.#cleaner.update(shardId);
+        return;
+      case 'timers-changed':
+        this.#expirer.update(shardId, effect.changes);
+        return;
+      case 'history-changed':
+        this.histories.wake(shardId);
+    }
+  }
+
+  /** The shard's local replica was dropped. */
+  forget(shardId: ShardId): void {
+    for (const part of [this.#lockWaits, this.#cleaner, this.#expirer, this.#keeper])
+      part.forget(shardId);
+    this.histories.wake(shardId);
+  }
+
+  stop(error: MatrixError): void {
+    this.#cleaner.stop();
+    this.#expirer.stop();
+    this.histories.stop();
+    this.#lockWaits.stop(error);
+  }
+}

@@ -1,0 +1,168 @@
+// Serves the reads of a watch on the shard's leader. Applied changes are committed, so a read of
+// the history needs no ReadIndex round, and a waiting one lets the shard hibernate. A leader
+// confirms that it is up to date only before it starts a watch or reports a missing position.
+
+import { describeKey } from '../../../kernel/batches.ts';
+import { intersectRanges, type KeyRange, rangeCovers } from '../../../kernel/bytes.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
+import type { ShardId } from '../../../kernel/ids.ts';
+import { sizeOfEvent } from '../../shard/kv/history-records.ts';
+import { machineOf } from '../../shard/leader-time.ts';
+import type { Replica } from '../../shard/replica.ts';
+import type {
+  HistoryPage,
+  ListedPage,
+  ShardHistory,
+  ShardPage,
+  ShardScan,
+} from '../local-store.ts';
+import type { Requests } from '../requests/requests.ts';
+import { type Address, pointRange } from '../requests/shard-access.ts';
+import type { StoreLimits } from '../space/limits.ts';
+import type { StoreContext } from '../store-context.ts';
+import type { TurnLoop } from '../turn-loop.ts';
+import type { HistoryKeeper } from './history-keeper.ts';
+
+export interface HistoryRequestsOptions extends Pick<StoreContext, 'clock'> {
+  readonly requests: Pick<Requests, 'access' | 'writes' | 'scan' | 'checked'>;
+  readonly loop: Pick<TurnLoop, 'read'>;
+  readonly keeper: Pick<HistoryKeeper, 'wasRead'>;
+  readonly limits: Pick<StoreLimits, 'historyBytesMax'>;
+}
+
+/** A wait ends this long before its deadline, so that the response arrives in time. */
+const RESPONSE_MS = 500;
+
+export class HistoryRequests {
+  readonly #options: HistoryRequestsOptions;
+  readonly #waiting = new Map<ShardId, Set<() => void>>();
+  #isStopped = false;
+
+  constructor(options: HistoryRequestsOptions) {
+    this.#options = options;
+  }
+
+  async read(request: ShardHistory, deadline: number): Promise<HistoryPage> {
+    const { clock, requests, keeper } = this.#options;
+    const { shardId, generation, key, budget } = request;
+    const address = { shardId, generation, range: pointRange(key) };
+    const untilMs = Math.min(clock.now() + request.waitMs, deadline - RESPONSE_MS);
+    if (request.after === undefined) {
+      const replica = await this.#keep(address, { deadline });
+      return {
+        shard: rangeOf(replica),
+        records: [],
+        position: machineOf(replica).history.position,
+        isLatest: true,
+      };
+    }
+    for (let { after } = request; ; ) {
+      const { history } = machineOf(requests.access.leaderAt(address));
+      keeper.wasRead(shardId);
+      if (!history.covers(after)) await this.#keep(address, { deadline, after });
+      const read = async (): Promise<HistoryPage> => this.#readNow(address, { ...request, after });
+      const page = await (budget?.run(read, { deadline }) ?? read());
+      const isEmpty = page.records.length === 0 && page.originEnd === undefined;
+      // After a split, the caller must learn at once that other shards have a part of its range.
+      const isPartial = !rangeCovers(page.shard, request.range);
+      if (!isEmpty || isPartial || clock.now() >= untilMs || this.#isStopped) return page;
+      after = page.position;
+      budget?.unreserve();
+      await this.#wait(shardId, after < history.position ? 0 : untilMs - clock.now());
+    }
+  }
+
+  /** Like a scan, but the history has every change after the page's position. */
+  async list(request: ShardScan, deadline: number): Promise<ListedPage> {
+    const { shardId, generation, scan, budget } = request;
+    await this.#keep({ shardId, generation, range: scan }, { deadline });
+    let position = 0;
+    const onRead = (replica: Replica): void => {
+      position = machineOf(replica).history.position;
+    };
+    const read = (): Promise<ShardPage> => this.#options.requests.scan(request, deadline, onRead);
+    const { items, next } = await (budget?.run(read, { deadline }) ?? read());
+    return next === undefined ? { items, position } : { items, next, position };
+  }
+
+  /** Call when the shard's history, leader or range has changed. */
+  wake(shardId: ShardId): void {
+    for (const end of this.#waiting.get(shardId) ?? []) end();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const shardId of this.#waiting.keys()) this.wake(shardId);
+  }
+
+  /** Brings the replica up to date, and starts its history unless that is too late for `after`. */
+  async #keep(
+    address: Address,
+    { deadline, after }: { readonly deadline: number; readonly after?: number },
+  ): Promise<Replica> {
+    const { requests, limits, keeper } = this.#options;
+    const { shardId, generation, range } = address;
+    const replica = await requests.access.whenReadable(address, { deadline }, (leader) => leader);
+    const { state, position } = machineOf(replica).history;
+    keeper.wasRead(shardId);
+    if (!state.isKept && position === (after ?? position)) {
+      const fields = { generation, key: range.start, bytesMax: limits.historyBytesMax };
+      await requests.writes.transact(
+        { shardId, command: { type: 'keep-history', ...fields } },
+        deadline,
+      );
+    }
+    return requests.access.check(address);
+  }
+
+  #readNow(address: Address, request: ShardHistory & { readonly after: number }): HistoryPage {
+    const { requests, loop } = this.#options;
+    const { after, upTo = Number.POSITIVE_INFINITY, bytesMax, budget } = request;
+    const replica = requests.access.check(address);
+    const { history } = machineOf(replica);
+    const { floor, originEnd } = history.state;
+    const shard = rangeOf(replica);
+    // A caller that follows an origin asks for keys that have left the shard.
+    const range =
+      request.upTo === undefined ? intersectRanges(shard, request.range) : request.range;
+    if (originEnd !== undefined && after < floor)
+      return { shard, records: [], position: floor, isLatest: false, originEnd };
+    if (!history.covers(after)) throw historyGone(range);
+    budget?.check();
+    const flushed = { get: (key: Uint8Array) => loop.read(key) };
+    const query = { range, after, upTo, bytesMax };
+    const changes = requests.checked(address.shardId, () => history.read(query, flushed));
+    budget?.claim(
+      changes.records
+        .flatMap(({ events }) => events)
+        .reduce((sum, event) => sum + sizeOfEvent(event), 0),
+    );
+    return { shard, ...changes, isLatest: changes.position === history.position };
+  }
+
+  #wait(shardId: ShardId, delayMs: number): Promise<void> {
+    const waiting = this.#waiting.get(shardId) ?? new Set();
+    this.#waiting.set(shardId, waiting);
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel();
+        waiting.delete(end);
+        if (waiting.size === 0) this.#waiting.delete(shardId);
+        resolve();
+      };
+      const timer = this.#options.clock.after(delayMs, end);
+      waiting.add(end);
+    });
+  }
+}
+
+function rangeOf({ meta }: Replica): KeyRange {
+  return { start: meta.start, end: meta.end };
+}
+
+function historyGone({ start, end }: KeyRange): MatrixError {
+  const from = start.length === 0 ? 'the start' : describeKey(start);
+  const keys = `from ${from} to ${end.length === 0 ? 'the end' : describeKey(end)}`;
+  const text = `The changes of the keys ${keys} since this token are no longer stored: start a new watch with the initial state`;
+  return new MatrixError('HISTORY_GONE', text);
+}

@@ -1,0 +1,101 @@
+// Fuzzes the commands of expiry, leases and histories, and the ids and tokens that clients send.
+
+import { EMPTY, utf8 } from '../../../src/kernel/bytes.ts';
+import { formatLeaseId, parseLeaseId } from '../../../src/kernel/lease-id.ts';
+import { formatToken, parseToken } from '../../../src/node/routing/watch/watch-token.ts';
+import {
+  decodeExpiryCommand,
+  type ExpiryCommand,
+  encodeExpiryCommand,
+} from '../../../src/node/shard/kv/expiry-commands.ts';
+import {
+  decodeHistoryCommand,
+  encodeHistoryCommand,
+  type HistoryCommand,
+} from '../../../src/node/shard/kv/history-commands.ts';
+import { KvMachine } from '../../../src/node/shard/kv/kv-machine.ts';
+import { withTimestamp } from '../../../src/node/shard/kv/shard-clock.ts';
+import { encodeShardCommand } from '../../../src/node/shard/kv/shard-command.ts';
+import { WatchRequest, WatchResponse } from '../../../src/wire/gen/matrixkv/v1/kv_pb.ts';
+import { fromWatchRequest, fromWatchResponse } from '../../../src/wire/protobuf/watch-codec.ts';
+import { bytesDecoder, isDecodeError, refusesWith, textDecoder } from '../decoder.ts';
+import type { Target } from '../target.ts';
+import { applierOf } from './log-entries.ts';
+import { EPOCH, META } from './sample-values.ts';
+
+const { generation } = EPOCH;
+const key = utf8('key');
+const lease = { name: key, version: 1 };
+const session = { clientId: new Uint8Array(16).fill(1), sequence: 7, acknowledgedBelow: 5 };
+const scope = { clusterId: 'demo', range: { start: utf8('a'), end: EMPTY } };
+const isInvalid = refusesWith('INVALID_ARGUMENT');
+
+const HISTORY: readonly HistoryCommand[] = [
+  { type: 'keep-history', generation, key, bytesMax: 100 },
+  { type: 'trim-history', generation, key, position: 2 },
+  { type: 'stop-history', generation, key, position: 2 },
+];
+const EXPIRY: readonly ExpiryCommand[] = [
+  { type: 'grant', generation, key, ttlMs: 1000 },
+  { type: 'expire', generation, keys: [key, utf8('key2')] },
+  { type: 'prune', generation, lease, bindings: [{ key, version: 2 }] },
+  ...(['renew', 'expire-lease', 'revoke', 'drop'] as const).map((type) => ({
+    type,
+    generation,
+    lease,
+  })),
+];
+const writes = [
+  { type: 'put', key, value: key, ttlMs: 1 },
+  { type: 'put', key: utf8('key2'), value: key, lease },
+] as const;
+const STAMPED = [
+  ...[...HISTORY.slice(0, 1), ...EXPIRY.slice(0, 1)],
+  { type: 'batch', generation, session, writes } as const,
+  ...[...EXPIRY.slice(1), ...HISTORY.slice(1)],
+].map((command, at) => withTimestamp(1000 * at, encodeShardCommand(command)));
+
+export const EXPIRY_AND_WATCH: readonly Target[] = [
+  bytesDecoder('expiry-command', {
+    samples: EXPIRY.map(encodeExpiryCommand),
+    decode: decodeExpiryCommand,
+    encode: encodeExpiryCommand,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('history-command', {
+    samples: HISTORY.map(encodeHistoryCommand),
+    decode: decodeHistoryCommand,
+    encode: encodeHistoryCommand,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('applied-stamped-command', {
+    samples: STAMPED,
+    decode: applierOf(() => new KvMachine(META.id, () => META), STAMPED.slice(0, 3)),
+    isRejection: () => false,
+  }),
+  textDecoder('lease-id', {
+    samples: [formatLeaseId(lease)],
+    decode: parseLeaseId,
+    isRejection: isInvalid,
+  }),
+  textDecoder('watch-token', {
+    samples: [
+      formatToken(scope, [
+        { start: utf8('a'), end: key, position: 3 },
+        { start: key, end: EMPTY, position: 9 },
+      ]),
+    ],
+    decode: (token) => parseToken(scope, token),
+    isRejection: isInvalid,
+  }),
+  bytesDecoder('watch-request', {
+    samples: [WatchRequest.encode({ start: key, end: key, token: 'token', initial: true })],
+    decode: (bytes) => fromWatchRequest(WatchRequest.decode(bytes)),
+    isRejection: isInvalid,
+  }),
+  bytesDecoder('watch-response', {
+    samples: [WatchResponse.encode({ events: [{ key, value: key, version: 3 }], token: 'token' })],
+    decode: (bytes) => fromWatchResponse(WatchResponse.decode(bytes)),
+    isRejection: isInvalid,
+  }),
+];
