@@ -9,7 +9,14 @@ import { test } from 'node:test';
 import { LocalCluster, mkv } from '../process/local-cluster.ts';
 import { listMembers, untilVoters } from '../process/prophet-members.ts';
 import { until } from '../process/until.ts';
-import { contentOf, EXPECTED_FILE, POLICY_FILE, policyOf } from './content.ts';
+import {
+  contentOf,
+  EXPECTED_FILE,
+  HANDLES_FILE,
+  POLICY_FILE,
+  policyOf,
+  watchAll,
+} from './content.ts';
 
 const TALLY = join('node0', 'db', 'TALLY');
 
@@ -46,11 +53,32 @@ async function assertPolicy(cluster: LocalCluster, format: number): Promise<void
   const init = { method: 'POST', body: '{"roles":[]}' };
   await until({ what: 'the policy accepts a change', withinMs: 60_000 }, async () => {
     const text = await (await fetch(`${cluster.url(0)}/v1/auth/users/new/grant`, init)).text();
-    return JSON.parse(text).revision === ({ 5: 16, 6: 17, 7: 17 }[format] ?? 1) ? '' : text;
+    return JSON.parse(text).revision === ({ 5: 16, 6: 17, 7: 17, 8: 17 }[format] ?? 1) ? '' : text;
   });
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7]) {
+async function assertLeaseAndHistory(cluster: LocalCluster): Promise<void> {
+  const { lease, token } = JSON.parse(readFileSync(join(cluster.directory, HANDLES_FILE), 'utf8'));
+  const url = cluster.url(0);
+  assert.equal((await fetch(`${url}/v1/leases/${lease}`, { method: 'DELETE' })).status, 204);
+  const wanted = [
+    'new',
+    'was-expired',
+    'was-expired',
+    'with-lease',
+    'with-lease',
+    'with-ttl',
+    'x-committed',
+  ];
+  const changed: string[] = [];
+  for await (const { events } of watchAll(url, token)) {
+    changed.push(...events.map(({ key }) => key));
+    if (changed.length >= wanted.length) break;
+  }
+  assert.deepEqual(changed.sort(), wanted);
+}
+
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -59,6 +87,7 @@ for (const format of [1, 2, 3, 4, 5, 6, 7]) {
       await assertPolicy(cluster, format);
       const restore = format >= 6 ? { state: 'restored', backupId: 'sample' } : { state: 'in-use' };
       assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
+      if (format >= 8) await assertLeaseAndHistory(cluster);
       if (format > 1) return;
       // A program of format 1 compares it with the database before it sees that it must refuse.
       const archive = join(import.meta.dirname, 'format-1.tar.gz');

@@ -14,7 +14,14 @@ import { utf8 } from '../../src/kernel/bytes.ts';
 import { LocalCluster, mkv } from '../process/local-cluster.ts';
 import { PATIENCE_MS, replaceLost, runProphet, untilVoters } from '../process/prophet-members.ts';
 import { pause, until } from '../process/until.ts';
-import { contentOf, EXPECTED_FILE, POLICY_FILE, policyOf } from './content.ts';
+import {
+  contentOf,
+  EXPECTED_FILE,
+  HANDLES_FILE,
+  POLICY_FILE,
+  policyOf,
+  watchAll,
+} from './content.ts';
 
 const [format = '', checkout = '', archive = ''] = process.argv.slice(2);
 const KEYS = 60;
@@ -29,6 +36,7 @@ const NAMES = must(
     5: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     6: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
     7: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
+    8: { tombstone: 'putTombstone', staging: 'node/store/replicas/staging.ts' },
   }[format],
   'The format has a number',
 );
@@ -131,6 +139,24 @@ async function writeAcrossShards(url: string): Promise<void> {
     { type: 'put', key: 'the-other', value: 'second' },
   ];
   await ask(`${url}/v1/batch`, { method: 'POST', body: JSON.stringify({ writes }) });
+}
+
+/** Gives the shards clocks, timers, a lease and histories, one of them with an origin. */
+async function writeLifetimes(url: string, directory: string): Promise<void> {
+  const post = (path: string, body: object) =>
+    ask(`${url}${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const watch = watchAll(url);
+  const token = (await watch.next()).value?.token;
+  await watch.return();
+  const { lease } = await (await post('/v1/leases', { name: 'a-lease', ttlMs: 86_400_000 })).json();
+  await ask(`${url}/v1/kv/with-lease?lease=${lease}`, { method: 'PUT', body: 'leased' });
+  await ask(`${url}/v1/kv/with-ttl?ttl=24h`, { method: 'PUT', body: 'expiring' });
+  await ask(`${url}/v1/kv/was-expired?ttl=1ms`, { method: 'PUT', body: 'expired' });
+  await ask(`${url}/v1/leases/${lease}/renew`, { method: 'POST' });
+  const { code, output } = await mkv('--endpoint', url, 'shards', 'split', 'with-m');
+  if (code !== 0) throw new Error(output);
+  await pause(1000);
+  writeFileSync(join(directory, HANDLES_FILE), `${JSON.stringify({ lease, token })}\n`);
 }
 
 /** The ids in key order, once no shard has split for a while. */
@@ -251,6 +277,7 @@ try {
   }
   await write(cluster, 4);
   if (Number(format) >= 7) await writeAcrossShards(cluster.url(0));
+  if (Number(format) >= 8) await writeLifetimes(cluster.url(0), cluster.directory);
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));
   await cluster.killAll();
