@@ -73,7 +73,7 @@ const FORGERIES: readonly (readonly [RegExp, string, RegExp])[] = [
   [/"keys":300/, '"keys":299', /"keys" is 299/],
   [/(firstKey.*?"sizeBytes":)\d+/, '$1999999999', /cannot have/],
   [/"takenAt":\d+/, '"takenAt":9000000000000000', /not a time/],
-  [/"format":1/, '"format":2', /has format 2.*newer mkv/],
+  [/"format":1/, '"format":3', /has format 3.*newer mkv/],
   [/"policy":/, '"policy"', /not valid JSON/],
 ];
 

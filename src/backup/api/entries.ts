@@ -12,8 +12,8 @@ export interface Entry {
 }
 
 const LENGTHS_BYTES = 8;
-const TTL_BYTES = 8;
-const HAS_TTL = 2 ** 31;
+export const TTL_BYTES = 8;
+export const HAS_TTL = 2 ** 31;
 
 export function encodedSize({ key, value, ttlMs }: Entry): number {
   return LENGTHS_BYTES + key.length + value.length + (ttlMs === undefined ? 0 : TTL_BYTES);
@@ -47,6 +47,18 @@ export function readEntry(reader: ByteReader): Entry {
   if (length < HAS_TTL) return { key: reader.raw(length), value: reader.bytes() };
   const key = reader.raw(length - HAS_TTL);
   const ttlMs = reader.u64();
-  if (ttlMs < 1 || ttlMs > TTL_MS_MAX) throw new DecodeError(`TTL ${ttlMs} is out of range`);
+  checkEncodedTtl(ttlMs);
   return { key, ttlMs, value: reader.bytes() };
+}
+
+/** Throws DecodeError. */
+export function checkEncodedTtl(ttlMs: number): void {
+  if (ttlMs < 1 || ttlMs > TTL_MS_MAX) throw new DecodeError(`TTL ${ttlMs} is out of range`);
+}
+
+/** Throws DecodeError. */
+export function containsTtl(entries: Uint8Array): boolean {
+  const reader = new ByteReader(entries);
+  while (reader.remaining() > 0) if (readEntry(reader).ttlMs !== undefined) return true;
+  return false;
 }

@@ -36,6 +36,8 @@ export interface BeginRestore {
   readonly backupId: string;
   /** All versions of the restored cluster are higher. A shard keeps the value that it got first. */
   readonly versionFloor: number;
+  /** The backup has keys with a TTL. A cluster that cannot store them stays unchanged. */
+  readonly hasTtls?: boolean;
 }
 
 export type RestoreStatus = {

@@ -1,6 +1,7 @@
 // The bodies of the responses under /v1/snapshots.
 
 import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import {
   type JsonObject,
   numberIn,
@@ -11,11 +12,15 @@ import {
   stringsIn,
 } from '../../kernel/json-reader.ts';
 import { base64In, toBase64 } from './base64.ts';
+import { containsTtl } from './entries.ts';
 import { policyToJson, readPolicyJson } from './policy-json.ts';
 import type { ClusterSnapshot, SnapshotPage, SnapshotShard } from './snapshot-service.ts';
 
 /** The most shard ids in one request to renew a snapshot. */
 export const DONE_SHARDS_MAX = 50_000;
+
+/** Declares that the client can decode entries with a TTL. Older nodes ignore a header. */
+export const ACCEPT_TTLS_HEADER = 'x-accept-ttls';
 
 const PAGE_HEADER_BYTES = 5;
 
@@ -39,6 +44,13 @@ export function parseSnapshot(text: string): ClusterSnapshot {
     shards: objectsIn(json, 'shards').map(readShard),
     policy: readPolicyJson(objectIn(json, 'policy')),
   };
+}
+
+/** An older `mkv` would report a page with TTLs as truncated, so the node names the real cause. */
+export function checkClientReads(page: SnapshotPage, headers: JsonObject): void {
+  if (headers[ACCEPT_TTLS_HEADER] === 'true' || !containsTtl(page.entries)) return;
+  const text = 'The cluster has keys with a TTL, which this mkv cannot back up: use a newer mkv';
+  throw new MatrixError('UNSUPPORTED', text);
 }
 
 /** The entries follow their length, so that a truncated body is never mistaken for a page. */

@@ -53,8 +53,8 @@ export interface SnapshotShard extends KeyRange {
   /** The stores that can serve this state, best first. Never empty. */
   readonly storeIds: readonly StoreId[];
   /**
-   * Opaque. Two shards that share a tag have the same range and content, even if they belong to
-   * snapshots of different clusters with the same id.
+   * Opaque. Two shards that share a tag have the same range and content, apart from remaining TTLs,
+   * even if they belong to snapshots of different clusters with the same id.
    */
   readonly tags: readonly string[];
 }
@@ -68,7 +68,10 @@ export interface PageRequest {
 }
 
 export interface SnapshotPage {
-  /** In key order, as `encodeEntries` writes them. Empty only if the shard has no more keys. */
+  /**
+   * In key order, as `encodeEntries` writes them, and without leased keys. Empty only if the shard
+   * has no more keys.
+   */
   readonly entries: Uint8Array;
   /** If true, the next page starts after the last key of this one. */
   readonly hasMore: boolean;

@@ -40,9 +40,9 @@ export class ChunkUploader {
   }
 
   async store(context: BackupContext, chunk: ChunkContent): Promise<Omit<Chunk, 'end'>> {
-    const { content, firstKey, keys } = chunk;
+    const { content, firstKey, keys, hasTtls } = chunk;
     const id = chunkIdFor(content, context.key);
-    const described = { id, start: firstKey, keys, sizeBytes: content.length };
+    const described = { id, start: firstKey, keys, hasTtls, sizeBytes: content.length };
     const expected = { ...described, end: EMPTY };
     const storedBytes =
       (await this.#reusableSize(context, expected)) ??

@@ -64,7 +64,8 @@ function unchangedShard(
   previousByTag: ReadonlyMap<string, BackupShard>,
 ): BackupShard | undefined {
   const previous = shard.tags.map((tag) => previousByTag.get(tag)).find(Boolean);
-  if (previous === undefined) return undefined;
+  // Remaining TTLs shrink even while a shard is not written.
+  if (previous === undefined || previous.chunks.some(({ hasTtls }) => hasTtls)) return undefined;
   const isSameRange =
     equalBytes(previous.start, shard.start) && equalBytes(previous.end, shard.end);
   return isSameRange ? previous : undefined;

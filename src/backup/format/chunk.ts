@@ -19,6 +19,8 @@ export const STORED_CHUNK_BYTES_MAX = 17 * 2 ** 20;
 export interface Chunk extends KeyRange {
   readonly id: string;
   readonly keys: number;
+  /** Whether an entry has a TTL, which needs format 2. */
+  readonly hasTtls: boolean;
   /** The size of the encoded entries. */
   readonly sizeBytes: number;
   /** The size of the object when the backup was made. A later repair may change it. */
@@ -73,7 +75,11 @@ function checkEntries(content: Uint8Array, chunk: ExpectedChunk): void {
   const cursor = new EntryCursor(content);
   const isAtStart = cursor.next() && equalBytes(cursor.key(), chunk.start);
   let keys = 1;
-  while (cursor.next()) keys += 1;
+  let { hasTtl } = cursor;
+  while (cursor.next()) {
+    keys += 1;
+    hasTtl ||= cursor.hasTtl;
+  }
   if (!isAtStart || !endsAfter(chunk.end, cursor.key())) {
     throw new DecodeError('its keys are not in the range that the manifest gives');
   }
@@ -81,5 +87,8 @@ function checkEntries(content: Uint8Array, chunk: ExpectedChunk): void {
     throw new DecodeError(
       `it has ${keys} keys in ${content.length} bytes, but the manifest says ${chunk.keys} in ${chunk.sizeBytes}`,
     );
+  }
+  if (hasTtl !== chunk.hasTtls) {
+    throw new DecodeError('the manifest is wrong about whether its keys have TTLs');
   }
 }

@@ -19,6 +19,7 @@ export interface ChunkContent {
   readonly content: Uint8Array;
   readonly firstKey: Uint8Array;
   readonly keys: number;
+  readonly hasTtls: boolean;
 }
 
 export interface ChunkerOptions {
@@ -35,6 +36,7 @@ export class Chunker {
   #parts: Uint8Array[] = [];
   #sizeBytes = 0;
   #keys = 0;
+  #hasTtls = false;
 
   constructor(options: ChunkerOptions) {
     this.#options = options;
@@ -69,6 +71,7 @@ export class Chunker {
       if (this.#sizeBytes + entryBytes > bytesMax) cutAt(cursor.start);
       this.#sizeBytes += entryBytes;
       this.#keys += 1;
+      this.#hasTtls ||= cursor.hasTtl;
       if (this.#sizeBytes >= bytesMin && cursor.keyHash(seed) < entryBytes * hashesPerByte) {
         cutAt(cursor.end);
       }
@@ -82,12 +85,13 @@ export class Chunker {
   /** Ends the open chunk, and returns it unless it is empty. */
   flush(): ChunkContent[] {
     const content = concatBytes(...this.#parts);
-    const keys = this.#keys;
+    const chunk = { content, keys: this.#keys, hasTtls: this.#hasTtls };
     this.#parts = [];
     this.#sizeBytes = 0;
     this.#keys = 0;
+    this.#hasTtls = false;
     const cursor = new EntryCursor(content);
     // The manifest keeps the first key, and a view would keep the whole chunk in memory.
-    return cursor.next() ? [{ content, keys, firstKey: Uint8Array.from(cursor.key()) }] : [];
+    return cursor.next() ? [{ ...chunk, firstKey: Uint8Array.from(cursor.key()) }] : [];
   }
 }

@@ -3,6 +3,7 @@
 
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { view } from '../../kernel/bytes.ts';
+import { checkEncodedTtl, HAS_TTL, TTL_BYTES } from '../api/entries.ts';
 
 const LENGTH_BYTES = 4;
 
@@ -11,6 +12,7 @@ export class EntryCursor {
   #start = 0;
   #keyEnd = 0;
   #end = 0;
+  #hasTtl = false;
 
   constructor(bytes: Uint8Array) {
     this.#bytes = view(bytes);
@@ -26,18 +28,28 @@ export class EntryCursor {
     return this.#end;
   }
 
+  get hasTtl(): boolean {
+    return this.#hasTtl;
+  }
+
   /** Moves to the next entry, or stays at the last one and returns false. Throws DecodeError. */
   next(): boolean {
     const start = this.#end;
     if (start === this.#bytes.length) return false;
-    const keyEnd = this.#fieldEnd(start);
-    const end = this.#fieldEnd(keyEnd);
+    const keyLength = this.#numberAt(start);
+    const hasTtl = keyLength >= HAS_TTL;
+    const keyEnd = start + LENGTH_BYTES + (keyLength % HAS_TTL);
+    const valueAt = hasTtl ? keyEnd + TTL_BYTES : keyEnd;
+    const end = valueAt + LENGTH_BYTES + this.#numberAt(valueAt);
+    this.#requireBytes(end);
+    if (hasTtl) checkEncodedTtl(this.#numberAt(keyEnd) * 2 ** 32 + this.#numberAt(keyEnd + 4));
     if (start > 0 && !this.#isBefore(start + LENGTH_BYTES, keyEnd)) {
       throw new DecodeError('its keys are not in ascending order');
     }
     this.#start = start;
     this.#keyEnd = keyEnd;
     this.#end = end;
+    this.#hasTtl = hasTtl;
     return true;
   }
 
@@ -58,12 +70,13 @@ export class EntryCursor {
     return (hash ^ (hash >>> 16)) >>> 0;
   }
 
-  #fieldEnd(at: number): number {
-    const bytes = this.#bytes;
-    const start = at + LENGTH_BYTES;
-    const end = start > bytes.length ? start : start + bytes.readUInt32BE(at);
-    if (end > bytes.length) throw new DecodeError('its last entry is truncated');
-    return end;
+  #numberAt(at: number): number {
+    this.#requireBytes(at + LENGTH_BYTES);
+    return this.#bytes.readUInt32BE(at);
+  }
+
+  #requireBytes(end: number): void {
+    if (end > this.#bytes.length) throw new DecodeError('its last entry is truncated');
   }
 
   /** Whether the current key sorts before the key at these offsets. */

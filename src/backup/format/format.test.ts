@@ -47,7 +47,13 @@ describe('a chunk', () => {
   const entriesOf = (...keys: string[]) =>
     encodeEntries(keys.map((key) => ({ key: utf8(key), value: utf8('value') })));
   const content = entriesOf('a', 'b');
-  const expected = { start: utf8('a'), end: EMPTY, keys: 2, sizeBytes: content.length };
+  const expected = {
+    start: utf8('a'),
+    end: EMPTY,
+    keys: 2,
+    sizeBytes: content.length,
+    hasTtls: false,
+  };
 
   for (const key of [undefined, parseBackupKey(SECRET)]) {
     it(`${key ? 'with' : 'without'} a key is rejected after any flipped bit or truncation`, () => {

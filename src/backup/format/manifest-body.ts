@@ -9,6 +9,7 @@ import {
   type KeyRange,
 } from '../../kernel/bytes.ts';
 import {
+  booleanIn,
   type JsonObject,
   numberIn,
   objectIn,
@@ -41,8 +42,9 @@ export function bodyToJson({ shards, policy }: ManifestBody): JsonObject {
       end: toBase64(end),
       lastVersion,
       tags,
-      chunks: chunks.map(({ id, start, keys, sizeBytes, storedBytes }) => {
-        return { id, firstKey: toBase64(start), keys, sizeBytes, storedBytes };
+      chunks: chunks.map(({ id, start, keys, sizeBytes, storedBytes, hasTtls }) => {
+        const ttls = hasTtls && { hasTtls };
+        return { id, firstKey: toBase64(start), keys, sizeBytes, storedBytes, ...ttls };
       }),
     })),
     policy: policyToJson(policy),
@@ -93,5 +95,6 @@ function readChunk(json: JsonObject): Omit<Chunk, 'end'> {
     throw new Error(`chunk ${id} cannot have ${keys} keys in ${sizeBytes} bytes`);
   }
   const storedBytes = numberIn(json, 'storedBytes');
-  return { id, start: base64In(json, 'firstKey'), keys, sizeBytes, storedBytes };
+  const hasTtls = 'hasTtls' in json && booleanIn(json, 'hasTtls');
+  return { id, start: base64In(json, 'firstKey'), keys, sizeBytes, storedBytes, hasTtls };
 }

@@ -25,7 +25,9 @@ import type { Chunk } from './chunk.ts';
 import { bodyToJson, type ManifestBody, readBody } from './manifest-body.ts';
 import { manifestObject } from './object-names.ts';
 
-const FORMAT = 1;
+const FIRST_FORMAT = 1;
+/** Only a backup that needs it has this format, so that older releases can read the others. */
+const TTL_FORMAT = 2;
 export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
 const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
 const HEADER_LINE_BYTES_MAX = 64 * 1024;
@@ -51,7 +53,7 @@ interface Totals {
   readonly shards: number;
   readonly chunks: number;
   readonly keys: number;
-  /** Keys and values, plus eight bytes per entry. */
+  /** Keys and values, plus eight bytes per entry and eight per TTL. */
   readonly sizeBytes: number;
   /** The size of all its chunks in the storage, including those that other backups share. */
   readonly storedBytes: number;
@@ -65,13 +67,18 @@ export function chunksOf({ shards }: ManifestBody): Chunk[] {
   return shards.flatMap(({ chunks }) => chunks);
 }
 
+export function hasTtls(body: ManifestBody): boolean {
+  return chunksOf(body).some((chunk) => chunk.hasTtls);
+}
+
 export function encodeManifest(
   backup: Origin & ManifestBody,
   { key, random }: { readonly key: BackupKey | undefined; readonly random: Random },
 ): Uint8Array {
   const { name, clusterId, takenAt, isPerShard } = backup;
   const origin = { name, clusterId, takenAt, isPerShard };
-  const header = { format: FORMAT, ...origin, keyId: key?.id, ...totalsOf(backup) };
+  const format = hasTtls(backup) ? TTL_FORMAT : FIRST_FORMAT;
+  const header = { format, ...origin, keyId: key?.id, ...totalsOf(backup) };
   const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
   const json = JSON.stringify(bodyToJson(backup));
   const encrypted = key?.manifests.encrypt(utf8(json), { associatedData: headerLine, random });
@@ -94,11 +101,11 @@ export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
-    if (format > FORMAT) {
-      const text = `Object ${object} has format ${format}, but this release reads only format ${FORMAT}: use a newer mkv`;
+    if (format > TTL_FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${TTL_FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
     }
-    if (format !== FORMAT) throw new Error(`format ${format} does not exist`);
+    if (format < FIRST_FORMAT) throw new Error(`format ${format} does not exist`);
     // Otherwise a renamed old backup could pass for the newest.
     if (stringIn(header, 'name') !== name) throw new Error('it was written under another name');
     return { name, backupId, ...readHeader(header) };

@@ -6,7 +6,7 @@ import { type RestoreService, type RestoreStatus, SPLIT_KEYS_MAX } from '../api/
 import { withAdvice } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import { defaultBackupName } from '../default-backup.ts';
-import { type BackupSummary, chunksOf } from '../format/manifest.ts';
+import { type BackupSummary, chunksOf, hasTtls } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent } from '../location/chunks.ts';
 import { openBackup } from '../location/manifests.ts';
@@ -110,7 +110,7 @@ async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Pro
   await callWithRetries(job, {
     action: 'begin the restore',
     timeoutMs: ALL_SHARDS_TIMEOUT_MS,
-    call: (call) => restore.begin({ backupId, versionFloor }, call),
+    call: (call) => restore.begin({ backupId, versionFloor, hasTtls: hasTtls(manifest) }, call),
   });
   await splitShards(job);
   const counts = await loadChunks(job, attempt).catch(withAdvice(resumeAdvice));

@@ -55,9 +55,11 @@ export class MemoryCluster {
   }
 
   /** An undefined value deletes the key. */
-  write(key: Uint8Array, value: Uint8Array | undefined): void {
+  write(key: Uint8Array, value: Uint8Array | undefined, ttlMs?: number): void {
+    const ttl = ttlMs !== undefined && { ttlMs };
     if (value === undefined) this.#entries.delete(toHex(key));
-    else this.#entries.set(toHex(key), { key: Buffer.from(key), value: Buffer.from(value) });
+    else
+      this.#entries.set(toHex(key), { key: Buffer.from(key), value: Buffer.from(value), ...ttl });
     const shard = this.shards.findLast(({ start }) => compareBytes(start, key) <= 0);
     if (shard !== undefined) shard.lastVersion += 1;
     if (this.status.state === 'empty') this.status = { state: 'in-use' };
@@ -135,7 +137,7 @@ export class MemoryCluster {
       this.#expectRestoring(backupId);
       const entries = decodeEntries(bytes);
       assert.ok(entries.length === 1 || (entries.length > 1 && bytes.length <= LOAD_BYTES_MAX));
-      for (const { key, value } of entries) this.write(key, value);
+      for (const { key, value, ttlMs } of entries) this.write(key, value, ttlMs);
     },
     count: async (backupId, range, options) => {
       await this.#enter({ method: 'count' }, options);

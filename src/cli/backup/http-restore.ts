@@ -33,8 +33,10 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
   return {
     status: async (options) =>
       decode(await call({ method: 'GET', path: '/v1/restore' }, options), readStatus),
-    begin: ({ backupId, versionFloor }, options) =>
-      post(pathOf('begin', backupId), JSON.stringify({ versionFloor }), options),
+    begin: ({ backupId, versionFloor, hasTtls }, options) => {
+      const body = JSON.stringify({ versionFloor, ...(hasTtls && { hasTtls }) });
+      return post(pathOf('begin', backupId), body, options).catch(explainOlderNode);
+    },
     split: (backupId, keys, options) => {
       const items = keys.map((key) => ({ key: view(key).toString('base64'), encoding: 'base64' }));
       return post(pathOf('split', backupId), JSON.stringify({ keys: items }), options);
@@ -48,6 +50,14 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
       post(pathOf('policy', backupId), JSON.stringify(policyToJson(policy)), options),
     finish: (backupId, options) => post(pathOf('finish', backupId), '', options),
   };
+}
+
+function explainOlderNode(error: unknown): never {
+  if (!(error instanceof MatrixError) || !error.text.includes('Unknown field "hasTtls"'))
+    throw error;
+  const text =
+    'The backup has keys with a TTL, but the node runs an older release: upgrade all nodes first';
+  throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
 }
 
 function pathOf(step: string, backupId: string): string {

@@ -3,7 +3,12 @@
 // whether to pause the writes again, or to read from another store.
 
 import type { CallOptions } from '../../backup/api/call-options.ts';
-import { DONE_SHARDS_MAX, decodePage, parseSnapshot } from '../../backup/api/snapshot-codec.ts';
+import {
+  ACCEPT_TTLS_HEADER,
+  DONE_SHARDS_MAX,
+  decodePage,
+  parseSnapshot,
+} from '../../backup/api/snapshot-codec.ts';
 import type { SnapshotService } from '../../backup/api/snapshot-service.ts';
 import { toHex, view } from '../../kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../kernel/clock.ts';
@@ -33,7 +38,8 @@ export function httpSnapshotService(
     read: async ({ id, shardId, storeId, start }, options) => {
       const query = `store=${storeId}&start=${toHex(start).replace(/../g, '%$&')}`;
       const path = `${pathOf(id)}/shards/${shardId}?${query}`;
-      const response = await nodes.call({ method: 'GET', path }, options);
+      const headers = { [ACCEPT_TTLS_HEADER]: 'true' };
+      const response = await nodes.call({ method: 'GET', path, headers }, options);
       return decode(() => decodePage(response));
     },
     renew: async (id, doneShardIds, options) => {

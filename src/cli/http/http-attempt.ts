@@ -13,6 +13,7 @@ export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   /** Path and query, encoded. */
   readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
   /** Aborts the call, which then fails with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -50,7 +51,10 @@ export async function attempt(
   try {
     response = await exchange(`${endpoint}${request.path}`, {
       method: request.method,
-      headers: { 'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)) },
+      headers: {
+        ...request.headers,
+        'x-timeout-ms': String(Math.min(timeoutMs, SERVER_TIMEOUT_MS_MAX)),
+      },
       ...(request.body !== undefined && { body: request.body }),
       ...security,
       signal: AbortSignal.any([controller.signal, ...(request.signal ? [request.signal] : [])]),

@@ -1,6 +1,6 @@
 // Validates the arguments of restore calls before any shard sees them.
 
-import type { Entry } from '../../backup/api/entries.ts';
+import { type Entry, readEntry } from '../../backup/api/entries.ts';
 import { LOAD_BYTES_MAX, SPLIT_KEYS_MAX } from '../../backup/api/restore-service.ts';
 import { describeKey } from '../../kernel/batches.ts';
 import { ByteReader, DecodeError } from '../../kernel/byte-codec.ts';
@@ -58,8 +58,7 @@ function readLoad(bytes: Uint8Array): readonly Entry[] {
 
 function isSingleEntry(bytes: Uint8Array): boolean {
   const reader = new ByteReader(bytes);
-  reader.bytes();
-  reader.bytes();
+  readEntry(reader);
   return reader.remaining() === 0;
 }
 

@@ -6,6 +6,7 @@
 import type { Policy } from '../../auth/policy.ts';
 import type { PolicyService } from '../../auth/policy-service.ts';
 import type { CallOptions } from '../../backup/api/call-options.ts';
+import { containsTtl } from '../../backup/api/entries.ts';
 import type {
   BeginRestore,
   RestoreService,
@@ -41,6 +42,8 @@ const INSPECT: RestoreCall = { action: 'inspect' };
 
 export class RestoreCoordinator implements RestoreService {
   readonly #options: RestoreCoordinatorOptions;
+  /** The cluster version never decreases, so one check is enough. */
+  #supportsTtls = false;
 
   constructor(options: RestoreCoordinatorOptions) {
     this.#options = options;
@@ -51,10 +54,11 @@ export class RestoreCoordinator implements RestoreService {
     return this.#options.config.awaitsRestore === true ? { ...status, awaited: true } : status;
   }
 
-  async begin({ backupId, versionFloor }: BeginRestore, options: CallOptions): Promise<void> {
+  async begin(request: BeginRestore, options: CallOptions): Promise<void> {
+    const { backupId, versionFloor, hasTtls = false } = request;
     checkBackupId(backupId);
     checkVersionFloor(versionFloor);
-    await awaitRestoreVersion(this.#options, options.deadline);
+    await awaitRestoreVersion(this.#options, options.deadline, { hasTtls });
     const call: RestoreCall = { action: 'begin', backupId, versionFloor };
     // Look first, so that a cluster in use is not closed to its clients even for a moment.
     await this.#rejectIfWritten(await this.#walk(INSPECT, options), options);
@@ -83,6 +87,11 @@ export class RestoreCoordinator implements RestoreService {
   async load(backupId: string, entries: Uint8Array, options: CallOptions): Promise<void> {
     checkBackupId(backupId);
     checkLoad(entries, this.#options.config.valueBytesMax);
+    // A replica of an older release could not apply such entries.
+    if (!this.#supportsTtls && containsTtl(entries)) {
+      await awaitRestoreVersion(this.#options, options.deadline, { hasTtls: true });
+      this.#supportsTtls = true;
+    }
     const { find } = this.#options.router.rangeContext(options);
     for (let rest = entries; rest.length > 0; ) {
       const key = firstKeyOf(rest);

@@ -21,10 +21,13 @@ const random = new SeededRandom(1);
 const KEY_FILE = utf8(`${'0f'.repeat(32)}\n`);
 const KEY = parseBackupKey(KEY_FILE);
 const NAME = '20270101T000000.000Z-0a1b2c3d';
-const CONTENT = encodeEntries(['a', 'b'].map((key) => ({ key: utf8(key), value: utf8('value') })));
+const CONTENT = encodeEntries([
+  { key: utf8('a'), value: utf8('value') },
+  { key: utf8('b'), value: utf8('value'), ttlMs: 30_000 },
+]);
 const CHUNK = {
   ...{ id: chunkIdFor(CONTENT, undefined), start: utf8('a'), end: utf8('m') },
-  ...{ keys: 2, sizeBytes: CONTENT.length, storedBytes: 50 },
+  ...{ keys: 2, sizeBytes: CONTENT.length, storedBytes: 50, hasTtls: true },
 };
 
 const isRejection = (error: unknown): boolean => error instanceof BackupError;

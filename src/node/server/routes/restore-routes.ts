@@ -9,7 +9,7 @@ import { MatrixError } from '../../../kernel/errors.ts';
 import { numberIn } from '../../../kernel/json-reader.ts';
 import { checkBound, ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson, bytesToJson } from './byte-text.ts';
-import { allowFields, objectsField, parseJsonObject } from './json-body.ts';
+import { allowFields, flagField, objectsField, parseJsonObject } from './json-body.ts';
 import { emptyResponse, jsonResponse, type Route, type RouteRequest } from './route.ts';
 
 /** The JSON of a permission takes at most four times the bytes that it counts in the policy. */
@@ -56,10 +56,13 @@ function stepsOf(service: RestoreService): readonly Step[] {
       bodyBytesMax: 1024,
       run: (backupId, { body, context, audit }) => {
         const json = parseJsonObject(body);
-        allowFields(json, ['versionFloor']);
+        allowFields(json, ['versionFloor', 'hasTtls']);
         const versionFloor = validated(() => numberIn(json, 'versionFloor'));
         audit({ versionFloor });
-        return service.begin({ backupId, versionFloor }, context);
+        return service.begin(
+          { backupId, versionFloor, ...(flagField(json, 'hasTtls') && { hasTtls: true }) },
+          context,
+        );
       },
     },
     {

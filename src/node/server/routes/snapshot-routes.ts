@@ -1,7 +1,12 @@
 // `/v1/snapshots` takes and reads the snapshots of the whole cluster from which `mkv backup` works.
 
 import { readWithinBudget } from '../../../backup/api/page-budget.ts';
-import { DONE_SHARDS_MAX, encodePage, snapshotToJson } from '../../../backup/api/snapshot-codec.ts';
+import {
+  checkClientReads,
+  DONE_SHARDS_MAX,
+  encodePage,
+  snapshotToJson,
+} from '../../../backup/api/snapshot-codec.ts';
 import {
   PAUSE_MS_MAX,
   type SnapshotRequest,
@@ -89,6 +94,7 @@ async function readPage(snapshots: SnapshotService, request: RouteRequest): Prom
   checkBound(start);
   const read = () => snapshots.read({ id, shardId, storeId, start }, context);
   const page = await readWithinBudget(read, context);
+  checkClientReads(page, request.headers);
   return rawResponse(encodePage(page), { 'content-type': 'application/octet-stream' });
 }
 

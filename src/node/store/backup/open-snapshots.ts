@@ -19,10 +19,15 @@ export interface OpenSnapshotsOptions
   readonly pause: WritePause;
 }
 
-export interface Pin {
+export interface PinnedState {
   readonly shard: ShardReport;
-  readonly snapshot: EngineSnapshot;
   readonly locks: readonly Locks[];
+  /** The shard's clock. It is never ahead of the true time, so no remaining TTL is too short. */
+  readonly stamp: number;
+}
+
+export interface Pin extends PinnedState {
+  readonly snapshot: EngineSnapshot;
   /** The locked entries of committed transactions, which the engine does not have yet. */
   committed: readonly BatchEntry[];
 }
@@ -97,11 +102,12 @@ export class OpenSnapshots {
   }
 
   /** The engine must hold exactly this state. A pin never changes, because it may be reported. */
-  pin(id: string, shard: ShardReport, locks: readonly Locks[]): void {
+  pin(id: string, state: PinnedState): void {
+    const { shard } = state;
     const { pins } = this.#require(id);
     if (pins.has(shard.shardId)) return;
     const snapshot = this.#options.engine.snapshot([dataRange(shard)]);
-    pins.set(shard.shardId, { shard, snapshot, locks, committed: [] });
+    pins.set(shard.shardId, { ...state, snapshot, committed: [] });
   }
 
   includeCommitted(id: string, { shardId, committed }: WantedState): void {

@@ -13,6 +13,7 @@ import {
 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
+import { TTL_MS_MAX } from '../../../kernel/kv-limits.ts';
 import type { BatchEntry } from '../../../kernel/kv-types.ts';
 import { Semaphore } from '../../../kernel/semaphore.ts';
 import { decodeValue } from '../../shard/kv/record.ts';
@@ -67,16 +68,16 @@ export class PageReader {
     let bytes = 0;
     for (;;) {
       // The pin may have been closed during the last await.
-      const { shard, snapshot, committed } = this.#requirePin(id, shardId);
+      const { shard, snapshot, committed, stamp } = this.#requirePin(id, shardId);
       const { entries: records, hasMore } = await this.#options.engine.scan({
         ...dataRange({ start, end: shard.end }),
         ...{ limit: SCAN_ENTRIES, bytesMax: PAGE_BYTES - bytes, snapshot },
       });
-      const stored = records.map(({ key, value: record }): Entry => {
-        return { key: userKeyOf(key), value: decodeValue(key, record).value };
-      });
-      const last = hasMore ? stored.at(-1) : undefined;
-      const end = last === undefined ? shard.end : keyAfter(last.key);
+      const stored = records
+        .map((record) => entryOf(record, stamp))
+        .filter((one) => one !== undefined);
+      const last = hasMore ? records.at(-1) : undefined;
+      const end = last === undefined ? shard.end : keyAfter(userKeyOf(last.key));
       const writes = committed.filter(({ key }) => rangeContains({ start, end }, key));
       for (const entry of withWrites(stored, writes)) {
         if (bytes >= PAGE_BYTES) return { entries: encodeEntries(entries), hasMore: true };
@@ -118,13 +119,23 @@ export class PageReader {
   }
 }
 
+/** A backup has no leases, so it leaves out their keys, which would otherwise never be deleted. */
+function entryOf(record: { key: Uint8Array; value: Uint8Array }, stamp: number): Entry | undefined {
+  const { value, deadline, isLeased } = decodeValue(record.key, record.value);
+  if (isLeased === true) return undefined;
+  const key = userKeyOf(record.key);
+  if (deadline === undefined) return { key, value };
+  return { key, value, ttlMs: Math.min(Math.max(1, deadline - stamp), TTL_MS_MAX) };
+}
+
 /** The entries in key order after these writes. */
 function withWrites(stored: readonly Entry[], writes: readonly BatchEntry[]): readonly Entry[] {
   if (writes.length === 0) return stored;
   const entries = new Map(stored.map((entry) => [toMapKey(entry.key), entry]));
   for (const write of writes) {
-    if (write.type === 'put') entries.set(toMapKey(write.key), write);
-    if (write.type === 'delete') entries.delete(toMapKey(write.key));
+    if (write.type === 'check') continue;
+    if (write.type === 'put' && write.lease === undefined) entries.set(toMapKey(write.key), write);
+    else entries.delete(toMapKey(write.key));
   }
   return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));
 }

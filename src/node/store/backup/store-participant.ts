@@ -177,7 +177,12 @@ export class StoreParticipant implements SnapshotParticipant {
     // A restore may have begun since `prepare`.
     if (!isInService || isClosed(replica, this.#options) || !this.#snapshots.has(id)) return true;
     if (replica.isFlushed) {
-      this.#snapshots.pin(id, reportOf(replica), transactionsOf(replica)?.allLocks() ?? []);
+      const { machine } = replica;
+      this.#snapshots.pin(id, {
+        shard: reportOf(replica),
+        locks: transactionsOf(replica)?.allLocks() ?? [],
+        stamp: machine.type === 'data' ? machine.machine.clock.timestamp : 0,
+      });
       return true;
     }
     replica.requestFlush();
