@@ -90,7 +90,7 @@ test('a bad line is reported with its number and cause, after the lines before i
     ['{"key":"Y!==","value":"","encoding":"base64"}', '"key" is not standard base64 with padding'],
     [
       '{"key":"b","flags":0,"value":"eA=="}',
-      'it has the unknown field "flags", expected only key, value, encoding, version',
+      'it has the unknown field "flags", expected only key, value, encoding, version, ttlMs, leased',
     ],
   ]) {
     const content = Buffer.from(`${GOOD}\n\n${line}\n${GOOD}\n`, 'latin1');

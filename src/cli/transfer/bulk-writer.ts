@@ -130,7 +130,13 @@ export class BulkWriter<Item extends Entry = Entry> {
 
   async #writeBatch(batch: readonly Item[]): Promise<void> {
     const onlyIf = this.#options.onlyAbsent === true ? ABSENT : undefined;
-    const toWrite = ({ key, value }: Item): Write => ({ type: 'put', key, value, onlyIf });
+    const toWrite = ({ key, value, ttlMs }: Item): Write => ({
+      type: 'put',
+      key,
+      value,
+      ttlMs,
+      onlyIf,
+    });
     let rest = batch;
     try {
       // One existing key fails the whole batch, but the result names all that exist.

@@ -5,6 +5,7 @@ import { KEY_BYTES_MAX, VALUE_BYTES_CEILING, VALUE_BYTES_DEFAULT } from '../../k
 import { counted, formatSize } from '../../kernel/quantity.ts';
 import type { SourceEntry } from './entry-json.ts';
 import { InputError } from './input-error.ts';
+import { describeSkippedLeased } from './leased-keys.ts';
 
 export interface FilterOptions {
   readonly prefix: string;
@@ -15,7 +16,7 @@ export interface FilterOptions {
 export class EntryFilter {
   readonly #options: FilterOptions;
   readonly #range: KeyRange;
-  readonly #counts = { accepted: 0, skipped: 0, lease: 0, flags: 0, large: 0 };
+  readonly #counts = { accepted: 0, skipped: 0, lease: 0, matrixKvLease: 0, flags: 0, large: 0 };
 
   constructor(options: FilterOptions) {
     const start = utf8(options.prefix);
@@ -34,6 +35,11 @@ export class EntryFilter {
       this.#counts.skipped += 1;
       return false;
     }
+    if (extra === 'matrixKvLease') {
+      this.#counts.skipped += 1;
+      this.#counts[extra] += 1;
+      return false;
+    }
     checkSize('key', { bytes: key, bytesMax: KEY_BYTES_MAX });
     checkSize('value', { bytes: value, bytesMax: VALUE_BYTES_CEILING });
     this.#counts.accepted += 1;
@@ -43,11 +49,12 @@ export class EntryFilter {
   }
 
   warnings(): readonly string[] {
-    const { lease, flags, large } = this.#counts;
+    const { lease, matrixKvLease, flags, large } = this.#counts;
     const limit = formatSize(VALUE_BYTES_DEFAULT);
     return [
       lease > 0 &&
         `${counted(lease, 'key')} had a lease in etcd, but will never expire in MatrixKV. --skip-leased omits such keys`,
+      matrixKvLease > 0 && describeSkippedLeased(matrixKvLease),
       flags > 0 && `${counted(flags, 'key')} had flags in Consul, which MatrixKV does not store`,
       large > 0 &&
         this.#options.dryRun === true &&

@@ -5,14 +5,14 @@ import { isUtf8 } from 'node:buffer';
 import type { Entry } from '../../backup/api/entries.ts';
 import { EMPTY, utf8, view } from '../../kernel/bytes.ts';
 import { isObject, type JsonObject } from '../../kernel/json-reader.ts';
-import { KEY_BYTES_MAX, VALUE_BYTES_CEILING } from '../../kernel/kv-limits.ts';
+import { KEY_BYTES_MAX, TTL_MS_MAX, VALUE_BYTES_CEILING } from '../../kernel/kv-limits.ts';
 import { InputError } from './input-error.ts';
 
 export interface SourceEntry extends Entry {
   /** The number of its line in JSON Lines, and else of the entry. The first is 1. */
   readonly position: number;
-  /** What the source attaches to the key and MatrixKV cannot store. */
-  readonly extra?: 'lease' | 'flags' | undefined;
+  /** What the source attaches to the key and an import cannot store. `lease` is etcd's. */
+  readonly extra?: 'lease' | 'matrixKvLease' | 'flags' | undefined;
 }
 
 /** Reads the entries of one format from UTF-8. Throws InputError. */
@@ -32,7 +32,7 @@ export interface ReaderOptions {
 /** Holds the largest key and value, even if each byte is escaped as \u00XX. */
 export const ENTRY_JSON_BYTES_MAX = 6 * (KEY_BYTES_MAX + VALUE_BYTES_CEILING) + 1024;
 
-const MATRIXKV_FIELDS = ['key', 'value', 'encoding', 'version'];
+const MATRIXKV_FIELDS = ['key', 'value', 'encoding', 'version', 'ttlMs', 'leased'];
 const ETCD_FIELDS = ['key', 'value', 'create_revision', 'mod_revision', 'version', 'lease'];
 const CONSUL_FIELDS = ['key', 'value', 'flags', 'namespace', 'partition'];
 const NAME_LENGTH_SHOWN = 40;
@@ -59,7 +59,17 @@ export function matrixKvEntryOf(object: JsonObject, position: number): SourceEnt
     throw new InputError('"encoding" is neither "text" nor "base64"');
   }
   const bytesIn = encoding === 'text' ? textIn : base64In;
-  return { key: bytesIn(object, 'key'), value: bytesIn(object, 'value'), position };
+  const entry = { key: bytesIn(object, 'key'), value: bytesIn(object, 'value'), position };
+  return { ...entry, ...lifetimeIn(object) };
+}
+
+function lifetimeIn({ ttlMs, leased = false }: JsonObject): Pick<SourceEntry, 'ttlMs' | 'extra'> {
+  if (typeof leased !== 'boolean') throw new InputError('"leased" is neither true nor false');
+  if (leased) return { extra: 'matrixKvLease' };
+  if (ttlMs === undefined) return {};
+  if (typeof ttlMs === 'number' && Number.isInteger(ttlMs) && ttlMs >= 1 && ttlMs <= TTL_MS_MAX)
+    return { ttlMs };
+  throw new InputError(`"ttlMs" is not an integer from 1 to ${TTL_MS_MAX}`);
 }
 
 /** etcd omits an empty value, and the lease of a key that has none. */

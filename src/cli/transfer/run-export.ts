@@ -11,6 +11,7 @@ import { bytesToJson } from '../output/byte-json.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type EarlierPart, ExportFile, NO_EARLIER_PART } from './export-file.ts';
+import { describeSkippedLeased } from './leased-keys.ts';
 
 export interface ExportOptions extends GlobalOptions {
   /** `-` is standard output. */
@@ -105,6 +106,7 @@ async function writeLines(
   const start = earlier.lastKey === undefined ? prefix : keyAfter(earlier.lastKey);
   using progress = new Progress(terminal, { label: 'Exporting', unit: 'keys' });
   let keys = 0;
+  let leased = 0;
   let bytes = earlier.bytes;
   let text = '';
   const flush = async (): Promise<void> => {
@@ -116,8 +118,12 @@ async function writeLines(
   };
   try {
     const items = kv.scan({ start, end: prefixEnd(prefix), signal: options.signal });
-    for await (const { key, value } of items) {
-      const unfinished = JSON.stringify(bytesToJson({ key, value })).slice(0, -1);
+    for await (const { key, value, ttlMs, isLeased } of items) {
+      if (isLeased) {
+        leased += 1;
+        continue;
+      }
+      const unfinished = JSON.stringify({ ...bytesToJson({ key, value }), ttlMs }).slice(0, -1);
       text += keys === 0 ? unfinished : LINE_END + unfinished;
       keys += 1;
       if (text.length >= CHUNK_LENGTH) await flush();
@@ -126,6 +132,8 @@ async function writeLines(
   } finally {
     if (text !== '') await flush();
   }
+  progress.stop();
+  if (leased > 0) terminal.note(`Warning: ${describeSkippedLeased(leased)}`);
   return { keys: earlier.keys + keys, bytes };
 }
 

@@ -54,7 +54,8 @@ function prefixOption(verb: string): Option {
 
 const EXPORT_EXAMPLES = `
 An export is not a snapshot: it reads the keys page by page while writes continue. For one
-consistent moment, use \`mkv backup create\`.
+consistent moment, use \`mkv backup create\`. Keys keep their remaining TTL, and leased keys
+are skipped.
 
 Examples:
   mkv export all.jsonl

@@ -1,0 +1,7 @@
+// Export and import skip leased keys, which would become permanent without their lease.
+
+import { counted } from '../../kernel/quantity.ts';
+
+export function describeSkippedLeased(count: number): string {
+  return `Skipped ${counted(count, 'leased key')}, because a lease cannot be copied`;
+}
