@@ -12,6 +12,8 @@ export const EXIT_CODES = {
   notLinearizable: 6,
   undecided: 7,
   denied: 8,
+  historyGone: 9,
+  lockLost: 10,
 } as const;
 
 export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
@@ -20,14 +22,16 @@ export type FailureKind = Exclude<keyof typeof EXIT_CODES, 'ok'>;
 
 export const EXIT_CODE_HELP = `Exit codes:
   0  success
-  1  the key, store, shard, member, user, role or token does not exist, or a precondition failed
+  1  the key, lease, store, shard, member, user, role or token does not exist, or a precondition failed
   2  invalid usage, or the cluster rejected the key or value
   3  the cluster or a node is unreachable or unhealthy; nothing was changed
   4  outcome unknown: the write may have been applied, or may be later; read before you retry
   5  any other failure, such as a full disk, a port in use, or an unwritable directory or output
   6  verify: the history is not linearizable
   7  verify: undecided, because the checker reached its search limit
-  8  the credentials are missing or invalid, or lack a permission`;
+  8  the credentials are missing or invalid, or lack a permission
+  9  watch: the cluster no longer has the changes after the token
+ 10  lock: the lock was lost while the command ran`;
 
 /** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {
@@ -59,12 +63,11 @@ export class CliError extends Error {
 /** A child process did the work and printed its own messages. `mkv` exits with its code. */
 export class ProgramEnded extends Error {
   override readonly name = 'ProgramEnded';
-  readonly exitCode: ExitCode;
+  readonly exitCode: number;
 
-  /** `code` is null if a signal killed the process. */
-  constructor(code: number | null) {
-    super(`The program exited with code ${code}`);
-    this.exitCode = Object.values(EXIT_CODES).find((known) => known === code) ?? EXIT_CODES.failed;
+  constructor(exitCode: number) {
+    super(`The program exited with code ${exitCode}`);
+    this.exitCode = exitCode;
   }
 }
 
@@ -73,8 +76,8 @@ export class ProgramEnded extends Error {
  * reported, but it only replaces the exit code of a success. A closed pipe (`| head`) is not a
  * failure.
  */
-export function exitCodeAfterOutput(
-  exitCode: ExitCode,
+export function exitCodeAfterOutput<Code extends number>(
+  exitCode: Code,
   {
     failure,
     report,
@@ -82,7 +85,7 @@ export function exitCodeAfterOutput(
     readonly failure: NodeJS.ErrnoException | undefined;
     readonly report: (error: CliError) => void;
   },
-): ExitCode {
+): Code | ExitCode {
   if (failure === undefined || failure.code === 'EPIPE' || failure.code === 'ECONNRESET')
     return exitCode;
   const isOk = exitCode === EXIT_CODES.ok;
@@ -101,6 +104,8 @@ const DEFAULT_CODES = {
   notLinearizable: 'NOT_LINEARIZABLE',
   undecided: 'UNDECIDED',
   denied: 'PERMISSION_DENIED',
+  historyGone: 'HISTORY_GONE',
+  lockLost: 'LOCK_LOST',
 } as const;
 
 function kindOf(error: MatrixError): FailureKind {
@@ -115,6 +120,8 @@ function kindOf(error: MatrixError): FailureKind {
     case 'UNAUTHENTICATED':
     case 'PERMISSION_DENIED':
       return 'denied';
+    case 'HISTORY_GONE':
+      return 'historyGone';
     case 'INTERNAL':
     case 'UNSUPPORTED':
     case 'DISK_FULL':

@@ -14,6 +14,7 @@ import { addBatchCommand } from './commands/batch-command.ts';
 import { addClusterCommands } from './commands/cluster-commands.ts';
 import { addEventsCommand } from './commands/events-command.ts';
 import { addKeyCommands } from './commands/key-commands.ts';
+import { addLeaseCommands } from './commands/lease-commands.ts';
 import { addProphetCommands } from './commands/prophet-commands.ts';
 import { addRecoverCommand } from './commands/recover-command.ts';
 import { addScanCommand } from './commands/scan-command.ts';
@@ -27,9 +28,11 @@ import {
   ProgramEnded,
 } from './exit-codes.ts';
 import { addLocalCommand } from './local/local-command.ts';
+import { addLockCommand } from './lock/lock-command.ts';
 import { requireText } from './text-arguments.ts';
 import { addTransferCommands } from './transfer/transfer-commands.ts';
 import { addVerifyCommand } from './verify/verify-command.ts';
+import { addWatchCommand } from './watch/watch-command.ts';
 
 const EXAMPLES = `
 Examples:
@@ -37,6 +40,8 @@ Examples:
   mkv set greeting hello
   mkv get greeting
   mkv scan user: --limit 20
+  mkv watch --prefix user:               print changes as they happen
+  mkv lock nightly -- ./job.sh           run a command on one machine at a time
   mkv status
   mkv events                             what Prophet did recently, and why
   mkv stores drain node3                 drain a store and decommission it
@@ -61,8 +66,8 @@ export interface ProgramOptions extends CommandContext {
 export async function runProgram(
   argv: readonly string[],
   options: ProgramOptions,
-): Promise<ExitCode> {
-  const program = createProgram(options);
+): Promise<number> {
+  const program = createProgram(argv, options);
   program.hook('preAction', () => requireText(argv, options.areTextAsTyped ?? (() => false)));
   const exitCode = await runCommand(argv, { program, options });
   return exitCodeAfterOutput(exitCode, {
@@ -79,7 +84,7 @@ interface Invocation {
 async function runCommand(
   argv: readonly string[],
   { program, options }: Invocation,
-): Promise<ExitCode> {
+): Promise<number> {
   try {
     await program.parseAsync([...argv], { from: 'user' });
     return EXIT_CODES.ok;
@@ -92,7 +97,7 @@ async function runCommand(
   }
 }
 
-function createProgram({ version, ...context }: ProgramOptions): Command {
+function createProgram(argv: readonly string[], { version, ...context }: ProgramOptions): Command {
   const program = new Command('mkv')
     .description('MatrixKV: a distributed, strongly consistent key-value store')
     .version(version, '-V, --version', 'print the version')
@@ -113,6 +118,9 @@ function createProgram({ version, ...context }: ProgramOptions): Command {
   addKeyCommands(program, context);
   addBatchCommand(program, context);
   addScanCommand(program, context);
+  addWatchCommand(program, context);
+  addLeaseCommands(program, context);
+  addLockCommand(program, { ...context, argv });
   addTransferCommands(program, context);
   addClusterCommands(program, context);
   addEventsCommand(program, context);

@@ -3,10 +3,10 @@
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { type Command, InvalidArgumentError } from 'commander';
 import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
-import { parseDuration } from '../../kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { decode } from '../http/api.ts';
+import { millisecondsIn } from '../lifetime-options.ts';
 import { formatTable, toSeconds } from '../output/table.ts';
 import { authApiOf } from './auth-api.ts';
 import { reportChange, warnOfPendingNodes } from './change-report.ts';
@@ -18,8 +18,6 @@ interface CreateOptions extends GlobalOptions {
   readonly description?: string;
   readonly file?: string;
 }
-
-const DAY_SECONDS = 86_400;
 
 const HELP = `
 A token has the permissions of its user. The cluster stores only a hash, so the secret is shown once.
@@ -152,8 +150,7 @@ async function runRevoke(
 }
 
 function toTtlSeconds(text: string): number {
-  const days = /^(\d{1,5})d$/.exec(text)?.[1];
-  const seconds = days ? Number(days) * DAY_SECONDS : (parseDuration(text) ?? 0) / 1000;
+  const seconds = (millisecondsIn(text) ?? 0) / 1000;
   if (Number.isInteger(seconds) && seconds >= 1) return seconds;
   throw new InvalidArgumentError('Use a number with s, m, h or d, such as 8h or 30d.');
 }

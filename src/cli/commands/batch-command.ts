@@ -7,6 +7,7 @@ import { describeRejection } from '../../kernel/batches.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { VALUE_BYTES_CEILING } from '../../kernel/kv-limits.ts';
 import type { BatchEntry } from '../../kernel/kv-types.ts';
+import { formatLeaseId } from '../../kernel/lease-id.ts';
 import { parseBatch } from '../../node/server/routes/batch-json.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
@@ -18,7 +19,7 @@ const INPUT_BYTES_MAX = 7 * VALUE_BYTES_CEILING;
 
 const EXAMPLES = `
 The file has the form of the body of POST /v1/batch. "if" is "absent", "present" or a version.
-If a condition fails, nothing is written and the exit code is 1.
+If a condition fails, nothing is written and the exit code is 1. A put may have "ttlMs" or "lease".
 
 Example:
   mkv batch - <<'EOF'
@@ -77,6 +78,8 @@ async function readBatch(
 
 function toWrite(entry: BatchEntry): Write | Check {
   if (entry.type === 'check') return { type: 'check', key: entry.key, onlyIf: entry.precondition };
-  const { precondition: onlyIf, ...write } = entry;
-  return { ...write, onlyIf };
+  const { key, precondition: onlyIf } = entry;
+  if (entry.type === 'delete') return { type: 'delete', key, onlyIf };
+  const { value, ttlMs, lease } = entry;
+  return { type: 'put', key, value, onlyIf, ttlMs, lease: lease && formatLeaseId(lease) };
 }

@@ -13,8 +13,10 @@ import {
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';
+import { toKeyTtl, toLeaseId } from '../lifetime-options.ts';
 import { readLimited } from '../limited-input.ts';
 import { bytesToJson } from '../output/byte-json.ts';
+import { lifetimeToJson } from '../output/lifetime-json.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type DeleteRangeOptions, runDeleteRange } from './delete-range.ts';
 
@@ -22,6 +24,12 @@ interface WriteOptions extends GlobalOptions {
   readonly ifVersion?: number;
   readonly ifAbsent?: boolean;
   readonly ifPresent?: boolean;
+}
+
+interface SetOptions extends WriteOptions {
+  /** Milliseconds. */
+  readonly ttl?: number;
+  readonly lease?: string;
 }
 
 interface DeleteOptions extends WriteOptions, DeleteRangeOptions {
@@ -36,9 +44,15 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .argument('<value>', 'the value, or - to read raw bytes from standard input');
   addConditions(set)
     .addOption(new Option('--if-absent', 'only if the key does not exist').conflicts(['ifVersion']))
+    .option('--ttl <time>', 'delete the key after this time, such as 30s, 12h or 7d', toKeyTtl)
+    .addOption(
+      new Option('--lease <id>', 'delete the key when this lease ends')
+        .argParser(toLeaseId)
+        .conflicts('ttl'),
+    )
     .addHelpText('after', SET_EXAMPLES)
     .action((key: string, value: string, _options: unknown, command: Command) =>
-      runSet({ key, value }, command.optsWithGlobals<WriteOptions>(), context),
+      runSet({ key, value }, command.optsWithGlobals<SetOptions>(), context),
     );
 
   program
@@ -74,10 +88,13 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
 }
 
 const SET_EXAMPLES = `
+Each write replaces the lifetime of the key. Without --ttl or --lease, the key is permanent.
+
 Examples:
   mkv set greeting hello
   mkv set photo - < cat.jpg
-  mkv set lock me --if-absent            exit code 1 if the key exists
+  mkv set session:1 ada --ttl 30m
+  mkv set owner me --if-absent           exit code 1 if the key exists
   mkv set counter 2 --if-version 17      compare-and-set; \`mkv get counter -o json\` shows the version
   mkv set -- degrees -5                  a value that begins with a dash`;
 
@@ -85,7 +102,7 @@ const GET_EXAMPLES = `
 Examples:
   mkv get greeting
   mkv get photo > cat.jpg
-  mkv get greeting -o json               include the version`;
+  mkv get greeting -o json               include the version, and the remaining TTL if there is one`;
 
 const DELETE_EXAMPLES = `
 Deleting by prefix is not atomic, and a key that is written meanwhile may remain.
@@ -116,13 +133,18 @@ function conditionOf(options: WriteOptions): { readonly onlyIf?: Precondition } 
 
 async function runSet(
   { key, value }: { readonly key: string; readonly value: string },
-  options: WriteOptions,
+  options: SetOptions,
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
   const bytes = value === '-' ? await readValue(terminal) : value;
   const result = await withClient(options, context, (kv, call) =>
-    kv.put(key, bytes, { ...call, ...conditionOf(options) }),
+    kv.put(key, bytes, {
+      ...call,
+      ...conditionOf(options),
+      ttlMs: options.ttl,
+      lease: options.lease,
+    }),
   );
   const { version, existed } = applied(result);
   if (options.output === 'json') printJson(terminal, { key, version, existed });
@@ -140,7 +162,11 @@ async function runGet(key: string, options: GlobalOptions, context: CommandConte
   if (item === undefined) throw new MatrixError('NOT_FOUND', 'Key not found');
   const { value, version } = item;
   if (options.output === 'json') {
-    printJson(terminal, { ...bytesToJson({ key: item.key, value }), version });
+    printJson(terminal, {
+      ...bytesToJson({ key: item.key, value }),
+      version,
+      ...lifetimeToJson(item),
+    });
     return;
   }
   terminal.out(value);

@@ -3,7 +3,7 @@
 
 import { spawn } from 'node:child_process';
 import type { Command } from 'commander';
-import { ProgramEnded } from '../exit-codes.ts';
+import { EXIT_CODES, ProgramEnded } from '../exit-codes.ts';
 import { PROGRAM_FLAGS, RECOVER_PROGRAM } from '../programs.ts';
 
 export function addRecoverCommand(program: Command): void {
@@ -22,6 +22,9 @@ function run(args: readonly string[]): Promise<never> {
   const child = spawn(process.execPath, [...program, ...args], { stdio: 'inherit' });
   return new Promise((_resolve, reject) => {
     child.once('error', reject);
-    child.once('exit', (code) => reject(new ProgramEnded(code)));
+    child.once('exit', (code) => {
+      const known = Object.values(EXIT_CODES).find((one) => one === code);
+      reject(new ProgramEnded(known ?? EXIT_CODES.failed));
+    });
   });
 }

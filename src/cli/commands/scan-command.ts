@@ -8,6 +8,7 @@ import { formatSize } from '../../kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, parseInteger } from '../command-context.ts';
 import { withClient } from '../key-client.ts';
 import { bytesToJson } from '../output/byte-json.ts';
+import { lifetimeToJson } from '../output/lifetime-json.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 
@@ -45,7 +46,8 @@ export function addScanCommand(program: Command, context: CommandContext): void 
 
 const EXAMPLES = `
 Keys are sorted bytewise. The table shows binary data as 0x... and truncates long values; -o json
-prints them in full. Each page of up to 1000 keys is consistent, but a longer scan is not a snapshot.
+prints them in full, and shows the lifetime of keys that expire. Each page of up to 1000 keys is
+consistent, but a longer scan is not a snapshot.
 
 Examples:
   mkv scan user:                          all keys that begin with user:
@@ -113,9 +115,10 @@ interface Printer {
 function jsonPrinter(terminal: Terminal, keysOnly: boolean): Printer {
   let before = '[\n';
   return {
-    item: ({ key, value, version }) => {
+    item: (item) => {
+      const { key, value, version } = item;
       const bytes = bytesToJson(keysOnly ? { key } : { key, value });
-      terminal.out(`${before}  ${JSON.stringify({ ...bytes, version })}`);
+      terminal.out(`${before}  ${JSON.stringify({ ...bytes, version, ...lifetimeToJson(item) })}`);
       before = ',\n';
     },
     finish: () => terminal.out(before === '[\n' ? '[]\n' : '\n]\n'),

@@ -2,7 +2,7 @@
 
 import { Readable } from 'node:stream';
 import { SeededRandom } from '../../kernel/random.ts';
-import type { Environment } from '../output/terminal.ts';
+import type { Environment, Output } from '../output/terminal.ts';
 import { runProgram } from '../program.ts';
 
 export interface Result {
@@ -15,11 +15,13 @@ export interface Result {
 export interface RunOptions {
   readonly input?: string | readonly Uint8Array[] | Readable;
   readonly environment: Environment;
+  /** Replaces parts of the captured output. */
+  readonly output?: Partial<Output>;
 }
 
 export async function runMkv(
   args: readonly string[],
-  { input = '', environment }: RunOptions,
+  { input = '', environment, output }: RunOptions,
 ): Promise<Result> {
   const out: Buffer[] = [];
   const notes: string[] = [];
@@ -35,6 +37,7 @@ export async function runMkv(
       input: () => streamOf(input),
       isInteractive: false,
       strong: (text) => text,
+      ...output,
     },
   });
   return { code, out: Buffer.concat(out).toString('latin1'), notes: notes.join('\n') };

@@ -1,0 +1,127 @@
+// `mkv lock`: runs a command while it holds a distributed lock.
+
+import { hostname } from 'node:os';
+import { type Command, Option } from 'commander';
+import type { Client, Lock } from '../../client/connect.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { formatDuration } from '../../kernel/quantity.ts';
+import type { CommandContext, GlobalOptions } from '../command-context.ts';
+import { CliError, ProgramEnded } from '../exit-codes.ts';
+import { interruptibly } from '../interrupts.ts';
+import { withClient } from '../key-client.ts';
+import { toLeaseTtl, toWait } from '../lifetime-options.ts';
+import { runChild } from './child-command.ts';
+
+interface LockOptions extends GlobalOptions {
+  /** Milliseconds, like `wait`. */
+  readonly ttl: number;
+  readonly wait?: number;
+}
+
+interface LockRun {
+  readonly name: string;
+  readonly commandLine: readonly [string, ...string[]];
+  readonly options: LockOptions;
+  readonly context: CommandContext;
+}
+
+/** The exit codes of a shell. */
+const NOT_EXECUTABLE = 126;
+const NOT_FOUND = 127;
+
+const EXAMPLES = `
+The command runs without a shell, and mkv exits with its exit code. It gets the variables
+MATRIXKV_LOCK_KEY and MATRIXKV_FENCING_TOKEN, a number that is higher for each new holder.
+
+If the lock is lost, the command gets SIGTERM, and SIGKILL 2 s later, and the exit code is 10.
+Another holder may be running by then, so pass the fencing token to whatever the command changes.
+Signals reach only the command itself, and not the processes that it starts.
+
+Examples:
+  mkv lock locks/migrate -- ./migrate.sh
+  mkv lock locks/report --wait 0 -- ./report.sh      exit code 1 if the lock is held
+  mkv lock locks/sync --ttl 30s -- rsync -a data/ /mnt/copy/`;
+
+export function addLockCommand(
+  program: Command,
+  { argv, ...context }: CommandContext & { readonly argv: readonly string[] },
+): void {
+  program
+    .command('lock')
+    .description('run a command while holding a distributed lock')
+    .usage('[options] <name> -- <command...>')
+    .argument('<name>', 'the key of the lock')
+    .argument('<command...>', 'the program and its arguments')
+    .addOption(
+      new Option('--ttl <time>', 'how long the lock outlasts a crash of mkv, from 1s to 1d')
+        .argParser(toLeaseTtl)
+        .default(10_000, '10s'),
+    )
+    .option('--wait <time>', 'how long to wait for the lock (default: forever)', toWait)
+    .addHelpText('after', EXAMPLES)
+    .action(async (name: string, commandLine: [string], _options: unknown, command: Command) => {
+      // Otherwise `mkv` would take the command's -e or -o as its own.
+      if (!argv.slice(0, -commandLine.length).includes('--')) {
+        throw new CliError('usage', 'Put -- before the command: mkv lock NAME -- COMMAND');
+      }
+      const options = command.optsWithGlobals<LockOptions>();
+      const run = { name, commandLine, options, context };
+      throw new ProgramEnded(await withClient(options, context, (kv) => runLocked(kv, run)));
+    });
+}
+
+async function runLocked(kv: Client, run: LockRun): Promise<number> {
+  const lock = await interruptibly((signal) => acquire(kv, { ...run, signal }));
+  try {
+    const exitCode = lock.signal.aborted ? undefined : await runCommand(lock, run);
+    if (exitCode !== undefined && !lock.signal.aborted) return exitCode;
+    const reason = MatrixError.from(lock.signal.reason).text;
+    throw new CliError('lockLost', `The lock was lost, so the command was terminated: ${reason}`);
+  } finally {
+    await release(lock, run);
+  }
+}
+
+async function acquire(kv: Client, run: LockRun & { readonly signal: AbortSignal }): Promise<Lock> {
+  const { name, options, signal } = run;
+  const value = `${hostname()} ${process.pid}`;
+  try {
+    return await kv.lock(name, { ttlMs: options.ttl, value, signal, timeoutMs: options.wait });
+  } catch (error) {
+    if (signal.aborted)
+      throw new CliError('failed', 'Interrupted before the command started', 'CANCELLED');
+    // A timeout has a cause if the cluster failed, and none if the lock stayed held.
+    const { code, cause, text } = MatrixError.from(error);
+    throw code === 'TIMEOUT' && cause === undefined
+      ? new MatrixError('PRECONDITION_FAILED', text)
+      : error;
+  }
+}
+
+async function runCommand(lock: Lock, { name, commandLine, context }: LockRun): Promise<number> {
+  const environment = {
+    ...context.environment,
+    MATRIXKV_LOCK_KEY: name,
+    MATRIXKV_FENCING_TOKEN: String(lock.fencingToken),
+  };
+  try {
+    return await runChild(commandLine, { environment, stop: lock.signal });
+  } catch (error) {
+    const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
+    const reason = isMissing ? 'command not found' : CliError.from(error).message;
+    context.terminal.note(`mkv: Cannot run ${JSON.stringify(commandLine[0])}: ${reason}.`);
+    return isMissing ? NOT_FOUND : NOT_EXECUTABLE;
+  }
+}
+
+/** A failure only delays the next holder, so it does not change the exit code. */
+async function release(lock: Lock, { options, context }: LockRun): Promise<void> {
+  try {
+    await lock.release();
+  } catch (error) {
+    const rest = `it expires in about ${formatDuration(options.ttl)}`;
+    context.terminal.note(
+      `Warning: cannot release the lock, so ${rest}. ${CliError.from(error).message}`,
+    );
+  }
+}

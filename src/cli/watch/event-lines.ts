@@ -1,0 +1,31 @@
+// Formats the events of a watch, one per line. Anyone who can write a key chooses its bytes, so
+// neither format passes on a character that could control a terminal or forge a line.
+
+import { isUtf8 } from 'node:buffer';
+import type { WatchEvent } from '../../client/connect.ts';
+import { toHex, view } from '../../kernel/bytes.ts';
+import { bytesToJson } from '../output/byte-json.ts';
+
+export function textLine({ type, key, value, version, isInitial }: WatchEvent): string {
+  const head = `${isInitial ? 'initial' : type} ${version} ${quoted(key)}`;
+  return type === 'delete' ? `${head}\n` : `${head} ${quoted(value)}\n`;
+}
+
+/** With `token`, a reader can resume after this line even if `mkv` is killed. */
+export function jsonLine(event: WatchEvent, token: string | undefined): string {
+  const { type, key, value, version, isInitial } = event;
+  const bytes = bytesToJson(type === 'delete' ? { key } : { key, value });
+  return `${safeJson({ type, ...bytes, version, ...(isInitial && { initial: true }), token })}\n`;
+}
+
+function quoted(bytes: Uint8Array): string {
+  return isUtf8(bytes) ? safeJson(view(bytes).toString('utf8')) : `0x${toHex(bytes)}`;
+}
+
+/** JSON.stringify escapes only the control characters below U+0020. */
+function safeJson(value: unknown): string {
+  return JSON.stringify(value).replaceAll(
+    /[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+}
