@@ -186,9 +186,11 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     await editor().fill('2');
     await confirm(page, SAVED);
     assert.equal(await api('GET', 'kv/shop/cart'), '2');
-    assert.deepEqual(paths(), ['/v1/auth/whoami', '/v1/kv', '/v1/batch']);
-    const scans = requests.map((sent) => sent.url()).filter((url) => url.includes('/v1/kv'));
-    for (const url of scans) assert.match(url, /(prefix|start)=(shop|catalog)%2F/);
+    await api('PUT', 'kv/shop/cart', 'live');
+    await untilText(card(page, 'Value'), '"live"');
+    assert.deepEqual(paths().sort(), ['/v1/auth/whoami', '/v1/batch', '/v1/kv', '/v1/watch']);
+    const reads = requests.map((sent) => sent.url()).filter((url) => /v1\/(kv|watch)/.test(url));
+    for (const url of reads) assert.match(url, /(prefix|start)=(shop|catalog)%2F/);
   });
 
   test('removes the token and all data at sign-out', async () => {

@@ -173,7 +173,7 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
   });
 
   test('keeps both texts after a conflict, and overwrites only on request', async () => {
-    await kv.put('greeting', 'hello');
+    await kv.put('greeting', 'hello', { ttlMs: 3_600_000 });
     await open('greeting');
     await assertAccessible(page);
     await click(page, 'Edit');

@@ -2,9 +2,11 @@
 // a browser, which resolves `.` and `..` in a path even if they are percent-encoded.
 
 import { type Bytes, base64Bytes, toBase64, toPercent } from '../model/bytes.ts';
+import { type KeyRange, rangeOfPage } from '../model/key-range.ts';
+import type { Lifetime } from '../model/lifetime.ts';
 import { request } from './request.ts';
 
-export interface ListedKey {
+export interface ListedKey extends Lifetime {
   readonly key: Bytes;
   readonly version: number;
 }
@@ -17,6 +19,15 @@ export interface KeyPage {
   readonly keys: readonly ListedKey[];
   /** The first key of the next page. */
   readonly next: Bytes | undefined;
+  readonly range: KeyRange;
+}
+
+export interface Put {
+  readonly key: Bytes;
+  readonly value: Bytes;
+  /** The version that the key must have, where 0 means absent. */
+  readonly version: number;
+  readonly ttlMs: number | undefined;
 }
 
 const PAGE_KEYS = 50;
@@ -24,18 +35,32 @@ const PAGE_KEYS = 50;
 export async function listKeys(range: { prefix: Bytes; start: Bytes }): Promise<KeyPage> {
   const query = `keysOnly=true&prefix=${toPercent(range.prefix)}&start=${toPercent(range.start)}`;
   const keys = await scan(query, PAGE_KEYS + 1);
-  return { keys: keys.slice(0, PAGE_KEYS), next: keys[PAGE_KEYS]?.key };
+  const next = keys[PAGE_KEYS]?.key;
+  return { keys: keys.slice(0, PAGE_KEYS), next, range: rangeOfPage({ ...range, next }) };
 }
 
-export async function readKey(key: Bytes): Promise<Entry | undefined> {
-  const [entry] = await scan(`start=${toPercent(key)}&end=${toPercent(key)}%00`, 1);
+/** Does not transfer the value again if the key still has the version of `known`. */
+export async function readKey(key: Bytes, known?: Entry): Promise<Entry | undefined> {
+  const query = `start=${toPercent(key)}&end=${toPercent(key)}%00`;
+  if (known !== undefined) {
+    const [listed] = await scan(`${query}&keysOnly=true`, 1);
+    if (listed === undefined) return undefined;
+    if (listed.version === known.version) return { ...listed, value: known.value };
+  }
+  const [entry] = await scan(query, 1);
   return entry;
 }
 
-/** Writes only if the key has `version`, where 0 means absent. Returns the new version. */
-export async function putKey({ key, value, version }: Entry): Promise<number> {
+/** Returns the new version. */
+export async function putKey({ key, value, version, ttlMs }: Put): Promise<number> {
   const condition = version === 0 ? 'absent' : version;
-  return await write({ type: 'put', key: toBase64(key), value: toBase64(value), if: condition });
+  return await write({
+    type: 'put',
+    key: toBase64(key),
+    value: toBase64(value),
+    if: condition,
+    ttlMs,
+  });
 }
 
 /** Deletes only if the key has `version`. */
@@ -51,7 +76,13 @@ async function write(operation: object): Promise<number> {
 }
 
 interface Page {
-  readonly items: readonly { key: string; value?: string; version: number }[];
+  readonly items: readonly {
+    key: string;
+    value?: string;
+    version: number;
+    ttlMs?: number;
+    leased?: boolean;
+  }[];
   readonly next?: string;
 }
 
@@ -62,8 +93,14 @@ async function scan(query: string, limit: number): Promise<readonly Entry[]> {
   do {
     const position = next === undefined ? '' : `&continue=${encodeURIComponent(next)}`;
     const page = await request<Page>(`kv?${query}&encoding=base64&limit=${limit}${position}`);
-    for (const { key, value = '', version } of page.items) {
-      entries.push({ key: base64Bytes(key), value: base64Bytes(value), version });
+    for (const { key, value = '', version, ttlMs, leased } of page.items) {
+      entries.push({
+        key: base64Bytes(key),
+        value: base64Bytes(value),
+        version,
+        ...(ttlMs !== undefined && { expiresAtMs: Date.now() + ttlMs }),
+        ...(leased && { isLeased: true }),
+      });
     }
     next = page.next;
   } while (next !== undefined && entries.length < limit);

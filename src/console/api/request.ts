@@ -23,14 +23,23 @@ interface Call {
   readonly token?: string;
 }
 
+const TIMEOUT_MS = 10_000;
 /** The time for the transfer, on top of the time that the node may take. */
 const TRANSFER_MS = 4_000;
 const REJECTION_EVENT = 'matrixkv-rejection';
 
 /** `path` follows `/v1/`. The URL is relative, because a proxy may add a path prefix. */
 export async function request<T>(path: string, call: Call = {}): Promise<T> {
-  const { method = 'GET', body, timeoutMs = 10_000, token = storedToken() } = call;
-  const isWrite = method !== 'GET';
+  const signal = AbortSignal.timeout((call.timeoutMs ?? TIMEOUT_MS) + TRANSFER_MS);
+  const response = await send(path, call, signal);
+  return await response.json().catch(() => {
+    throw unreachable(call);
+  });
+}
+
+/** Resolves when the headers of a successful response have arrived. */
+export async function send(path: string, call: Call, signal: AbortSignal): Promise<Response> {
+  const { method = 'GET', body, timeoutMs = TIMEOUT_MS, token = storedToken() } = call;
   let status: number | undefined;
   let failure: { error?: string; code?: string; outcome?: string } | null = null;
   try {
@@ -43,9 +52,9 @@ export async function request<T>(path: string, call: Call = {}): Promise<T> {
       },
       body: body === undefined ? null : JSON.stringify(body),
       cache: 'no-store',
-      signal: AbortSignal.timeout(timeoutMs + TRANSFER_MS),
+      signal,
     });
-    if (response.ok) return await response.json();
+    if (response.ok) return response;
     status = response.status;
     failure = await response.json();
   } catch {
@@ -56,11 +65,15 @@ export async function request<T>(path: string, call: Call = {}): Promise<T> {
     if (failure.code === 'UNAUTHENTICATED' && token === storedToken()) {
       dispatchEvent(new CustomEvent(REJECTION_EVENT, { detail: failure.error }));
     }
-    const isOutcomeUnknown = isWrite && failure.outcome !== 'not-applied';
+    const isOutcomeUnknown = method !== 'GET' && failure.outcome !== 'not-applied';
     throw new ApiError(failure.error, { code: failure.code, isOutcomeUnknown });
   }
+  throw unreachable(call, status);
+}
+
+export function unreachable({ method = 'GET' }: Call, status?: number): ApiError {
   const message = status ? `A proxy responded with status ${status}` : 'The node does not respond';
-  throw new ApiError(message, { code: 'UNREACHABLE', isOutcomeUnknown: isWrite });
+  return new ApiError(message, { code: 'UNREACHABLE', isOutcomeUnknown: method !== 'GET' });
 }
 
 /** Calls `listener` when the node rejects the credentials. Returns a function that removes it. */

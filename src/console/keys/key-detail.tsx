@@ -5,22 +5,33 @@ import { deleteKey, type Entry, readKey } from '../api/keys-api.ts';
 import { hasCode } from '../api/request.ts';
 import { covers } from '../model/access.ts';
 import { formatKey, parseKey } from '../model/key-notation.ts';
+import { type KeyRange, rangeOfKey } from '../model/key-range.ts';
 import { holdsKey } from '../model/shards.ts';
 import { ActionDialog } from '../ui/action-dialog.tsx';
 import { Button, Card, Empty, KeyText, Pending } from '../ui/elements.tsx';
-import { useLoad } from '../ui/hooks.ts';
 import { useSession } from '../ui/session.ts';
+import { LifetimeTag } from './lifetime.tsx';
+import { type LiveView, useLiveLoad } from './live-keys.tsx';
 import { ValueView } from './value-view.tsx';
 
+interface OpenKey {
+  readonly entry: Entry | undefined;
+  readonly range: KeyRange;
+}
+
 /** `name` is the key in its notation. */
-export function KeyDetail({ name }: { name: string }) {
-  const { access, keysRevision, reloadKeys, setEdit } = useSession();
-  const load = useCallback(async () => {
-    const key = parseKey(name);
-    if (!covers(access.readable, key)) throw new Error('You have no permission to read this key');
-    return await readKey(key);
-  }, [name, keysRevision, access]);
-  const { data: entry, error, isDone } = useLoad(load);
+export function KeyDetail({ name, live }: { name: string; live: LiveView }) {
+  const { access, reloadKeys, setEdit } = useSession();
+  const load = useCallback(
+    async (previous: OpenKey | undefined): Promise<OpenKey> => {
+      const key = parseKey(name);
+      if (!covers(access.readable, key)) throw new Error('You have no permission to read this key');
+      return { entry: await readKey(key, previous?.entry), range: rangeOfKey(key) };
+    },
+    [name, access],
+  );
+  const { data, error } = useLiveLoad(load, live);
+  const entry = data?.entry;
   // The dialog keeps the version that the user saw when opening it.
   const [deleting, setDeleting] = useState<Entry>();
   // On a narrow screen, the value is above the list.
@@ -39,18 +50,19 @@ export function KeyDetail({ name }: { name: string }) {
     <Card title="Value" class="key-detail" aside={actions}>
       {entry && <KeyHeading entry={entry} />}
       {entry && <ValueView value={entry.value} label={`Version ${entry.version}`} />}
-      {!entry && (isDone && !error ? <MissingKey /> : <Pending error={error} />)}
+      {!entry &&
+        (data ? <MissingKey hasDialog={deleting !== undefined} /> : <Pending error={error} />)}
       {deleting && <DeleteDialog entry={deleting} onClose={close} />}
     </Card>
   );
 }
 
 /** Takes the focus if nothing has it, as happens when a delete removes the focused button. */
-function MissingKey() {
+function MissingKey({ hasDialog }: { hasDialog: boolean }) {
   const message = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (document.activeElement === document.body) message.current?.focus();
-  }, []);
+    if (document.activeElement === document.body) message.current?.focus({ preventScroll: true });
+  }, [hasDialog]);
   return (
     <div ref={message} tabIndex={-1}>
       <Empty title="The key does not exist" />
@@ -67,6 +79,7 @@ function KeyHeading({ entry }: { entry: Entry }) {
   return (
     <div class="key-heading">
       <KeyText bytes={entry.key} />
+      <LifetimeTag lifetime={entry} />
       {shard && <a href={`#/shards/${shard.id}`}>Shard {shard.id}</a>}
     </div>
   );

@@ -2,24 +2,34 @@
 // shows the stored value, and the next attempt is conditional on the version that it shows.
 
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { type Entry, putKey, readKey } from '../api/keys-api.ts';
+import { type Entry, type Put, putKey, readKey } from '../api/keys-api.ts';
 import { hasCode } from '../api/request.ts';
 import { covers } from '../model/access.ts';
 import { type Bytes, toLatin1 } from '../model/bytes.ts';
 import { bytesOfDraft, type Draft, draftOf, hexDraftOf } from '../model/draft.ts';
 import { formatKey, parseKey } from '../model/key-notation.ts';
+import { isPermanent, type Lifetime, lifetimeDraftOf, ttlOfDraft } from '../model/lifetime.ts';
 import { asError } from '../model/poller.ts';
 import { ActionDialog } from '../ui/action-dialog.tsx';
 import { Choice, KeyInput, KeyText, Notice } from '../ui/elements.tsx';
 import { keysLink } from '../ui/route.ts';
 import { type Edit, useSession } from '../ui/session.ts';
+import { LifetimeField } from './lifetime.tsx';
 import { ValueView } from './value-view.tsx';
+
+interface Conflict {
+  /** The key in its notation. */
+  readonly name: string;
+  readonly stored: Entry | undefined;
+  /** The last one seen, because a deleted key must not come back without its TTL. */
+  readonly lifetime: Lifetime;
+}
 
 export function KeyEditor({ edit }: { edit: Edit }) {
   const { access, setEdit, reloadKeys } = useSession();
   const initial = useMemo(() => draftOf(edit.entry?.value ?? new Uint8Array()), [edit.entry]);
   const { entry, name, prefix = '', draft = initial } = edit;
-  const isDirty = draft.text !== initial.text;
+  const isDirty = draft.text !== initial.text || edit.lifetime !== undefined;
   const close = (): void => {
     setEdit(undefined);
     reloadKeys();
@@ -34,38 +44,26 @@ export function KeyEditor({ edit }: { edit: Edit }) {
     const saved = formatKey(key);
     location.hash = keysLink({ prefix: saved.startsWith(prefix) ? prefix : '', key: saved });
   };
-  const [found, setFound] = useState<{ name: string; stored: Entry | undefined }>();
+  const [found, setFound] = useState<Conflict>();
   const conflict = found?.name === name ? found : undefined;
+  const replaced: Lifetime = conflict?.lifetime ?? entry ?? {};
+  const lifetime = lifetimeDraftOf(replaced, edit.lifetime);
   const save = async (): Promise<string> => {
     const [key, value] = [parseKey(name), bytesOfDraft(draft)];
     if (key.length === 0) throw new Error('Enter a key');
     const version = (conflict ? conflict.stored : entry)?.version ?? 0;
-    try {
-      const written = await putKey({ key, value, version });
-      show(key);
-      return `Saved as version ${written}`;
-    } catch (error) {
-      if (!hasCode(error, 'PRECONDITION_FAILED')) throw error;
-    }
-    if (!covers(access.readable, key)) {
-      throw new Error('The key already exists, and you have no permission to read it');
-    }
-    const stored = await readKey(key);
-    // An earlier attempt with an unknown outcome may have written this value.
-    if (stored !== undefined && toLatin1(stored.value) === toLatin1(value)) {
-      show(key);
-      return `Version ${stored.version} already has this value`;
-    }
-    setFound({ name, stored });
-    const change = version === 0 ? 'already exists' : 'has changed since you read it';
-    throw new Error(`Nothing was written, because the key ${stored ? change : 'was deleted'}`);
+    const put = { key, value, version, ttlMs: ttlOfDraft(lifetime, replaced) };
+    const onConflict = (stored: Entry | undefined): void =>
+      setFound({ name, stored, lifetime: stored ?? replaced });
+    const message = await write(put, { canRead: covers(access.readable, key), onConflict });
+    show(key);
+    return message;
   };
-  const confirm = conflict?.stored ? `Overwrite version ${conflict.stored.version}` : 'Save';
   return (
     <ActionDialog
       title={entry ? 'Edit value' : 'New key'}
-      confirm={conflict && !conflict.stored ? 'Create again' : confirm}
-      kind={conflict ? 'danger' : 'primary'}
+      confirm={confirmationOf(conflict, replaced)}
+      kind={conflict || replaced.isLeased ? 'danger' : 'primary'}
       isDirty={isDirty}
       run={save}
       onClose={close}
@@ -73,17 +71,14 @@ export function KeyEditor({ edit }: { edit: Edit }) {
       {entry ? (
         <KeyText bytes={entry.key} />
       ) : (
-        <>
-          <label htmlFor="new-key">Key</label>
-          <KeyInput
-            id="new-key"
-            value={name}
-            onInput={(text) => setEdit({ ...edit, name: text })}
-          />
-          <small>Type \xFF for any byte, and \\ for a backslash.</small>
-        </>
+        <NameField name={name} onChange={(text) => setEdit({ ...edit, name: text })} />
       )}
       <DraftField draft={draft} onChange={(next) => setEdit({ ...edit, draft: next })} />
+      <LifetimeField
+        stored={replaced}
+        draft={lifetime}
+        onChange={(next) => setEdit({ ...edit, lifetime: next })}
+      />
       {conflict?.stored && (
         <ValueView
           value={conflict.stored.value}
@@ -91,6 +86,44 @@ export function KeyEditor({ edit }: { edit: Edit }) {
         />
       )}
     </ActionDialog>
+  );
+}
+
+/** Resolves with the message that reports the success. */
+async function write(
+  put: Put,
+  { canRead, onConflict }: { canRead: boolean; onConflict: (stored: Entry | undefined) => void },
+): Promise<string> {
+  try {
+    return `Saved as version ${await putKey(put)}`;
+  } catch (error) {
+    if (!hasCode(error, 'PRECONDITION_FAILED')) throw error;
+  }
+  if (!canRead) throw new Error('The key already exists, and you have no permission to read it');
+  const stored = await readKey(put.key);
+  // An earlier attempt with an unknown outcome may have written this value. Two TTLs cannot be
+  // compared, so the user decides in that case.
+  const isComparable = stored !== undefined && isPermanent(stored) && put.ttlMs === undefined;
+  if (isComparable && toLatin1(stored.value) === toLatin1(put.value)) {
+    return `Version ${stored.version} already has this value`;
+  }
+  onConflict(stored);
+  const change = put.version === 0 ? 'already exists' : 'has changed since you read it';
+  throw new Error(`Nothing was written, because the key ${stored ? change : 'was deleted'}`);
+}
+
+function confirmationOf(conflict: Conflict | undefined, replaced: Lifetime): string {
+  if (conflict === undefined) return replaced.isLeased ? 'Save without the lease' : 'Save';
+  return conflict.stored ? `Overwrite version ${conflict.stored.version}` : 'Create again';
+}
+
+function NameField({ name, onChange }: { name: string; onChange: (name: string) => void }) {
+  return (
+    <>
+      <label htmlFor="new-key">Key</label>
+      <KeyInput id="new-key" value={name} onInput={onChange} />
+      <small>Type \xFF for any byte, and \\ for a backslash.</small>
+    </>
   );
 }
 

@@ -1,7 +1,8 @@
 // Derives the range and the state of a shard, and the changes between two lists of shards.
 
-import { type Bytes, base64Bytes, toLatin1, utf8 } from './bytes.ts';
+import { type Bytes, base64Bytes, utf8 } from './bytes.ts';
 import type { Tone } from './health.ts';
+import { contains, type KeyRange } from './key-range.ts';
 import { isOffline, type Topology } from './nodes.ts';
 import type { Replica, Shard } from './responses.ts';
 
@@ -19,15 +20,13 @@ export interface ReplicaChange {
 }
 
 /** An empty bound means that the range is open on that side. */
-export function rangeOf({ start, end, encoding }: Shard): { start: Bytes; end: Bytes } {
+export function rangeOf({ start, end, encoding }: Shard): KeyRange {
   const toBytes = encoding === 'base64' ? base64Bytes : utf8;
   return { start: toBytes(start), end: toBytes(end) };
 }
 
 export function holdsKey(shard: Shard, key: Bytes): boolean {
-  const { start, end } = rangeOf(shard);
-  const wanted = toLatin1(key);
-  return toLatin1(start) <= wanted && (end.length === 0 || wanted < toLatin1(end));
+  return contains(rangeOf(shard), key);
 }
 
 export function roleOf(shard: Shard, { role, storeId }: Replica): ReplicaRole {

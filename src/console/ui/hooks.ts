@@ -1,7 +1,7 @@
 // Connects components to the browser: polling, one-time requests, element sizes and the theme.
 
 import type { RefObject } from 'preact';
-import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { asError, type Polled, Poller, type PollSource } from '../model/poller.ts';
 
 export type Theme = 'light' | 'dark';
@@ -12,6 +12,13 @@ export interface Live<T> extends Polled<T> {
   /** True if the last attempt failed, or if the tab was hidden since. */
   readonly isStale: boolean;
   readonly refresh: () => void;
+}
+
+export interface Loaded<T> {
+  readonly data?: T;
+  readonly error?: Error;
+  /** False while the result belongs to a previous `load`. */
+  readonly isDone: boolean;
 }
 
 const THEME_KEY = 'matrixkv-theme';
@@ -38,20 +45,45 @@ export function usePoll<T>(source: PollSource<T>, isEnabled = true): Live<T> {
   return { ...state, isStale, refresh: () => poller.refresh() };
 }
 
-/** Calls `load` whenever its identity changes. The last result stays until the next one arrives. */
-export function useLoad<T>(load: () => Promise<T>): { data?: T; error?: Error; isDone: boolean } {
-  const [state, setState] = useState<{ data?: T; error?: Error; load?: unknown }>({});
+/**
+ * Calls `load` whenever its identity or `revision` changes. The last result stays until the next
+ * one arrives. A new revision waits for the call in flight, so a slow node still shows results.
+ */
+export function useLoad<T>(
+  load: (previous: T | undefined) => Promise<T>,
+  revision: number,
+): Loaded<T> {
+  const [state, setState] = useState<{
+    data?: T;
+    error?: Error;
+    load?: unknown;
+    revision?: number;
+  }>({});
+  const running = useRef<unknown>(undefined);
   useEffect(() => {
-    let isCurrent = true;
-    load().then(
-      (data) => isCurrent && setState({ data, load }),
-      (error) => isCurrent && setState({ error: asError(error), load }),
-    );
-    return () => {
-      isCurrent = false;
+    if (running.current === load || (state.load === load && state.revision === revision)) return;
+    running.current = load;
+    const end = (result: { data: T } | { error: Error }): void => {
+      if (running.current !== load) return;
+      running.current = undefined;
+      setState({ ...result, load, revision });
     };
-  }, [load]);
+    load(state.data).then(
+      (data) => end({ data }),
+      (error) => end({ error: asError(error) }),
+    );
+  }, [load, revision, state]);
   return { ...state, isDone: state.load === load };
+}
+
+export function useIsVisible(): boolean {
+  const [isVisible, setVisible] = useState(!document.hidden);
+  useLayoutEffect(() => {
+    const follow = (): void => setVisible(!document.hidden);
+    document.addEventListener('visibilitychange', follow);
+    return () => document.removeEventListener('visibilitychange', follow);
+  }, []);
+  return isVisible;
 }
 
 export function useWidth(element: RefObject<HTMLElement | null>): number {
@@ -90,7 +122,7 @@ export function themeValue(name: string): string {
 }
 
 /** A browser that blocks site data throws at any access to the storage. */
-function withStorage<T>(use: (storage: Storage) => T): T | undefined {
+export function withStorage<T>(use: (storage: Storage) => T): T | undefined {
   try {
     return use(localStorage);
   } catch {

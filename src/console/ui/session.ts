@@ -6,6 +6,7 @@ import type { ShardList } from '../api/cluster-api.ts';
 import type { Entry } from '../api/keys-api.ts';
 import type { Access } from '../model/access.ts';
 import type { Draft } from '../model/draft.ts';
+import type { LifetimeDraft } from '../model/lifetime.ts';
 import type { Topology } from '../model/nodes.ts';
 import type { ClusterEvent } from '../model/responses.ts';
 import type { Traffic } from '../model/traffic.ts';
@@ -38,6 +39,8 @@ export interface Edit {
   readonly prefix?: string;
   /** Absent until the user changes the value. */
   readonly draft?: Draft;
+  /** Absent until the user changes the lifetime. */
+  readonly lifetime?: LifetimeDraft;
 }
 
 export const SessionContext = createContext<Session | undefined>(undefined);

@@ -1,0 +1,109 @@
+// Keeps the list and the open key current. Only the keys on the screen are watched, because a watch
+// makes its shards write a history. A hidden tab watches nothing, because all tabs of a browser
+// share six connections to a host.
+
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { isWatchUnavailable, watchChanges, watchPath } from '../api/watch-api.ts';
+import { coalesce, type FeedState, startFeed } from '../model/change-feed.ts';
+import { contains, type KeyRange } from '../model/key-range.ts';
+import { type Loaded, useIsVisible, useLoad, withStorage } from '../ui/hooks.ts';
+import { useSession } from '../ui/session.ts';
+
+/** Connects the list or the open key to the page's watches. */
+export interface LiveView {
+  readonly isActive: boolean;
+  readonly onShow: (range: KeyRange | undefined) => void;
+}
+
+interface LiveKeys {
+  readonly list: LiveView;
+  readonly detail: LiveView;
+  readonly isOn: boolean;
+  readonly toggle: () => void;
+  /** Undefined while nothing is watched. */
+  readonly state: FeedState | undefined;
+}
+
+const LIVE_KEY = 'matrixkv-live-keys';
+const RETRY_MS = 2_000;
+const CONNECTING: FeedState = { type: 'connecting' };
+const TONES = { connecting: 'neutral', live: 'good', retrying: 'warning', unavailable: 'neutral' };
+
+export function useLiveKeys(): LiveKeys {
+  const { reloadKeys } = useSession();
+  const [isOn, setOn] = useState(
+    () => withStorage((storage) => storage.getItem(LIVE_KEY)) !== 'off',
+  );
+  const isActive = useIsVisible() && isOn;
+  const [page, setPage] = useState<KeyRange>();
+  const [key, setKey] = useState<KeyRange>();
+  const refresh = useMemo(() => coalesce(reloadKeys), []);
+  const isKeyOnPage = page && key && contains(page, key.start);
+  const states = [
+    useFeed(isActive ? page : undefined, refresh),
+    useFeed(isActive && !isKeyOnPage ? key : undefined, refresh),
+  ].filter((state) => state !== undefined);
+  const toggle = (): void => {
+    withStorage((storage) => storage.setItem(LIVE_KEY, isOn ? 'off' : 'on'));
+    setOn(!isOn);
+  };
+  return {
+    list: { isActive, onShow: setPage },
+    detail: { isActive, onShow: setKey },
+    isOn,
+    toggle,
+    state: states.find(({ type }) => type !== 'live') ?? states[0],
+  };
+}
+
+/** Loads keys, and has their range watched. */
+export function useLiveLoad<T extends { readonly range: KeyRange }>(
+  load: (previous: T | undefined) => Promise<T>,
+  { isActive, onShow }: LiveView,
+): Loaded<T> {
+  const { keysRevision } = useSession();
+  const [retries, setRetries] = useState(0);
+  const loaded = useLoad(load, keysRevision + retries);
+  const { data, error } = loaded;
+  useLayoutEffect(() => {
+    onShow(data?.range);
+    return () => onShow(undefined);
+  }, [data]);
+  // A failed read has no range, so no watch would repeat it.
+  useLayoutEffect(() => {
+    if (!isActive || error === undefined) return undefined;
+    const timer = setTimeout(() => setRetries((count) => count + 1), RETRY_MS);
+    return () => clearTimeout(timer);
+  }, [isActive, error]);
+  return loaded;
+}
+
+/** The state survives a change of the range, which on a busy page happens at every refresh. */
+function useFeed(range: KeyRange | undefined, onChange: () => void): FeedState | undefined {
+  const [state, onState] = useState(CONNECTING);
+  const path = range && watchPath(range);
+  useLayoutEffect(() => {
+    if (path === undefined) return onState(CONNECTING);
+    const watch = (signal: AbortSignal) => watchChanges(path, signal);
+    return startFeed({ watch, isLasting: isWatchUnavailable, onChange, onState });
+  }, [path]);
+  return range && state;
+}
+
+export function LiveSwitch({ live: { isOn, toggle, state } }: { live: LiveKeys }) {
+  return (
+    <div class="live">
+      <button type="button" role="switch" aria-checked={isOn} onClick={toggle}>
+        <span class={`dot ${TONES[state?.type ?? 'connecting']}`} />
+        Live updates
+      </button>
+      <small>{isOn ? describe(state) : 'Off'}</small>
+    </div>
+  );
+}
+
+function describe(state: FeedState | undefined): string {
+  if (state === undefined) return 'Waiting for keys';
+  if (!('reason' in state)) return state.type === 'live' ? 'On' : 'Connecting…';
+  return `${state.type === 'retrying' ? 'Reconnecting' : 'Unavailable'}: ${state.reason}`;
+}

@@ -1,0 +1,75 @@
+// When a key is deleted automatically. Every write replaces a key's lifetime, so the editor must
+// send it again in order to keep it.
+
+import { parseDuration } from '../../kernel/quantity.ts';
+
+/** At most one field is set. */
+export interface Lifetime {
+  /** On the browser's clock, and approximate. */
+  readonly expiresAtMs?: number;
+  readonly isLeased?: true;
+}
+
+export interface LifetimeDraft {
+  readonly mode: 'Keep TTL' | 'Set TTL' | 'No expiry';
+  /** The duration for `Set TTL`. */
+  readonly text: string;
+}
+
+const UNITS = [
+  ['d', 86_400],
+  ['h', 3_600],
+  ['min', 60],
+  ['s', 1],
+] as const;
+
+export function isPermanent({ expiresAtMs, isLeased }: Lifetime): boolean {
+  return expiresAtMs === undefined && !isLeased;
+}
+
+/** The first mode is the default. A lease cannot be kept, because a read does not return its id. */
+export function modesFor({
+  expiresAtMs,
+}: Lifetime): readonly [LifetimeDraft['mode'], ...LifetimeDraft['mode'][]] {
+  return expiresAtMs === undefined
+    ? ['No expiry', 'Set TTL']
+    : ['Keep TTL', 'No expiry', 'Set TTL'];
+}
+
+/** The user's choice, or the default if there is none that applies to the stored key. */
+export function lifetimeDraftOf(
+  stored: Lifetime,
+  chosen: LifetimeDraft | undefined,
+): LifetimeDraft {
+  const modes = modesFor(stored);
+  return chosen && modes.includes(chosen.mode)
+    ? chosen
+    : { mode: modes[0], text: chosen?.text ?? '' };
+}
+
+/** The TTL of a write that is sent now. */
+export function ttlOfDraft(
+  { mode, text }: LifetimeDraft,
+  { expiresAtMs = 0 }: Lifetime,
+): number | undefined {
+  if (mode === 'No expiry') return undefined;
+  if (mode === 'Keep TTL') {
+    const remainingMs = expiresAtMs - Date.now();
+    if (remainingMs > 0) return remainingMs;
+    throw new Error('The TTL has run out. Set a new TTL, or choose No expiry');
+  }
+  const ttlMs = parseDuration(text);
+  if (!ttlMs) throw new SyntaxError('Enter a TTL such as 500ms, 30s, 15m or 12h');
+  return ttlMs;
+}
+
+/** The two largest units, after rounding up to seconds: `45 s`, `4 min 59 s`, `3 d`. */
+export function formatTtl(milliseconds: number): string {
+  const seconds = Math.ceil(milliseconds / 1_000);
+  const first = UNITS.findIndex(([, size]) => seconds >= size);
+  const parts = UNITS.map(([unit, size], at) => {
+    const count = Math.floor((seconds % (UNITS[at - 1]?.[1] ?? Infinity)) / size);
+    return count > 0 && at <= first + 1 ? `${count} ${unit}` : '';
+  });
+  return parts.join(' ').trim();
+}
