@@ -27,6 +27,29 @@ export async function startLoad(url: string): Promise<() => Promise<void>> {
   };
 }
 
+/** Adds conflicting transactions, expiring keys and a watch. `keys` must span several shards. */
+export async function startCoordinationLoad(
+  url: string,
+  keys: readonly string[],
+): Promise<() => Promise<void>> {
+  const client = await connect({ endpoints: [new URL(url).host], timeoutMs: 2_000 });
+  const writes = keys.map((key) => ({ type: 'put', key, value: 'value' }) as const);
+  const stops = [
+    repeat(() => Promise.allSettled([client.batch(writes), client.batch(writes.toReversed())])),
+    repeat((turn) => client.put(`expiring-${turn}`, 'value', { ttlMs: 1 })),
+    repeat(async () => {
+      for await (const _ of client.watch({
+        prefix: 'expiring-',
+        signal: AbortSignal.timeout(1_000),
+      }));
+    }),
+  ];
+  return async () => {
+    await Promise.all(stops.map((stop) => stop()));
+    await client.close();
+  };
+}
+
 /** Repeats a request, whatever its result, until the returned function is called. */
 export function repeat(request: (turn: number) => Promise<unknown>): () => Promise<void> {
   let isStopped = false;

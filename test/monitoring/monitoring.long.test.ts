@@ -13,7 +13,7 @@ import { storeIdOf } from '../process/cluster-views.ts';
 import { call, callJson } from '../process/http-calls.ts';
 import { pause, until } from '../process/until.ts';
 import { DashboardView } from './dashboard-view.ts';
-import { repeat, startLoad } from './load.ts';
+import { repeat, startCoordinationLoad, startLoad } from './load.ts';
 import { type MonitoredCluster, startMonitoredCluster } from './monitored-cluster.ts';
 import { ALERT_NAMES, PANELS } from './shipped-files.ts';
 
@@ -259,7 +259,8 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
     assert.deepEqual(new Set([...fired].map((text) => text.split(' ')[0])), new Set(ALERT_NAMES));
   });
 
-  test('every query of every panel returns data', async () => {
+  test('every query of every panel returns data', async (t) => {
+    t.after(await startCoordinationLoad(world.nodes.url(0), STORED_KEYS));
     const view = await DashboardView.open(world, DEMO);
     await until({ ...WAIT, what: 'all queries return data' }, async () =>
       (await view.emptyQueries()).join('\n'),

@@ -1,8 +1,9 @@
-// Replication: proposals, leadership, followers, snapshots, splits and consistency checks.
+// Replication: proposals, leadership, followers, snapshots, splits and consistency checks. Also the
+// transactions, watches and expiry that run on the shards.
 
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard';
 import { dashboard, type Lines } from '../dashboard.ts';
-import { graph, nodeGraph, tile } from '../panels.ts';
+import { graph, nodeGraph, type Panel, tile } from '../panels.ts';
 import {
   byDataNode,
   CLUSTER,
@@ -29,6 +30,7 @@ export function raftAndShards(): Dashboard {
       Proposals: proposals(),
       'Leaders and followers': leadership(),
       'Snapshots and shards': shards(),
+      'Transactions, watches and expiry': [transactions(), watchesAndExpiry()],
     },
   });
 }
@@ -167,5 +169,63 @@ function shards(): Lines {
         colors: { equal: 'green', incomplete: 'orange', different: 'red' },
       }),
     ],
+  ];
+}
+
+function transactions(): readonly Panel[] {
+  return [
+    graph('Transactions across shards', {
+      description:
+        'Commit attempts. A rejected one had a failed condition, and an aborted one is retried.',
+      queries: { '{{result}}': rate('matrixkv_transactions_total', { by: 'result' }) },
+      unit: 'ops',
+      colors: { committed: 'green', rejected: 'blue', aborted: 'orange', failed: 'red' },
+    }),
+    nodeGraph('Lock wait, p99', {
+      description: 'Of the reads and writes that waited for a key that a transaction had locked.',
+      query: quantile('matrixkv_lock_wait_seconds', P99),
+      unit: 's',
+      noValue: 'No waits',
+    }),
+    graph('Lock aborts', {
+      description:
+        'Attempts to abort a transaction. A timeout points to a failed or slow coordinator.',
+      queries: { '{{reason}}': rate('matrixkv_lock_aborts_total', { by: 'reason' }) },
+      unit: 'ops',
+      colors: { conflict: 'blue', timeout: 'orange' },
+    }),
+  ];
+}
+
+function watchesAndExpiry(): readonly Panel[] {
+  return [
+    graph('Watchers and feeds', {
+      description: 'The watchers on a node share one feed of changes for each shard.',
+      queries: { watchers: sum('matrixkv_watchers'), feeds: sum('matrixkv_watch_feeds') },
+    }),
+    graph('Watch events', {
+      description:
+        'Events sent to watchers, and watches that failed because their history was gone.',
+      queries: {
+        events: rate('matrixkv_watch_events_total'),
+        'history gone': rate('matrixkv_watch_history_gone_total'),
+      },
+      unit: 'ops',
+      colors: { events: 'green', 'history gone': 'red' },
+    }),
+    graph('Expired keys and leases', {
+      description: 'Keys whose TTL ran out, and leases that were not renewed in time.',
+      queries: {
+        keys: rate('matrixkv_keys_expired_total'),
+        leases: rate('matrixkv_leases_expired_total'),
+      },
+      unit: 'ops',
+    }),
+    nodeGraph('Expiry delay, p99', {
+      description: 'From the deadline until the expiry. Reads still see a key during this time.',
+      query: quantile('matrixkv_expiry_delay_seconds', P99),
+      unit: 's',
+      noValue: 'Nothing expired',
+    }),
   ];
 }
