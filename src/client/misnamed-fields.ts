@@ -11,6 +11,7 @@ interface Field {
   readonly aliases: readonly string[];
 }
 
+const KEY: Field = { name: 'key', aliases: [] };
 const PREFIX: Field = { name: 'prefix', aliases: [] };
 const START: Field = { name: 'start', aliases: ['from', 'gt', 'gte', 'startkey'] };
 const END: Field = { name: 'end', aliases: ['to', 'lt', 'lte', 'endkey', 'rangeend'] };
@@ -26,6 +27,11 @@ export function rejectMisnamedBounds(range: object): void {
     if (typeof value !== 'string' && !types.isUint8Array(value)) continue;
     for (const field of [PREFIX, START, END]) rejectInPlaceOf(field, { name, given: range });
   }
+}
+
+/** Throws INVALID_ARGUMENT if a watch of all keys appears to have a misspelled key. */
+export function rejectMisnamedKey(range: object): void {
+  for (const name in range) rejectInPlaceOf(KEY, { name, given: range });
 }
 
 /** Throws INVALID_ARGUMENT if a write appears to have a misspelled condition. */

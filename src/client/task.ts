@@ -1,5 +1,5 @@
-// Work that outlasts a call: a watch, a lease, or the wait for a lock. Its calls bypass the limit on
-// calls in flight, so that parked polls cannot block other calls, and a backlog of other calls
+// Work that outlasts a call: a watch, a lease, or the wait for a lock. Its calls bypass the limit
+// on calls in flight, so that parked polls cannot block other calls, and a backlog of other calls
 // cannot delay a renewal. Closing the client ends all tasks instead of waiting for them.
 
 import { type Clock, sleep } from '../kernel/clock.ts';

@@ -9,6 +9,7 @@ import type { Semaphore } from '../kernel/semaphore.ts';
 import type { WatchEvent as Change, WatchRequest, WatchResult } from '../kernel/watch-types.ts';
 import { type Bytes, ownCopy, type Range, toBytes, toKeyRange } from './item.ts';
 import { type ClientLimits, deadlineAfter } from './limits.ts';
+import { rejectMisnamedKey } from './misnamed-fields.ts';
 import { pollRequest } from './requests.ts';
 import type { Task } from './task.ts';
 
@@ -230,12 +231,16 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
 }
 
 function toWatchedRange(range: WatchedRange): KeyRange {
-  if (range?.key === undefined) return toKeyRange(range);
+  if (range?.key === undefined) {
+    const bounds = toKeyRange(range);
+    if (bounds.start.length === 0 && bounds.end.length === 0) rejectMisnamedKey(range);
+    return bounds;
+  }
   if ([range.prefix, range.start, range.end].some((bound) => bound !== undefined)) {
     throw new MatrixError('INVALID_ARGUMENT', 'A watch takes a key or a range, but not both');
   }
   const key = toBytes(range.key);
-  if (key.length === 0) throw new MatrixError('INVALID_ARGUMENT', 'The key to watch is empty');
+  if (key.length === 0) throw new MatrixError('INVALID_ARGUMENT', 'Key is empty');
   return { start: key, end: keyAfter(key) };
 }
 
