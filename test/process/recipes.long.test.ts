@@ -17,7 +17,15 @@ const CLIENT = new URL('../../src/client/connect.ts', import.meta.url);
 const PAGE_ENDPOINT = '127.0.0.1:8080';
 const PATIENCE_MS = 60_000;
 
-test('the recipe for a transfer works with the accounts in different shards', async (t) => {
+const OTHER_RECIPES = [
+  'Session with a TTL',
+  'Distributed lock',
+  'Leader election',
+  'Service discovery',
+  'Live configuration',
+];
+
+test('the recipes print what their comments say', async (t) => {
   const nodes = await PlainNodes.prepare({ nodes: 1 });
   t.after(() => nodes.close());
   await nodes.start(0);
@@ -38,10 +46,12 @@ test('the recipe for a transfer works with the accounts in different shards', as
     },
   );
 
-  await checkRecipe('Transfer between two accounts', url);
-
-  const { body: metrics } = await call(`${url}/metrics`);
-  assert.match(metrics, /^matrixkv_transactions_total\{.*result="committed".*\} [1-9]/m);
+  await t.test('Transfer between two accounts, in different shards', async () => {
+    await checkRecipe('Transfer between two accounts', url);
+    const { body: metrics } = await call(`${url}/metrics`);
+    assert.match(metrics, /^matrixkv_transactions_total\{.*result="committed".*\} [1-9]/m);
+  });
+  for (const heading of OTHER_RECIPES) await t.test(heading, () => checkRecipe(heading, url));
 });
 
 async function checkRecipe(heading: string, url: string): Promise<void> {
