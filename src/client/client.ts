@@ -39,7 +39,7 @@ import { type GrantOptions, type Lease, Leases, type Renewal } from './lease.ts'
 import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
 import { acquireLock, type Lock, type LockOptions, type LockPorts } from './lock.ts';
 import { settleAll, settleWrites } from './many-calls.ts';
-import { rejectMisnamedCondition, rejectMisnamedTtl } from './misnamed-fields.ts';
+import { rejectMisnamedCondition } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
 import {
@@ -187,7 +187,6 @@ export class Client implements AsyncDisposable {
    */
   put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<WriteResult> {
     return promised(() => {
-      rejectMisnamedTtl(options);
       const { ttlMs, lease } = options;
       return this.#write({ type: 'put', key, value, ttlMs, lease }, options);
     });

@@ -12,11 +12,7 @@ import type {
   RemainingLifetime,
 } from '../kernel/kv-types.ts';
 import { type LeaseId, parseLeaseId } from '../kernel/lease-id.ts';
-import {
-  rejectMisnamedBounds,
-  rejectMisnamedCondition,
-  rejectMisnamedTtl,
-} from './misnamed-fields.ts';
+import { rejectMisnamedBounds, rejectMisnamedCondition } from './misnamed-fields.ts';
 
 export interface CallOptions {
   /** The timeout in milliseconds, including retries. Defaults to the client's `timeoutMs`. */
@@ -152,7 +148,6 @@ export function toKeyWrite(write: Write): KeyWrite {
 
 /** Throws INVALID_ARGUMENT for an invalid TTL or lease. Returns undefined if there is neither. */
 export function toLifetime(options: LifetimeOptions): Lifetime | undefined {
-  rejectMisnamedTtl(options);
   const { ttlMs, lease } = options;
   if (lease === undefined) {
     return ttlMs === undefined ? undefined : { ttlMs: toTtl(ttlMs, { min: 1, max: TTL_MS_MAX }) };

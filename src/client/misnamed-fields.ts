@@ -1,6 +1,6 @@
-// Detects misspelled bounds, conditions and TTLs. Ignoring one would make a call delete, overwrite
-// or keep more than intended. Rejecting every unknown field is not possible, because applications
-// pass their own objects, which have other fields too.
+// Detects misspelled bounds and conditions. Ignoring one would make a call delete or overwrite
+// more than intended. Rejecting every unknown field is not possible, because applications pass
+// their own objects, which have other fields too.
 
 import { types } from 'node:util';
 import { MatrixError } from '../kernel/errors.ts';
@@ -16,7 +16,6 @@ const PREFIX: Field = { name: 'prefix', aliases: [] };
 const START: Field = { name: 'start', aliases: ['from', 'gt', 'gte', 'startkey'] };
 const END: Field = { name: 'end', aliases: ['to', 'lt', 'lte', 'endkey', 'rangeend'] };
 const CONDITION: Field = { name: 'onlyIf', aliases: ['if', 'ifversion', 'ifabsent', 'ifmatch'] };
-const TTL: Field = { name: 'ttlMs', aliases: ['ttl', 'ttlseconds'] };
 
 /** Common fields, which skip the check. */
 const USUAL: ReadonlySet<string> = new Set(['type', 'key', 'value', 'timeoutMs', 'signal']);
@@ -38,13 +37,6 @@ export function rejectMisnamedKey(range: object): void {
 export function rejectMisnamedCondition(write: object): void {
   for (const name in write) {
     if (!USUAL.has(name)) rejectInPlaceOf(CONDITION, { name, given: write });
-  }
-}
-
-/** Throws INVALID_ARGUMENT if a put appears to have a misspelled TTL. */
-export function rejectMisnamedTtl(put: object): void {
-  for (const name in put) {
-    if (!USUAL.has(name) && name !== 'onlyIf') rejectInPlaceOf(TTL, { name, given: put });
   }
 }
 

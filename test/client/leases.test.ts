@@ -32,12 +32,11 @@ test('a TTL', async (t) => {
     assert.equal(await cluster.settle(kv.count({ prefix: 'k:' })), 1);
   });
 
-  await t.test('is rejected if it is invalid or misnamed, as is an invalid lease', async () => {
+  await t.test('is rejected if it is invalid, as is an invalid lease', async () => {
     const invalid: object[] = [
       ...[0, -1, 1.5, '1s', null, Number.NaN, 2 ** 53].map((ttlMs) => ({ ttlMs })),
       ...['', 'id', 7, null, {}].map((lease) => ({ lease })),
       { ttlMs: 1000, lease: '1.YQ' },
-      { ttl: 1000 },
     ];
     for (const options of invalid) {
       const calls: (() => Promise<unknown>)[] = [
