@@ -102,7 +102,9 @@ function supportedBy(config: NodeConfig): number {
 
 export class Node {
   /** The services for clients and administrators. Every node provides them. */
-  readonly kv: KvService & PlaceService & Pick<Router, 'resolver' | 'leases' | 'close'>;
+  readonly kv: KvService &
+    PlaceService &
+    Pick<Router, 'resolver' | 'leases' | 'priority' | 'close'>;
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
@@ -511,8 +513,7 @@ export class Node {
       localStore: () => this.#localStore(),
       prophet: () => this.#prophet?.service,
       addressBook: this.#addressBook,
-      hashes: this.#store.hashes,
-      backups: this.#store.backups,
+      ...{ hashes: this.#store.hashes, backups: this.#store.backups, priority: this.kv.priority },
       reports: this.#reports,
       authReports: this.#authReports,
       onFatal: (error) => this.#fatal(error),

@@ -391,3 +391,12 @@ test('the transactions of the client library', async (t) => {
     assert.deepEqual(await readAll('c'), ['0']);
   });
 });
+
+test('a node whose wall clock is ahead does not have the youngest transactions', async () => {
+  const { cluster, batch } = await start();
+  const [ahead, other] = ['n4', 'n1'].map((name) => cluster.member(name).node.kv.priority);
+  ahead?.observe((other?.now() ?? 0) + 3_600_000);
+  for (const name of ['n4', 'n1'])
+    await cluster.settle(batch(name, [put('a', 'x'), put('b', 'x'), put('c', 'x')]));
+  assert.ok(Math.abs((ahead?.now() ?? 0) - (other?.now() ?? 0)) < 10);
+});

@@ -13,6 +13,7 @@ import type {
   ProbeReplicaRequest,
   ShardRequest,
   ShardResponseInit,
+  TransactRequest,
   TransferLeaderRequest,
 } from '../../wire/gen/matrixkv/v1/peer_pb.ts';
 import { toErrorMessage } from '../../wire/protobuf/error-codec.ts';
@@ -38,6 +39,7 @@ import {
   type LocalReports,
 } from '../routing/cluster-reports.ts';
 import { transferLocally } from '../routing/leader-transfer.ts';
+import type { PriorityClock } from '../routing/transactions/priority-clock.ts';
 import { checkedHistoryRequest, toHistoryResponse } from '../routing/watch/history-call.ts';
 import { encodeResult } from '../shard/kv/results.ts';
 import {
@@ -56,6 +58,8 @@ export interface PeerHandlersOptions {
   /** The local Prophet member, or undefined if this node has none. */
   readonly prophet: () => ProphetService | undefined;
   readonly addressBook: AddressBook;
+  /** Absent in tests without transactions. */
+  readonly priority?: PriorityClock;
   /** Absent on a node that runs no consistency checks. */
   readonly hashes?: ReplicaHashes;
   /** Absent in tests that take no cluster snapshots. */
@@ -87,11 +91,13 @@ async function dispatch(
   call: IncomingCall,
 ): Promise<PeerResponseBody> {
   switch (request.case) {
-    case 'shard':
-      return {
-        case: 'shard',
-        value: await execute(request.value, requireStore(options), call),
-      };
+    case 'shard': {
+      const { operation, shardId } = request.value;
+      const value = await (operation.case === 'transact'
+        ? transact({ ...operation.value, shardId }, options, call.deadline)
+        : execute(request.value, requireStore(options), call));
+      return { case: 'shard', value };
+    }
     case 'probeReplica':
       return probeReplica(request.value, options.localStore());
     case 'transferLeader':
@@ -225,11 +231,6 @@ async function executeChange(
       const value = await store.writeBatch({ shardId, command }, deadline);
       return { result: { case: 'batch', value } };
     }
-    case 'transact': {
-      const command = checkedCommand(operation.value.command);
-      const result = encodeResult(await store.transact({ shardId, command }, deadline));
-      return { result: { case: 'transact', value: { result } } };
-    }
     case 'restore': {
       const value = await handleRestoreCall(operation.value, { store, address, deadline });
       return { result: { case: 'restore', value } };
@@ -244,6 +245,20 @@ async function executeChange(
         outcome: 'not-applied',
       });
   }
+}
+
+async function transact(
+  request: TransactRequest & { readonly shardId: number },
+  options: PeerHandlersOptions,
+  deadline: number,
+): Promise<ShardResponseInit> {
+  const store = requireStore(options);
+  const command = checkedCommand(request.command);
+  options.priority?.observe(request.time);
+  const result = encodeResult(
+    await store.transact({ shardId: request.shardId, command }, deadline),
+  );
+  return { result: { case: 'transact', value: { result, time: options.priority?.now() } } };
 }
 
 function checkedCommand(bytes: Uint8Array): ShardCommand {

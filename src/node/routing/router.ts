@@ -48,6 +48,7 @@ import type {
 import { batchCall, getCall, type ShardCall, splitCall, writeCall } from './shard-call.ts';
 import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
+import { PriorityClock } from './transactions/priority-clock.ts';
 import { transactCall } from './transactions/transact-call.ts';
 import type { TransactionContext } from './transactions/transaction-context.ts';
 import { VersionGate } from './version-gate.ts';
@@ -73,6 +74,8 @@ export class Router implements KvService, PlaceService {
   /** For the local store, whose leaders finish transactions and end leases. */
   readonly resolver: LockResolver;
   readonly leases: Leases;
+  /** For the handler of other nodes' calls. */
+  readonly priority: PriorityClock;
   readonly #watches: Watches;
   readonly #context: RoutingContext;
   readonly #transactions: TransactionContext;
@@ -107,10 +110,12 @@ export class Router implements KvService, PlaceService {
     });
     this.#clusterVersion = options.clusterVersion ?? (() => FIRST_CLUSTER_VERSION);
     this.#gate = new VersionGate(clock, this.#clusterVersion);
+    const priority = new PriorityClock(clock);
+    this.priority = priority;
     this.#transactions = {
-      ...{ clock, random, observer, session: this.#session },
+      ...{ clock, random, observer, priority, session: this.#session },
       known: (key) => this.#context.finder.known(key),
-      send: (command, context) => this.#attempts(transactCall(command), context),
+      send: (command, context) => this.#attempts(transactCall(command, priority), context),
     };
     this.resolver = new LockResolver(this.#transactions);
     this.leases = new Leases({

@@ -87,13 +87,13 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   }
 
   async #commit(): Promise<CommandResult> {
-    const { clock, random } = this.#context;
+    const { clock, random, priority } = this.#context;
     const { writes, stamp: session, call } = this.#batch;
     while (groupAround(this.#context, primaryKeyOf(writes), writes).length === 1) {
       const result = await this.#decide({ type: 'batch', session, writes });
       if (result.type !== 'keys-apart') return result;
     }
-    const startedAt = Math.max(0, Math.floor(clock.wallNow()));
+    const startedAt = priority.now();
     for (let round = 0; ; round += 1) {
       const lockTimeoutMs = Math.min(LOCK_TIMEOUT_MS * 2 ** round, LOCK_TIMEOUT_MS_MAX);
       const result = await this.#transact({ startedAt, lockTimeoutMs });

@@ -9,6 +9,7 @@ import {
   type ShardCommand,
 } from '../../shard/kv/shard-command.ts';
 import type { ShardCall } from '../shard-call.ts';
+import type { PriorityClock } from './priority-clock.ts';
 
 /** A command without its generation, which each attempt fills in. */
 export type Unaddressed<Command = ShardCommand> = Command extends ShardCommand
@@ -24,7 +25,10 @@ const DECIDING: ReadonlySet<ShardCommand['type']> = new Set([
   'revoke',
 ]);
 
-export function transactCall(command: Unaddressed): ShardCall<CommandResult> {
+export function transactCall(
+  command: Unaddressed,
+  priority: PriorityClock,
+): ShardCall<CommandResult> {
   const at = (generation: number): ShardCommand => ({ ...command, generation });
   return {
     key: routingKeyOf(at(0)),
@@ -32,11 +36,14 @@ export function transactCall(command: Unaddressed): ShardCall<CommandResult> {
     runLocally: (store, { shardId, generation }, deadline) =>
       store.transact({ shardId, command: at(generation) }, deadline),
     toRequest: (address) => {
-      const value = { command: encodeShardCommand(at(address.generation)) };
+      const value = { command: encodeShardCommand(at(address.generation)), time: priority.now() };
       return { case: 'shard', value: { ...address, operation: { case: 'transact', value } } };
     },
-    read: (result) =>
-      result.case === 'transact' ? tryDecode(result.value.result, decodeRemoteResult) : undefined,
+    read: (result) => {
+      if (result.case !== 'transact') return undefined;
+      priority.observe(result.value.time);
+      return tryDecode(result.value.result, decodeRemoteResult);
+    },
   };
 }
 

@@ -8,12 +8,14 @@ import type { Attempts, WriteSession } from '../../../kernel/write-session.ts';
 import type { CommandResult } from '../../shard/kv/results.ts';
 import type { ShardMeta } from '../../shard/model/shard-meta.ts';
 import type { CallContext } from '../services.ts';
+import type { PriorityClock } from './priority-clock.ts';
 import type { Unaddressed } from './transact-call.ts';
 
 export interface TransactionContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly observer: Observer;
+  readonly priority: PriorityClock;
   /** The node's own session. */
   readonly session: WriteSession;
   /** The key's shard if its route is cached. The route may be stale. */

@@ -12,7 +12,7 @@ export interface Transaction {
   /** Of that stamp. It lets the primary drop the ids of earlier aborts. */
   readonly acknowledgedBelow: number;
   readonly primaryKey: Uint8Array;
-  /** The wall-clock time of the batch's first attempt. It only orders conflicting transactions. */
+  /** The priority time of the batch's first attempt. It only orders conflicting transactions. */
   readonly startedAt: number;
   /** After a lock has been held this long, its shard asks the primary to abort. */
   readonly lockTimeoutMs: number;
