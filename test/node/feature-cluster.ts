@@ -1,7 +1,7 @@
 // A `NodeCluster` for the tests of TTLs, leases and watches. Shards start at b and c. Node n4 has
 // no replicas, so its calls cross the network.
 
-import { prefixEnd, utf8, view } from '../../src/kernel/bytes.ts';
+import { prefixEnd, rangeContains, utf8, view } from '../../src/kernel/bytes.ts';
 import type { Lifetime } from '../../src/kernel/kv-types.ts';
 import { NOOP_OBSERVER } from '../../src/kernel/observer.ts';
 import type { NodeConfig } from '../../src/node/node-config.ts';
@@ -46,11 +46,12 @@ export async function startFeatures(
   };
   const split = (key: string) =>
     call((_, context) => cluster.member('n1').node.admin.split(utf8(key), context), 'n1');
-  /** Moves the leadership of every shard to this node. */
-  const lead = async (name: string) => {
+  /** Moves the leadership of every shard, or of the key's, to this node. */
+  const lead = async (name: string, key?: string) => {
     const { admin } = cluster.member(name).node;
     const shards = await call((_, context) => admin.shards({ isLocal: true }, context), name);
-    for (const { id: shardId } of shards) {
+    const wanted = shards.filter((shard) => key === undefined || rangeContains(shard, utf8(key)));
+    for (const { id: shardId } of wanted) {
       await call(
         (_, context) => admin.transferLeader({ shardId, storeId: admin.storeId }, context),
         name,

@@ -5,13 +5,16 @@ import { test } from 'node:test';
 import { utf8 } from '../../src/kernel/bytes.ts';
 import { LEASE_KEYS_MAX } from '../../src/kernel/kv-limits.ts';
 import type { LeaseId } from '../../src/kernel/lease-id.ts';
+import type { Wire } from '../../src/node/transport/wire-port.ts';
 import { startFeatures } from './feature-cluster.ts';
+import { interceptingWire } from './intercepting-wire.ts';
+import type { NodeClusterOptions } from './node-cluster.ts';
 
 const LEASES = 0x12;
 const NOT_FOUND = { code: 'NOT_FOUND', outcome: 'not-applied' };
 
-async function start() {
-  const features = await startFeatures();
+async function start(options: NodeClusterOptions = {}) {
+  const features = await startFeatures({}, options);
   const { call } = features;
   const grant = async (name: string, ttlMs: number) =>
     (await call((kv, context) => kv.grant({ name: utf8(name), ttlMs }, context))).id;
@@ -91,5 +94,27 @@ test('a new leader gives the holder time to renew', async () => {
   await cluster.run(2500);
   assert.deepEqual(await keys(), ['a']);
   await cluster.run(1000);
+  assert.deepEqual(await keys(), []);
+});
+
+test('a shard that does not respond keeps only its own keys of an ended lease', async () => {
+  let isDropping = false;
+  const wireOf = (wire: Wire) =>
+    interceptingWire(wire, (call) => {
+      const request = call.request?.request;
+      const operation = request?.case === 'shard' ? request.value.operation : undefined;
+      const isLost = operation?.case === 'delete' && operation.value.key?.[0] === utf8('a')[0];
+      return isDropping && isLost ? [] : [call];
+    });
+  const { cluster, grant, bind, keys, lead } = await start({ wireOf });
+  await lead('n1');
+  await lead('n2', 'a');
+  const lease = await grant('b', 4000);
+  await bind(lease, ['a', ...Array.from({ length: 20 }, (_, at) => `c${at}`)]);
+  isDropping = true;
+  await cluster.run(6000);
+  assert.deepEqual(await keys(), ['a']);
+  isDropping = false;
+  await cluster.run(15_000);
   assert.deepEqual(await keys(), []);
 });

@@ -1,8 +1,10 @@
 // Grants, renews and revokes leases, and deletes the keys of those that have ended (ADR 0051). A
 // lease and its keys may be in different shards, and any node can do any of this.
 
+import { forgetOldest } from '../../../collections/forget-oldest.ts';
 import { keyAfter } from '../../../kernel/bytes.ts';
 import { inPart, MatrixError } from '../../../kernel/errors.ts';
+import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
 import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../kernel/kv-limits.ts';
 import type { ScanRequest, ScanResult } from '../../../kernel/kv-types.ts';
 import type { LeaseId } from '../../../kernel/lease-id.ts';
@@ -11,10 +13,10 @@ import type { CommandResult } from '../../shard/kv/results.ts';
 import type { LeaseSweeper } from '../../store/local-store.ts';
 import type { CallContext, DeleteRequest, GrantRequest, Lease } from '../services.ts';
 import { leaseNotFound, unexpected } from '../transactions/transact-call.ts';
-import type { TransactionContext } from '../transactions/transaction-context.ts';
+import { groupByShard, type TransactionContext } from '../transactions/transaction-context.ts';
 import { visitAll } from '../visit-all.ts';
 
-export interface LeasesOptions extends Pick<TransactionContext, 'clock' | 'send'> {
+export interface LeasesOptions extends Pick<TransactionContext, 'clock' | 'send' | 'known'> {
   /** Both wait for a lock on the key, whose transaction may be the one that bound it. */
   delete(request: DeleteRequest, call: CallContext): Promise<unknown>;
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
@@ -23,10 +25,14 @@ export interface LeasesOptions extends Pick<TransactionContext, 'clock' | 'send'
 /** The timeout of each background command. The lease's leader starts over after a failure. */
 const COMMAND_MS = 5000;
 /** A store sweeps many leases at once. */
-const SWEPT_AT_ONCE = 8;
+const SHARDS_AT_ONCE = 4;
+const KEYS_AT_ONCE = 8;
+const FAILED_SHARDS_MAX = 1000;
 
 export class Leases implements LeaseSweeper {
   readonly #options: LeasesOptions;
+  /** The shards in which a sweep has failed lately, which would hold up other sweeps too. */
+  readonly #failed = new Map<ShardId, { readonly untilMs: number; readonly error: MatrixError }>();
 
   constructor(options: LeasesOptions) {
     this.#options = options;
@@ -50,13 +56,33 @@ export class Leases implements LeaseSweeper {
     });
   }
 
+  /** A shard that is unavailable keeps only its own keys. `call` is that of a client. */
   async sweep(lease: LeaseId, bindings: readonly Binding[], call?: CallContext): Promise<void> {
-    const { clock, send } = this.#options;
+    const { clock, send, known } = this.#options;
     const next = (): CallContext => call ?? { deadline: clock.now() + COMMAND_MS };
     const remove = async ({ key, version }: Binding): Promise<void> => {
       await this.#options.delete({ key, precondition: { type: 'version', version } }, next());
     };
-    await visitAll(bindings, remove, call === undefined ? SWEPT_AT_ONCE : undefined);
+    let failure: MatrixError | undefined;
+    const sweepShard = async (group: readonly Binding[]): Promise<void> => {
+      const shardId = (group[0] && known(group[0].key)?.id) ?? NO_ID;
+      const failed = call === undefined ? this.#failed.get(shardId) : undefined;
+      if (failed !== undefined && clock.now() < failed.untilMs) {
+        failure = failed.error;
+        return;
+      }
+      await visitAll(group, remove, call === undefined ? KEYS_AT_ONCE : undefined).catch(
+        (error: unknown) => {
+          if (!(error instanceof MatrixError)) throw error;
+          failure = error;
+          if (call === undefined)
+            this.#failed.set(shardId, { untilMs: clock.now() + COMMAND_MS, error });
+          forgetOldest(this.#failed, FAILED_SHARDS_MAX);
+        },
+      );
+    };
+    await visitAll(groupByShard(this.#options, bindings), sweepShard, SHARDS_AT_ONCE);
+    if (failure !== undefined) throw failure;
     await send({ type: 'drop', lease }, next()).run();
   }
 
