@@ -182,6 +182,12 @@ test('idle watches block no call, and stay on their node', async () => {
 const faults: Record<string, { withinMs: number; inflict(of: NodeCluster, name: string): void }> = {
   dies: { withinMs: 5000, inflict: (cluster, name) => cluster.kill(name) },
   freezes: { withinMs: 5000, inflict: freeze },
+  'is cut off from the other nodes': {
+    withinMs: 25_000,
+    inflict: (cluster, name) => {
+      cluster.isCut = ({ from, to }) => [from, to].includes(name) && ![from, to].includes('client');
+    },
+  },
 };
 for (const [fault, { withinMs, inflict }] of Object.entries(faults)) {
   test(`a watch reports each change once although its node ${fault} and its shard splits`, async () => {

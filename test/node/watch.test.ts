@@ -164,3 +164,28 @@ test('a token is rejected for another range, and when it is changed', async () =
     await assert.rejects(poll, { code: 'INVALID_ARGUMENT', message: /token/ });
   }
 });
+
+test('a node that is cut off fails the poll, so that the watcher moves to another', async () => {
+  const { cluster, watch, put } = await start();
+  const { poll, drain } = await watch(only('a'));
+  await drain('n1');
+  cluster.isCut = ({ from, to }) => from === 'n1' || to === 'n1';
+  await put('a', 'x');
+  await assert.rejects(cluster.settle(poll(25_000, 'n1')), {
+    code: 'UNAVAILABLE',
+    retry: 'elsewhere',
+  });
+  assert.deepEqual(await drain('n3'), ['a=x']);
+});
+
+test('a watcher catches up on changes that exceed its share of a read', async () => {
+  const { cluster, watch, put } = await start();
+  const { poll } = await watch(range('', ''));
+  for (const key of ['a', 'b', 'c']) await put(key, 'x'.repeat(600_000));
+  const keys = [];
+  while (keys.length < 3) {
+    const { events } = await cluster.settle(poll(1000, 'n2'));
+    keys.push(...events.map(({ key }) => textOf(key)));
+  }
+  assert.deepEqual(keys.sort(), ['a', 'b', 'c']);
+});

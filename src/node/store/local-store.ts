@@ -18,7 +18,7 @@ import type { LeaseId } from '../../kernel/lease-id.ts';
 import type { ConfChange } from '../shard/conf-change.ts';
 import type { BatchCommand, WriteCommand } from '../shard/kv/commands.ts';
 import type { Binding } from '../shard/kv/expiry-commands.ts';
-import type { Changes } from '../shard/kv/history.ts';
+import type { Changes, HistoryQuery } from '../shard/kv/history.ts';
 import type { RestoreChange } from '../shard/kv/restore-commands.ts';
 import type { ShardPhase } from '../shard/kv/restore-state.ts';
 import type { CommandResult } from '../shard/kv/results.ts';
@@ -132,7 +132,7 @@ export interface ListedPage extends ScanResult {
   readonly position: number;
 }
 
-export interface HistoryRequest {
+export interface HistoryRequest extends Pick<HistoryQuery, 'bytesMax' | 'isStrict'> {
   /** Selects the shard. It is the start of the range, unless the caller follows an origin. */
   readonly key: Uint8Array;
   readonly range: KeyRange;
@@ -142,7 +142,6 @@ export interface HistoryRequest {
   readonly upTo?: number | undefined;
   /** How long to wait for a change. */
   readonly waitMs: number;
-  readonly bytesMax: number;
 }
 
 export interface ShardHistory extends HistoryRequest {

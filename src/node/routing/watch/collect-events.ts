@@ -32,6 +32,8 @@ export interface Collected {
   readonly events: readonly WatchEvent[];
   /** The progress after these events. */
   readonly pieces: readonly Piece[];
+  /** Why the leader of a piece could not be reached. */
+  readonly failure?: MatrixError | undefined;
 }
 
 /** Feeds and leaders each fill this much of a result, so that neither can crowd out the other. */
@@ -60,13 +62,18 @@ export async function collectEvents(
   const unlisted = unlistedOf(cursor);
   if (unlisted !== undefined && collector.bytes < SOURCE_BYTES / 2) await collector.list(unlisted);
   context.budget?.claim(collector.bytes);
-  return { events: collector.events, pieces: joinPieces(collector.pieces) };
+  return {
+    events: collector.events,
+    pieces: joinPieces(collector.pieces),
+    failure: collector.failure,
+  };
 }
 
 class Collector {
   readonly events: WatchEvent[] = [];
   readonly pieces: Piece[] = [];
   bytes = 0;
+  failure: MatrixError | undefined;
   readonly #sources: Sources;
   readonly #context: CallContext;
 
@@ -98,10 +105,12 @@ class Collector {
     const bytesMax = Math.ceil(SOURCE_BYTES / Math.min(pieces.length, READS_AT_ONCE));
     const read = async (piece: Piece): Promise<void> => {
       const { position } = piece;
-      const request = { range: piece, after: position, waitMs: 0, bytesMax };
+      // Only one read may return a large record, or a poll could fetch one from every shard.
+      const isStrict = piece !== pieces[0];
+      const request = { range: piece, after: position, waitMs: 0, bytesMax, isStrict };
       const isWanted = this.bytes < bytesEnd && clock.now() < deadline;
       const page = isWanted
-        ? await readHistory(send, request, context).catch(ignoreRetryable)
+        ? await readHistory(send, request, context).catch((error: unknown) => this.#note(error))
         : undefined;
       if (page === undefined || this.bytes >= bytesEnd) {
         this.pieces.push(piece);
@@ -126,6 +135,13 @@ class Collector {
     this.#add({ start, end: next ?? end }, { records: [{ position, events }], position });
   }
 
+  /** The other shards' events are still delivered. */
+  #note(error: unknown): undefined {
+    if (!(error instanceof MatrixError) || isFinal(error)) throw error;
+    this.failure = error;
+    return undefined;
+  }
+
   #add({ start, end }: KeyRange, { records, position }: Changes): void {
     this.pieces.push({ start, end, position });
     for (const { events } of records) {
@@ -135,9 +151,4 @@ class Collector {
       }
     }
   }
-}
-
-function ignoreRetryable(error: unknown): undefined {
-  if (error instanceof MatrixError && !isFinal(error)) return undefined;
-  throw error;
 }

@@ -97,8 +97,9 @@ export class Feed implements KeyRange {
     const keys = records.flatMap(({ events }) => events.map(({ key }) => key));
     for (const key of keys)
       for (const one of this.#subscribers.get(toMapKey(key)) ?? []) this.#wake(one);
+    if (this.#subscribers.has(RANGES)) keys.sort(compareBytes);
     for (const one of this.#subscribers.get(RANGES) ?? []) {
-      if (keys.some((key) => rangeContains(one.piece, key))) this.#wake(one);
+      if (hasKeyIn(keys, one.piece)) this.#wake(one);
     }
     for (const record of records) {
       const events = record.events.map(copyOf);
@@ -132,6 +133,18 @@ export class Feed implements KeyRange {
       this.#bytes -= bytesOf(events);
     }
   }
+}
+
+function hasKeyIn(sorted: readonly Uint8Array[], range: KeyRange): boolean {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const key = sorted[middle] ?? range.start;
+    if (rangeContains(range, key)) return true;
+    if (compareBytes(key, range.start) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return false;
 }
 
 function isOneKey({ start, end }: KeyRange): boolean {

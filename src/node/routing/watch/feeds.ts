@@ -12,7 +12,7 @@ import {
   rangeCovers,
 } from '../../../kernel/bytes.ts';
 import type { Clock } from '../../../kernel/clock.ts';
-import { isFinal, MatrixError } from '../../../kernel/errors.ts';
+import { MatrixError } from '../../../kernel/errors.ts';
 import type { Observer } from '../../../kernel/observer.ts';
 import type { HistoryPage } from '../../store/local-store.ts';
 import { Feed } from './feed.ts';
@@ -117,7 +117,7 @@ export class Feeds {
       } catch (error) {
         if (!(error instanceof MatrixError)) throw error;
         // The watchers then read for themselves, and get the error if it concerns them.
-        if (isFinal(error)) break;
+        break;
       }
     }
     this.#end(feed);

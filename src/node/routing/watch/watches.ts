@@ -32,6 +32,9 @@ const RESPONSE_MS = 500;
 /** The pause between rounds that neither found an event nor could wait for one. */
 const ROUND_GAP_MS = 5;
 
+/** Together they outlast an election. */
+const FAILED_ROUNDS_MAX = 3;
+
 export class Watches {
   readonly #options: WatchesOptions;
   readonly #sources: Sources;
@@ -82,6 +85,7 @@ export class Watches {
   ): Promise<Collected> {
     const { clock } = this.#options;
     const { budget, signal } = context;
+    let failures = 0;
     for (let pieces = first, round = 0; ; round += 1) {
       const isListing = unlistedOf({ range, pieces }) !== undefined;
       const waiting = isListing ? undefined : this.#waitForChange(pieces, untilMs, signal);
@@ -95,7 +99,12 @@ export class Watches {
       ({ pieces } = collected);
       const hasListed = isListing && unlistedOf({ range, pieces }) === undefined;
       const isOver = clock.now() >= untilMs || signal?.aborted === true;
-      if (collected.events.length > 0 || hasListed || isOver) return collected;
+      if (collected.events.length > 0 || hasListed) return collected;
+      const { failure } = collected;
+      failures = failure === undefined ? 0 : failures + 1;
+      if (failure !== undefined && (isOver || failures >= FAILED_ROUNDS_MAX))
+        throw unreachable(failure);
+      if (isOver) return collected;
       budget?.unreserve();
     }
   }
@@ -150,4 +159,10 @@ export class Watches {
     await visitAll(parts, begin);
     return joinPieces(pieces);
   }
+}
+
+/** This node may be cut off from a healthy shard, so silence would leave the watcher stale. */
+function unreachable(cause: MatrixError): MatrixError {
+  const text = `This node cannot reach a shard of the watch: ${cause.text}`;
+  return new MatrixError('UNAVAILABLE', text, { cause, retry: 'elsewhere' });
 }

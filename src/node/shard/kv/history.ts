@@ -35,6 +35,8 @@ export interface HistoryQuery {
   readonly upTo: number;
   /** The read ends with the record that reaches this size. */
   readonly bytesMax: number;
+  /** The read ends before a record that exceeds the size, even if it is the first. */
+  readonly isStrict?: boolean | undefined;
 }
 
 export interface Changes {
@@ -46,6 +48,8 @@ export interface Changes {
 
 /** An entry of small commands can change far more, so its events are stored in parts. */
 const RECORD_BYTES = 128 * 1024;
+/** Bounds the number of small records that one large record pushes out. */
+const RECORD_BYTES_MIN = 256;
 /** These bound the time for which one read or one command blocks the event loop. */
 const RECORDS_AT_ONCE = 1000;
 const BYTES_AT_ONCE = 4 * 1024 * 1024;
@@ -101,12 +105,12 @@ export class History {
     const record = encodeHistoryRecord(key, { position: this.position, events: this.#events });
     this.#options.records.set(key, record);
     state.next += 1;
-    state.bytes += key.length + record.length;
+    state.bytes += chargeOf(record);
     this.#events = [];
     this.#eventBytes = 0;
     this.#isDirty = true;
     this.#hasChanged = true;
-    this.#trim(flushed, () => state.bytes > state.bytesMax && state.next - state.first > 1);
+    while (state.bytes > state.bytesMax && state.next - state.first > 1) this.#dropOldest(flushed);
   }
 
   apply(command: HistoryCommand, flushed: FlushedState): void {
@@ -121,7 +125,10 @@ export class History {
       return;
     }
     if (command.type === 'stop-history') this.stop();
-    this.#trim(flushed, (position) => position() <= command.position);
+    const { first, bytes } = this.#state;
+    const isLong = (): boolean =>
+      this.#state.first - first >= RECORDS_AT_ONCE || bytes - this.#state.bytes >= BYTES_AT_ONCE;
+    while (!isLong() && this.hasRecordsUpTo(command.position, flushed)) this.#dropOldest(flushed);
   }
 
   /** No token continues past this point, unless nothing changes until the history starts again. */
@@ -142,17 +149,19 @@ export class History {
 
   /** The history must cover `after`. Throws CorruptRecordError. */
   read(query: HistoryQuery, flushed: FlushedState): Changes {
-    const { range, after, upTo, bytesMax } = query;
+    const { range, after, upTo, bytesMax, isStrict = false } = query;
     const records: HistoryRecord[] = [];
     const first = this.#firstAfter(after, flushed);
-    let [foundBytes, readBytes] = [0, 0];
+    let [foundBytes, readBytes, reached] = [0, 0, after];
     for (let number = first; number < this.#state.next; number += 1) {
       const [key, record] = this.#record(number, flushed);
       const { position, events: all } = readHistoryRecord(key, record);
       if (position > upTo) break;
       const events = all.filter((event) => rangeContains(range, event.key));
-      if (events.length > 0) records.push({ position, events });
       for (const event of events) foundBytes += sizeOfEvent(event);
+      if (isStrict && foundBytes > bytesMax) return { records, position: reached };
+      if (events.length > 0) records.push({ position, events });
+      reached = position;
       readBytes += record.length;
       const isLong = number - first >= RECORDS_AT_ONCE || readBytes >= BYTES_AT_ONCE;
       if (foundBytes >= bytesMax || isLong) return { records, position };
@@ -188,20 +197,14 @@ export class History {
     batch.put(key, encodeHistoryState(key, state));
   }
 
-  /** Deletes the oldest record while `isWanted` holds, which can ask for the record's position. */
-  #trim(flushed: FlushedState, isWanted: (position: () => number) => boolean): void {
+  #dropOldest(flushed: FlushedState): void {
     const state = this.#state;
-    const oldest = (): number => readPosition(...this.#record(state.first, flushed));
-    const end = Math.min(state.next, state.first + RECORDS_AT_ONCE);
-    const bytesMin = state.bytes - BYTES_AT_ONCE;
-    while (state.first < end && state.bytes > bytesMin && isWanted(oldest)) {
-      const [key, record] = this.#record(state.first, flushed);
-      this.#options.records.set(key, undefined);
-      state.floor = Math.max(state.floor, readPosition(key, record));
-      state.originEnd = undefined;
-      state.first += 1;
-      state.bytes -= key.length + record.length;
-    }
+    const [key, record] = this.#record(state.first, flushed);
+    this.#options.records.set(key, undefined);
+    state.floor = Math.max(state.floor, readPosition(key, record));
+    state.originEnd = undefined;
+    state.first += 1;
+    state.bytes -= chargeOf(record);
   }
 
   /** Searches from the end in growing steps, because most readers are nearly up to date. */
@@ -224,4 +227,8 @@ export class History {
     if (record === undefined) throw new CorruptRecordError(key, 'it is missing');
     return [key, record];
   }
+}
+
+function chargeOf(record: Uint8Array): number {
+  return Math.max(RECORD_BYTES_MIN, record.length);
 }

@@ -117,7 +117,7 @@ export class HistoryRequests {
 
   #readNow(address: Address, request: ShardHistory & { readonly after: number }): HistoryPage {
     const { requests, loop } = this.#options;
-    const { after, upTo = Number.POSITIVE_INFINITY, bytesMax, budget } = request;
+    const { after, upTo = Number.POSITIVE_INFINITY, bytesMax, isStrict, budget } = request;
     const replica = requests.access.check(address);
     const { history } = machineOf(replica);
     const { floor, originEnd } = history.state;
@@ -130,7 +130,7 @@ export class HistoryRequests {
     if (!history.covers(after)) throw historyGone(range);
     budget?.check();
     const flushed = { get: (key: Uint8Array) => loop.read(key) };
-    const query = { range, after, upTo, bytesMax };
+    const query = { range, after, upTo, bytesMax, isStrict };
     const changes = requests.checked(address.shardId, () => history.read(query, flushed));
     budget?.claim(
       changes.records
