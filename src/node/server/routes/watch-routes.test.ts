@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { type RequestOptions, request } from 'node:http';
+import { Agent, type RequestOptions, request } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { utf8 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { WATCH_TOKEN_LENGTH_MAX } from '../../../kernel/kv-limits.ts';
@@ -18,9 +18,12 @@ async function start(changes: Partial<ServerLimits> = {}) {
   const clock = new ManualClock();
   const limits = { ...DEFAULT_SERVER_LIMITS, ...changes };
   const admission = new Admission(limits, { clock, observer: NOOP_OBSERVER });
+  // This runs before the server closes, which would wait for a client that does not read.
+  const agent = new Agent();
+  after(() => agent.destroy());
   const server = await startTestServer({ clock, limits, admission });
   const open = (query: string, options: RequestOptions = {}, body?: string) =>
-    openHttpWatch(request(`${server.url}/v1/watch${query}`, { agent: false, ...options }), body);
+    openHttpWatch(request(`${server.url}/v1/watch${query}`, { agent, ...options }), body);
   return {
     ...{ ...server, clock, admission, open },
     post: (body: object) => open('', { method: 'POST' }, JSON.stringify(body)),
