@@ -4,18 +4,22 @@
 import { type KeyRange, toMapKey } from '../../src/kernel/bytes.ts';
 import { MatrixError } from '../../src/kernel/errors.ts';
 import type {
+  BatchEntry,
   BatchResult,
   CountResult,
   GetResult,
-  KeyWrite,
   ScanRequest,
   ScanResult,
   WriteResult,
 } from '../../src/kernel/kv-types.ts';
+import type { LeaseId } from '../../src/kernel/lease-id.ts';
+import type { WatchRequest, WatchResult } from '../../src/kernel/watch-types.ts';
 import type {
   CallContext,
   DeleteRequest,
+  GrantRequest,
   KvService,
+  Lease,
   PutRequest,
 } from '../../src/node/routing/services.ts';
 import type { MemoryKv } from '../../src/node/server/testing/memory-services.ts';
@@ -28,7 +32,14 @@ export const BUGS = [
   'a refused write that happens',
 ] as const;
 
-export type Bug = (typeof BUGS)[number];
+/** The bug that each invariant workload must detect. */
+export const INVARIANT_BUGS = {
+  transfers: 'half a batch',
+  lock: 'an ignored check',
+  mirror: 'a repeated event',
+} as const;
+
+export type Bug = (typeof BUGS)[number] | (typeof INVARIANT_BUGS)[keyof typeof INVARIANT_BUGS];
 
 /** The bug affects every n-th call. All other calls are correct. */
 const EVERY = 20;
@@ -77,8 +88,35 @@ export class FaultyKv implements KvService {
     return this.#kv.delete(request, context);
   }
 
-  batch(writes: readonly KeyWrite[], context: CallContext): Promise<BatchResult> {
-    return this.#kv.batch(writes, context);
+  async batch(writes: readonly BatchEntry[], context: CallContext): Promise<BatchResult> {
+    const [first, second, ...others] = writes;
+    const isPair = first !== undefined && second !== undefined && others.length === 0;
+    const skipsFirst =
+      isPair &&
+      (first.type === 'check'
+        ? this.#bug === 'an ignored check'
+        : first.type === 'put' && this.#happens('half a batch'));
+    if (!skipsFirst) return await this.#kv.batch(writes, context);
+    const { applied, results } = await this.#kv.batch([second], context);
+    return { applied, results: [...results, ...results] };
+  }
+
+  grant(request: GrantRequest, context: CallContext): Promise<Lease> {
+    return this.#kv.grant(request, context);
+  }
+
+  renew(id: LeaseId, context: CallContext): Promise<Lease> {
+    return this.#kv.renew(id, context);
+  }
+
+  revoke(id: LeaseId, context: CallContext): Promise<void> {
+    return this.#kv.revoke(id, context);
+  }
+
+  async watch(request: WatchRequest, context: CallContext): Promise<WatchResult> {
+    const result = await this.#kv.watch(request, context);
+    if (!this.#happens('a repeated event')) return result;
+    return { ...result, events: [...result.events, ...result.events] };
   }
 
   count(range: KeyRange, context: CallContext): Promise<CountResult> {

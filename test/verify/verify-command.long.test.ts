@@ -16,8 +16,9 @@ import {
 } from '../../src/node/server/testing/memory-node.ts';
 import { MemoryAdmin, type MemoryKv } from '../../src/node/server/testing/memory-services.ts';
 import { findFreeAddress } from '../../src/node/transport/testing/free-address.ts';
+import { WORKLOAD_NAMES } from '../../src/verify/invariants/workload-names.ts';
 import { until } from '../process/until.ts';
-import { BUGS, FaultyKv } from './faulty-kv.ts';
+import { BUGS, FaultyKv, INVARIANT_BUGS } from './faulty-kv.ts';
 
 /** Enough calls for each bug of `FaultyKv` to occur many times. */
 const CALLS = 2_000;
@@ -191,6 +192,36 @@ describe('a store that is wrong is convicted of', () => {
   });
 });
 
+describe('--workload', () => {
+  test('runs all workloads together, and leaves no key', async () => {
+    const { url, kv } = await startNode();
+    const flags = WORKLOAD_NAMES.flatMap((name) => ['--workload', name]);
+    const { code, out, notes } = await verifyCalls(kv, '-e', url, ...flags);
+    assert.equal(code, 0, `${out}${notes}`);
+    assert.match(out, /^Linearizable: .*\nPassed transfers: .*\nPassed lock: .*\nPassed mirror: /);
+    assert.equal(kv.size, 0);
+  });
+
+  for (const [name, bug] of Object.entries(INVARIANT_BUGS)) {
+    test(`${name} detects ${bug}, and saves the history`, async () => {
+      const { url } = await startNode({ before: (sound) => new FaultyKv(sound, bug) });
+      const place = await mkdtemp(join(directory, 'place-'));
+      const home = process.cwd();
+      process.chdir(place);
+      try {
+        const flags = ['--workload', name, '--clients', '2', '-o', 'json'];
+        const { code, out, notes } = await verify('-e', url, ...flags);
+        assert.equal(code, 6, `${out}${notes}`);
+        const { run, verdict, keysLeft } = parse(out);
+        assert.deepEqual([verdict, keysLeft], ['violation', 0]);
+        assert.deepEqual(await readdir(place), [`mkv-verify-${run}-${name}.json`]);
+      } finally {
+        process.chdir(home);
+      }
+    });
+  }
+});
+
 describe('what cannot be verified', () => {
   test('nobody there: exit code 3', async () => {
     const { code, notes } = await verify('-e', await findFreeAddress(), '--timeout', '1s');
@@ -255,6 +286,9 @@ describe('what cannot be verified', () => {
       ['--clean', '0123456789ab', '--report', 'b'],
       ['--check', 'a', '--history', 'b'],
       ['--clean', 'all'],
+      ['--workload', 'bank'],
+      ['--workload', 'lock', '--history', 'b'],
+      ['--workload', 'lock', '--check', 'a'],
     ]) {
       assert.equal((await verify(...args)).code, 2, args.join(' '));
     }

@@ -34,14 +34,18 @@ export class KeyRemoval {
   }
 
   /**
-   * Deletes until the prefix is empty or the time is up. Returns the number of keys that the last
-   * pass found, or undefined if it failed.
+   * Deletes until the prefixes are empty or the time is up. Returns the number of keys that the
+   * last pass found, or undefined if it failed.
    */
-  async sweep(prefix: string, withinMs: number): Promise<number | undefined> {
+  async sweep(prefixes: readonly string[], withinMs: number): Promise<number | undefined> {
     const { clock, force } = this.#options;
     const deadline = clock.now() + withinMs;
     for (;;) {
-      const found = await this.#try((kv, call) => kv.deleteRange({ prefix, ...call }));
+      const found = await this.#try(async (kv, call) => {
+        let keys = 0;
+        for (const prefix of prefixes) keys += await kv.deleteRange({ prefix, ...call });
+        return keys;
+      });
       if (found === 0 || clock.now() >= deadline || force?.aborted === true) return found;
       if (found === undefined) await sleep(clock, RETRY_MS);
     }

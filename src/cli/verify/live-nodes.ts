@@ -91,6 +91,11 @@ export class LiveNodes implements NodeSource {
     return connect({ ...toClientOptions({ endpoints, ...this.#tls }), timeoutMs: this.#timeoutMs });
   }
 
+  api(): Api {
+    const endpoints = this.#known().map(({ endpoint }) => endpoint);
+    return new Api(new HttpCaller({ endpoints, ...this.#tls, timeoutMs: this.#timeoutMs }));
+  }
+
   async close(): Promise<void> {
     await Promise.all(this.#members.map(({ node }) => node?.close()));
   }
@@ -99,10 +104,8 @@ export class LiveNodes implements NodeSource {
   async refresh(): Promise<void> {
     await this.#probeUnconnected();
     try {
-      const endpoints = this.#known().map(({ endpoint }) => endpoint);
-      const api = new Api(new HttpCaller({ endpoints, ...this.#tls, timeoutMs: this.#timeoutMs }));
       const scheme = this.#tls === undefined ? 'http' : 'https';
-      const stores = await api.stores();
+      const stores = await this.api().stores();
       for (const store of stores) {
         const address = decode(() => stringIn(store, 'httpAddress'));
         if (store['state'] !== 'removed' && address !== '') this.#add(`${scheme}://${address}`);

@@ -1,4 +1,4 @@
-// `mkv verify` against a live cluster: discovers the nodes, runs the workload on its own keys,
+// `mkv verify` against a live cluster: discovers the nodes, runs the workloads on their own keys,
 // reports progress, and always deletes the keys afterwards.
 
 import type { Client } from '../../client/connect.ts';
@@ -8,23 +8,29 @@ import { counted, formatDuration } from '../../kernel/quantity.ts';
 import { type Random, SeededRandom } from '../../kernel/random.ts';
 import { Availability } from '../../verify/availability.ts';
 import { type CheckRunResult, checkRun } from '../../verify/check-run.ts';
+import type { InvariantResult } from '../../verify/invariants/invariant-run.ts';
+import type { InvariantName, WorkloadName } from '../../verify/invariants/workload-names.ts';
 import { Counters } from '../../verify/workload-client.ts';
 import type { Interrupts } from '../interrupts.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { HistoryOutput } from './history-output.ts';
 import { KeyRemoval } from './key-removal.ts';
+import { runInvariants, splitAtBorders } from './live-invariants.ts';
 import { type FindNodes, LiveNodes, type NodeCounts } from './live-nodes.ts';
-import { generateRunId, prefixOf } from './run-id.ts';
+import { generateRunId, prefixesOf, prefixOf } from './run-id.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 
 const CALL_MS_MIN = 300;
 const CALL_MS_MAX = 3_000;
 const PAUSE_MS_MAX = 10;
 const PROGRESS_MS = 5_000;
+/** A shorter wait for a mirror could mistake a failover for a lost event. */
+const PATIENCE_MS_MIN = 30_000;
 /** How long the final cleanup is retried, as a multiple of the call timeout. */
 export const SWEEP_TIMEOUTS = 3;
 
 export interface LiveRequest extends FindNodes {
+  readonly workloads: readonly WorkloadName[];
   readonly durationMs: number;
   readonly clients: number;
   readonly keys: number;
@@ -72,25 +78,36 @@ interface LiveRunOptions {
   readonly request: LiveRequest;
   readonly ports: LivePorts;
   readonly nodes: LiveNodes;
-  /** The client that deletes the keys. */
+  /** The client of the invariant workloads. It also deletes the keys. */
   readonly kv: Client;
   readonly runId: string;
   readonly history: HistoryOutput | undefined;
 }
 
+interface Results {
+  readonly register: CheckRunResult | undefined;
+  readonly invariants: readonly InvariantResult[];
+}
+
 class LiveRun {
   readonly #options: LiveRunOptions;
   readonly #seed: number;
+  readonly #hasRegister: boolean;
+  readonly #invariants: readonly InvariantName[];
   readonly #availability = new Availability();
   readonly #removal: KeyRemoval;
   readonly #startedMs: number;
   #keysLeft: number | undefined;
   #isRefreshing = false;
+  #isEnded = false;
 
   constructor(options: LiveRunOptions) {
     this.#options = options;
     const { clock, random, interrupts } = options.ports;
     this.#seed = options.request.seed ?? random.below(2 ** 31);
+    const { workloads } = options.request;
+    this.#hasRegister = workloads.includes('register');
+    this.#invariants = workloads.filter((name) => name !== 'register');
     this.#startedMs = clock.now();
     this.#removal = new KeyRemoval({ clock, kv: options.kv, force: interrupts.force });
   }
@@ -113,32 +130,78 @@ class LiveRun {
     }
   }
 
-  async #check(): Promise<CheckRunResult> {
-    const { request, ports, nodes, runId, history } = this.#options;
-    const { clock, interrupts } = ports;
+  async #check(): Promise<Results> {
+    const { nodes, ports } = this.#options;
     try {
-      return await checkRun({
-        ...{ clock, nodes, availability: this.#availability, counters: new Counters() },
-        random: new SeededRandom(this.#seed),
-        prefix: prefixOf(runId),
-        ...{ keys: request.keys, clients: request.clients, durationMs: request.durationMs },
-        pauseMsMax: PAUSE_MS_MAX,
-        timeoutMsMin: Math.min(CALL_MS_MIN, request.timeoutMs),
-        timeoutMsMax: Math.min(CALL_MS_MAX, request.timeoutMs),
-        startedMs: this.#startedMs,
-        isStopped: () => interrupts.stop.aborted || history?.failure !== undefined,
-        record: async (operations) => await history?.write(operations),
-        remove: (keys) => this.#removal.remove(keys),
-      });
+      if (this.#invariants.length > 0) await splitAtBorders(nodes, ports.terminal);
+      const untilMs = ports.clock.now() + this.#options.request.durationMs;
+      const [register, invariants] = await Promise.all([
+        this.#hasRegister ? this.#checkRegister().finally(() => this.#end()) : undefined,
+        this.#checkInvariants(untilMs),
+      ]);
+      return { register, invariants };
     } finally {
       await this.#sweep();
     }
   }
 
+  #checkRegister(): Promise<CheckRunResult> {
+    const { request, nodes, runId, history } = this.#options;
+    return checkRun({
+      ...this.#common(),
+      ...{ nodes, availability: this.#availability, counters: new Counters() },
+      prefix: prefixOf(runId),
+      ...{ keys: request.keys, durationMs: request.durationMs },
+      startedMs: this.#startedMs,
+      isStopped: () => this.#isStopped() || history?.failure !== undefined,
+      record: async (operations) => await history?.write(operations),
+    });
+  }
+
+  /** The availability figures describe these workloads only if `register` does not run. */
+  async #checkInvariants(untilMs: number): Promise<readonly InvariantResult[]> {
+    const { request, ports, kv, runId } = this.#options;
+    const availability = this.#hasRegister ? undefined : this.#availability;
+    availability?.resume(this.#now());
+    const results = await runInvariants(this.#invariants, {
+      ...this.#common(),
+      ...{ kv, prefixes: prefixesOf(runId), force: ports.interrupts.force },
+      patienceMs: Math.max(PATIENCE_MS_MIN, SWEEP_TIMEOUTS * request.timeoutMs),
+      isStopped: () => this.#isStopped() || ports.clock.now() >= untilMs,
+      count: (outcome) => availability?.count(outcome, this.#now()),
+      onEnd: () => this.#end(),
+    });
+    availability?.pause(this.#now());
+    return results;
+  }
+
+  #common() {
+    const { request, ports } = this.#options;
+    return {
+      clock: ports.clock,
+      random: new SeededRandom(this.#seed),
+      clients: request.clients,
+      pauseMsMax: PAUSE_MS_MAX,
+      timeoutMsMin: Math.min(CALL_MS_MIN, request.timeoutMs),
+      timeoutMsMax: Math.min(CALL_MS_MAX, request.timeoutMs),
+      remove: (keys: readonly string[]) => this.#removal.remove(keys),
+    };
+  }
+
+  /** The first workload that ends, for example at a violation, ends the others. */
+  #end(): void {
+    this.#isEnded = true;
+  }
+
+  #isStopped(): boolean {
+    return this.#isEnded || this.#options.ports.interrupts.stop.aborted;
+  }
+
   async #sweep(): Promise<void> {
     const { ports, runId, request } = this.#options;
+    const prefixes = this.#invariants.length > 0 ? prefixesOf(runId) : [prefixOf(runId)];
     const withinMs = SWEEP_TIMEOUTS * request.timeoutMs;
-    this.#keysLeft = await this.#removal.sweep(prefixOf(runId), withinMs);
+    this.#keysLeft = await this.#removal.sweep(prefixes, withinMs);
     if (this.#keysLeft === 0) return;
     const reason = this.#removal.lastError === '' ? '' : ` (${this.#removal.lastError})`;
     ports.terminal.note(
@@ -161,16 +224,18 @@ class LiveRun {
     });
   }
 
-  #outcome({ verdict, operations, rounds }: CheckRunResult): VerifyOutcome {
+  #outcome({ register, invariants }: Results): VerifyOutcome {
     const { request, nodes, runId } = this.#options;
-    const counts = nodes.counts();
+    const counts = register === undefined ? [] : nodes.counts();
+    const rounds = register?.rounds;
     return {
-      verdict,
-      operations,
+      verdict: register?.verdict,
+      operations: register?.operations ?? [],
+      invariants,
       availability: this.#availability.summary(this.#now()),
       facts: [
         ['Run', `${runId}, seed ${this.#seed}, cluster ${nodes.clusterId}`],
-        ['Load', `${loadOf(request)}${roundsText(rounds)}`],
+        ['Load', `${loadOf(request)}${roundsText(rounds ?? 1)}`],
         ...counts.map((one): [string, string] => [`Node ${one.node}`, countsText(one)]),
       ],
       details: {
@@ -189,8 +254,10 @@ class LiveRun {
   }
 }
 
-function loadOf({ clients, keys }: Pick<LiveRequest, 'clients' | 'keys'>): string {
-  return `${counted(clients, 'client')} on ${counted(keys, 'key')}`;
+function loadOf({ workloads, clients, keys }: LiveRequest): string {
+  const who = counted(clients, 'client');
+  if (workloads.every((name) => name === 'register')) return `${who} on ${counted(keys, 'key')}`;
+  return `${who} per workload (${workloads.join(', ')})`;
 }
 
 function roundsText(rounds: number): string {

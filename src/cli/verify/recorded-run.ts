@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { Availability, type AvailabilitySummary, type Outcome } from '../../verify/availability.ts';
 import type { Operation } from '../../verify/history.ts';
 import { HistoryReader } from '../../verify/history-file.ts';
-import { checkLinearizable } from '../../verify/linearizable.ts';
+import { checkLinearizable, type Verdict } from '../../verify/linearizable.ts';
 import { CliError } from '../exit-codes.ts';
 import { FileText } from '../file-text.ts';
 import { reasonOf } from '../local/cluster-file.ts';
@@ -15,12 +15,15 @@ import type { VerifyOutcome } from './verify-outcome.ts';
 /** Higher than for a live run, because no workload is waiting for the checker. */
 const STEPS_MAX_PER_KEY = 2_000_000;
 
-export async function checkFile(path: string): Promise<VerifyOutcome> {
+export async function checkFile(
+  path: string,
+): Promise<VerifyOutcome & { readonly verdict: Verdict }> {
   const operations = await readHistory(path);
   const verdict = checkLinearizable(operations, { stepsMaxPerKey: STEPS_MAX_PER_KEY });
   return {
     verdict,
     operations,
+    invariants: [],
     availability: availabilityOf(operations),
     facts: [['History', path]],
     details: { history: path },

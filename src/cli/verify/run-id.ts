@@ -15,3 +15,14 @@ export function generateRunId(random: Random): string {
 export function prefixOf(runId: string): string {
   return `${RESERVED_PREFIX}${runId}/`;
 }
+
+/**
+ * The invariant workloads need keys in several shards. Splits are permanent, so all runs use these
+ * two borders. They sort after every run id.
+ */
+export const SHARD_BORDERS = [`${RESERVED_PREFIX}x/`, `${RESERVED_PREFIX}y/`] as const;
+
+/** All prefixes that a run may use: one before the first border, and one after each. */
+export function prefixesOf(runId: string): readonly string[] {
+  return [prefixOf(runId), ...SHARD_BORDERS.map((border) => `${border}${runId}/`)];
+}

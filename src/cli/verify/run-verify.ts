@@ -3,6 +3,7 @@
 
 import { writeFile } from 'node:fs/promises';
 import { SystemClock } from '../../kernel/clock.ts';
+import type { WorkloadName } from '../../verify/invariants/workload-names.ts';
 import {
   type CommandContext,
   endpointsOf,
@@ -24,6 +25,7 @@ import {
 } from './verify-outcome.ts';
 
 export interface VerifyOptions extends GlobalOptions {
+  readonly workload?: readonly WorkloadName[];
   readonly duration: number;
   readonly clients: number;
   readonly keys: number;
@@ -54,7 +56,8 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
 async function runLive(options: VerifyOptions, context: CommandContext): Promise<VerifyOutcome> {
   const interrupts = listenForInterrupts(process, () => performance.now());
   const { duration, clients, keys, seed, history } = options;
-  const request = { durationMs: duration, clients, keys, seed, historyPath: history };
+  const workloads = options.workload ?? ['register'];
+  const request = { workloads, durationMs: duration, clients, keys, seed, historyPath: history };
   const { terminal, random } = context;
   try {
     return await verifyLive(
@@ -76,7 +79,7 @@ async function keepEvidence(
   { options, context }: { readonly options: VerifyOptions; readonly context: CommandContext },
 ): Promise<void> {
   const { terminal } = context;
-  const isViolation = outcome.verdict.type === 'violation';
+  const isViolation = outcome.verdict?.type === 'violation';
   const name = options.check ?? `mkv-verify-${String(outcome.details['run'])}`;
   const report = options.report ?? (isViolation ? `${name}.html` : undefined);
   const { historyFailure } = outcome;
@@ -97,6 +100,10 @@ async function keepEvidence(
     await keep(`${name}.jsonl`, (path) => writeHistory(path, outcome));
   }
   if (report !== undefined) await keep(report, (path) => writeFile(path, outcomePage(outcome)));
+  for (const { name: workload, verdict, history } of outcome.invariants) {
+    if (verdict.type !== 'violation') continue;
+    await keep(`${name}-${workload}.json`, (path) => writeFile(path, JSON.stringify(history)));
+  }
   if (failures.length === 0) return;
   // The verdict matters more than the report, so it decides the exit code.
   if (outcomeError(outcome) === undefined) throw new CliError('failed', failures.join('; '));

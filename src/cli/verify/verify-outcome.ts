@@ -1,17 +1,22 @@
 // Presents the result of a verification as text, JSON, an HTML report and an exit code.
 
-import { formatDuration } from '../../kernel/quantity.ts';
-import type { AvailabilitySummary } from '../../verify/availability.ts';
+import { must } from '../../kernel/assert.ts';
+import { counted, formatDuration } from '../../kernel/quantity.ts';
+import type { AvailabilitySummary, Counts } from '../../verify/availability.ts';
 import type { Operation } from '../../verify/history.ts';
+import type { InvariantResult } from '../../verify/invariants/invariant-run.ts';
+import type { InvariantName } from '../../verify/invariants/workload-names.ts';
 import type { Verdict } from '../../verify/linearizable.ts';
 import { reportPage } from '../../verify/report/report-page.ts';
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 
 export interface VerifyOutcome {
-  readonly verdict: Verdict;
+  /** Undefined if the `register` workload did not run. */
+  readonly verdict: Verdict | undefined;
   /** The operations that the verdict is based on. */
   readonly operations: readonly Operation[];
+  readonly invariants: readonly InvariantResult[];
   readonly availability: AvailabilitySummary;
   /** Additional rows for the text output and the report. */
   readonly facts: readonly (readonly [string, string])[];
@@ -22,21 +27,27 @@ export interface VerifyOutcome {
 }
 
 export function formatOutcome(outcome: VerifyOutcome): string {
-  const { verdict } = outcome;
+  const { verdict, invariants } = outcome;
   const table = formatTable(
     [],
     factsOf(outcome).map(([name, value]) => [`${name}:`, value]),
   );
-  if (verdict.type !== 'violation') return `${headline(verdict)}\n\n${table}`;
-  return `${headline(verdict)}\n\n${verdict.explanation}\n\n${table}`;
+  const headlines = [
+    ...(verdict === undefined ? [] : [headline(verdict)]),
+    ...invariants.map(invariantHeadline),
+  ];
+  const explanation = verdict?.type === 'violation' ? [verdict.explanation] : [];
+  return [headlines.join('\n'), ...explanation, table].join('\n\n');
 }
 
-export function outcomeToJson({ verdict, availability, details }: VerifyOutcome): object {
+export function outcomeToJson(outcome: VerifyOutcome): object {
+  const { verdict, invariants, availability, details } = outcome;
   const { ok, fail, unknown, activeMs, longestSilence } = availability;
   return {
-    verdict: VERDICT_NAMES[verdict.type],
-    ...(verdict.type === 'linearizable' ? {} : { key: verdict.key }),
-    ...(verdict.type === 'violation' ? { explanation: verdict.explanation } : {}),
+    verdict: verdictName(outcome),
+    ...(verdict === undefined || verdict.type === 'linearizable' ? {} : { key: verdict.key }),
+    ...(verdict?.type === 'violation' ? { explanation: verdict.explanation } : {}),
+    ...(invariants.length === 0 ? {} : { workloads: invariants.map(invariantToJson) }),
     answered: ok,
     refused: fail,
     unknown,
@@ -47,29 +58,65 @@ export function outcomeToJson({ verdict, availability, details }: VerifyOutcome)
   };
 }
 
-const VERDICT_NAMES = {
-  linearizable: 'linearizable',
-  violation: 'not-linearizable',
-  undecided: 'undecided',
-} as const;
+/** The worst verdict of all workloads. */
+function verdictName({ verdict, invariants }: VerifyOutcome): string {
+  if (verdict?.type === 'violation') return 'not-linearizable';
+  const types = [verdict?.type, ...invariants.map((result) => result.verdict.type)];
+  if (types.includes('violation')) return 'violation';
+  if (types.includes('undecided')) return 'undecided';
+  return verdict === undefined ? 'passed' : 'linearizable';
+}
+
+function invariantToJson({ name, verdict, rounds, acknowledged, calls }: InvariantResult): object {
+  return {
+    name,
+    verdict: verdict.type,
+    ...(verdict.type === 'passed' ? {} : { explanation: verdict.explanation }),
+    ...{ rounds, acknowledged, answered: calls.ok, refused: calls.fail, unknown: calls.unknown },
+  };
+}
 
 export function outcomePage(outcome: VerifyOutcome): string {
   const { verdict, operations, availability } = outcome;
-  return reportPage({ verdict, operations, availability, facts: factsOf(outcome) });
+  return reportPage({
+    verdict: must(verdict, 'A report needs the register workload'),
+    operations,
+    availability,
+    facts: factsOf(outcome),
+  });
 }
 
 /** Returns the error that the command exits with, or undefined on success. */
-export function outcomeError({ verdict, availability }: VerifyOutcome): CliError | undefined {
-  if (verdict.type === 'violation') {
+export function outcomeError(outcome: VerifyOutcome): CliError | undefined {
+  const { verdict, invariants, availability } = outcome;
+  if (verdict?.type === 'violation') {
     return new CliError(
       'notLinearizable',
       `Not linearizable: the responses for key ${JSON.stringify(verdict.key)} contradict each other`,
     );
   }
-  if (verdict.type === 'undecided') {
+  const violated = invariants.find((result) => result.verdict.type === 'violation');
+  if (violated !== undefined) {
+    return new CliError('notLinearizable', `The ${violated.name} workload found a violation`);
+  }
+  const undecided = invariants.find((result) => result.verdict.type === 'undecided');
+  if (undecided !== undefined) {
+    return new CliError(
+      'undecided',
+      `Undecided: the ${undecided.name} workload could not finish its check`,
+    );
+  }
+  if (verdict?.type === 'undecided') {
     return new CliError(
       'undecided',
       `Undecided: the search on key ${JSON.stringify(verdict.key)} was abandoned after ${verdict.steps} steps`,
+    );
+  }
+  const idle = invariants.find(({ acknowledged }) => acknowledged === 0);
+  if (idle !== undefined) {
+    return new CliError(
+      'unavailable',
+      `The ${idle.name} workload checked nothing because no ${idle.unit} completed`,
     );
   }
   if (availability.ok > 0) return undefined;
@@ -86,15 +133,35 @@ function headline(verdict: Verdict): string {
   return 'NOT LINEARIZABLE';
 }
 
-function factsOf({ availability, facts }: VerifyOutcome): readonly (readonly [string, string])[] {
-  const { ok, fail, unknown, activeMs, longestSilence } = availability;
+const INVARIANTS: Readonly<Record<InvariantName, string>> = {
+  transfers: 'the total stayed constant, and no transfer was lost',
+  lock: 'no update was lost, and the fencing tokens grew',
+  mirror: 'each write arrived once and in order, and the mirrors equal the store',
+};
+
+function invariantHeadline({ name, verdict }: InvariantResult): string {
+  if (verdict.type === 'passed') return `Passed ${name}: ${INVARIANTS[name]}`;
+  return `${verdict.type === 'violation' ? 'VIOLATION in' : 'Undecided'} ${name}: ${verdict.explanation}`;
+}
+
+function factsOf(outcome: VerifyOutcome): readonly (readonly [string, string])[] {
+  const { availability, invariants, facts } = outcome;
+  const { activeMs, longestSilence } = availability;
   const from = `starting at ${round(longestSilence.fromMs)} s`;
   return [
-    ['Calls', `${ok} completed, ${fail} rejected, ${unknown} with unknown outcome`],
+    ['Calls', callsText(availability)],
     ['Time', `${(activeMs / 1_000).toFixed(1)} s`],
     ['Silence', `at most ${formatDuration(longestSilence.tookMs)} without a response, ${from}`],
     ...facts,
+    ...invariants.map(({ name, acknowledged, unit, rounds, calls }): [string, string] => [
+      `Workload ${name}`,
+      `${counted(acknowledged, unit)} in ${counted(rounds, 'round')}; calls: ${callsText(calls)}`,
+    ]),
   ];
+}
+
+function callsText({ ok, fail, unknown }: Counts): string {
+  return `${ok} completed, ${fail} rejected, ${unknown} with unknown outcome`;
 }
 
 /** Converts to seconds with three decimals. */
