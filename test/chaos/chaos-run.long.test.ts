@@ -8,19 +8,23 @@ import { afterEach, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../src/kernel/random.ts';
 import { HistoryReader } from '../../src/verify/history-file.ts';
+import { INVARIANT_NAMES } from '../../src/verify/invariants/workload-names.ts';
 import { checkLinearizable } from '../../src/verify/linearizable.ts';
 import { startStaleHttpProxy } from '../process/stale-http-proxy.ts';
 import { startProgram } from '../process/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../process/temporary-directory.ts';
 import { until } from '../process/until.ts';
 import { ChaosRun } from './chaos-run.ts';
-import type { FaultKind } from './faults/fault.ts';
+import { FAULT_KINDS, type FaultKind } from './faults/fault.ts';
 import { exitCodeOf } from './report.ts';
 import { Surroundings } from './surroundings.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
-/** Seven kinds of faults in twenty seconds. */
+/** Seven of `KINDS` in twenty seconds. */
 const SEED = 4_550;
+const KINDS = FAULT_KINDS.filter((kind) => kind !== 'split').join(',');
+/** All five kinds of the run without tools, in fifteen seconds. */
+const PROXIES_SEED = 731;
 
 describe('a chaos run', () => {
   const closers: (() => Promise<unknown>)[] = [];
@@ -37,13 +41,14 @@ describe('a chaos run', () => {
   test('of twenty seconds ends well, and says what it did', { timeout: 240_000 }, async (t) => {
     const history = join(await temporary(), 'history.jsonl');
     const args = ['--duration', '20s', '--seed', String(SEED), '--history', history];
-    const run = startProgram([MAIN, ...args]);
+    const run = startProgram([MAIN, ...args, '--faults', KINDS]);
     const { code } = await run.ended;
     const output = run.output();
     t.diagnostic(output);
     assert.equal(code, 0, output);
     assert.match(output, /^Verdict: linearizable/m);
     assert.match(output, /^Healthy again after /m);
+    for (const name of INVARIANT_NAMES) assert.match(output, new RegExp(`^${name} +passed`, 'm'));
     assert.match(output, /^Repeat: npm run chaos -- --duration 20s --seed 4550 --nodes 4 /m);
     // The file is the whole history, and anybody can judge it again.
     const reader = new HistoryReader();
@@ -54,8 +59,8 @@ describe('a chaos run', () => {
   });
 
   test('needs neither rights nor tools', { timeout: 240_000 }, async (t) => {
-    const args = ['--duration', '15s', '--seed', String(SEED), '--network', 'proxies'];
-    const run = startProgram([MAIN, ...args, '--faults', 'kill,pause,partition,slow-line'], {
+    const args = ['--duration', '15s', '--seed', String(PROXIES_SEED), '--network', 'proxies'];
+    const run = startProgram([MAIN, ...args, '--faults', 'kill,pause,partition,slow-line,split'], {
       // No unshare, no mount, no compiler.
       environment: { PATH: '/nowhere' },
     });
@@ -80,7 +85,7 @@ describe('a chaos run', () => {
     closers.push(() => liar.close());
     const options = {
       ...{ durationMs: 5_000, seed: SEED, nodes: 3, kinds, isKept: false },
-      ...({ network: 'proxies', history: undefined } as const),
+      ...({ network: 'proxies', history: undefined, transfers: undefined } as const),
     };
     const report = await new ChaosRun({
       options,

@@ -4,6 +4,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { fork, type Random, SeededRandom } from '../../src/kernel/random.ts';
+import type { InvariantResult } from '../../src/verify/invariants/invariant-run.ts';
 import type { Verdict } from '../../src/verify/linearizable.ts';
 import { PlainNodes } from '../process/plain-nodes.ts';
 import { until } from '../process/until.ts';
@@ -17,6 +18,7 @@ import { type FaultFigures, FaultLog } from './faults/fault-log.ts';
 import { FaultMaker } from './faults/fault-maker.ts';
 import { describePlan, drawPlan, type PlannedFault, seconds } from './faults/plan.ts';
 import { type BulkFigures, BulkLoad, SHARD_BYTES } from './load/bulk-load.ts';
+import { InvariantLoad } from './load/invariant-load.ts';
 import { LiveKeys } from './load/live-keys.ts';
 import { Load } from './load/load.ts';
 import { NodeKeeper } from './node-keeper.ts';
@@ -38,6 +40,7 @@ export interface ChaosReport {
   readonly figures: readonly FaultFigures[];
   readonly outcomes: ReturnType<Load['outcomes']>;
   readonly bulk: BulkFigures;
+  readonly invariants: readonly InvariantResult[];
   readonly keysJudged: number;
   readonly operationsJudged: number;
   /**
@@ -82,6 +85,7 @@ export class ChaosRun {
   readonly #keys: LiveKeys;
   readonly #load: Load;
   readonly #bulk: BulkLoad;
+  readonly #invariants: InvariantLoad;
   readonly #unavailability: Unavailability;
   readonly #log = new FaultLog();
   readonly #findings: string[] = [];
@@ -101,7 +105,12 @@ export class ChaosRun {
     const onFinding = (sentence: string): void => this.#find(sentence);
     this.#nodes = PlainNodes.at(surroundings.places, FLAGS);
     this.#keeper = new NodeKeeper({ nodes: this.#nodes, onFinding });
-    this.#maker = new FaultMaker({ nodes: this.#nodes, keeper: this.#keeper, surroundings });
+    this.#maker = new FaultMaker({
+      nodes: this.#nodes,
+      keeper: this.#keeper,
+      surroundings,
+      pickKey: () => this.#invariants.pickKey(),
+    });
     this.#judge = new Judge((verdict) => this.#judged(verdict));
     this.#history = new HistoryFile(options.history);
     this.#unavailability = new Unavailability((gap) => this.#log.take(gap));
@@ -125,6 +134,12 @@ export class ChaosRun {
     });
     const bulk = { nodes: this.#nodes, liveKeys: this.#keys, random: fork(random), onFinding };
     this.#bulk = new BulkLoad(bulk);
+    this.#invariants = new InvariantLoad({
+      urls: this.#nodes.urls(),
+      random: fork(random),
+      transfersPath: options.transfers,
+      onFinding,
+    });
   }
 
   /** Stops everything before it returns, even on failure. */
@@ -133,6 +148,7 @@ export class ChaosRun {
       return await this.#perform();
     } finally {
       this.#isOver = true;
+      await this.#invariants.close();
       this.#keeper.close();
       await this.#nodes.close();
       await this.#judge.close();
@@ -147,6 +163,7 @@ export class ChaosRun {
     await this.#keeper.startAll();
     // Wait until all nodes are ready and the first shard exists.
     await until({ what: 'the cluster', withinMs: START_MS_MAX }, () => this.#findWound());
+    await this.#invariants.start();
     say(`The cluster is ready: ${this.#nodes.urls().join(' ')}`);
     this.#startedMs = performance.now();
     this.#load.start();
@@ -156,7 +173,11 @@ export class ChaosRun {
     await this.#sleepUntil(options.durationMs);
     const wholeAfterMs = stop.aborted ? undefined : await this.#awaitWholeness();
     clearInterval(progress);
-    await Promise.all([this.#load.stop(), this.#bulk.stop()]);
+    const [invariants] = await Promise.all([
+      this.#invariants.stop(),
+      this.#load.stop(),
+      this.#bulk.stop(),
+    ]);
     this.#unavailability.close(this.#now());
     this.#say('Judging');
     this.#keys.retireAll();
@@ -166,6 +187,7 @@ export class ChaosRun {
       figures: this.#log.figures(),
       outcomes: this.#load.outcomes(),
       bulk: this.#bulk.figures(),
+      invariants,
       keysJudged: this.#keysJudged,
       operationsJudged: this.#operationsJudged,
       wholeAfterMs,

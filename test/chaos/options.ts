@@ -13,6 +13,8 @@ export interface ChaosOptions {
   readonly network: 'auto' | 'proxies';
   /** The path of the history file. Without it, no history is written. */
   readonly history: string | undefined;
+  /** The path of the file for test/chaos/porcupine. */
+  readonly transfers: string | undefined;
   readonly isKept: boolean;
 }
 
@@ -22,7 +24,7 @@ const SEEDS = 1_000_000;
 const DURATION_MS_MIN = 5_000;
 const DURATION_MS_MAX = 86_400_000;
 
-export const HELP = `Injects faults into a cluster of real processes, and checks that all responses are linearizable.
+export const HELP = `Injects faults into a cluster of real processes, and checks linearizability, transactions, locks and watches.
 
   npm run chaos -- [options]
 
@@ -32,6 +34,7 @@ export const HELP = `Injects faults into a cluster of real processes, and checks
   --faults KINDS     any of ${FAULT_KINDS.join(',')} (default: all that this machine supports)
   --network KIND     auto: network namespaces if available; proxies: TCP proxies on loopback (default auto)
   --history FILE     write every request and response as JSON lines (src/verify/history-file.ts)
+  --transfers FILE   write the history of the transfers workload, for test/chaos/porcupine
   --keep             keep the data directories and logs, and print their location
 
 Exit codes: 0 passed, 1 failed, 2 usage error, 130 interrupted.
@@ -57,6 +60,7 @@ export function parseOptions(
     kinds: readKinds(values.faults),
     network,
     history: values.history,
+    transfers: values.transfers,
     isKept: values.keep === true,
   };
 }
@@ -89,6 +93,7 @@ function parse(argv: readonly string[]) {
       faults: { type: 'string', default: FAULT_KINDS.join(',') },
       network: { type: 'string', default: 'auto' },
       history: { type: 'string' },
+      transfers: { type: 'string' },
       keep: { type: 'boolean', default: false },
       help: { type: 'boolean', short: 'h', default: false },
     },

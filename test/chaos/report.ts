@@ -28,6 +28,7 @@ export function describeReport(report: ChaosReport, repeat: string): string {
     '',
     faultTable(report),
     outcomeTable(report),
+    invariantTable(report),
     describeBulk(report),
     ...whole,
     ...(report.wasInterrupted ? ['Interrupted: did not wait for the cluster to recover.'] : []),
@@ -39,6 +40,17 @@ export function describeReport(report: ChaosReport, repeat: string): string {
 function describeBulk({ bulk }: ChaosReport): string {
   const written = `${Math.round(bulk.bytesWritten / 1e6)} MB written`;
   return `Bulk load: ${written}, ${bulk.readsChecked} reads checked, LevelDB level ${bulk.deepestLevel} reached.`;
+}
+
+function invariantTable({ invariants }: ChaosReport): string {
+  const rows = invariants.map(({ name, verdict, rounds, acknowledged, calls }) => [
+    ...[name, verdict.type, rounds, acknowledged],
+    ...[calls.ok, calls.fail, calls.unknown],
+  ]);
+  return formatTable(
+    ['WORKLOAD', 'VERDICT', 'ROUNDS', 'ACKNOWLEDGED', 'OK', 'FAILED', 'UNKNOWN'],
+    rows,
+  );
 }
 
 function faultTable({ figures }: ChaosReport): string {

@@ -11,6 +11,7 @@ import type { Lift, NodeKeeper } from '../node-keeper.ts';
 import type { Surroundings } from '../surroundings.ts';
 import { fill, free } from './disks.ts';
 import type { Fault } from './fault.ts';
+import { splitAt } from './split.ts';
 import { transferLeaders } from './transfer.ts';
 
 /** The function that lifts the fault, or the reason why the fault was skipped. */
@@ -26,16 +27,20 @@ export class FaultMaker {
   readonly #nodes: PlainNodes;
   readonly #keeper: NodeKeeper;
   readonly #surroundings: Surroundings;
+  readonly #pickKey: () => string;
   #isWiping = false;
 
   constructor(parts: {
     readonly nodes: PlainNodes;
     readonly keeper: NodeKeeper;
     readonly surroundings: Surroundings;
+    /** Returns a key to split at. */
+    readonly pickKey: () => string;
   }) {
     this.#nodes = parts.nodes;
     this.#keeper = parts.keeper;
     this.#surroundings = parts.surroundings;
+    this.#pickKey = parts.pickKey;
   }
 
   async begin(fault: Fault): Promise<Begun> {
@@ -72,6 +77,8 @@ export class FaultMaker {
       case 'transfer':
         await transferLeaders(this.#nodes.urls(), fault);
         return { lift: NOTHING };
+      case 'split':
+        return await this.#split(fault.count);
       default:
         return unreachable(fault);
     }
@@ -88,6 +95,12 @@ export class FaultMaker {
       }
     }
     return problem;
+  }
+
+  async #split(count: number): Promise<Begun> {
+    const keys = Array.from({ length: count }, this.#pickKey);
+    const done = await Promise.all(keys.map((key) => splitAt(this.#nodes.urls(), key)));
+    return done.includes(true) ? { lift: NOTHING } : { skipped: 'no node confirmed a split' };
   }
 
   async #fill(node: number, percent: number): Promise<Lift> {

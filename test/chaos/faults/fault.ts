@@ -1,7 +1,7 @@
 // The external faults of a run, described as data that can be generated, printed and injected.
 
 import { unreachable } from '../../../src/kernel/assert.ts';
-import { formatDuration } from '../../../src/kernel/quantity.ts';
+import { counted, formatDuration } from '../../../src/kernel/quantity.ts';
 
 /** The values of `--faults`. */
 export const FAULT_KINDS = [
@@ -15,6 +15,7 @@ export const FAULT_KINDS = [
   'wipe',
   'clock',
   'transfer',
+  'split',
 ] as const;
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
@@ -38,6 +39,8 @@ export type Fault = { readonly forMs: number } & (
   | { readonly kind: 'clock'; readonly nodes: readonly number[]; readonly error: ClockError }
   /** An administrator transfers the leadership of `count` shards, or of all, to a node. */
   | { readonly kind: 'transfer'; readonly node: number; readonly count: number | 'all' }
+  /** An administrator splits shards at `count` keys that the invariant workloads are using. */
+  | { readonly kind: 'split'; readonly count: number }
 );
 
 /** Applies to all links of a node, in both directions. */
@@ -80,6 +83,8 @@ function describeWhat(fault: Fault): string {
     }
     case 'transfer':
       return `transfer leadership of ${fault.count === 'all' ? 'all' : fault.count} shards from ${names([fault.node])}`;
+    case 'split':
+      return `split at ${counted(fault.count, 'key')}`;
     default:
       return unreachable(fault);
   }
@@ -102,6 +107,7 @@ export function labelOf(fault: Fault, nodes: number): string {
     case 'full-disk':
     case 'wipe':
     case 'transfer':
+    case 'split':
       return fault.kind;
     default:
       return unreachable(fault);

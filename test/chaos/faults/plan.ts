@@ -118,6 +118,8 @@ function drawFault(options: PlanOptions, kind: FaultKind): Fault {
       const count = chance(random, 1, 2) ? 'all' : between(random, 1, 3);
       return { kind, forMs, node: random.below(nodes), count };
     }
+    case 'split':
+      return { kind, forMs, count: between(random, 2, 6) };
     default:
       return unreachable(kind);
   }
