@@ -66,6 +66,25 @@ describe('npm run bench', { timeout: 300_000 }, () => {
     });
   }
 
+  for (const [flags, count, skip] of [
+    ['--scenarios txn,watch --seconds 2', 2, false],
+    [
+      '--scenarios txn,watch,expiry,idle-watch --seconds 5 --against etcd',
+      8,
+      process.env['MATRIXKV_BENCH_ETCD'] !== '1',
+    ],
+  ] as const) {
+    test(`measures ${flags}`, { skip }, async () => {
+      const options = [...flags.split(' '), '--size', '8', '--rounds', '1', '--output', 'json'];
+      const scenarios = objectsIn(await reportOf(startProgram([BENCH, ...options])), 'scenarios');
+      assert.equal(scenarios.length, count);
+      for (const { figures } of scenarios) {
+        assert.ok(isObject(figures));
+        assert.ok(Number(figures['p99 ms'] ?? figures['servers MB']) > 0, JSON.stringify(figures));
+      }
+    });
+  }
+
   test('measures how soon a cluster recovers', async () => {
     const options = ['--recover', '--data', '1MB', '--rounds', '1', '--output', 'json'];
     const { recovery } = await reportOf(startProgram([BENCH, ...options]));

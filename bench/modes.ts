@@ -13,10 +13,12 @@ import type { BenchOptions } from './options.ts';
 import { measureRecovery } from './recover/recovery.ts';
 import { formatRecovery } from './recover/recovery-table.ts';
 import type { Result } from './report/result-file.ts';
+import { measureScenarios, type ScenariosPlan } from './scenarios/scenario-run.ts';
+import { formatScenarios } from './scenarios/scenario-table.ts';
 import { measureShards } from './shards/many-shards.ts';
 import { formatShards } from './shards/shards-table.ts';
 import type { BenchSystem } from './systems/bench-system.ts';
-import { buildEtcd } from './systems/etcd.ts';
+import { type BuildOptions, type BuiltEtcd, buildEtcd } from './systems/etcd.ts';
 import { MATRIXKV, MATRIXKV_HTTP, matrixkvOver } from './systems/matrixkv.ts';
 
 export interface Findings {
@@ -57,22 +59,41 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
         data: { versions: versionsOf([MATRIXKV]), idleShards },
       };
     }
+    case 'scenarios':
+      return await findScenarios(options.scenarios, stop);
     default:
       return unreachable(options.mode);
   }
 }
 
-async function besideEtcd(options: BenchOptions, stop: AbortSignal): Promise<Findings> {
+function besideEtcd(options: BenchOptions, stop: AbortSignal): Promise<Findings> {
   const { comparison, api, ask } = options;
+  return withEtcd({ ask, stop }, (etcd) => {
+    const ours = api === 'client' ? MATRIXKV : matrixkvOver(api, etcd.program, ask);
+    return findLoad(comparison, [ours, etcd], stop);
+  });
+}
+
+async function withEtcd(
+  build: Omit<BuildOptions, 'directory'>,
+  measure: (etcd: BuiltEtcd) => Promise<Findings>,
+): Promise<Findings> {
   const directory = await makeDirectory();
   try {
     process.stderr.write('building etcd; the first time, that takes some minutes\n');
-    const etcd = await buildEtcd({ directory, stop, ask });
-    const ours = api === 'client' ? MATRIXKV : matrixkvOver(api, etcd.program, ask);
-    return await findLoad(comparison, [ours, etcd], stop);
+    return await measure(await buildEtcd({ ...build, directory }));
   } finally {
     await removeDirectory(directory);
   }
+}
+
+function findScenarios(plan: ScenariosPlan, stop: AbortSignal): Promise<Findings> {
+  const measure = async (etcd?: BuiltEtcd): Promise<Findings> => {
+    const scenarios = await measureScenarios(plan, { etcd, stop });
+    const versions = versionsOf(etcd === undefined ? [MATRIXKV] : [MATRIXKV, etcd]);
+    return { text: formatScenarios(plan.scenarios, scenarios), data: { versions, scenarios } };
+  };
+  return plan.withEtcd ? withEtcd({ stop }, measure) : measure();
 }
 
 async function findLoad(

@@ -28,6 +28,22 @@ test('each mode has its own measure of time and data where nothing else is said'
   assert.deepEqual(parse('--shards', '5000').shards, { shards: 5_000, seconds: 30 });
 });
 
+test('each scenario has its own defaults, and can run beside etcd', () => {
+  const { mode, scenarios } = parse(
+    '--scenarios',
+    'txn,watch',
+    '--against',
+    'etcd',
+    '--shards',
+    '4',
+  );
+  assert.deepEqual([mode, scenarios.withEtcd], ['scenarios', true]);
+  assert.deepEqual(scenarios.scenarios, [
+    { name: 'txn', size: 64, shards: 4, seconds: 10 },
+    { name: 'watch', size: 1_000, shards: 4, seconds: 20 },
+  ]);
+});
+
 test('wrong words are refused with what can be said instead', () => {
   for (const [argv, expected] of [
     [['--against', 'tikv'], /--against tikv is not known: use etcd/],
@@ -45,6 +61,9 @@ test('wrong words are refused with what can be said instead', () => {
     [['--seconds', 'ten'], /--seconds ten is not a number from 0\.1 to 600/],
     [['--data', '1'], /"1" is not a size from 1MB/],
     [['--output', 'csv'], /use table or json/],
+    [['--scenarios', 'txn,ttl'], /"ttl" is not known: use any of txn,watch,/],
+    [['--scenarios', 'txn', '--grow'], /choose one/],
+    [['--size', '10'], /--size needs --scenarios/],
     [['--fast'], /--fast/],
   ] as const) {
     assert.throws(

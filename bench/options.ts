@@ -8,6 +8,8 @@ import type { ComparisonPlan } from './compare/comparison.ts';
 import { isWorkload, WORKLOADS, type WorkloadName } from './compare/workloads.ts';
 import type { GrowthPlan } from './grow/growth.ts';
 import type { RecoveryPlan } from './recover/recovery.ts';
+import { isScenario, SCENARIOS, type Scenario } from './scenarios/scenario-plan.ts';
+import type { ScenariosPlan } from './scenarios/scenario-run.ts';
 import type { ShardsPlan } from './shards/many-shards.ts';
 import { ASKED, type Asked } from './systems/bench-system.ts';
 
@@ -22,6 +24,7 @@ export interface BenchOptions {
   readonly backup: BackupPlan;
   readonly growth: GrowthPlan;
   readonly shards: ShardsPlan;
+  readonly scenarios: ScenariosPlan;
 }
 
 /** The client library, or a standard protocol. */
@@ -29,7 +32,7 @@ const APIS = ['client', 'http', 'grpc'] as const;
 export type Api = (typeof APIS)[number];
 
 /** Each of these modes is selected by its own option. */
-const SPECIAL_MODES = ['etcd', 'http', 'recover', 'backup', 'grow', 'shards'] as const;
+const SPECIAL_MODES = ['etcd', 'http', 'recover', 'backup', 'grow', 'shards', 'scenarios'] as const;
 /** The defaults that differ between modes. */
 const DEFAULTS = { seconds: '1.5', data: '1GB', shards: '1' };
 const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULTS>>> = {
@@ -66,6 +69,12 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --grow [options]           throughput, maximum latency, memory, disk usage and shards at 100 MB, 1 GB
                                               and 4 GB of data, with a JavaScript heap of 512 MiB. About 10 minutes
   npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
+  npm run bench -- --scenarios NAMES          any of these, also with --against etcd:
+                                                txn         64 clients run two-key transactions across 2 shards (10 s)
+                                                watch       the delivery latency from one writer to 1000 watchers (20 s)
+                                                expiry      100000 keys expire in one second under load (after 30 s)
+                                                idle-watch  whether 100 shards with 10000 idle watchers hibernate (30 s)
+      --size N, --shards N, --seconds N       replace the number of clients, watchers or keys, the shards and the time
 
   --workloads NAMES   any of ${ALL_WORKLOADS.join(',')} (default: all)
   --values SIZES      value sizes (default 128B,1KiB,16KiB)
@@ -114,26 +123,53 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     backup: { rounds, dataBytes: Math.max(...sizes), shards },
     growth: { sizes, seconds },
     shards: { shards, seconds },
+    scenarios: {
+      scenarios: readScenarios(values, { shards, seconds }),
+      rounds,
+      withEtcd: values.against !== undefined,
+    },
   };
+}
+
+/** `given` applies only where the command line has the option. */
+function readScenarios(values: Values, given: ShardsPlan): readonly Scenario[] {
+  if (values.scenarios === undefined) {
+    if (values.size === undefined) return [];
+    throw new UsageError('--size needs --scenarios');
+  }
+  return listOf(values.scenarios).map((name) => {
+    if (!isScenario(name)) {
+      const known = Object.keys(SCENARIOS).join(',');
+      throw new UsageError(`--scenarios ${JSON.stringify(name)} is not known: use any of ${known}`);
+    }
+    const usual = SCENARIOS[name];
+    return {
+      name,
+      size: readNumber('size', values.size ?? String(usual.size), { min: 1, max: KEYS_MAX }),
+      shards: values.shards === undefined ? usual.shards : given.shards,
+      seconds: values.seconds === undefined ? usual.seconds : given.seconds,
+    };
+  });
 }
 
 function defaultsOf(mode: BenchOptions['mode']): typeof DEFAULTS {
   return { ...DEFAULTS, ...MODE_DEFAULTS[mode] };
 }
 
-function readMode({ against, shards, ...flags }: Values): BenchOptions['mode'] {
+function readMode({ against, shards, scenarios, ...flags }: Values): BenchOptions['mode'] {
   if (against !== undefined && against !== 'etcd') {
     throw new UsageError(`--against ${against} is not known: use etcd`);
   }
   const asked = {
     ...flags,
-    etcd: against === 'etcd',
-    shards: shards !== undefined && !flags.backup,
+    scenarios: scenarios !== undefined,
+    etcd: against === 'etcd' && scenarios === undefined,
+    shards: shards !== undefined && !flags.backup && scenarios === undefined,
   };
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow and --shards measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -143,6 +179,8 @@ function readApi(text: string | undefined, mode: BenchOptions['mode']): Api {
   const api = APIS.find((known) => known === (text ?? 'client'));
   if (api === undefined) throw new UsageError(`--api ${text} is not known: use ${APIS.join(', ')}`);
   if (text === undefined || mode === 'etcd') return api;
+  if (mode === 'scenarios')
+    throw new UsageError('--scenarios always uses the client library: omit --api');
   throw new UsageError('--api needs --against etcd, because it uses that load generator');
 }
 
@@ -182,6 +220,8 @@ function parse(argv: readonly string[]) {
       backup: { type: 'boolean', default: false },
       grow: { type: 'boolean', default: false },
       shards: { type: 'string' },
+      scenarios: { type: 'string' },
+      size: { type: 'string' },
       data: { type: 'string' },
       workloads: { type: 'string', default: ALL_WORKLOADS.join(',') },
       values: { type: 'string' },

@@ -2,6 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"maps"
+	"math"
 	"math/bits"
 	"slices"
 	"time"
@@ -21,6 +23,24 @@ func (l latencies) addAll(others latencies) {
 	for microseconds, count := range others {
 		l[microseconds] += count
 	}
+}
+
+func (l latencies) count() (sum uint64) {
+	for _, count := range l {
+		sum += count
+	}
+	return sum
+}
+
+// percentile returns the latency in milliseconds at the quantile share, or NaN without operations.
+func (l latencies) percentile(share float64) float64 {
+	left := math.Ceil(float64(l.count()) * share)
+	for _, microseconds := range slices.Sorted(maps.Keys(l)) {
+		if left -= float64(l[microseconds]); left <= 0 {
+			return float64(microseconds) / 1000
+		}
+	}
+	return math.NaN()
 }
 
 // MarshalJSON returns pairs of microseconds and count, in ascending order of latency.

@@ -4,6 +4,7 @@
 //
 //	etcd-bench member '{"name": "m0", ...}'
 //	etcd-bench load '{"endpoints": [...], ...}'
+//	etcd-bench scenario '{"name": "txn", ...}'
 //
 // It exits when its standard input closes, so that it cannot outlive the benchmark.
 package main
@@ -20,7 +21,11 @@ func main() {
 		io.Copy(io.Discard, os.Stdin)
 		os.Exit(1)
 	}()
-	if err := run(os.Args[1:]); err != nil {
+	exitOn(run(os.Args[1:]))
+}
+
+func exitOn(err error) {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -28,15 +33,17 @@ func main() {
 
 func run(args []string) error {
 	if len(args) != 2 {
-		return fmt.Errorf("usage: etcd-bench member|load JSON, but there are %d arguments", len(args))
+		return fmt.Errorf("usage: etcd-bench member|load|scenario JSON, but there are %d arguments", len(args))
 	}
 	switch args[0] {
 	case "member":
 		return runWith(args[1], runMember)
 	case "load":
 		return runWith(args[1], runLoad)
+	case "scenario":
+		return runWith(args[1], runScenario)
 	default:
-		return fmt.Errorf("%q is neither member nor load", args[0])
+		return fmt.Errorf("%q is not member, load or scenario", args[0])
 	}
 }
 

@@ -72,10 +72,13 @@ export async function runLoad(
   }
 }
 
+export function lastLineOf(generator: Started): string {
+  return must(generator.output().trimEnd().split('\n').at(-1), 'A text has a last line');
+}
+
 function resultOf(generator: Started): LoadResult {
-  const line = must(generator.output().trimEnd().split('\n').at(-1), 'A text has a last line');
   // The cast is safe because our own generators wrote the line.
-  return JSON.parse(line) as LoadResult;
+  return JSON.parse(lastLineOf(generator)) as LoadResult;
 }
 
 /** A generator's first output marks the start of the measurement. */
@@ -85,7 +88,7 @@ async function untilMeasuring(generator: Started, { warmupMs }: { readonly warmu
 }
 
 /** Throws if the generator fails. Kills it when `stop` is aborted. */
-async function untilEnded(generator: Started, stop: AbortSignal): Promise<void> {
+export async function untilEnded(generator: Started, stop: AbortSignal): Promise<void> {
   const end = (): void => generator.signal('SIGKILL');
   stop.addEventListener('abort', end);
   if (stop.aborted) end();

@@ -6,6 +6,7 @@ import type { GrowthStage } from '../grow/growth.ts';
 import type { Machine } from '../machine.ts';
 import type { BenchOptions } from '../options.ts';
 import type { Recovery } from '../recover/recovery.ts';
+import type { ScenarioMeasurement } from '../scenarios/scenario-run.ts';
 import type { IdleShards } from '../shards/many-shards.ts';
 
 /** Increment this when older readers would misinterpret a result. */
@@ -22,6 +23,7 @@ export interface Result {
   readonly backupCosts?: BackupCosts;
   readonly growth?: readonly GrowthStage[];
   readonly idleShards?: IdleShards;
+  readonly scenarios?: readonly ScenarioMeasurement[];
 }
 
 export function writeResult(result: Result): string {

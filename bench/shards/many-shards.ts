@@ -134,7 +134,7 @@ async function untilThere(
 }
 
 /** The gauges lag by a few seconds, and they include Prophet's group. */
-async function countShards(url: string) {
+export async function countShards(url: string): Promise<{ held: number; awake: number }> {
   const metrics = await readMetrics(url);
   const replicas = metrics.get('matrixkv_store_shards') ?? 0;
   const asleep = metrics.get('matrixkv_store_shards_asleep') ?? 0;

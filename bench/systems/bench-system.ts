@@ -16,6 +16,8 @@ export interface BenchSystem {
 export interface RunningSystem {
   /** The process ids of the members. */
   readonly pids: readonly number[];
+  /** The addresses for the system's own client library. */
+  readonly endpoints: readonly string[];
   startLoad(plan: Omit<LoadPlan, 'endpoints'>): Started;
   /** Stops the members and deletes their data. */
   close(): Promise<void>;

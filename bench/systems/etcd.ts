@@ -83,6 +83,7 @@ async function startEtcd(program: string, ask: Asked | undefined): Promise<Runni
   const endpoints = members.map(({ clientUrl }) => clientUrl);
   return {
     pids: started.map(({ pid }) => pid),
+    endpoints,
     startLoad: (plan) =>
       startCommand([program, 'load', JSON.stringify({ ...plan, endpoints, ask })]),
     close,

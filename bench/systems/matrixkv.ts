@@ -64,6 +64,7 @@ export async function startMembers(nodes: PlainNodes): Promise<RunningSystem> {
     const endpoints = indexes.map((index) => nodes.peerAddress(index));
     return {
       pids: started.map(({ pid }) => pid),
+      endpoints,
       startLoad: (plan) => startProgram([LOAD_PROGRAM, JSON.stringify({ ...plan, endpoints })]),
       close: () => nodes.close(),
     };
