@@ -18,7 +18,8 @@ import {
 } from './collect-events.ts';
 import { Feeds } from './feeds.ts';
 import { readHistory, restOf } from './history-reader.ts';
-import { formatToken, joinPieces, type Piece, parseToken, tooWide } from './watch-token.ts';
+import { RecentTokens } from './recent-tokens.ts';
+import { joinPieces, type Piece, tooWide } from './watch-token.ts';
 
 export interface WatchesOptions extends Omit<Sources, 'feeds'> {
   readonly observer: Observer;
@@ -31,27 +32,27 @@ export interface WatchesOptions extends Omit<Sources, 'feeds'> {
 const RESPONSE_MS = 500;
 /** The pause between rounds that neither found an event nor could wait for one. */
 const ROUND_GAP_MS = 5;
-
 /** Together they outlast an election. */
 const FAILED_ROUNDS_MAX = 3;
 
 export class Watches {
   readonly #options: WatchesOptions;
   readonly #sources: Sources;
+  readonly #tokens: RecentTokens;
   #isClosed = false;
 
   constructor(options: WatchesOptions) {
     this.#options = options;
     this.#sources = { ...options, feeds: new Feeds(options) };
+    this.#tokens = new RecentTokens(options.clusterId);
   }
 
   async poll(request: WatchRequest, context: CallContext): Promise<WatchResult> {
-    const { clock, clusterId, observer } = this.#options;
+    const { clock, observer } = this.#options;
     const { start, end, token, initial } = request;
     const range = { start, end };
     if (isEmptyRange(range))
       throw new MatrixError('INVALID_ARGUMENT', 'The range of a watch must end after its start');
-    const scope = { clusterId, range };
     const waitMs = token === undefined ? 0 : request.waitMs;
     const untilMs = Math.min(clock.now() + waitMs, context.deadline - RESPONSE_MS);
     try {
@@ -59,12 +60,12 @@ export class Watches {
         token === undefined && initial !== true
           ? { events: [], pieces: await this.#latestPieces(range, context) }
           : await this.#next(
-              { range, pieces: token === undefined ? [] : parseToken(scope, token) },
+              { range, pieces: token === undefined ? [] : this.#tokens.parse(range, token) },
               { untilMs, context },
             );
       return {
         events,
-        token: formatToken(scope, pieces),
+        token: this.#tokens.format(range, pieces),
         isListing: unlistedOf({ range, pieces }) !== undefined,
       };
     } catch (error) {
@@ -121,11 +122,12 @@ export class Watches {
     const { clock, feeds } = this.#sources;
     const parts = feeds.divide(pieces);
     const isQuiet = parts.every(({ piece, feed }) => feed?.read(piece, 1).records.length === 0);
-    if (!isQuiet || clock.now() >= untilMs || signal?.aborted === true) return undefined;
+    const waitMs = untilMs - clock.now();
+    if (!isQuiet || waitMs <= 0 || signal?.aborted === true) return undefined;
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = (): void => resolve();
     const subscriptions = parts.map(({ piece, feed }) => feed?.subscribe(piece, wake));
-    const timer = clock.after(untilMs - clock.now(), wake);
+    const timer = clock.after(waitMs, wake);
     signal?.addEventListener('abort', wake);
     return promise.then(() => {
       timer.cancel();

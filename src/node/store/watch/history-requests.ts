@@ -150,7 +150,7 @@ export class HistoryRequests {
         if (waiting.size === 0) this.#waiting.delete(shardId);
         resolve();
       };
-      const timer = this.#options.clock.after(delayMs, end);
+      const timer = this.#options.clock.after(Math.max(0, delayMs), end);
       waiting.add(end);
     });
   }
