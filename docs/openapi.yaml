@@ -361,8 +361,8 @@ paths:
       summary: Streams the changes of a key, a prefix or a range
       description: |
         Select one `key`, or the intersection of `prefix`, `start` and `end`. The first result arrives when the watch is
-        established: every write that starts later is reported once, in order for each key. Order across keys holds only
-        within a shard. The timeout applies to the first result. A watch needs cluster version 6.
+        established: every write that starts later is reported once, in order for each key. Different keys are not
+        ordered. The timeout applies to the first result. A watch needs cluster version 6.
       parameters:
         - { name: key, in: query, description: 'One key, as percent-encoded bytes.', schema: { type: string } }
         - $ref: '#/components/parameters/prefix'

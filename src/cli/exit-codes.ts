@@ -27,7 +27,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   3  the cluster or a node is unreachable or unhealthy; nothing was changed
   4  outcome unknown: the write may have been applied, or may be later; read before you retry
   5  any other failure, such as a full disk, a port in use, or an unwritable directory or output
-  6  verify: the history is not linearizable
+  6  verify: the history violates a guarantee
   7  verify: undecided, because the checker reached its search limit
   8  the credentials are missing or invalid, or lack a permission
   9  watch: the cluster no longer has the changes after the token
