@@ -8,11 +8,10 @@ import { openRecord } from '../../../src/node/storage/checksum.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import {
   identKey,
-  isDataKey,
   metasRange,
+  ownerKeyOf,
   quarantineKey,
   quarantinesRange,
-  userKeyOf,
 } from '../../../src/node/storage/keys.ts';
 import { readAll } from '../invariants/disk-leftovers.ts';
 import { shardIdIn } from '../invariants/stored-key.ts';
@@ -70,8 +69,8 @@ export async function ownersOn(disk: Engine): Promise<(key: Uint8Array) => Owner
   const [ofNode] = identKey();
   return (key) => {
     if (key[0] === ofNode) return 'store';
-    if (!isDataKey(key)) return shardIdIn(key) ?? PROPHET_SHARD;
-    const userKey = userKeyOf(key);
+    const userKey = ownerKeyOf(key);
+    if (userKey === undefined) return shardIdIn(key) ?? PROPHET_SHARD;
     return metas.find(({ meta }) => rangeContains(meta, userKey))?.meta.id ?? 'store';
   };
 }

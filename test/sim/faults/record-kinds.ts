@@ -8,6 +8,9 @@ const OF_STORE = {
   5: 'staging',
   6: 'quarantine',
   16: 'data',
+  17: 'timer',
+  18: 'lease',
+  19: 'history',
   32: 'prophet',
 } as const;
 
@@ -20,6 +23,8 @@ const OF_SHARD = {
   6: 'machine-state',
   7: 'locks',
   8: 'commit',
+  9: 'clock',
+  10: 'history-state',
 } as const;
 
 type ByNumber = Readonly<Record<number, RecordKind>>;

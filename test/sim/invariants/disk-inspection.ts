@@ -31,15 +31,15 @@ import {
 import type { Engine, EngineEntry } from '../../../src/node/storage/engine.ts';
 import {
   applyStateKey,
-  dataRange,
   indexOfLogKey,
   logRange,
   metasRange,
+  ownerKeyOf,
   shardIdOfMetaKey,
-  userKeyOf,
 } from '../../../src/node/storage/keys.ts';
 import { stateReader } from '../../../src/node/store/replicas/state-reader.ts';
 import { type Damages, findAllDamage, isMemberOut } from '../faults/disk-corruption.ts';
+import { kindOfRecord } from '../faults/record-kinds.ts';
 import type { Inspect, Inspection } from '../simulation.ts';
 import { findLeftover, readAll, readKeys } from './disk-leftovers.ts';
 
@@ -56,7 +56,8 @@ interface StoredReplica {
 }
 
 const GOOD: Inspection = { type: 'good' };
-const EVERYTHING: KeyRange = { start: EMPTY, end: EMPTY };
+/** The values, timers and leases. */
+const BY_USER_KEY: KeyRange = { start: Uint8Array.of(0x10), end: Uint8Array.of(0x13) };
 
 export function inspectDisks(options: { readonly maxReplicas: number }): Inspect {
   return async (disks) => {
@@ -138,10 +139,11 @@ async function readMachine(
     return { replicas: [], problem: unfinished(`On ${machine} ${leftover}`) };
   }
   const owned = records.filter(({ meta }) => meta.id !== PROPHET_SHARD);
-  for (const { key } of await readKeys(disk, dataRange(EVERYTHING))) {
-    const userKey = userKeyOf(key);
+  for (const { key } of await readKeys(disk, BY_USER_KEY)) {
+    const userKey = must(ownerKeyOf(key), 'The record belongs to a user key');
     if (owned.some(({ meta }) => rangeContains(meta, userKey))) continue;
-    const reason = `${machine} holds ${describeBytes(userKey)}, which is in none of its shards`;
+    const record = `${describeBytes(userKey)} (${kindOfRecord(key)})`;
+    const reason = `${machine} holds ${record}, which is in none of its shards`;
     return { replicas: [], problem: { type: 'wrong', reason } };
   }
   const replicas = await Promise.all(records.map((record) => readReplica(machine, disk, record)));

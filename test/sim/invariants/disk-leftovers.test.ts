@@ -4,8 +4,11 @@ import { putHardState, putMeta } from '../../../src/node/shard/shard-records.ts'
 import {
   garbageKey,
   hardStateKey,
+  historyKey,
+  leaseKey,
   quarantineKey,
   stagingKey,
+  timerKey,
 } from '../../../src/node/storage/keys.ts';
 import { OverlayBatch } from '../../../src/node/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../../src/node/storage/testing/memory-engine.ts';
@@ -34,7 +37,9 @@ test('a replica, a tombstone, and the vote of one that never had a state belong 
 
 test('whatever else is left is found', async () => {
   const value = Uint8Array.of(1);
-  for (const key of [hardStateKey(2), garbageKey(2), stagingKey(3, 0), quarantineKey(1)]) {
+  const ofReplicas = [hardStateKey(2), garbageKey(2), stagingKey(3, 0), historyKey(2, 0)];
+  const ofKeys = [timerKey(value), leaseKey({ name: value, version: 1 })];
+  for (const key of [...ofReplicas, ...ofKeys, quarantineKey(1)]) {
     const engine = await disk();
     await engine.write([{ type: 'put', key, value }]);
     assert.match((await findLeftover(engine)) ?? '', /left|destroyed/);

@@ -1,12 +1,14 @@
 // Finds orphaned data from an unfinished removal, snapshot or replacement. A removed replica may
 // leave only the two copies of its tombstone. A replica that voted and was removed before it had
-// any state may leave only its vote.
+// any state may leave only its vote. The clients have stopped, so all TTLs and leases must end too.
 
-import type { KeyRange } from '../../../src/kernel/bytes.ts';
+import { EMPTY, type KeyRange } from '../../../src/kernel/bytes.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/kernel/ids.ts';
+import { decodeValue } from '../../../src/node/shard/kv/record.ts';
 import { decodeMeta } from '../../../src/node/shard/shard-records.ts';
 import type { Engine, EngineEntry } from '../../../src/node/storage/engine.ts';
 import {
+  dataRange,
   garbageRange,
   metasRange,
   quarantineKey,
@@ -21,6 +23,8 @@ import { shardIdIn } from './stored-key.ts';
 const ENTRIES_MAX = 1_000_000;
 /** The records of all shards, except their metas. */
 const SHARD_RECORDS: KeyRange = { start: Uint8Array.of(0x02), end: Uint8Array.of(0x03) };
+const TIMERS_AND_LEASES: KeyRange = { start: Uint8Array.of(0x11), end: Uint8Array.of(0x13) };
+const HISTORIES: KeyRange = { start: Uint8Array.of(0x13), end: Uint8Array.of(0x14) };
 
 export function readAll(disk: Engine, range: KeyRange): Promise<readonly EngineEntry[]> {
   return read(disk, range, false);
@@ -54,7 +58,7 @@ export async function findLeftover(disk: Engine): Promise<string | undefined> {
     const { state, meta } = decodeMeta(key, value);
     if (state !== 'tombstone') there.add(meta.id);
   }
-  const records = await readKeys(disk, SHARD_RECORDS);
+  const records = [...(await readKeys(disk, SHARD_RECORDS)), ...(await readKeys(disk, HISTORIES))];
   const countOf = (shardId: ShardId): number =>
     records.filter(({ key }) => shardIdIn(key) === shardId).length;
   for (const { key } of records) {
@@ -64,6 +68,16 @@ export async function findLeftover(disk: Engine): Promise<string | undefined> {
     if (shardId !== undefined && there.has(shardId)) continue;
     const isOnlyVote = kind === 'hard-state' && shardId !== undefined && countOf(shardId) === 1;
     if (!isOnlyVote && kind !== 'meta-copy') return `a record (${kind}) of no replica is left`;
+  }
+  return findUnexpired(disk);
+}
+
+async function findUnexpired(disk: Engine): Promise<string | undefined> {
+  const [timer] = await readKeys(disk, TIMERS_AND_LEASES);
+  if (timer !== undefined) return `a record (${kindOfRecord(timer.key)}) is left`;
+  for (const { key, value } of await readAll(disk, dataRange({ start: EMPTY, end: EMPTY }))) {
+    const { deadline, isLeased = false } = decodeValue(key, value);
+    if (isLeased || deadline !== undefined) return 'a key is left without its timer or lease';
   }
   return undefined;
 }

@@ -11,6 +11,8 @@ export type StoredKey =
   | { readonly type: 'machine-state'; readonly shardId: ShardId }
   | { readonly type: 'meta'; readonly shardId: ShardId }
   | { readonly type: 'data' }
+  /** A timer or a lease. Like data, it belongs to the shard that holds a user key. */
+  | { readonly type: 'deadline' }
   | { readonly type: 'prophet' }
   /** The identity, ranges to destroy, staged snapshots. */
   | { readonly type: 'other' };
@@ -29,6 +31,11 @@ export function namedBy(key: Uint8Array): StoredKey {
       return { type: 'meta', shardId: numberAt(bytes, NUMBER_AT) };
     case 0x10:
       return { type: 'data' };
+    case 0x11:
+    case 0x12:
+      return { type: 'deadline' };
+    case 0x13:
+      return { type: 'machine-state', shardId: numberAt(bytes, NUMBER_AT) };
     case 0x20:
       return { type: 'prophet' };
     default:
@@ -39,7 +46,7 @@ export function namedBy(key: Uint8Array): StoredKey {
 /** Returns the shard that the record belongs to, or undefined if the key names none. */
 export function shardIdIn(key: Uint8Array): ShardId | undefined {
   const [prefix = 0] = key;
-  const isOfShard = prefix >= 0x02 && prefix <= 0x06;
+  const isOfShard = (prefix >= 0x02 && prefix <= 0x06) || prefix === 0x13;
   return isOfShard
     ? numberAt(new DataView(key.buffer, key.byteOffset, key.byteLength), NUMBER_AT)
     : undefined;
@@ -56,10 +63,12 @@ function partNamedBy(bytes: DataView): StoredKey {
       return { type: 'apply-state', shardId };
     case 0x05:
       return { type: 'session', shardId };
-    // The counters, the locks and the commit records.
+    // The counters, the locks, the commit records, the clock and the state of the history.
     case 0x06:
     case 0x07:
     case 0x08:
+    case 0x09:
+    case 0x0a:
       return { type: 'machine-state', shardId };
     default:
       return { type: 'other' };

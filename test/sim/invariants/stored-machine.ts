@@ -2,6 +2,7 @@
 // after every write without reading the whole disk.
 
 import { crc32 } from 'node:zlib';
+import { must } from '../../../src/kernel/assert.ts';
 import { toMapKey } from '../../../src/kernel/bytes.ts';
 import type { LogIndex, ShardId } from '../../../src/kernel/ids.ts';
 import type { HardState } from '../../../src/node/raft/messages.ts';
@@ -13,7 +14,7 @@ import {
   type MetaRecord,
 } from '../../../src/node/shard/shard-records.ts';
 import type { WriteOperation } from '../../../src/node/storage/engine.ts';
-import { userKeyOf } from '../../../src/node/storage/keys.ts';
+import { ownerKeyOf } from '../../../src/node/storage/keys.ts';
 import { namedBy } from './stored-key.ts';
 
 /** A checksum that represents a key and its record. */
@@ -68,7 +69,7 @@ export class RecordSet {
 export class StoredMachine {
   readonly name: string;
   readonly shards = new Map<ShardId, StoredShard>();
-  /** By user key. */
+  /** The values, timers and leases, by engine key. */
   readonly data = new Map<string, { readonly userKey: Uint8Array; readonly seal: Seal }>();
   readonly prophet = new RecordSet();
 
@@ -90,13 +91,14 @@ export class StoredMachine {
         case 'prophet':
           this.prophet.set(key, record && sealOf(key, record));
           break;
+        case 'deadline':
         case 'data': {
-          const userKey = userKeyOf(key);
-          const name = toMapKey(userKey);
+          const userKey = must(ownerKeyOf(key), 'The record belongs to a user key');
+          const name = toMapKey(key);
           if (record === undefined) this.data.delete(name);
           else {
             this.data.set(name, { userKey, seal: sealOf(key, record) });
-            values.push({ userKey, record });
+            if (named.type === 'data') values.push({ userKey, record });
           }
           break;
         }
@@ -135,7 +137,7 @@ export class StoredMachine {
 
 function changeShard(
   shard: StoredShard,
-  named: Exclude<ReturnType<typeof namedBy>, { type: 'data' | 'prophet' | 'other' }>,
+  named: Exclude<ReturnType<typeof namedBy>, { type: 'data' | 'deadline' | 'prophet' | 'other' }>,
   { key, record }: { readonly key: Uint8Array; readonly record: Uint8Array | undefined },
 ): void {
   switch (named.type) {
