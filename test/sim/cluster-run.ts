@@ -17,6 +17,7 @@ import { maySpareMember, maySpareProphetRecords } from './faults/member-losses.t
 import {
   type Additions,
   type DrawnRun,
+  flagsOf,
   type Reduction,
   reducePlan,
   reduceRun,
@@ -28,6 +29,8 @@ import {
   type SimulationReport,
   simulate,
 } from './simulation.ts';
+import { WatchClients, type WatchClientsOptions } from './watches/watch-clients.ts';
+import { drawWatchSettings, EXTRA_KEYS } from './watches/watch-settings.ts';
 import type { Deployment } from './world/deployment.ts';
 import {
   type ClusterSettings,
@@ -64,6 +67,11 @@ const AUTH_CLIENTS = 2;
 const RESTORE_FAULTS_MS = 10_000;
 const RESTORE_CLIENTS = 4;
 const TRANSACTION_KEYS_MIN = 5;
+/** One in this many runs without additions has watches, TTLs and leases. */
+const RUNS_PER_WATCHES = 5;
+const WATCHES_CLIENTS = 4;
+/** Distinguishes the random generator of the watches from the others of a seed. */
+const WATCHES_SALT = 0x5a7c4e5;
 
 /** What a run with `--auth` adds to the nodes' settings, and to its participants. */
 export const AUTH = {
@@ -74,7 +82,8 @@ export const AUTH = {
 /** The participants that these additions need. Throws SimulationFailure. */
 export async function actorsOf(
   seed: number,
-  additions: Additions,
+  additions: Omit<Additions, 'watches'>,
+  watches: WatchClientsOptions | undefined,
 ): Promise<readonly CreateActor[]> {
   const actors: CreateActor[] = additions.auth === true ? [...AUTH.actors] : [];
   const backUp: CreateActor = (context) => new BackupAdministrator(context);
@@ -84,6 +93,7 @@ export async function actorsOf(
     const lost = await runLostCluster(seed);
     actors.push((context) => new RestoreAdministrator(context, lost));
   }
+  if (watches !== undefined) actors.push((context) => new WatchClients(context, watches));
   return actors;
 }
 
@@ -113,6 +123,10 @@ export function runCluster(seed: number, reduction: Reduction = {}): Promise<Sim
   if (reduction.backups === true) drawn = withBackups(drawn);
   if (reduction.restores === true) drawn = withRestore(drawn);
   if (reduction.transactions === true) drawn = withTransactions(drawn, reduction);
+  const random = new SeededRandom(seed ^ WATCHES_SALT);
+  const isDrawn = chance(random, 1, RUNS_PER_WATCHES) && flagsOf(reduction).length === 0;
+  const isLeftOut = reduction.without?.includes('watches') === true;
+  if ((isDrawn || reduction.watches === true) && !isLeftOut) drawn = withWatches(drawn, random);
   return runDrawn(seed, drawn, reduction);
 }
 
@@ -135,18 +149,21 @@ async function runDrawn(
 ): Promise<SimulationReport> {
   const run = reduceRun(drawn, reduction);
   const { settings, errands, founders, nodes, clients, keys, load, programs, faultsMs } = run;
+  const mayHibernate = settings.hashCheckIntervalMs === 0;
+  const watches = run.watches && { ...run.watches, keys, mayHibernate };
   const deployment = founders === undefined ? undefined : deploymentOf(nodes, founders);
   return simulate({
     ...EVERY_RUN,
     seed,
     nodes: drawn.nodes,
     absent: drawn.nodes.slice(nodes.length),
-    makeNode: makeRealNode(settings, deployment),
+    makeNode: makeRealNode({ ...settings, limits: watches?.limits }, deployment),
     faultsMs: drawn.faultsMs,
     faultsEndMs: faultsMs,
     clients,
     keys,
     scanPercent: SCAN_PERCENT,
+    hasLaterKeys: watches !== undefined,
     load,
     programs,
     mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings) : undefined,
@@ -168,7 +185,7 @@ async function runDrawn(
       return reducePlan({ ...plan, faults, lossiness }, { reduction, nodes });
     },
     errands,
-    actors: await actorsOf(seed, reduction),
+    actors: await actorsOf(seed, reduction, watches),
     settings: JSON.stringify({
       ...settings,
       ...errands,
@@ -177,6 +194,7 @@ async function runDrawn(
       clients,
       keys,
       programs,
+      watches,
       nodes: nodes.length,
     }),
   });
@@ -229,6 +247,14 @@ function withTransactions(run: DrawnRun, { backups }: Additions): DrawnRun {
   const keys = Math.max(run.keys, TRANSACTION_KEYS_MIN);
   const load = { ...run.load, batchPercent: 40, checkPercent: backups === true ? undefined : 30 };
   return { ...run, keys, load, errands: { ...run.errands, splitsAmongKeys: keys } };
+}
+
+/** The workload has fewer clients, so that the run takes about as long as without watches. */
+function withWatches(run: DrawnRun, random: Random): DrawnRun {
+  const watches = drawWatchSettings(random);
+  const splitsAmongKeys = run.keys + EXTRA_KEYS;
+  const errands = chance(random, 3, 4) ? { ...run.errands, splitsAmongKeys } : run.errands;
+  return { ...run, watches, errands, clients: Math.min(run.clients, WATCHES_CLIENTS) };
 }
 
 /** A restore needs the current cluster version. */

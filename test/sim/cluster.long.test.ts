@@ -16,6 +16,7 @@ const SEEDS_PER_TEST = 10;
 const AUTH_SEEDS = 10;
 const BACKUP_SEEDS = 5;
 const RESTORE_SEEDS = 5;
+const WATCH_SEEDS = 3;
 
 /** Runs seeds, and returns the kinds of events that they counted. */
 async function eventsOf(additions: Additions, seeds: number): Promise<ReadonlySet<string>> {
@@ -61,6 +62,14 @@ describe('a simulated cluster of real nodes', () => {
     const seen = await eventsOf({ restores: true }, RESTORE_SEEDS);
     assert.ok(seen.has('restore: resumed'));
     assert.ok(seen.has('late call of a command'));
+  });
+
+  test('reports each change to watchers, and ends TTLs and leases, but never early', async () => {
+    const seen = await eventsOf({ watches: true }, WATCH_SEEDS);
+    assert.ok(seen.has('watch saw a delete'));
+    assert.ok(seen.has('put with a TTL'));
+    assert.ok(seen.has('lease revoked'));
+    assert.ok(seen.has('lock acquired'));
   });
 
   test('repeats a backup and a restore exactly with the same seed', async () => {

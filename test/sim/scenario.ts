@@ -12,11 +12,12 @@ import type { Fault, PlannedFault } from './faults/faults.ts';
 import type { Additions } from './faults/reduction.ts';
 import { readProphet } from './invariants/disk-inspection.ts';
 import { type RunSeen, type SimulationReport, simulate } from './simulation.ts';
+import type { WatchSettings } from './watches/watch-settings.ts';
 import type { Lossiness } from './world/lossy-transport.ts';
 import { type ClusterSettings, makeRealNode, USUAL_SETTINGS } from './world/real-node.ts';
 import { THREE } from './world/topologies.ts';
 
-export interface Scene extends Omit<Additions, 'wipes'> {
+export interface Scene extends Omit<Additions, 'wipes' | 'watches'> {
   /** The seed for all delays. Defaults to 1. */
   readonly seed?: number;
   readonly nodes?: readonly string[];
@@ -51,6 +52,7 @@ export interface Scene extends Omit<Additions, 'wipes'> {
   readonly programs?: boolean;
   /** The nodes that clients call. Defaults to all. */
   readonly called?: readonly string[];
+  readonly watches?: WatchSettings;
   readonly faults?: readonly PlannedFault[];
   /** Loses, delays or duplicates individual Raft messages. Off by default. */
   readonly lossiness?: Lossiness;
@@ -104,6 +106,8 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
     clients = CLIENTS,
     drains = false,
   } = scene;
+  const mayHibernate = (scene.hashCheckIntervalMs ?? 0) === 0;
+  const watches = scene.watches && { ...scene.watches, keys, mayHibernate };
   return simulate({
     ...EVERY_RUN,
     mayLose: lossesOf({ drains, awaitsRestore: scene.restores ?? false }),
@@ -128,8 +132,10 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
       releases: scene.releases ?? 'current',
       ...(scene.auth === true && AUTH.settings),
       awaitsRestore: scene.restores ?? false,
+      limits: watches?.limits,
     }),
-    actors: await actorsOf(seed, scene),
+    actors: await actorsOf(seed, scene, watches),
+    hasLaterKeys: watches !== undefined,
     keys,
     scanPercent: scene.scanPercent ?? 0,
     load: { ...STEADY, batchPercent: scene.batchPercent ?? 0, checkPercent: scene.checkPercent },

@@ -45,6 +45,8 @@ export interface SimulationOptions {
   readonly valuePrefix?: string;
   /** The percentage of calls that are scans, 0 by default. */
   readonly scanPercent?: number;
+  /** See ClientOptions. */
+  readonly hasLaterKeys?: boolean;
   /** Defaults to a steady load. */
   readonly load?: Load;
   /** Decides when a machine may be lost permanently. By default, never. */
@@ -83,6 +85,8 @@ export interface Actor {
   isDone(): boolean;
   /** Called once the history is complete and linearizable. Throws InvariantViolation. */
   check?(): void;
+  /** Called last, on an idle cluster. Must end in bounded time. Rejects with InvariantViolation. */
+  settle?(): Promise<void>;
 }
 
 export type CreateActor = (context: ActorContext) => Actor;
@@ -214,6 +218,7 @@ class Simulation {
       keys,
       valuePrefix: options.valuePrefix,
       scanPercent: options.scanPercent ?? 0,
+      hasLaterKeys: options.hasLaterKeys ?? false,
       load: options.load ?? STEADY,
       pauseMsMax: options.pauseMsMax ?? PAUSE_MS_MAX,
       deadlineMsMin: DEADLINE_MS_MIN,
@@ -253,6 +258,7 @@ class Simulation {
     if (!isDone) throw this.#failure('not-live', 'A client or an administrator never finished');
     this.#judge();
     await this.#inspect();
+    await this.#settle();
     return this.#report(recoveryMs);
   }
 
@@ -287,6 +293,20 @@ class Simulation {
         throw this.#failure('not-live', `The disks are still unfinished: ${reason}`);
       }
       await this.#advance({ untilMs: this.#scheduler.now() + INSPECT_MS });
+    }
+  }
+
+  async #settle(): Promise<void> {
+    for (const actor of this.#actors) {
+      if (actor.settle === undefined) continue;
+      let isSettled = false;
+      actor.settle().then(
+        () => {
+          isSettled = true;
+        },
+        (error: unknown) => this.#scheduler.fail(error),
+      );
+      await this.#advance({ untilMs: Number.POSITIVE_INFINITY, until: () => isSettled });
     }
   }
 

@@ -11,7 +11,8 @@ import type {
   ScanRequest,
   ScanResult,
 } from '../../../src/kernel/kv-types.ts';
-import type { CallContext, KvService } from '../../../src/node/routing/services.ts';
+import type { CallContext } from '../../../src/node/routing/services.ts';
+import type { KeyService } from '../world/targets.ts';
 
 export interface LibraryKvOptions {
   /** Called for each request, because the application may restart with a new client. */
@@ -23,7 +24,7 @@ export interface LibraryKvOptions {
 /** How long a call may overrun its deadline. The library checks deadlines in batches. */
 const LATE_MS_MAX = 10;
 
-export function libraryKv({ client, clock, onLate }: LibraryKvOptions): KvService {
+export function libraryKv({ client, clock, onLate }: LibraryKvOptions): KeyService {
   const timeOf = ({ deadline }: CallContext): { readonly timeoutMs: number } => {
     return { timeoutMs: deadline - clock.now() };
   };
@@ -43,11 +44,12 @@ export function libraryKv({ client, clock, onLate }: LibraryKvOptions): KvServic
     delete: ({ key, precondition }, context) =>
       inTime(client().delete(key, { ...timeOf(context), ...onlyIf(precondition) }), context),
     batch: (writes, context) => {
-      const conditional = writes.map((write) =>
-        write.type === 'check'
-          ? { ...write, onlyIf: write.precondition }
-          : { ...write, ...onlyIf(write.precondition) },
-      );
+      const conditional = writes.map((write) => {
+        const { type, key, precondition } = write;
+        if (type === 'check') return { type, key, onlyIf: precondition };
+        const fields = { key, ...onlyIf(precondition) };
+        return type === 'put' ? { type, value: write.value, ...fields } : { type, ...fields };
+      });
       return inTime(client().batch(conditional, timeOf(context)), context);
     },
     scan: async (request, context) => {

@@ -7,11 +7,11 @@ import { compareBytes, utf8, view } from '../../../src/kernel/bytes.ts';
 import type { Clock } from '../../../src/kernel/clock.ts';
 import type { MatrixError } from '../../../src/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/kernel/random.ts';
-import type { CallContext, KvService } from '../../../src/node/routing/services.ts';
+import type { CallContext } from '../../../src/node/routing/services.ts';
 import type { Action, Ending, History, Result } from '../../../src/verify/history.ts';
 import { randomAction } from '../../../src/verify/random-actions.ts';
 import { violated } from '../invariants/violation.ts';
-import type { Endpoint } from '../world/targets.ts';
+import type { Endpoint, KeyService } from '../world/targets.ts';
 import { drawBatch, endingsOfBatch, isApart } from './batch-calls.ts';
 import { boundsOfCount } from './count-bounds.ts';
 import type { Load } from './load.ts';
@@ -24,6 +24,8 @@ export interface ClientOptions {
   readonly keys: number;
   /** The percentage of calls that read a range of keys. */
   readonly scanPercent: number;
+  /** Whether other clients write keys that sort after these. */
+  readonly hasLaterKeys?: boolean;
   readonly load: Load;
   readonly deadlineMsMin: number;
   readonly deadlineMsMax: number;
@@ -120,7 +122,7 @@ export class SimulatedClient {
 
   /** Records each key that the response covers as a separate read during the scan. */
   async #scan({ endpoint, process }: Call): Promise<Ending['type']> {
-    const { keys, request } = drawScan(this.#random, this.#allKeys());
+    const { keys, request } = this.#drawScan();
     const action: Action = { type: 'get' };
     const calls = keys.map((key) => ({ process, key, action }));
     const ending = await this.#together(calls, endpoint, async (context) =>
@@ -132,7 +134,7 @@ export class SimulatedClient {
   /** Checks the count immediately, because per-key histories cannot verify it. */
   async #count({ endpoint }: Call): Promise<Ending['type']> {
     const { history } = this.#options;
-    const { keys, request } = drawScan(this.#random, this.#allKeys());
+    const { keys, request } = this.#drawScan();
     const { position: start } = history.mark();
     const answer = await this.#perform(endpoint, (context) => endpoint.kv.count(request, context));
     if ('type' in answer) return answer.type;
@@ -193,6 +195,13 @@ export class SimulatedClient {
     return ending;
   }
 
+  #drawScan(): ReturnType<typeof drawScan> {
+    const { keys, hasLaterKeys } = this.#options;
+    const scan = drawScan(this.#random, this.#allKeys());
+    if (hasLaterKeys !== true || scan.request.end.length > 0) return scan;
+    return { ...scan, request: { ...scan.request, end: utf8(keyNamed(keys)) } };
+  }
+
   #allKeys(): readonly string[] {
     return Array.from({ length: this.#options.keys }, (_, position) => keyNamed(position));
   }
@@ -238,7 +247,7 @@ function endingOf(error: MatrixError): Ending {
 }
 
 async function perform(call: {
-  readonly kv: KvService;
+  readonly kv: KeyService;
   readonly key: string;
   readonly action: Action;
   readonly context: CallContext;

@@ -119,6 +119,11 @@ function command(): Command {
       .default(false)
       .conflicts(['auth', 'backups']),
   );
+  program.addOption(
+    new Option('--watches', 'use watches, TTLs, leases and locks in every run')
+      .default(false)
+      .conflicts(['auth', 'backups', 'restores']),
+  );
   program.option(
     '--mutants [names]',
     'check that planted bugs are detected: all, or the named ones',

@@ -54,7 +54,7 @@ const FAULTS_PER_LONG = 12;
 /** The minimum gap between faults, and the limit of the random extra gap that a run chooses. */
 const FAULT_GAP_MS_MIN = 100;
 const FAULT_GAP_MS_MAX = 4_000;
-const DRIFT_PPM_MAX = 5_000;
+export const DRIFT_PPM_MAX = 5_000;
 const WALL_ERROR_MS_MAX = 3_600_000;
 const SLOW_FACTOR_MIN = 10;
 const SLOW_FACTOR_MAX = 100;

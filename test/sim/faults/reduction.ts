@@ -2,6 +2,7 @@
 // still generates the full run first, so that the remaining parts are unchanged.
 
 import { type Load, STEADY } from '../clients/load.ts';
+import type { WatchSettings } from '../watches/watch-settings.ts';
 import { type ClusterSettings, USUAL_SETTINGS } from '../world/real-node.ts';
 import type { Errands } from './administrator.ts';
 import { CALM_NETWORK, NOTHING_LOST, type RunPlan } from './fault-plan.ts';
@@ -14,8 +15,16 @@ import type { Fault } from './faults.ts';
  * - `backups`: administrators create backups.
  * - `restores`: the cluster is restored from a backup of another one.
  * - `transactions`: clients send many batches with checks, while shards split between their keys.
+ * - `watches`: further clients watch, write keys with TTLs and leases, and take locks.
  */
-export const ADDITIONS = ['wipes', 'auth', 'backups', 'restores', 'transactions'] as const;
+export const ADDITIONS = [
+  'wipes',
+  'auth',
+  'backups',
+  'restores',
+  'transactions',
+  'watches',
+] as const;
 export type Additions = { readonly [Name in (typeof ADDITIONS)[number]]?: boolean };
 
 /** An omitted field keeps the value that the seed chose. */
@@ -43,6 +52,7 @@ export interface DrawnRun {
   readonly load: Load;
   /** Some calls go through the client library. */
   readonly programs: boolean;
+  readonly watches?: WatchSettings | undefined;
   readonly faultsMs: number;
 }
 
@@ -64,6 +74,7 @@ const MOVES = {
   'short-logs': (run) => withSetting(run, 'logEntriesMax'),
   'uneven-load': (run) => ({ ...run, load: STEADY }),
   programs: (run) => ({ ...run, programs: false }),
+  watches: (run) => ({ ...run, watches: undefined }),
   'one-by-one': (run) => withSetting(run, 'oneByOne'),
   sleep: (run) => withSetting(run, 'quietTicks'),
   zones: (run) => withSetting(run, 'zones'),

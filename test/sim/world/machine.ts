@@ -14,7 +14,7 @@ import { processWire } from './process-wire.ts';
 import type { Scheduler } from './scheduler.ts';
 import { SimulatedClock } from './simulated-clock.ts';
 import { type DiskSpeed, SimulatedDisk } from './simulated-disk.ts';
-import type { BackupServices, Endpoint } from './targets.ts';
+import type { BackupServices, Endpoint, KeyService } from './targets.ts';
 
 /** The dependencies of a node. Only the contents of the disk outlive the process. */
 export interface NodePorts {
@@ -45,7 +45,8 @@ export interface NodePorts {
 
 /** One process. */
 export interface SimulatedNode {
-  readonly kv: KvService;
+  readonly kv: KeyService;
+  readonly fullKv?: KvService;
   /** Undefined until the node listens. */
   readonly admin?: AdminService | undefined;
   readonly policy?: PolicyService | undefined;
@@ -128,7 +129,8 @@ export class Machine {
   endpoint(): Endpoint | undefined {
     if (this.#process === undefined) return undefined;
     const { node, clock } = this.#process;
-    return { kv: node.kv, admin: node.admin, policy: node.policy, backup: node.backup, clock };
+    const { kv, fullKv, admin, policy, backup } = node;
+    return { kv, fullKv, admin, policy, backup, clock };
   }
 
   start(): void {

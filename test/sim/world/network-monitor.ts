@@ -23,9 +23,15 @@ export class Lookout {
   readonly #known = new Set<ShardId>();
   readonly #waiting = new Map<Sight, ((machine: string) => void)[]>();
   readonly #preVotes = new Map<string, number>();
+  #wakefulMessages = 0;
 
   constructor(random: Random) {
     this.#random = random;
+  }
+
+  /** The number of messages that a hibernating data shard would not have sent. */
+  get wakefulMessages(): number {
+    return this.#wakefulMessages;
   }
 
   /** The number of pre-vote requests that this machine has sent. */
@@ -63,6 +69,9 @@ export class Lookout {
       this.#known.add(shardId);
       this.#saw('splitter', from);
     }
+    const isIdle =
+      message.type === 'heartbeat' ? message.maySleep : message.type === 'heartbeat-response';
+    if (shardId !== PROPHET_SHARD && isIdle !== true) this.#wakefulMessages += 1;
     if (message.type === 'pre-vote') this.#preVotes.set(from, this.preVotesOf(from) + 1);
     let leader = this.#leaders.get(shardId);
     if (message.type === 'append-response' && leader?.term === message.term) leader.follower = from;

@@ -46,6 +46,8 @@ export interface ClusterSettings {
   readonly releases: 'current' | 'upgraded' | 'reverted';
   /** Turns on `--auth`, with this `--auth-max-age`. */
   readonly auth?: { readonly maxAgeMs: number };
+  /** Overrides further limits of the store. */
+  readonly limits?: NodeConfig['replicaLimits'];
   /** Turns on `--await-restore`. */
   readonly awaitsRestore?: boolean;
   /** Overrides the cluster id and Prophet's members after a recovery. */
@@ -134,6 +136,10 @@ class RealNode implements SimulatedNode {
       batch: (writes, context) => this.#take((kv) => kv.batch(writes, context)),
       count: (range, context) => this.#take((kv) => kv.count(range, context)),
       scan: (request, context) => this.#take((kv) => kv.scan(request, context)),
+      grant: (request, context) => this.#take((kv) => kv.grant(request, context)),
+      renew: (id, context) => this.#take((kv) => kv.renew(id, context)),
+      revoke: (id, context) => this.#take((kv) => kv.revoke(id, context)),
+      watch: (request, context) => this.#take((kv) => kv.watch(request, context)),
     };
   }
 
@@ -171,6 +177,10 @@ class RealNode implements SimulatedNode {
     this.#node = node;
     await node.start();
     this.#isStarted = true;
+  }
+
+  get fullKv(): KvService {
+    return this.kv;
   }
 
   get admin(): AdminService | undefined {
@@ -258,6 +268,7 @@ function configOf(
       // About the size of three full logs, so that runs with short logs also have little memory.
       allLogsBytesMax: settings.logEntriesMax * 1024,
       ...(settings.oneByOne && ONE_BY_ONE),
+      ...settings.limits,
     },
     renewEveryMs: RENEW_EVERY_MS,
     storeDownAfterMs: STORE_DOWN_AFTER_MS,

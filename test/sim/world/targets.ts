@@ -14,8 +14,13 @@ export interface Target {
   endpoint(): Endpoint | undefined;
 }
 
+/** The calls of the workload, which the client library and the toy nodes serve too. */
+export type KeyService = Omit<KvService, 'grant' | 'renew' | 'revoke' | 'watch'>;
+
 export interface Endpoint {
-  readonly kv: KvService;
+  readonly kv: KeyService;
+  /** All calls of a real node. */
+  readonly fullKv?: KvService | undefined;
   readonly admin: AdminService | undefined;
   readonly policy?: PolicyService | undefined;
   readonly backup?: BackupServices | undefined;

@@ -8,9 +8,9 @@ import { sleep } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import type { GetResult, Precondition, WriteResult } from '../../../src/kernel/kv-types.ts';
 import { chance } from '../../../src/kernel/random.ts';
-import type { KvService } from '../../../src/node/routing/services.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import type { NodePorts, SimulatedNode } from './machine.ts';
+import type { KeyService } from './targets.ts';
 
 export type ToyFault =
   | 'none'
@@ -71,7 +71,7 @@ class Toy {
     });
   }
 
-  service(): KvService {
+  service(): KeyService {
     return {
       get: (key) => this.#get(key),
       put: ({ key, value, precondition }) =>

@@ -8,7 +8,6 @@ import { every } from '../../../src/kernel/clock.ts';
 import { MatrixError } from '../../../src/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/kernel/observer.ts';
 import { SeededRandom } from '../../../src/kernel/random.ts';
-import type { KvService } from '../../../src/node/routing/services.ts';
 import type { Engine } from '../../../src/node/storage/engine.ts';
 import { NodeTransport } from '../../../src/node/transport/node-transport.ts';
 import type { Envelope } from '../../../src/node/transport/transport.ts';
@@ -18,13 +17,14 @@ import type { Fault } from '../faults/faults.ts';
 import { type Lossiness, lossyTransport } from './lossy-transport.ts';
 import type { NodePorts, SimulatedNode } from './machine.ts';
 import { Scheduler } from './scheduler.ts';
+import type { KeyService } from './targets.ts';
 import { World } from './world.ts';
 
 const INTERVAL_MS = 50;
 const NAMES = ['one', 'two'];
 
 const refuse = (): Promise<never> => Promise.reject(new MatrixError('UNSUPPORTED', 'No data here'));
-const NO_DATA: KvService = {
+const NO_DATA: KeyService = {
   ...{ get: refuse, put: refuse, delete: refuse },
   ...{ batch: refuse, scan: refuse, count: refuse },
 };

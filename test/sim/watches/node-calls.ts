@@ -1,0 +1,50 @@
+// Sends one call to a node, and stops waiting if the node never responds.
+
+import { must } from '../../../src/kernel/assert.ts';
+import type { ErrorCode } from '../../../src/kernel/errors.ts';
+import { between, type Random } from '../../../src/kernel/random.ts';
+import type { CallContext, KvService } from '../../../src/node/routing/services.ts';
+import { isRejection } from '../clients/rejections.ts';
+import type { ActorContext } from '../simulation.ts';
+
+export type Response<Result> =
+  | { readonly type: 'ok'; readonly result: Result }
+  | { readonly type: 'fail' | 'unknown'; readonly code?: ErrorCode };
+
+export interface CallOptions {
+  /** Defaults to a random node. */
+  readonly node?: string | undefined;
+  readonly timeoutMs?: number;
+}
+
+const TIMEOUT_MS_MIN = 200;
+const TIMEOUT_MS_MAX = 3_000;
+/** A client gives up this long after the deadline, as it would on a broken connection. */
+const PATIENCE_MS = 500;
+
+export function callNode<Result>(
+  { world, clock, random }: ActorContext,
+  call: (kv: KvService, context: CallContext) => Promise<Result>,
+  { node, timeoutMs = between(random, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX) }: CallOptions = {},
+): Promise<Response<Result>> {
+  const targets = world.targets().filter(({ name }) => name === (node ?? name));
+  const endpoint = pick(random, targets).endpoint();
+  if (endpoint?.fullKv === undefined) return Promise.resolve({ type: 'fail' });
+  const response = call(endpoint.fullKv, { deadline: endpoint.clock.now() + timeoutMs }).then(
+    (result) => ({ type: 'ok', result }) as const,
+    responseOf,
+  );
+  return new Promise((resolve, reject) => {
+    const timer = clock.after(timeoutMs + PATIENCE_MS, () => resolve({ type: 'unknown' }));
+    response.then(resolve, reject).finally(() => timer.cancel());
+  });
+}
+
+function responseOf(error: unknown): Response<never> {
+  if (!isRejection(error)) throw error;
+  return { type: error.outcome === 'not-applied' ? 'fail' : 'unknown', code: error.code };
+}
+
+export function pick<Item>(random: Random, items: readonly Item[]): Item {
+  return must(items[random.below(items.length)], 'The index is in range');
+}
