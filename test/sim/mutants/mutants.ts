@@ -5,12 +5,14 @@ import { BACKUPS } from './backups.ts';
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
+import { LIFETIMES } from './lifetimes.ts';
 import { MEMBERS } from './members.ts';
 import type { Mutant } from './mutant.ts';
 import { PLACEMENT } from './placement.ts';
 import { SHARDS } from './shards.ts';
 import { STORES } from './stores.ts';
 import { TRANSACTIONS } from './transactions.ts';
+import { WATCHES } from './watches.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...CONSENSUS,
@@ -23,6 +25,8 @@ export const MUTANTS: readonly Mutant[] = [
   ...AUTH,
   ...BACKUPS,
   ...TRANSACTIONS,
+  ...LIFETIMES,
+  ...WATCHES,
 ];
 
 export function mutantNamed(name: string | undefined): Mutant | undefined {

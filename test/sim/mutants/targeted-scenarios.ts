@@ -4,23 +4,15 @@
 import { between, type Random, SeededRandom } from '../../../src/kernel/random.ts';
 import { runCluster, runMemberChanges } from '../cluster-run.ts';
 import { NOTHING_LOST } from '../faults/fault-plan.ts';
-import type { Fault, PlannedFault } from '../faults/faults.ts';
-import { type Scene, simulateScene } from '../scenario.ts';
+import type { PlannedFault } from '../faults/faults.ts';
+import { simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
 import { FIVE, FOUR, SIX, THREE } from '../world/topologies.ts';
 import { watchSafety } from './safety-watch.ts';
 import { watchSleeper } from './sleeper.ts';
 import { watchSuccessors } from './successors.ts';
-
-interface TargetedScenario {
-  readonly scene: Omit<Scene, 'faults' | 'seed'>;
-  /** Groups of simultaneous faults. The run repeatedly injects one of them. */
-  readonly strikes: readonly (readonly Fault[])[];
-  /** The time of the first group. Defaults to just after the cluster has formed. */
-  readonly fromMs?: number;
-  /** The longest gap between two groups. */
-  readonly gapMsMax: number;
-}
+import type { TargetedScenario } from './targeted-scenario.ts';
+import { WATCH_SCENARIOS } from './watch-scenarios.ts';
 
 const BUSIEST = { role: 'busiest-leader' } as const;
 const FROM_MS = 500;
@@ -350,6 +342,7 @@ const SCENARIOS = {
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
     gapMsMax: 2_000,
   },
+  ...WATCH_SCENARIOS,
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
 export type ScenarioName = keyof typeof SCENARIOS | 'member-changes';
@@ -364,7 +357,8 @@ export function runTargetedScenario(
   name: ScenarioName | undefined,
   seed: number,
 ): Promise<SimulationReport> {
-  if (name === undefined) return runCluster(seed);
+  // No such mutant needs watches, which would take the place of other clients.
+  if (name === undefined) return runCluster(seed, { without: ['watches'] });
   if (name === 'member-changes') return runMemberChanges(seed);
   const scenario: TargetedScenario = SCENARIOS[name];
   return simulateScene({

@@ -1,0 +1,147 @@
+// Planted bugs in the shard's clock, TTLs and leases.
+
+import type { Mutant } from './mutant.ts';
+
+const CLOCK = 'node/shard/kv/shard-clock.ts';
+const LEADER_TIME = 'Math.floor(this.#local.now() + this.#leadership.offsetMs)';
+
+export const LIFETIMES: readonly Mutant[] = [
+  {
+    name: 'deadlines-by-wall-clock',
+    text: 'A leader takes its timestamps from the wall clock',
+    edits: [{ file: CLOCK, replace: LEADER_TIME, by: 'this.#local.wallNow()' }],
+    scenario: 'clock-jumps',
+    runsMax: 5,
+  },
+  {
+    name: 'highest-estimate-kept',
+    text: "A replica keeps its own estimate of the shard's time if a timestamp is lower",
+    edits: [
+      {
+        file: CLOCK,
+        replace: 'this.#timestamp = timestamp;\n    this.#appliedAt = this.#local.now();',
+        by: `const kept = this.#appliedAt + timestamp - (this.#timestamp ?? -Infinity);
+          this.#timestamp = timestamp;
+          this.#appliedAt = Math.min(this.#local.now(), kept);`,
+      },
+    ],
+    scenario: 'clock-restarts',
+    runsMax: 20,
+  },
+  {
+    name: 'election-stops-clock',
+    text: 'A new leader loses the time since the last timestamp',
+    edits: [
+      {
+        file: CLOCK,
+        replace: 'offsetMs: this.timestamp - this.#appliedAt',
+        by: 'offsetMs: this.timestamp - this.#local.now()',
+      },
+    ],
+    scenario: 'clock-transfers',
+    runsMax: 10,
+  },
+  {
+    name: 'own-timestamps-followed',
+    text: 'A leader loses the commit latency of each of its timestamps',
+    edits: [
+      {
+        file: CLOCK,
+        replace: LEADER_TIME,
+        by: 'Math.floor(this.timestamp + this.#local.now() - this.#appliedAt)',
+      },
+    ],
+    scenario: 'slow-timestamps',
+    runsMax: 10,
+  },
+  {
+    name: 'rewritten-key-expires',
+    text: 'A key expires although a write has given it a later deadline',
+    edits: [
+      {
+        file: 'node/shard/kv/key-expiry.ts',
+        replace: '!clock.hasPassed(current.deadline)',
+        by: 'false',
+      },
+    ],
+    scenario: 'leases',
+    runsMax: 10,
+  },
+  {
+    name: 'renewed-lease-expires',
+    text: 'A lease expires although a renewal came first in the log',
+    edits: [
+      {
+        file: 'node/shard/kv/lease-table.ts',
+        replace: 'this.#options.clock.hasPassed(state.deadline)',
+        by: 'true',
+      },
+    ],
+    scenario: 'lease-races',
+    runsMax: 10,
+  },
+  {
+    name: 'ended-lease-binds',
+    text: 'A put is applied although its lease has ended',
+    edits: [
+      {
+        file: 'node/shard/kv/kv-machine.ts',
+        replace: '!this.#leases.isLive(leased.lease, batch)',
+        by: 'false',
+      },
+    ],
+    scenario: 'leases',
+    runsMax: 5,
+  },
+  {
+    name: 'sweep-without-version',
+    text: 'The end of a lease deletes a key that was written since',
+    edits: [
+      {
+        file: 'node/routing/leases/leases.ts',
+        replace: "{ key, precondition: { type: 'version', version } }",
+        by: '{ key }',
+      },
+    ],
+    scenario: 'leases',
+    runsMax: 5,
+  },
+  {
+    name: 'sweep-skips-locked',
+    text: 'The end of a lease skips a key that a transaction has locked',
+    edits: [
+      {
+        file: 'node/shard/kv/two-phase-commit.ts',
+        replace: "return { type: 'locked' };",
+        // The scenario's other conditional deletes may fail at any time.
+        by: `return command.type === 'delete' && command.precondition !== undefined
+          ? { type: 'written', applied: false, existed: true, version: 0 }
+          : { type: 'locked' };`,
+      },
+    ],
+    scenario: 'locked-leases',
+    runsMax: 10,
+  },
+  {
+    name: 'prune-by-key',
+    text: 'A full lease forgets a key that was put under it again during the pruning',
+    edits: [
+      {
+        file: 'node/shard/kv/lease-table.ts',
+        replace: 'command.bindings, exactly)',
+        by: 'command.bindings, ({ key }) => toMapKey(key))',
+      },
+    ],
+    scenario: 'full-leases',
+    runsMax: 5,
+  },
+  {
+    name: 'lock-outlasts-lease',
+    text: 'A client trusts its lock after it has failed to renew the lease',
+    edits: [
+      { file: 'client/lease.ts', replace: 'this.ttlMs * TRUSTED_SHARE', by: 'this.ttlMs * 3' },
+    ],
+    scenario: 'locks',
+    runsMax: 20,
+  },
+];

@@ -1,0 +1,95 @@
+// Planted bugs in histories and watches.
+
+import type { Mutant } from './mutant.ts';
+
+const HISTORY = 'node/shard/kv/history.ts';
+const COLLECTOR = 'node/routing/watch/collect-events.ts';
+
+export const WATCHES: readonly Mutant[] = [
+  {
+    name: 'token-is-one-number',
+    text: 'A token has one position for all shards',
+    edits: [
+      {
+        file: 'node/routing/watch/watch-token.ts',
+        replace: 'last?.position === piece.position',
+        by: 'last !== undefined',
+      },
+    ],
+    scenario: 'watches',
+    runsMax: 5,
+  },
+  {
+    name: 'split-without-origin',
+    text: 'A new shard does not name the shard that has its earlier changes',
+    edits: [
+      {
+        file: HISTORY,
+        replace: 'isKept, bytesMax, originEnd, floor: this.position',
+        by: 'isKept, bytesMax, floor: this.position',
+      },
+    ],
+    scenario: 'slow-watches',
+    runsMax: 5,
+  },
+  {
+    name: 'page-past-shard',
+    text: "A shard's position is taken for keys beyond the shard",
+    edits: [
+      { file: COLLECTOR, replace: 'earlierEnd(piece.end, page.shard.end)', by: 'piece.end' },
+      {
+        file: COLLECTOR,
+        replace: 'if (rest !== undefined) await read({ ...rest, position });',
+        by: '',
+      },
+    ],
+    scenario: 'slow-watches',
+    runsMax: 5,
+  },
+  {
+    name: 'version-as-position',
+    text: 'The version of a change serves as its position in the history',
+    edits: [
+      {
+        file: HISTORY,
+        replace: '{ position: this.position, events: this.#events }',
+        by: '{ position: this.#events.at(-1).version, events: this.#events }',
+      },
+    ],
+    scenario: 'watches',
+    runsMax: 5,
+  },
+  {
+    name: 'position-of-origin',
+    text: 'A read of the changes before a split returns the newest position of the old shard',
+    edits: [{ file: HISTORY, replace: 'Math.min(upTo, this.position)', by: 'this.position' }],
+    scenario: 'slow-watches',
+    runsMax: 5,
+  },
+  {
+    name: 'origin-range-uncut',
+    text: 'A read of the changes before a split includes the keys of other new shards',
+    edits: [
+      {
+        file: 'node/routing/watch/history-reader.ts',
+        replace: 'intersectRanges(request.range, shard)',
+        by: 'request.range',
+      },
+    ],
+    scenario: 'slow-watches',
+    runsMax: 10,
+  },
+  {
+    name: 'watch-wakes-shard',
+    text: 'Each read of a history asks a quorum, so a watched shard never hibernates',
+    edits: [
+      {
+        file: 'node/store/watch/history-requests.ts',
+        replace: 'if (!history.covers(after)) await',
+        by: 'await',
+      },
+    ],
+    scenario: 'idle-watches',
+    runsMax: 3,
+  },
+];
