@@ -39,7 +39,11 @@ import { type GrantOptions, type Lease, Leases, type Renewal } from './lease.ts'
 import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
 import { acquireLock, type Lock, type LockOptions, type LockPorts } from './lock.ts';
 import { settleAll, settleWrites } from './many-calls.ts';
-import { rejectMisnamedCondition } from './misnamed-fields.ts';
+import {
+  rejectMisnamedCondition,
+  rejectMisnamedLifetime,
+  rejectMisnamedLockOptions,
+} from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
 import {
@@ -187,6 +191,7 @@ export class Client implements AsyncDisposable {
    */
   put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<WriteResult> {
     return promised(() => {
+      rejectMisnamedLifetime(options);
       const { ttlMs, lease } = options;
       return this.#write({ type: 'put', key, value, ttlMs, lease }, options);
     });
@@ -349,8 +354,9 @@ export class Client implements AsyncDisposable {
    * Waits until the key is absent, and creates it under a lease that the client keeps alive.
    * Waiters acquire the lock in no particular order.
    */
-  lock(key: Bytes, options: LockOptions = {}): Promise<Lock> {
-    return acquireLock(this.#forLocks, { ...options, key });
+  async lock(key: Bytes, options: LockOptions = {}): Promise<Lock> {
+    rejectMisnamedLockOptions(options);
+    return await acquireLock(this.#forLocks, { ...options, key });
   }
 
   /** The election that uses this key as its lock. */

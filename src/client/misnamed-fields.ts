@@ -1,6 +1,6 @@
-// Detects misspelled bounds and conditions. Ignoring one would make a call delete or overwrite
-// more than intended. Rejecting every unknown field is not possible, because applications pass
-// their own objects, which have other fields too.
+// Detects misspelled bounds, conditions and lifetimes. Ignoring one would make a call delete,
+// overwrite or keep more than intended. Rejecting every unknown field is not possible, because
+// applications pass their own objects, which have other fields too.
 
 import { types } from 'node:util';
 import { MatrixError } from '../kernel/errors.ts';
@@ -16,6 +16,9 @@ const PREFIX: Field = { name: 'prefix', aliases: [] };
 const START: Field = { name: 'start', aliases: ['from', 'gt', 'gte', 'startkey'] };
 const END: Field = { name: 'end', aliases: ['to', 'lt', 'lte', 'endkey', 'rangeend'] };
 const CONDITION: Field = { name: 'onlyIf', aliases: ['if', 'ifversion', 'ifabsent', 'ifmatch'] };
+const TTL: Field = { name: 'ttlMs', aliases: ['ttl', 'ttlseconds'] };
+const LEASE: Field = { name: 'lease', aliases: ['leaseid'] };
+const TIMEOUT: Field = { name: 'timeoutMs', aliases: ['timeout', 'wait', 'waitms'] };
 
 /** Common fields, which skip the check. */
 const USUAL: ReadonlySet<string> = new Set(['type', 'key', 'value', 'timeoutMs', 'signal']);
@@ -37,6 +40,31 @@ export function rejectMisnamedKey(range: object): void {
 export function rejectMisnamedCondition(write: object): void {
   for (const name in write) {
     if (!USUAL.has(name)) rejectInPlaceOf(CONDITION, { name, given: write });
+  }
+}
+
+/**
+ * Throws INVALID_ARGUMENT if the options of a put appear to have a misspelled lifetime. It is not
+ * for the entries of a batch, which existing programs make of their own objects.
+ */
+export function rejectMisnamedLifetime(options: object): void {
+  if ('revoke' in Object(options)) {
+    throw new MatrixError('INVALID_ARGUMENT', 'A lease is not a set of options: pass { lease }');
+  }
+  for (const name in options) {
+    if (USUAL.has(name) || name === 'onlyIf') continue;
+    for (const field of [TTL, LEASE]) rejectInPlaceOf(field, { name, given: options });
+  }
+}
+
+/** Throws INVALID_ARGUMENT for options of a lock that would be ignored. */
+export function rejectMisnamedLockOptions(options: object): void {
+  if (typeof options !== 'object') {
+    const text = 'A lock takes options, and no callback: await the lock, and release it afterwards';
+    throw new MatrixError('INVALID_ARGUMENT', text);
+  }
+  for (const name in options) {
+    for (const field of [TTL, TIMEOUT]) rejectInPlaceOf(field, { name, given: options });
   }
 }
 

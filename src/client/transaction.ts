@@ -19,6 +19,7 @@ import {
   type Write,
 } from './item.ts';
 import { deadlineAfter } from './limits.ts';
+import { rejectMisnamedLifetime } from './misnamed-fields.ts';
 
 /** The reads and writes of one attempt of `Client.transaction`. It can name up to 1,024 keys. */
 export interface Transaction {
@@ -173,6 +174,7 @@ class Attempt {
     // `keys.forEach(tx.delete)` passes an index.
     const options = typeof given === 'object' && given !== null ? given : {};
     const { ttlMs, lease, ...others } = options;
+    rejectMisnamedLifetime(options);
     const lifetime = toLifetime(options);
     // Ignoring an `onlyIf` would make the write unconditional.
     if (Object.keys(others).length > 0 || (value === undefined && lifetime !== undefined)) {

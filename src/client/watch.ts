@@ -233,7 +233,10 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
 function toWatchedRange(range: WatchedRange): KeyRange {
   if (range?.key === undefined) {
     const bounds = toKeyRange(range);
-    if (bounds.start.length === 0 && bounds.end.length === 0) rejectMisnamedKey(range);
+    if (bounds.start.length > 0 || bounds.end.length > 0) return bounds;
+    // An unset variable must not watch all keys.
+    if ('key' in Object(range)) throw new MatrixError('INVALID_ARGUMENT', 'Key is undefined');
+    rejectMisnamedKey(range);
     return bounds;
   }
   if ([range.prefix, range.start, range.end].some((bound) => bound !== undefined)) {
