@@ -119,8 +119,8 @@ paths:
       parameters:
         - name: ttl
           in: query
-          description: The key is deleted no earlier than this long after the request. Milliseconds, or a number with `ms`, `s`, `m` or `h`; at most 3,650 days.
-          schema: { type: string, examples: [30s, '1500'] }
+          description: The key is deleted no earlier than this long after the request. A number with `ms`, `s`, `m` or `h`; at most 3,650 days.
+          schema: { type: string, examples: [30s, 1500ms] }
         - name: lease
           in: query
           description: The key is deleted when this lease ends. The caller needs `write` on its name. An ended lease returns 404, and a full one 413.

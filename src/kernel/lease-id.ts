@@ -11,12 +11,12 @@ export interface LeaseId {
   readonly version: number;
 }
 
-const ID_PATTERN = /^([1-9]\d{0,15})\.([\w-]+)$/;
-const ID_LENGTH_MAX = 17 + Math.ceil((KEY_BYTES_MAX * 4) / 3);
+const ID_PATTERN = /^([1-9]\d{0,15})\.([\w-]+)\.\d+$/;
+const ID_LENGTH_MAX = 22 + Math.ceil((KEY_BYTES_MAX * 4) / 3);
 
-/** The text is safe in URLs and in shell commands. */
+/** Safe in URLs and shells. It ends with the name's length, so a truncated id is malformed. */
 export function formatLeaseId({ name, version }: LeaseId): string {
-  return `${version}.${view(name).toString('base64url')}`;
+  return `${version}.${view(name).toString('base64url')}.${name.length}`;
 }
 
 /** Throws INVALID_ARGUMENT unless `formatLeaseId` gives exactly this text. */

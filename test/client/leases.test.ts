@@ -32,11 +32,23 @@ test('a TTL', async (t) => {
     assert.equal(await cluster.settle(kv.count({ prefix: 'k:' })), 1);
   });
 
+  await t.test('is rejected under another name, as are the options of a lock', async () => {
+    const lease = await cluster.settle(kv.grant('x', { ttlMs: 5000, keepAlive: false }));
+    const error = { code: 'INVALID_ARGUMENT' };
+    for (const options of [{ ttl: 1000 }, { leaseId: lease.id }, lease] as object[]) {
+      await assert.rejects(kv.put('x', '', options), error);
+    }
+    for (const options of [{ ttl: 1000 }, { timeout: 1 }, () => {}] as object[]) {
+      await assert.rejects(kv.lock('x', options), error);
+    }
+    await assert.rejects(kv.revoke(lease.id.slice(0, -1)), error);
+  });
+
   await t.test('is rejected if it is invalid, as is an invalid lease', async () => {
     const invalid: object[] = [
       ...[0, -1, 1.5, '1s', null, Number.NaN, 2 ** 53].map((ttlMs) => ({ ttlMs })),
       ...['', 'id', 7, null, {}].map((lease) => ({ lease })),
-      { ttlMs: 1000, lease: '1.YQ' },
+      { ttlMs: 1000, lease: '1.YQ.1' },
     ];
     for (const options of invalid) {
       const calls: (() => Promise<unknown>)[] = [

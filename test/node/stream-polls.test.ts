@@ -70,7 +70,7 @@ test('an expiring put is answered as a put, and reads report lifetimes', async (
 
 test('a put under a lease needs write permission on the name of the lease', async () => {
   const { node, stream } = await start();
-  const put = { case: 'expiringPut', value: { key, value, lease: '1.Yi8' } } as const;
+  const put = { case: 'expiringPut', value: { key, value, lease: '1.Yi8.2' } } as const;
   const batch: StreamRequest = { case: 'batch', value: { writes: [{ write: put }] } };
   for (const result of await stream.send(put, batch)) {
     assert.match(result, /^PERMISSION_DENIED: User app may not use the leases named .*b\//);

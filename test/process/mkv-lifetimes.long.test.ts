@@ -77,7 +77,7 @@ test('invalid lifetimes are usage errors', async () => {
     [['set', 'k', 'v', '--ttl', '0'], /from 1ms to 3650d/],
     [['set', 'k', 'v', '--ttl', '3651d'], /from 1ms to 3650d/],
     [['set', 'k', 'v', '--lease', 'name'], /mkv lease grant/],
-    [['set', 'k', 'v', '--ttl', '1s', '--lease', '1.YQ'], /cannot be used with/],
+    [['set', 'k', 'v', '--ttl', '1s', '--lease', '1.YQ.1'], /cannot be used with/],
     [['lease', 'grant', 'k'], /required option '--ttl/],
     [['lease', 'grant', 'k', '--ttl', '999ms'], /from 1s to 1d/],
   ] as const) {

@@ -90,7 +90,7 @@ async function grpcEndOf(watch: GrpcWatch): Promise<never> {
 }
 
 await until({ what: 'the cluster supports TTLs', withinMs: 60_000 }, async () => {
-  await call('PUT /v1/kv/ready?ttl=1', '');
+  await call('PUT /v1/kv/ready?ttl=1ms', '');
   return '';
 });
 

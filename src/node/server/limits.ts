@@ -236,6 +236,8 @@ export function checkWatch(request: Omit<WatchRequest, 'waitMs'>): void {
   checkBound(start);
   checkBound(end);
   if (isEmptyRange(request)) throw invalid('The range to watch is empty: start must be before end');
+  // An unset variable must not start a new watch, which would skip changes.
+  if (request.token === '') throw invalid('Watch token is empty: omit it to start a new watch');
   if (token.length > WATCH_TOKEN_LENGTH_MAX) {
     throw tooLarge('Watch token', token.length, WATCH_TOKEN_LENGTH_MAX);
   }

@@ -151,7 +151,7 @@ function restoreStep(step: string, body?: string): Call {
 }
 
 /** The first call grants it, after one write. */
-const LEASE = '2.YQ';
+const LEASE = '2.YQ.1';
 const RENEW = { method: 'POST', path: '/v1/leases/{id}/renew', url: `/v1/leases/${LEASE}/renew` };
 
 const CALLS: readonly Call[] = [

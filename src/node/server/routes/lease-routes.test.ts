@@ -20,7 +20,7 @@ async function grant(server: TestServer, name: string): Promise<string> {
 
 test('a TTL is a duration or milliseconds, and reads report it', async () => {
   const server = await startTestServer();
-  for (const path of ['a?ttl=30s', 'b?ttl=1500', 'c']) await put(server, path);
+  for (const path of ['a?ttl=30s', 'b?ttl=1500ms', 'c']) await put(server, path);
   const ttlOf = async (key: string, headers = {}): Promise<string | null> =>
     (await server.fetch(`/v1/kv/${key}`, { headers })).headers.get('x-ttl-ms');
   assert.deepEqual([await ttlOf('a'), await ttlOf('b'), await ttlOf('c')], ['30000', '1500', null]);
@@ -66,14 +66,14 @@ test('an invalid lifetime or lease is rejected before it reaches the service', a
   const lease = (name: string, ttlMs: unknown) => post(server, '/v1/leases', { name, ttlMs });
   const cases: readonly [Promise<Response>, RegExp][] = [
     [put(server, 'a?ttl=0'), /^400 TTL 0 is not an integer between 1 and/],
-    [put(server, `a?ttl=${TTL_MS_MAX + 1}`), /^400 TTL \d+ is not an integer between/],
-    [put(server, 'a?ttl=soon'), /^400 Parameter ttl is "soon", expected milliseconds or a/],
+    [put(server, `a?ttl=${TTL_MS_MAX + 1}ms`), /^400 TTL \d+ is not an integer between/],
+    [put(server, 'a?ttl=30'), /^400 Parameter ttl is "30", expected a duration with a unit/],
     [put(server, 'a?ttl='), /^400 Parameter ttl is ""/],
     [put(server, 'a?lease='), /^400 Lease id is malformed/],
-    [put(server, 'a?ttl=1s&lease=1.YQ'), /^400 A put may have a TTL or a lease, but not both/],
-    [batch({}, { ttlMs: 1, lease: '1.YQ' }), /^400 Write 2 of the batch .* but not both/],
+    [put(server, 'a?ttl=1s&lease=1.YQ.1'), /^400 A put may have a TTL or a lease, but not both/],
+    [batch({}, { ttlMs: 1, lease: '1.YQ.1' }), /^400 Write 2 of the batch .* but not both/],
     [batch({ ttlMs: 1.5 }), /^400 Write 1 .* "ttlMs" is not a positive integer/],
-    [batch({ lease: '1.YQ' }, {}, { lease: '2.YQ' }), /^400 Batch names two leases/],
+    [batch({ lease: '1.YQ.1' }, {}, { lease: '2.YQ.1' }), /^400 Batch names two leases/],
     [batch({ type: 'delete', value: undefined, ttlMs: 1 }), /^400 .*Unknown field "ttlMs"/],
     [lease('', 1000), /^400 Lease name is empty/],
     [lease('n'.repeat(KEY_BYTES_MAX + 1), 1000), /^413 Lease name has 4097 bytes/],

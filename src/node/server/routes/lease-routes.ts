@@ -8,7 +8,8 @@ import { allowFields, idField, parseJsonObject } from './json-body.ts';
 import { emptyResponse, jsonResponse, type Route, type RouteRequest } from './route.ts';
 
 const WRITE = { permission: 'write', kind: 'write', query: [] } as const;
-const WRITE_BY_ID = { ...WRITE, bodyBytesMax: 0, hasLongParams: true } as const;
+/** These routes take no parameters, but many HTTP clients send `{}`. */
+const WRITE_BY_ID = { ...WRITE, bodyBytesMax: 1024, hasLongParams: true } as const;
 
 export function leaseRoutes(kv: KvService): Route[] {
   return [
@@ -50,7 +51,8 @@ export function leaseRoutes(kv: KvService): Route[] {
   ];
 }
 
-function idOf({ params }: RouteRequest): LeaseId {
+function idOf({ params, body }: RouteRequest): LeaseId {
+  if (body.length > 0) allowFields(parseJsonObject(body), []);
   return parseLeaseId(params['id'] ?? '');
 }
 

@@ -75,13 +75,13 @@ export class Query {
     return text === undefined ? undefined : parseInteger(text, `Parameter ${name}`);
   }
 
-  /** Milliseconds, from `1500` or `30s`. The caller checks its range. */
+  /** Milliseconds, from `30s`. A bare number is rejected, because it may be meant as seconds. */
   duration(name: string): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    const milliseconds = parseDuration(/^\d+$/.test(text) ? `${text}ms` : text);
+    const milliseconds = parseDuration(text);
     if (milliseconds !== undefined) return milliseconds;
-    const expected = 'milliseconds or a duration such as 30s, 5m or 1h';
+    const expected = 'a duration with a unit, such as 500ms, 30s, 5m or 48h';
     throw invalid(`Parameter ${name} is ${JSON.stringify(text)}, expected ${expected}`);
   }
 

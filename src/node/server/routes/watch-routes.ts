@@ -135,7 +135,7 @@ function parametersInQuery(query: Query): WatchParameters {
   return {
     ...rangeOf((name) => query.bytes(name)),
     initial: query.flag('initial'),
-    token: query.text('token') || undefined,
+    token: query.text('token'),
     encoding: encodingIn(query),
   };
 }
@@ -149,7 +149,7 @@ function parametersInBody(body: Uint8Array): WatchParameters {
       Object.hasOwn(json, name) ? bytesFromJson(json, [name])[name] : undefined,
     ),
     initial: flagField(json, 'initial'),
-    token: (Object.hasOwn(json, 'token') && stringField(json, 'token')) || undefined,
+    token: Object.hasOwn(json, 'token') ? stringField(json, 'token') : undefined,
     encoding: encodingField(json),
   };
 }
