@@ -119,7 +119,7 @@ export class LeaseTable {
 }
 
 /** Throws CorruptRecordError. */
-export function readLease(key: Uint8Array, record: Uint8Array): LeaseState {
+function readLease(key: Uint8Array, record: Uint8Array): LeaseState {
   return readRecord(key, record, (reader) => ({
     deadline: reader.u64(),
     ttlMs: reader.u64(),
