@@ -10,7 +10,7 @@ function drawMessage(seal: number): ScanResponseInit {
   const valueBytesMax = [10, 300, 5_000, 40_000][random.below(4)] ?? 0;
   const items = Array.from({ length: between(random, 0, 60) }, (_, version) => {
     const value = new Uint8Array(between(random, 0, valueBytesMax)).fill(seal);
-    return { key: Uint8Array.of(version, seal), value, version };
+    return { key: Uint8Array.of(version, seal), value, version, ttlMs: version, leased: false };
   });
   return { items, next: Uint8Array.of(seal) };
 }
@@ -37,7 +37,13 @@ test('messages in parts have room for a head, and large values are not copied', 
 
 test('nothing is left of a message that could not be written', () => {
   const large = { value: new Uint8Array(50_000), version: 1 };
-  const small = { key: Uint8Array.of(1), value: Uint8Array.of(2), version: 3 };
+  const small = {
+    key: Uint8Array.of(1),
+    value: Uint8Array.of(2),
+    version: 3,
+    ttlMs: 4,
+    leased: true,
+  };
   const kept = ScanResponse.encode({ items: [small] });
   for (const last of [large, { value: new Uint8Array(3_000), version: 1 }]) {
     // Written backwards, the first item is the one that fails.
