@@ -36,7 +36,7 @@ export function drawWatchSettings(random: Random): WatchSettings {
     ...(chance(random, 1, 2) && { heldTimersMax: between(random, 1, 3) }),
   };
   const applications = chance(random, 1, 2) ? 2 : 0;
-  return { watchers: 5, ttlWriters: 2, leaseHolders: 2, readers: 1, applications, limits };
+  return { watchers: 5, ttlWriters: 4, leaseHolders: 4, readers: 2, applications, limits };
 }
 
 /** The keys with lifetimes follow those of the workload, whose scans must end before them. */
