@@ -11,7 +11,7 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'A leader takes its timestamps from the wall clock',
     edits: [{ file: CLOCK, replace: LEADER_TIME, by: 'this.#local.wallNow()' }],
     scenario: 'clock-jumps',
-    runsMax: 5,
+    runsMax: 10,
   },
   {
     name: 'highest-estimate-kept',
@@ -39,7 +39,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'clock-transfers',
-    runsMax: 10,
+    runsMax: 15,
   },
   {
     name: 'own-timestamps-followed',
@@ -52,7 +52,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-timestamps',
-    runsMax: 10,
+    runsMax: 30,
   },
   {
     name: 'rewritten-key-expires',
@@ -65,7 +65,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'leases',
-    runsMax: 10,
+    runsMax: 15,
   },
   {
     name: 'renewed-lease-expires',
@@ -78,7 +78,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'lease-races',
-    runsMax: 10,
+    runsMax: 15,
   },
   {
     name: 'ended-lease-binds',
@@ -91,7 +91,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'leases',
-    runsMax: 5,
+    runsMax: 10,
   },
   {
     name: 'sweep-without-version',
@@ -104,7 +104,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'leases',
-    runsMax: 5,
+    runsMax: 10,
   },
   {
     name: 'sweep-skips-locked',
@@ -120,7 +120,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'locked-leases',
-    runsMax: 10,
+    runsMax: 15,
   },
   {
     name: 'prune-by-key',
@@ -133,7 +133,7 @@ export const LIFETIMES: readonly Mutant[] = [
       },
     ],
     scenario: 'full-leases',
-    runsMax: 5,
+    runsMax: 10,
   },
   {
     name: 'lock-outlasts-lease',

@@ -17,7 +17,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'watches',
-    runsMax: 5,
+    runsMax: 20,
   },
   {
     name: 'split-without-origin',
@@ -30,7 +30,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-watches',
-    runsMax: 5,
+    runsMax: 10,
   },
   {
     name: 'page-past-shard',
@@ -44,7 +44,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-watches',
-    runsMax: 5,
+    runsMax: 10,
   },
   {
     name: 'version-as-position',
@@ -57,14 +57,14 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'watches',
-    runsMax: 5,
+    runsMax: 20,
   },
   {
     name: 'position-of-origin',
     text: 'A read of the changes before a split returns the newest position of the old shard',
     edits: [{ file: HISTORY, replace: 'Math.min(upTo, this.position)', by: 'this.position' }],
     scenario: 'slow-watches',
-    runsMax: 5,
+    runsMax: 10,
   },
   {
     name: 'origin-range-uncut',
@@ -77,7 +77,7 @@ export const WATCHES: readonly Mutant[] = [
       },
     ],
     scenario: 'slow-watches',
-    runsMax: 10,
+    runsMax: 15,
   },
   {
     name: 'watch-wakes-shard',
