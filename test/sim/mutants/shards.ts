@@ -110,6 +110,11 @@ export const SHARDS: readonly Mutant[] = [
         replace: 'command.generation !== meta.epoch.generation || !isInRange',
         by: 'false',
       },
+      {
+        file: 'node/shard/kv/kv-machine.ts',
+        replace: 'if (!areAllInRange)',
+        by: 'if (!areAllInRange && writes.length > 1)',
+      },
     ],
     scenario: 'late-splits',
     runsMax: 30,

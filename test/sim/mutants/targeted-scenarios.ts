@@ -76,11 +76,12 @@ const SCENARIOS = {
   /** The library repeats a committed batch at another node, where its conditions now fail. */
   'transaction-retries': {
     scene: {
-      ...{ ...TRANSACTIONS, checkPercent: undefined, clients: 4, pauseMsMax: 5 },
+      ...{ ...TRANSACTIONS, checkPercent: undefined, clients: 12, keys: 24, pauseMsMax: 5 },
+      errands: { splitsAmongKeys: 12, pauseMsMax: 20 },
       ...{ programs: true, called: [], faultsMs: 4_000 },
     },
     strikes: [[{ type: 'disconnect', node: BUSIEST }]],
-    gapMsMax: 100,
+    gapMsMax: 400,
   },
   /** Shards split between the commands of transactions. */
   'transaction-splits': {

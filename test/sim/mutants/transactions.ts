@@ -118,7 +118,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
       },
     ],
     scenario: 'transaction-retries',
-    runsMax: 30,
+    runsMax: 10,
   },
   {
     name: 'commit-record-stays',
