@@ -35,8 +35,10 @@ const COMMAND_MS = 5000;
 const RETRY_MS = 500;
 /** Deadlines that are this close together share one command. */
 const RUN_GAP_MS = 20;
-/** Bounds the time for which one command blocks the event loop. */
+/** Bounds a command at 1 MiB, even with the longest keys. */
 const KEYS_PER_COMMAND = 250;
+/** Bounds the time for which expiry blocks the event loop in one turn. */
+const COMMANDS_AT_ONCE = 4;
 const PAGE = { limit: 1000, bytesMax: 1024 * 1024 };
 /** Nobody could renew a lease during the election. */
 const LEASE_GRACE_MS = 3000;
@@ -173,21 +175,29 @@ export class ShardExpirer {
 
   /** Takes the engine keys of timers and leases. */
   async #expire(due: readonly Uint8Array[]): Promise<void> {
-    const { requests, observer } = this.#options;
     const keys: Uint8Array[] = [];
     for (const key of due) {
       const lease = leaseIdOf(key);
       if (lease === undefined) keys.push(key.subarray(1));
       else this.#endLease(key, lease);
     }
-    const { shardId } = this.#replica;
-    for (let from = 0; from < keys.length; from += KEYS_PER_COMMAND) {
-      const part = keys.slice(from, from + KEYS_PER_COMMAND);
-      const command = { type: 'expire', generation: this.#generation, keys: part } as const;
-      const result = await requests.writes.transact({ shardId, command }, this.#deadline());
-      if (result.type === 'expired')
-        observer.metrics.count('matrixkv_keys_expired_total', result.keys);
+    while (keys.length > 0) {
+      const parts = Array.from({ length: COMMANDS_AT_ONCE }, () =>
+        keys.splice(0, KEYS_PER_COMMAND),
+      );
+      await Promise.all(
+        parts.filter((part) => part.length > 0).map((part) => this.#expireKeys(part)),
+      );
     }
+  }
+
+  async #expireKeys(keys: readonly Uint8Array[]): Promise<void> {
+    const { requests, observer } = this.#options;
+    const command = { type: 'expire', generation: this.#generation, keys } as const;
+    const request = { shardId: this.#replica.shardId, command };
+    const result = await requests.writes.transact(request, this.#deadline());
+    if (result.type === 'expired')
+      observer.metrics.count('matrixkv_keys_expired_total', result.keys);
   }
 
   #endLease(key: Uint8Array, lease: LeaseId): void {
