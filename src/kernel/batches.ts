@@ -2,7 +2,7 @@
 // error for the user, and `shard/kv/commands.ts` treats such a command as invalid.
 
 import { must } from './assert.ts';
-import { describeBytes } from './bytes.ts';
+import { describeBytes, type KeyRange } from './bytes.ts';
 import { BytesMap } from './bytes-map.ts';
 import {
   type BatchEntry,
@@ -32,6 +32,11 @@ export function describeKey(key: Uint8Array): string {
   return key.length <= KEY_BYTES_SHOWN
     ? describeBytes(key)
     : `${describeBytes(key.subarray(0, KEY_BYTES_SHOWN))}...`;
+}
+
+export function describeKeyRange({ start, end }: KeyRange): string {
+  const first = start.length === 0 ? 'the start' : describeKey(start);
+  return `from ${first} to ${end.length === 0 ? 'the end' : describeKey(end)}`;
 }
 
 /** Names the first failed precondition of a batch that was not applied. */

@@ -6,7 +6,7 @@ import type { AccessControl } from '../../auth/access-control.ts';
 import type { Caller } from '../../auth/caller.ts';
 import type { Credential } from '../../auth/credential.ts';
 import type { KeyAccess } from '../../auth/grants.ts';
-import { describeKey, leaseOf } from '../../kernel/batches.ts';
+import { describeKey, describeKeyRange, leaseOf } from '../../kernel/batches.ts';
 import { intersectRanges, type KeyRange } from '../../kernel/bytes.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -120,7 +120,7 @@ export function authorizedPlaces(service: PlaceService, access: AccessControl): 
       if (caller.grants.satisfies('monitor')) return service.places(request, context);
       const parts = caller.grants.clip(request);
       if (parts.length === 0) {
-        const lack = `may not read or write any key ${describeRange(request)}`;
+        const lack = `may not read or write any key ${describeKeyRange(request)}`;
         throw credential.forbid(action, { lack, flags: '--read PREFIX' });
       }
       const places: Place[] = [];
@@ -184,13 +184,8 @@ function checkKey(
 
 function checkRange({ action, credential, caller }: Call, range: KeyRange): void {
   if (caller.grants.coversRange(range)) return;
-  const lack = `may not read the keys ${describeRange(range)}, because a range must lie within one granted prefix`;
+  const lack = `may not read the keys ${describeKeyRange(range)}, because a range must lie within one granted prefix`;
   throw credential.forbid(action, { lack, flags: '--read PREFIX' });
-}
-
-function describeRange({ start, end }: KeyRange): string {
-  const first = start.length === 0 ? 'the start' : describeKey(start);
-  return `from ${first} to ${end.length === 0 ? 'the end' : describeKey(end)}`;
 }
 
 function withClippedPlaces(context: CallContext, { grants }: Caller): CallContext {

@@ -9,10 +9,10 @@
 // A command carries everything needed to apply it: the generation it was addressed to, and the
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
 
+import { checkEncodedTtl } from '../../../backup/api/entries.ts';
 import { bytesOf, describeKey, haveOneLease, repeatedKey } from '../../../kernel/batches.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../kernel/byte-codec.ts';
 import type { ReplicaId, ShardId } from '../../../kernel/ids.ts';
-import { TTL_MS_MAX } from '../../../kernel/kv-limits.ts';
 import type { BatchEntry, KeyWrite, Precondition } from '../../../kernel/kv-types.ts';
 import type { LeaseId } from '../../../kernel/lease-id.ts';
 import { CLIENT_ID_BYTES, type SessionStamp } from '../../../kernel/write-session.ts';
@@ -182,7 +182,7 @@ export function readLeaseId(reader: ByteReader): LeaseId {
 
 export function readTtl(reader: ByteReader): number {
   const ttlMs = reader.u64();
-  if (ttlMs < 1 || ttlMs > TTL_MS_MAX) throw new DecodeError(`TTL ${ttlMs} is out of range`);
+  checkEncodedTtl(ttlMs);
   return ttlMs;
 }
 

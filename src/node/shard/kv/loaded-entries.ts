@@ -2,7 +2,7 @@
 
 import { decodeEntries, type Entry, readEntry } from '../../../backup/api/entries.ts';
 import { describeKey } from '../../../kernel/batches.ts';
-import { ByteReader, DecodeError, tryDecode } from '../../../kernel/byte-codec.ts';
+import { ByteReader, DecodeError } from '../../../kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../kernel/bytes.ts';
 
 /** Throws DecodeError unless there is an entry, no key is empty, and the keys ascend strictly. */
@@ -35,9 +35,4 @@ export function entriesBefore(entries: Uint8Array, end: Uint8Array): Uint8Array 
     length = entries.length - reader.remaining();
   }
   return entries.subarray(0, length);
-}
-
-/** False for malformed entries, which the state machine rejects. */
-export function hasTtls(entries: Uint8Array): boolean {
-  return tryDecode(entries, decodeEntries)?.some(({ ttlMs }) => ttlMs !== undefined) === true;
 }

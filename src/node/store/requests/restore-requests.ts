@@ -2,9 +2,11 @@
 // awaits or undergoes one. A step that the shard's phase does not accept is no error here: the
 // coordinator learns the phase from the response, and decides what it means.
 
+import { containsTtl } from '../../../backup/api/entries.ts';
+import { tryDecode } from '../../../kernel/byte-codec.ts';
 import { compareBytes, endsAfter, equalBytes } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
-import { entriesBefore, hasTtls } from '../../shard/kv/loaded-entries.ts';
+import { entriesBefore } from '../../shard/kv/loaded-entries.ts';
 import { encodeRestoreCommand, type RestoreChange } from '../../shard/kv/restore-commands.ts';
 import { accepts, isRestoring, type ShardPhase } from '../../shard/kv/restore-state.ts';
 import { decodeResult } from '../../shard/kv/results.ts';
@@ -99,8 +101,9 @@ export class RestoreRequests {
         : change;
     if (own.action === 'load') this.#options.admission.checkNewData(replica, own.entries.length);
     const encoded = encodeRestoreCommand({ ...own, generation: epoch.generation });
-    const command =
-      own.action === 'load' && hasTtls(own.entries) ? withTime(replica, encoded) : encoded;
+    // The state machine rejects malformed entries.
+    const hasTtls = own.action === 'load' && tryDecode(own.entries, containsTtl) === true;
+    const command = hasTtls ? withTime(replica, encoded) : encoded;
     const result = await new Promise<Uint8Array>((resolve, reject) => {
       replica.propose(command, { deadline, resolve, reject });
       this.#options.enqueue(replica);

@@ -2,7 +2,7 @@
 // the history needs no ReadIndex round, and a waiting one lets the shard hibernate. A leader
 // confirms that it is up to date only before it starts a watch or reports a missing position.
 
-import { describeKey } from '../../../kernel/batches.ts';
+import { describeKeyRange } from '../../../kernel/batches.ts';
 import { intersectRanges, type KeyRange, rangeCovers } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import type { ShardId } from '../../../kernel/ids.ts';
@@ -160,9 +160,7 @@ function rangeOf({ meta }: Replica): KeyRange {
   return { start: meta.start, end: meta.end };
 }
 
-function historyGone({ start, end }: KeyRange): MatrixError {
-  const from = start.length === 0 ? 'the start' : describeKey(start);
-  const keys = `from ${from} to ${end.length === 0 ? 'the end' : describeKey(end)}`;
-  const text = `The changes of the keys ${keys} since this token are no longer stored: start a new watch with the initial state`;
+function historyGone(range: KeyRange): MatrixError {
+  const text = `The changes of the keys ${describeKeyRange(range)} since this token are no longer stored: start a new watch with the initial state`;
   return new MatrixError('HISTORY_GONE', text);
 }
