@@ -47,6 +47,8 @@ export function groupAround<Item extends { readonly key: Uint8Array }>(
   key: Uint8Array,
   items: readonly Item[],
 ): readonly (readonly Item[])[] {
+  // Only a batch with a lease has a primary key that is not its first key.
+  if (items[0]?.key === key) return groupByShard(context, items);
   const placed = [{ key, items: [] }, ...items.map((item) => ({ key: item.key, items: [item] }))];
   return groupByShard(context, placed).map((group) => group.flatMap((one) => one.items));
 }

@@ -12,7 +12,7 @@ import {
 } from '../../../kernel/bytes.ts';
 import { MatrixError } from '../../../kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../kernel/ids.ts';
-import type { CountResult, GetResult, ScanItem, ScanRequest } from '../../../kernel/kv-types.ts';
+import type { CountResult, GetResult, ScanRequest } from '../../../kernel/kv-types.ts';
 import { decodeValue, type StoredValue } from '../../shard/kv/record.ts';
 import type { Lock } from '../../shard/kv/transaction-table.ts';
 import { machineOf } from '../../shard/leader-time.ts';
@@ -36,7 +36,7 @@ import { transactionsOf } from '../transactions/lock-waits.ts';
 import type { TurnLoop } from '../turn-loop.ts';
 import { ItemPages } from './item-pages.ts';
 import { countKeys } from './key-count.ts';
-import { hasLifetime, lifetimeOf, withLifetimes } from './lifetimes.ts';
+import { hasLifetime, lifetimeOf, storedItem, withLifetimes } from './lifetimes.ts';
 import { RestoreRequests } from './restore-requests.ts';
 import { pointRange, ShardAccess } from './shard-access.ts';
 import { WriteRequests, type WriteRequestsOptions } from './write-requests.ts';
@@ -191,8 +191,8 @@ export class Requests {
         await this.#waitFor(lock, request, deadline);
         return await this.scan(request, deadline, onRead);
       }
-      const found = withLifetimes(entries, machineOf(replica).clock);
-      const items = scan.keysOnly ? found.map(withoutValue) : found;
+      const found = scan.keysOnly ? entries.map((one) => storedItem(one.key, one, EMPTY)) : entries;
+      const items = withLifetimes(found, machineOf(replica).clock);
       const next = nextStart({ scan, read: readable, hasMore, last: items.at(-1)?.key });
       const page = claimPage(next === undefined ? { items } : { items, next }, budget);
       return lock === undefined || hasMore ? page : { ...page, endsAtLock: true };
@@ -232,10 +232,6 @@ export class Requests {
       throw new MatrixError('SHARD_NOT_FOUND', text, { cause: error });
     }
   }
-}
-
-function withoutValue(item: ScanItem): ScanItem {
-  return { ...item, value: EMPTY };
 }
 
 /** The part of the scan's range that the replica can serve now. */
