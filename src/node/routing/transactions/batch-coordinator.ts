@@ -30,7 +30,7 @@ export interface BatchCall {
   /** The stamp under which the primary stores the result. */
   readonly stamp: SessionStamp;
   readonly call: CallContext;
-  /** Makes room in the batch's lease, or throws TOO_LARGE. */
+  /** Frees capacity in the batch's lease, or throws TOO_LARGE. */
   prune(lease: LeaseId, bindings: readonly Binding[]): Promise<void>;
 }
 
@@ -60,7 +60,7 @@ export class BatchCoordinator implements Attempts<BatchResult> {
   readonly #batch: BatchCall;
   /** The command that may decide the call, until it has a result. */
   #deciding: Attempts<CommandResult> | undefined;
-  /** A full lease has rejected one attempt, while another may still arrive and find room. */
+  /** A full lease has rejected one attempt, while another may still arrive and succeed. */
   #isInDoubt = false;
 
   constructor(context: TransactionContext, resolver: LockResolver, batch: BatchCall) {

@@ -15,7 +15,7 @@ export type Send = <Result>(
   waitMs?: number,
 ) => Promise<Result>;
 
-/** The page covers the part of the range that lies in `shard`. Throws HISTORY_GONE. */
+/** The page covers the part of the range that belongs to `shard`. Throws HISTORY_GONE. */
 export async function readHistory(
   send: Send,
   request: Omit<HistoryRequest, 'key' | 'upTo'>,

@@ -32,7 +32,13 @@ export type ExpiryCommand = LeaseCommand | ExpireCommand;
 const KIND = 10;
 /** The position in this list is stored, so new entries go at the end. */
 const TYPES: readonly ExpiryCommand['type'][] = [
-  ...(['expire', 'grant', 'renew', 'revoke', 'expire-lease', 'prune', 'drop'] as const),
+  'expire',
+  'grant',
+  'renew',
+  'revoke',
+  'expire-lease',
+  'prune',
+  'drop',
 ];
 
 export function isExpiryCommand(command: { readonly type: string }): command is ExpiryCommand {

@@ -31,7 +31,13 @@ export interface HistoryState {
 }
 
 export const NO_HISTORY: Readonly<HistoryState> = {
-  ...{ isKept: false, floor: 0, first: 0, next: 0, bytes: 0, bytesMax: 0, originEnd: undefined },
+  isKept: false,
+  floor: 0,
+  first: 0,
+  next: 0,
+  bytes: 0,
+  bytesMax: 0,
+  originEnd: undefined,
 };
 
 const RECORD_VERSION = 1;
@@ -71,11 +77,7 @@ export function readHistoryRecord(key: Uint8Array, record: Uint8Array): HistoryR
 
 /** Like `readHistoryRecord`, but skips the events. */
 export function readPosition(key: Uint8Array, record: Uint8Array): number {
-  return readRecord(key, record, (reader) => {
-    const position = reader.u64();
-    reader.rest();
-    return position;
-  });
+  return readRecord(key, record, (reader) => reader.u64());
 }
 
 function readEvent(reader: ByteReader): WatchEvent {

@@ -51,9 +51,5 @@ export class Timers {
 
 /** Reads a timer or a lease. Throws CorruptRecordError. */
 export function deadlineOf(key: Uint8Array, record: Uint8Array): number {
-  return readRecord(key, record, (reader) => {
-    const deadline = reader.u64();
-    reader.rest();
-    return deadline;
-  });
+  return readRecord(key, record, (reader) => reader.u64());
 }
