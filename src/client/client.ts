@@ -55,6 +55,7 @@ import {
   writeRequest,
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
+import { SharedPolls } from './shared-polls.ts';
 import { runTransaction, type Transaction, type TransactionPorts } from './transaction.ts';
 import { Watch, type WatchedRange, type WatchOptions, type WatchPorts } from './watch.ts';
 
@@ -165,7 +166,7 @@ export class Client implements AsyncDisposable {
     const startTask = this.#calls.startTask.bind(this.#calls);
     const send = this.#calls.send.bind(this.#calls);
     const starts = new Semaphore({ clock, callsMax: limits.watchesStarting });
-    this.#forWatches = { clock, limits, startTask, starts };
+    this.#forWatches = { clock, limits, startTask, starts, polls: new SharedPolls() };
     this.#forLocks = { clock, startTask, kv: this };
     this.#leases = new Leases({ clock, limits, startTask, send });
   }

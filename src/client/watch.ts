@@ -11,6 +11,7 @@ import { type Bytes, ownCopy, type Range, toBytes, toKeyRange } from './item.ts'
 import { type ClientLimits, deadlineAfter } from './limits.ts';
 import { rejectMisnamedKey } from './misnamed-fields.ts';
 import { pollRequest } from './requests.ts';
+import type { SharedPolls } from './shared-polls.ts';
 import type { Task } from './task.ts';
 
 /** One key, or a range as in a scan. */
@@ -76,6 +77,7 @@ export interface WatchPorts {
   readonly startTask: () => Task;
   /** Limits the watches that are being established, because that takes a node more work. */
   readonly starts: Semaphore;
+  readonly polls: SharedPolls;
 }
 
 const DONE = { done: true, value: undefined } as const;
@@ -193,7 +195,14 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
 
   /** Resolves when there is a result or the watch has ended. */
   async #poll(): Promise<void> {
-    const { clock, limits } = this.#ports;
+    const shared = this.#ports.polls.find(this.#range, this.#token);
+    const result = shared && (await this.#task.unlessEnded(shared).catch(() => undefined));
+    if (result === undefined) await this.#sendPoll();
+    else this.#accept(result);
+  }
+
+  async #sendPoll(): Promise<void> {
+    const { clock, limits, polls } = this.#ports;
     const { pollWaitMs: waitMs } = limits;
     const { start, end } = this.#range;
     const request = pollRequest({ start, end, token: this.#token, waitMs });
@@ -202,7 +211,9 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     for (let round = 0; this.#task.reason === undefined; round += 1) {
       try {
         const deadline = deadlineAfter(clock, timeoutMs);
-        this.#accept(await this.#task.send(request, { deadline, attemptTimeoutMs }));
+        const polling = this.#task.send(request, { deadline, attemptTimeoutMs });
+        polls.offer(this.#range, this.#token, polling);
+        this.#accept(await polling);
         return;
       } catch (error) {
         if (MatrixError.from(error).retry === 'no') this.#fail(error);

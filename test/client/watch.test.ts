@@ -48,6 +48,29 @@ test('watch()', async (t) => {
     assert.deepEqual(prefix.seen, ['initial a:1=old', 'a:1=new', 'a:10=short', '-a:10']);
   });
 
+  await t.test('watches of one range share a poll, which outlasts its sender', async () => {
+    const { kv, sent } = observedClient(cluster, { name: 'sharing' });
+    const watches = Array.from({ length: 4 }, () => kv.watch({ key: 'shared' }));
+    await cluster.settle(Promise.all(watches.map(({ ready }) => ready)));
+    const followed = watches.map(follow);
+    await cluster.settle(writer.put('shared', '1'));
+    await cluster.run(100);
+    assert.equal(sent('poll').length, watches.length + 2);
+
+    const token = must(watches[0]?.token, 'a token');
+    await assert.rejects(cluster.settle(kv.watch({ key: 'other', token }).ready), /another range/);
+    watches[0]?.close();
+    watches[3]?.close();
+    await cluster.settle(Promise.all([followed[0]?.ended, followed[3]?.ended]));
+    await cluster.settle(writer.put('shared', '2'));
+    await cluster.run(100);
+    assert.deepEqual(
+      followed.map(({ seen }) => seen.join()),
+      ['shared=1', 'shared=1,shared=2', 'shared=1,shared=2', 'shared=1'],
+    );
+    await cluster.settle(kv.close());
+  });
+
   await t.test('polls on demand, and its token is never ahead of the consumer', async () => {
     const { kv, sent } = observedClient(cluster, { name: 'slow' });
     const watch = await established(cluster, kv.watch({ prefix: 'b' }));

@@ -1,0 +1,33 @@
+// The watches of one client that have the same range and token would all receive the same result,
+// so they share one poll.
+
+import { equalBytes, type KeyRange } from '../kernel/bytes.ts';
+import type { WatchResult } from '../kernel/watch-types.ts';
+
+interface Poll {
+  readonly range: KeyRange;
+  /** Undefined if the poll has failed, which includes that its watch was closed. */
+  readonly result: Promise<WatchResult | undefined>;
+}
+
+export class SharedPolls {
+  /** The polls in flight, by their token. */
+  readonly #polls = new Map<string | undefined, Poll>();
+
+  find(range: KeyRange, token: string | undefined): Poll['result'] | undefined {
+    const poll = this.#polls.get(token);
+    if (poll === undefined) return undefined;
+    const isSameRange =
+      equalBytes(poll.range.start, range.start) && equalBytes(poll.range.end, range.end);
+    return isSameRange ? poll.result : undefined;
+  }
+
+  offer(range: KeyRange, token: string | undefined, polling: Promise<WatchResult>): void {
+    if (this.#polls.has(token)) return;
+    const settle = (result?: WatchResult): WatchResult | undefined => {
+      this.#polls.delete(token);
+      return result;
+    };
+    this.#polls.set(token, { range, result: polling.then(settle, () => settle()) });
+  }
+}
